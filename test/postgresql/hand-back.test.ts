@@ -75,6 +75,8 @@ test('without standbys, nothing of koi stays', async (t) => {
     'a',
     "select pg_create_physical_replication_slot(name) from unnest('{koi_b,mine}'::name[]) name",
   );
+  // As after these were revoked from PUBLIC.
+  trial.sql('a', 'grant select on pg_roles to koi; grant usage on schema pg_catalog to koi');
   for (const host of [b, a]) t.deepEqual(host.withdraw(), []);
   await trial.untilAnswers('a', 'show synchronous_standby_names', '');
   stop();

@@ -136,6 +136,36 @@ test('the role koi gets back what an administrator or a restored dump has taken'
   trial.sql(a, 'drop owned by former; drop role former');
 });
 
+test('catalogs and functions that are hidden from tenants block nothing', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const found = (query: string) =>
+    trial.sql(a, `select string_agg(name::text, ',') from (${query}) as one (name)`);
+  const tables =
+    found(`select oid::regclass from pg_class where relnamespace = 'pg_catalog'::regnamespace
+    and relkind in ('r', 'v') and has_table_privilege('public', oid, 'select')`);
+  // Without those behind operators and casts.
+  const functions = found(`select oid::regprocedure from pg_proc
+    where proname ~ '^(pg_(?!lsn)|has_|current_setting|set_config)' and proacl is null`);
+  const rights = [
+    `select on ${tables}`,
+    `execute on function ${functions}`,
+    'usage on schema pg_catalog',
+  ];
+  trial.sql(a, rights.map((right) => `revoke ${right} from public`).join(';'));
+  // Logins are tried again when the passfile changes. The primary's agent is not called yet.
+  const login = () => trial.health(b).checks.find(({ name }) => name === 'logs-in-to-peers');
+  await trial.untilAnswers(c, "select has_table_privilege('koi', 'pg_roles', 'select')", 'f');
+  trial.files.write(trial.files.passfile, readFileSync(trial.files.passfile, 'utf8'), 0o600);
+  await trial.until('b has noticed', () => /^cannot check /.test(login()?.text ?? ''), [b]);
+  t.is(login()?.result, 'warning');
+  await trial.untilSaid(a, /its rights again/);
+  await trial.untilCheck(b, 'logs-in-to-peers', 'passed');
+  trial.kill(a);
+  trial.mustPromote(b);
+  await trial.untilFollows(a, c);
+  trial.sql(b, rights.map((right) => `grant ${right} to public`).join(';'));
+});
+
 test('a firewall between two standbys is seen before a takeover needs that way', async (t) => {
   const { trial, b, c } = await settledTrial(t);
   // A login may have failed in an earlier test.

@@ -72,6 +72,29 @@ test('has-rights: a replica on which koi may not use REPLICAOF is not promoted',
   t.regex(ask(network, 'b', 'set', 'deed', '2'), /^READONLY/);
 });
 
+test('has-rights: a replica on which koi may not use ACL is judged by the commands of a takeover', async (t) => {
+  const trial = new RedisTrial(t);
+  await begin(trial);
+  t.is(ask(network, 'b', 'acl', 'setuser', 'default', '-acl|dryrun', '-replicaof'), 'OK');
+  t.regex(await trial.untilCheck('b', 'has-rights', 'failed'), /replicaof/);
+  t.is(ask(network, 'b', 'acl', 'setuser', 'default', '-acl', '+replicaof'), 'OK');
+  await trial.untilCheck('b', 'has-rights', 'passed');
+  t.is(infoOf(network, 'b', 'master_link_status'), 'up');
+  trial.kill('a');
+  trial.mustPromote('b');
+  t.is(ask(network, 'b', 'set', 'deed', '2'), 'OK');
+});
+
+test("serves-same-clients: a user's category counts by the commands that it has", async (t) => {
+  const trial = new RedisTrial(t);
+  await begin(trial);
+  ask(network, 'b', 'acl', 'setuser', 'web', 'on', '>web', '(~cart:* +@hash)');
+  ask(network, 'a', 'acl', 'setuser', 'web', 'on', '>web', '(~cart:* +get +hget)');
+  t.regex(await trial.untilCheck('b', 'serves-same-clients', 'failed'), /web has the rules/);
+  ask(network, 'b', 'acl', 'setuser', 'web', 'clearselectors', '(~cart:* +@read)');
+  await trial.untilCheck('b', 'serves-same-clients', 'passed');
+});
+
 test('settings-in-force: the next master refuses writes by a setting that koi cannot put back', async (t) => {
   const trial = new RedisTrial(t);
   await begin(trial);

@@ -19,6 +19,9 @@ export class Refusal extends Error {}
 /** The server works, but its clients use all connections. */
 export class ServerFull extends Refusal {}
 
+/** The server has let koi in, and only refuses a question. That predicts nothing. */
+export class Withheld extends Refusal {}
+
 export class RepeatedProbe<Value = void> {
   readonly #attempt: () => Promise<Value>;
   readonly #onChange: () => void;
@@ -88,6 +91,7 @@ export class RepeatedProbe<Value = void> {
         since: before?.kind === kind ? before.since : triedAt,
         hasWaited: now() - triedAt >= waitMin,
         ...(error instanceof ServerFull && { isFull: true }),
+        ...(error instanceof Withheld && { isWithheld: true }),
       };
       this.value = undefined;
     }

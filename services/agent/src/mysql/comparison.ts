@@ -7,6 +7,7 @@ import * as v from 'valibot';
 import type { Check } from '../core/facts/check.ts';
 import { type Difference, differenceChecks, SERVES_CLIENTS } from '../core/rules/differences.ts';
 import { RepeatedComparison } from '../io/primary-comparison.ts';
+import { ServerFull } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
 import { COMPARED, type Needs, type ServerTraits, serverDifferences } from './core/differences.ts';
 import type { Dialect } from './server/dialect.ts';
@@ -109,7 +110,15 @@ export class MysqlComparison {
     const { dialect, looks } = this.#instance;
     const primary = await traitsOf(peer, dialect);
     const local = await looks.get();
-    const [own, needs] = [await traitsOf(local, dialect), await needsOf(local)];
+    const [own, needs] = [await traitsOf(local, dialect), await this.#readNeeds(local)];
     return serverDifferences({ primary, own, needs, primaryName });
+  }
+
+  /** These tables may be long or locked, and no look must wait for that. Only a full server leaves no other way. */
+  #readNeeds(looks: MysqlSession): Promise<Needs> {
+    return this.#instance.openLocal().then(
+      (session) => session.use(needsOf),
+      (error) => (error instanceof ServerFull ? needsOf(looks) : Promise.reject(error)),
+    );
   }
 }

@@ -57,13 +57,19 @@ async function driverFor(server: string, { answers, real }: Observation): Promis
     driver = await real?.connectTo(server);
     return driver?.id;
   });
+  let last: Promise<unknown> = Promise.resolve();
   return {
     id: Number(id),
-    query: (text) =>
-      answers.to(server, text, async () => {
-        const result = await driver?.query(text);
-        return Array.isArray(result) ? result : 'done';
-      }),
+    query(text) {
+      const ask = () =>
+        answers.to(server, text, async () => {
+          const result = await driver?.query(text);
+          return Array.isArray(result) ? result : 'done';
+        });
+      // A connection runs one statement at a time.
+      last = last.then(ask, ask);
+      return last;
+    },
     onEnd: (listener) => driver?.onEnd(listener),
     close: () => driver?.close(),
   };

@@ -25,7 +25,7 @@ interface Scene {
   readonly name: string;
   readonly host: 'a' | 'b';
   readonly differs?: readonly string[];
-  readonly onQuestion?: (server: string) => void;
+  readonly onQuestion?: (server: string, question: string) => unknown;
 }
 
 async function watch(t: ExecutionContext, { name, onQuestion, ...scene }: Scene) {
@@ -35,8 +35,8 @@ async function watch(t: ExecutionContext, { name, onQuestion, ...scene }: Scene)
   const answersIn = (one: string) => replay(t, file, one, { placeholders: { folder } });
   let present = answersIn(name);
   const answers: Answers = {
-    to(...question) {
-      onQuestion?.(question[0]);
+    async to(...question) {
+      await onQuestion?.(question[0], question[1]);
       return present.to(...question);
     },
   };
@@ -142,6 +142,18 @@ for (const dialect of [MARIADB, MYSQL]) {
     t.deepEqual(faultsIn(await lookAfter(2_000)), []);
     const intended = { ...standby('settings changed'), differs: ['max_allowed_packet'] };
     t.deepEqual(faultsIn(await snapshotOf(t, intended)), []);
+  });
+
+  test(`${dialect.name}: T5: no look waits for a table that only the comparison reads`, async (t) => {
+    const lock = Promise.withResolvers<void>();
+    const { lookAfter } = await watch(t, {
+      ...standby('settings changed'),
+      onQuestion: (_, question) => question.includes('mysql.func') && lock.promise,
+    });
+    const snapshot = await lookAfter();
+    t.deepEqual([snapshot.server.kind, faultsIn(snapshot)], ['standby', []]);
+    lock.resolve();
+    t.deepEqual(faultsIn(await lookAfter()), ['serves-same-clients failed']);
   });
 
   test(`${dialect.name}: locked accounts hide no event, and their last reading does not count for ever`, async (t) => {

@@ -93,7 +93,8 @@ export class TableWatch {
     const before = await this.#tablesOf(own);
     if ((await connectionsOf(own)).some(mayDefineTable)) {
       this.#roundsDue = ROUNDS;
-      return this.#missed[1].filter((one) => this.#missed[0].includes(one));
+      const earlier = new Set(this.#missed[0]);
+      return this.#missed[1].filter((one) => earlier.has(one));
     }
     const { logged } = await lookAt(own, instance.dialect);
     const missed: string[][] = [];

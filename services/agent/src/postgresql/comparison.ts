@@ -7,7 +7,7 @@ import { type Comparison, differenceChecks, isOverdue } from '../core/rules/diff
 import { isReadReplica } from '../core/rules/read-replica.ts';
 import { PrimaryComparison } from '../io/primary-comparison.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
-import { now } from '../io/waiting.ts';
+import { now, within } from '../io/waiting.ts';
 import { profileDifferences } from './core/differences.ts';
 import { needsUsage } from './core/installed-differences.ts';
 import type { Profile } from './core/server-profile.ts';
@@ -15,7 +15,7 @@ import { raisedLimits } from './core/setting-differences.ts';
 import { readUsages, type Usages } from './server/database-usage.ts';
 import type { Instance } from './server/instance.ts';
 import { OwnProfile } from './server/own-profile.ts';
-import { PUBLISHED, publishedIn } from './server/profile-questions.ts';
+import { PROFILE_BYTES_MAX, PUBLISHED, publishedIn } from './server/profile-questions.ts';
 import type { Look } from './server/questions.ts';
 import type { Session } from './server/session.ts';
 
@@ -38,6 +38,16 @@ interface Heard {
 }
 
 const NOTHING_HEARD: Heard = { isMissing: false, failure: undefined };
+
+/** Less than the login has, which must not fail for a long profile on a slow link. */
+const readMax: Duration = 4_000;
+
+/** In hexadecimal digits. */
+async function readProfile(session: Session): Promise<string> {
+  const text = await within(readMax, session.ask(PUBLISHED));
+  if (text.length < 2 * PROFILE_BYTES_MAX) return text;
+  throw new Error('it is too long. Join lines of pg_hba.conf, or compare the hosts yourself');
+}
 
 export class PostgresComparison {
   readonly #instance: Instance;
@@ -110,7 +120,7 @@ export class PostgresComparison {
 
   /** Reads the master's profile. An error of that says nothing about the login (T6). */
   async hear(host: string, session: Session): Promise<void> {
-    const answer = await session.ask(PUBLISHED).then(
+    const answer = await readProfile(session).then(
       (text) => ({ text }),
       (error: unknown) => ({
         failure: `it cannot read the description of ${host}: ${messageOf(error)}`,
@@ -149,7 +159,7 @@ export class PostgresComparison {
     };
   }
 
-  /** A primary of this release that cannot describe itself ends READY by its own check. */
+  /** A primary of this release that cannot describe itself warns of that by its own check. */
   get #excuse(): string | undefined {
     const [own, heard, host] = [this.#own.profile, this.#heard, this.#present.primary];
     if (heard?.isMissing)

@@ -2,11 +2,12 @@
 // It also looks for tables that a takeover would empty, and compares a standby with its primary.
 // And it moves the slots that keep WAL for the other hosts.
 
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { type Check, checkOf, type Probes } from '../core/facts/check.ts';
 import { probeDisks } from '../io/disk-probe.ts';
 import { mayAccess, writtenAt } from '../io/owned-files.ts';
-import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
+import { Refusal, RepeatedProbe, Withheld } from '../io/repeated-probe.ts';
 import { type Schedules, TakeoverProbes } from '../io/takeover-probes.ts';
 import { now } from '../io/waiting.ts';
 import { PostgresComparison } from './comparison.ts';
@@ -24,7 +25,7 @@ import {
   type ServerFacts,
   textsFrom,
 } from './server/questions.ts';
-import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
+import { codeOf, LACKS_RIGHT, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
 import { databasesWithUnlogged } from './server/unlogged-files.ts';
 import { keepWal } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
@@ -57,6 +58,12 @@ const PROBE_FILE = 'pgsql_tmp.koi';
 /** A file behind a closed directory must fail a probe, and not the whole look. */
 function stampOf(file: string): string {
   return mayAccess(file, 'read') ? `${writtenAt(file)}` : 'unreadable';
+}
+
+/** The primary's agent grants what a takeover needs, and its check role-koi fails if it cannot. */
+function asWithheld(error: unknown): never {
+  if (codeOf(error) !== LACKS_RIGHT) throw error;
+  throw new Withheld(`${messageOf(error)}. If this lasts, grant that to the role koi`);
 }
 
 export class PostgresProbes {
@@ -194,10 +201,10 @@ export class PostgresProbes {
     };
     const peer = await this.#instance
       .withPeer(host, 5_000, async (session) => {
-        const answer = await session.ask(PEER);
+        const answer = await session.ask(PEER).catch(asWithheld);
         const isPrimary = host === this.#instance.invocation.master?.name && !answer.isStandby;
         if (!isPrimary || !answer.hasRights) return answer;
-        this.#receivers = await session.ask(RECEIVERS);
+        this.#receivers = await session.ask(RECEIVERS).catch(asWithheld);
         await this.#comparison.hear(host, session);
         return answer;
       })

@@ -29,6 +29,7 @@ import { conninfoOf } from './server/peer-connection.ts';
 import { askSetting, debianLayout, hasData, type Places, placesIn } from './server/places.ts';
 import { signalServer } from './server/postmaster.ts';
 import { PROFILE_FILE } from './server/profile-questions.ts';
+import { REVOKE_CATALOGS } from './server/public-rights.ts';
 import { textsFrom, whether } from './server/questions.ts';
 import { RunFiles } from './server/run-files.ts';
 import { conninfoPrefix, serverVariables } from './server/server-variables.ts';
@@ -106,6 +107,7 @@ async function dismissStandbys(session: Session, hosts: readonly string[]): Prom
   try {
     for (const granted of await session.ask(GRANTED_FUNCTIONS))
       await session.run(`revoke execute on function ${granted} from koi`);
+    await session.run(REVOKE_CATALOGS);
     await session.run('revoke connect on database postgres from koi');
     await session.run('drop role koi');
     return [];

@@ -8,6 +8,8 @@ import { readTlsFiles } from '../io/certificate-facts.ts';
 import { movableAmong, unboundAmong } from '../io/listening-addresses.ts';
 import { RepeatedComparison } from '../io/primary-comparison.ts';
 import { addressesIn, type RedisProfile, redisDifferences } from './core/differences.ts';
+import { disputedCategories, hasTooManyUsers } from './core/user-differences.ts';
+import type { Categories } from './core/user-rights.ts';
 import type { RedisInstance } from './instance.ts';
 import { withConnection } from './peers.ts';
 import { type RedisConnection, ServerError, unlessRefused } from './session.ts';
@@ -51,6 +53,18 @@ async function commandsOf(connection: RedisConnection): Promise<ReadonlySet<stri
   return known && new Set(names?.filter((_, place) => known[place] !== null));
 }
 
+async function categoriesOf(
+  connection: RedisConnection,
+  names: readonly string[],
+): Promise<Categories> {
+  const categories = new Map<string, ReadonlySet<string>>();
+  for (const name of names) {
+    const commands = await answerTo(connection, Texts, 'ACL', 'CAT', name.slice(1));
+    if (commands !== undefined) categories.set(name, new Set(commands));
+  }
+  return categories;
+}
+
 interface Described extends RedisProfile {
   /** The commands change only with this. */
   readonly start: string;
@@ -61,20 +75,23 @@ async function describe(
   host: string,
   before: Described | undefined,
 ): Promise<Described> {
-  const [info, config, users, modules] = await Promise.all([
+  const [info, config, userNames, modules] = await Promise.all([
     connection.send('INFO', 'server'),
     connection.config(),
-    answerTo(connection, Texts, 'ACL', 'LIST'),
+    answerTo(connection, Texts, 'ACL', 'USERS'),
     answerTo(connection, Modules, 'MODULE', 'LIST'),
   ]);
   const fields = (form: RegExp) => String(info).match(form)?.join() ?? '';
   const start = `${fields(/^run_id:\w+/gm)} ${modules?.join()}`;
+  const version = fields(/^(redis|valkey)_version:\S+/gm);
+  const isListed = !hasTooManyUsers({ version, userNames });
   return {
     host,
     start,
-    version: fields(/^(redis|valkey)_version:\S+/gm),
+    version,
     config,
-    users,
+    userNames,
+    users: isListed ? await answerTo(connection, Texts, 'ACL', 'LIST') : undefined,
     modules: modules && new Map(modules.map(([, name, , version]) => [name, version])),
     commands: start === before?.start ? before.commands : await commandsOf(connection),
   };
@@ -142,6 +159,9 @@ export class RedisComparison {
       here,
       master,
       user,
+      categories: await connection.use(answerMax, (own) =>
+        categoriesOf(own, disputedCategories(here, master)),
+      ),
       expiredFile: await expiredFileOf(here),
       movable: movableAmong(addresses, invocation.members),
       unbound: await unboundAmong(addresses, settings.port, invocation.members),

@@ -23,6 +23,13 @@ const COMMANDS = [
   ['REPLCONF'],
 ] as const;
 
+/** Redis checks the right to a command before its arguments. These are invalid, so the commands do nothing. */
+const VOID_COMMANDS = [
+  ['REPLICAOF', '127.0.0.1', 'no-port'],
+  ['CLIENT', 'PAUSE', 'no-time'],
+  ['CLIENT', 'KILL', 'TYPE', 'no-type'],
+] as const;
+
 export class RedisProbes {
   readonly #instance: RedisInstance;
   readonly #probes: TakeoverProbes<Answer>;
@@ -108,21 +115,31 @@ export class RedisProbes {
 
   /** Resolves with whether the server can tell. */
   async #tryRights(): Promise<boolean> {
-    const { connection, login } = this.#instance;
-    const tryOut = (words: readonly string[]) =>
-      connection
-        .send('ACL', 'DRYRUN', login.user || 'default', ...words)
-        .catch((error: unknown) => {
-          if (!(error instanceof ServerError)) throw error;
-          return error.message;
-        });
+    const user = this.#instance.login.user || 'default';
     // Redis 6.2 cannot try a command without running it, and ACL may be renamed.
     const isUnknown = /^ERR unknown (sub)?command/i;
     for (const words of COMMANDS) {
-      const answer = String(await tryOut(words));
+      const answer = await this.#replyTo(['ACL', 'DRYRUN', user, ...words]);
+      if (answer.startsWith('NOPERM')) return await this.#tryWithoutAcl();
       if (isUnknown.test(answer)) return false;
       if (answer !== 'OK') throw new Refusal(answer);
     }
     return true;
+  }
+
+  /** No takeover needs ACL. But the rule that forbids it, such as -@admin, may forbid more. */
+  async #tryWithoutAcl(): Promise<boolean> {
+    for (const words of VOID_COMMANDS) {
+      const answer = await this.#replyTo(words);
+      if (/^(NOPERM|ERR unknown command)/.test(answer)) throw new Refusal(answer);
+    }
+    return true;
+  }
+
+  #replyTo(words: readonly string[]): Promise<string> {
+    return this.#instance.connection.send(...words).then(String, (error: unknown) => {
+      if (!(error instanceof ServerError)) throw error;
+      return error.message;
+    });
   }
 }

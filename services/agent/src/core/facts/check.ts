@@ -14,6 +14,8 @@ export interface Probe {
     readonly hasWaited?: boolean;
     /** Clients use all connections of that server. */
     readonly isFull?: true;
+    /** The login has succeeded, and the server has only refused a question. */
+    readonly isWithheld?: true;
   };
 }
 

@@ -105,6 +105,10 @@ export function loginResult(situation: {
     const probe = probes.logins.get(host);
     if (probe?.failure?.kind === 'silent' && now - probe.failure.since < silenceMax) return [];
     if (probe?.failure?.isFull && host === invocation.master?.name) return [];
+    if (probe?.failure?.isWithheld)
+      return [
+        { ...resultOf(probe, now, (why) => `cannot check ${host}: ${why}`), isWarning: true },
+      ];
     // No takeover logs in to the primary. A standby that keeps the primary out would keep clients out, too, but if it
     // is only full, its own check judges that.
     const isWarning = invocation.isPromoted

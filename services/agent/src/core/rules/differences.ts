@@ -76,7 +76,7 @@ export function bothValues(name: string, here: string, there: string, primary: s
  */
 export function reachOf(addresses: readonly string[]): number {
   if (addresses.includes('*') || addresses.includes('0.0.0.0')) return Number.POSITIVE_INFINITY;
-  return addresses.filter((one) => !/^(localhost|127\..*|::1|)$/.test(one)).length;
+  return new Set(addresses.filter((one) => !/^((ip6-)?localhost|127\..*|::1|)$/i.test(one))).size;
 }
 
 /** `name`: the setting in which both servers have the address. */

@@ -44,6 +44,7 @@ const ROWS: readonly (readonly [string, Partial<ServerTraits>, Partial<Needs>, s
   ['takes smaller packets', set({ max_allowed_packet: '999' }), {}, 'max_allowed_packet fails'],
   ['has another mode', set({ sql_mode: 'A' }), {}, 'sql_mode fails'],
   ['spells its mode otherwise', set({ sql_mode: 'A,B,TRADITIONAL' }), {}, ''],
+  ['calls its modes ANSI', set({ sql_mode: 'A,ANSI,B' }), {}, 'sql_mode warns'],
   ['has another time', set({ time_zone: 'UTC+60 min' }), {}, 'time_zone warns'],
   ['needs no names', set({ skip_name_resolve: '1' }), account('10.%'), 'skip_name_resolve warns'],
   [

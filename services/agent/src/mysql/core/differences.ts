@@ -53,7 +53,8 @@ const VARIABLES: Readonly<Record<string, TurnsAway>> = {
     here !== '0' &&
     Number(here) < Math.min(Number(there) || Number.POSITIVE_INFINITY, primary.connectionsUsed),
   max_allowed_packet: (here, there) => Number(here) < Number(there),
-  sql_mode: always,
+  // The server lists the modes for which ANSI stands. The word itself changes little but SHOW CREATE.
+  sql_mode: (here, there) => without(here, 'ANSI') !== without(there, 'ANSI'),
   lower_case_table_names: always,
   skip_name_resolve: (here, _, { needs }) =>
     here === '1' && needs.accounts.some(({ host }) => isHostName(host)),

@@ -18,12 +18,10 @@ const ROLES = `select user name, json_value(priv, '$.access') rights, json_value
 
 async function privilegedAccounts(session: MysqlSession): Promise<readonly string[]> {
   const rows = await session.rows(GRANTEES, v.object({ grantee: Text }));
-  const grantees = rows.map(({ grantee }) => grantee);
-  if (grantees.every((grantee) => grantee.startsWith("'koi'@"))) return [];
+  const grantees = new Set(rows.map(({ grantee }) => grantee));
+  if (rows.every(({ grantee }) => grantee.startsWith("'koi'@"))) return [];
   const accounts = await accountsOf(session, "user <> 'koi'");
-  return accounts
-    .filter(({ user, host }) => grantees.includes(`'${user}'@'${host}'`))
-    .map(accountName);
+  return accounts.filter(({ user, host }) => grantees.has(`'${user}'@'${host}'`)).map(accountName);
 }
 
 /** The accounts and roles with that right, as a statement names them. */

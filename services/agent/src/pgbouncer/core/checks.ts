@@ -2,6 +2,7 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { type Check, checkOf } from '../../core/facts/check.ts';
 import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
+import { listed } from '../../core/rules/differences.ts';
 import type { PoolerSnapshot } from './snapshot.ts';
 
 /** A primary that has just died is not the pooler's fault, and koi notices that within this time. */
@@ -48,7 +49,7 @@ const CHECKS: readonly CheckRule<Facts>[] = [
     name: 'holds-clients',
     isWarning: true,
     failure: ({ sessionPools }) => {
-      const unheld = `a switchover disconnects the clients of ${sessionPools.join(', ')}`;
+      const unheld = `a switchover disconnects the clients of ${listed(sessionPools, 3)}`;
       const remedy = 'pool_mode is session, and only transaction or statement can be held';
       return sessionPools.length > 0 ? `${unheld}: ${remedy}` : undefined;
     },

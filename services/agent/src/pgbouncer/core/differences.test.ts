@@ -48,3 +48,15 @@ test("T5: a pooler's description has no password, fits into the cluster, and is 
   t.regex(poolerValueOf(ini('shop =', OPEN), users), /^.{900,1020}-end$/s);
   t.is(poolerValueOf(ini('shop =', 'listen_addr = 127.0.0.1'), users), '');
 });
+
+test("T5: a pooler's TLS mode fails only if it demands more of clients, or offers no TLS", (t) => {
+  const withMode = (mode: string) => ini('shop =', `${OPEN}; client_tls_sslmode = ${mode}`);
+  const failing = (wanted: string) =>
+    ['disable', 'prefer', 'require', 'verify-ca'].filter(
+      (own) =>
+        poolerDifferences(withMode(own), [], poolerValueOf(withMode(wanted), []))[0]?.turnsAway,
+    );
+  t.deepEqual(failing('verify-full'), ['disable']);
+  t.deepEqual(failing('require'), ['disable', 'verify-ca']);
+  t.deepEqual(failing('disable'), ['require', 'verify-ca']);
+});

@@ -57,10 +57,16 @@ export function poolerValueOf(ini: PoolerIni, users: readonly string[]): string 
   return text.slice(0, text.lastIndexOf(';', VALUE_MAX));
 }
 
+/** What clients need: nothing, TLS, or also a certificate. For them, verify-ca and verify-full are the same. */
+function tlsDemandOf(mode: string): number {
+  return ['require', 'verify'].findIndex((start) => mode.startsWith(start));
+}
+
 function turnsAway(name: string, own: string, wanted: string): boolean {
   if (name === 'listen_addr') return own !== 'all addresses';
   if (name === 'max_client_conn') return Number(own) < Number(wanted);
-  if (name === 'client_tls_sslmode') return own !== 'allow' && own !== 'prefer';
+  if (name === 'client_tls_sslmode')
+    return own === 'disable' || tlsDemandOf(own) > tlsDemandOf(wanted);
   return name === 'listen_port';
 }
 
@@ -70,6 +76,7 @@ export function poolerDifferences(
   value: string,
 ): readonly Difference[] {
   const settings = new Map(settingsOf(ini));
+  const { databases, asksForUsers } = ini;
   const lacking = (kind: string, name: string): Difference => ({
     name: `${kind}:${name}`,
     turnsAway: true,
@@ -78,11 +85,10 @@ export function poolerDifferences(
   });
   return [...value.matchAll(/(\w+) ([^;]+)/g)].flatMap(([, name = '', wanted = '']) => {
     if (name === 'database') {
-      const isKnown = ini.databases.includes(wanted) || ini.databases.includes('*');
+      const isKnown = databases.includes(wanted) || databases.includes('*');
       return isKnown ? [] : lacking(name, wanted);
     }
-    if (name === 'user')
-      return users.includes(wanted) || ini.asksForUsers ? [] : lacking(name, wanted);
+    if (name === 'user') return users.includes(wanted) || asksForUsers ? [] : lacking(name, wanted);
     const own = settings.get(name) ?? wanted;
     if (own === wanted) return [];
     return {

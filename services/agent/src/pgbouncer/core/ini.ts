@@ -72,10 +72,13 @@ function followsPrimary(entry: Entry): boolean {
 export class PoolerIni {
   readonly lines: readonly IniLine[];
   readonly #entries: readonly Entry[];
+  /** The last line of each. Every look asks for the database of each pool. */
+  readonly #databases: ReadonlyMap<string, Entry>;
 
   constructor(lines: readonly IniLine[]) {
     this.lines = lines;
     this.#entries = entriesOf(lines);
+    this.#databases = new Map(this.#entries.filter(isDatabase).map((entry) => [entry.key, entry]));
   }
 
   /** The section [pgbouncer]. Each such heading sets all settings back, except the file of the users. */
@@ -162,9 +165,7 @@ export class PoolerIni {
 
   /** Whether koi chooses the host of the database that clients know by this name. */
   follows(database: string): boolean {
-    const named = (name: string) =>
-      this.#entries.findLast((one) => isDatabase(one) && one.key === name);
-    const entry = named(database) ?? named('*');
+    const entry = this.#databases.get(database) ?? this.#databases.get('*');
     // koi cannot give a command for a database whose name is not UTF-8.
     const isUsable = database !== 'pgbouncer' && !database.includes('\ufffd');
     return isUsable && entry !== undefined && followsPrimary(entry);

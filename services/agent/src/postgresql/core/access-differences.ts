@@ -1,6 +1,6 @@
 // How a standby's pg_hba.conf and pg_ident.conf differ from those that the primary has loaded (T5).
 import { COPY_CONFIG, type Difference, shortened } from '../../core/rules/differences.ts';
-import { prefixLengthOf, type Refused, refusedRules } from './rule-matching.ts';
+import { keyOf, prefixLengthOf, type Refused, refusedRules } from './rule-matching.ts';
 import type { AccessRule, NameMapping, Pair } from './server-profile.ts';
 
 const LINE_MAX = 160;
@@ -11,10 +11,6 @@ function lineOf({ type, databases, users, address, netmask, method, options }: A
   return [type, databases.join(), users.join(), network, method, ...options]
     .filter(Boolean)
     .join(' ');
-}
-
-function keyOf(rule: AccessRule): string {
-  return `${lineOf(rule)} ${rule.digest}`;
 }
 
 function shown(rule: AccessRule): string {
@@ -33,19 +29,29 @@ function isForOneAddress({ address, netmask }: AccessRule): boolean {
 /** Each host may have a line for itself, or one for each of the others. */
 function withHostsSwapped(rule: AccessRule, { here, primary }: Pair): AccessRule {
   const addresses = [here.host.address, primary.host.address];
-  const place = isForOneAddress(rule) ? addresses.indexOf(rule.address ?? '') : -1;
-  return place < 0 ? rule : { ...rule, address: addresses[1 - place] || rule.address };
+  const place = addresses.indexOf(rule.address ?? '');
+  return place < 0 || !isForOneAddress(rule)
+    ? rule
+    : { ...rule, address: addresses[1 - place] || rule.address };
+}
+
+function areSame(one: readonly AccessRule[], other: readonly AccessRule[]): boolean {
+  return one.length === other.length && one.map(keyOf).join('\n') === other.map(keyOf).join('\n');
 }
 
 function firstRefusal(
   pair: Pair,
   wanted: readonly AccessRule[],
   own: readonly AccessRule[],
-): Refused | undefined {
-  if (wanted.map(keyOf).join('\n') === own.map(keyOf).join('\n')) return undefined;
+): Refused | 'unknown' | undefined {
+  if (areSame(wanted, own)) return undefined;
+  const plain = refusedRules(wanted, own);
   const swapped = wanted.map((rule) => withHostsSwapped(rule, pair));
-  const alsoSwapped = new Set(refusedRules(swapped, own).map(({ index }) => index));
-  return refusedRules(wanted, own).find(({ index }) => alsoSwapped.has(index));
+  const maySwap = plain.refused.length > 0 && swapped.some((rule, index) => rule !== wanted[index]);
+  const other = maySwap ? refusedRules(swapped, own) : plain;
+  const alsoSwapped = new Set(other.refused.map(({ index }) => index));
+  const refusal = plain.refused.find(({ index }) => alsoSwapped.has(index));
+  return refusal ?? (plain.isComplete && other.isComplete ? undefined : 'unknown');
 }
 
 /** A difference that admits more clients here, or the same ones in another way. */
@@ -56,7 +62,7 @@ function otherLines(
 ): string | undefined {
   const addresses = [here.host.address, primary.host.address];
   const isShared = (rule: AccessRule) =>
-    !(isForOneAddress(rule) && addresses.includes(rule.address ?? ''));
+    !(addresses.includes(rule.address ?? '') && isForOneAddress(rule));
   const onlyIn = (one: readonly AccessRule[], other: readonly AccessRule[]) => {
     const keys = new Set(other.map(keyOf));
     return one.find((rule) => isShared(rule) && !keys.has(keyOf(rule)));
@@ -77,6 +83,12 @@ function ruleDifference(pair: Pair): Difference | undefined {
   const wanted = withoutKoi(primary.access.loaded);
   const own = withoutKoi(here.access.next);
   const refusal = firstRefusal(pair, wanted, own);
+  if (refusal === 'unknown') {
+    const fact =
+      otherLines(pair, wanted, own) ?? `${name} has another order than on ${primary.host.name}`;
+    const text = `${fact}, and the file is too long to tell whether that turns clients away`;
+    return { name, turnsAway: false, text, remedy: COPY_CONFIG };
+  }
   const rule = wanted[refusal?.index ?? -1];
   if (rule !== undefined) {
     const admits = `${primary.host.name} admits clients by ${shown(rule)}`;
@@ -91,7 +103,8 @@ function ruleDifference(pair: Pair): Difference | undefined {
       : COPY_CONFIG;
     return { name, turnsAway: true, text: `${admits}, but ${fault}`, remedy };
   }
-  if (firstRefusal(pair, wanted, withoutKoi(here.access.loaded)) !== undefined) {
+  const loaded = withoutKoi(here.access.loaded);
+  if (!areSame(loaded, own) && firstRefusal(pair, wanted, loaded) !== undefined) {
     const text = `this server has not loaded the changes in ${here.access.file}`;
     return { name, turnsAway: false, text, remedy: `Type ${RELOAD}` };
   }

@@ -25,9 +25,10 @@ function certificateDifference({ here, primary }: Pair): Difference | undefined 
       `is from ${from(own.authority)}, and that of ${host} from ${from(wanted.authority)}`,
     );
   }
-  const firstLabel = (name: string) => name.split('.')[0];
+  const firstLabel = (name: string) => name.toLowerCase().split('.')[0];
+  const ownNames = new Set(own.names.map((name) => name.toLowerCase()));
   const isCovered = (name: string) =>
-    own.names.includes(name) || own.names.includes(name.replace(/^[^.]+/, '*'));
+    [name, name.replace(/^[^.]+/, '*')].some((one) => ownNames.has(one.toLowerCase()));
   const lacking = wanted.names.find(
     (name) => name !== address && firstLabel(name) !== firstLabel(host) && !isCovered(name),
   );

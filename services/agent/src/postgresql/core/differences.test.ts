@@ -132,6 +132,8 @@ const RULES: readonly (readonly [string, string, string, RegExp])[] = [
     FAILS,
   ],
   ['a line in two parts', 'host x,y x all md5', 'host y x all md5; host x x all md5', WARNS],
+  ['names in another order', 'host x,y u,v all md5', 'host y,x v,u all md5', NOTHING],
+  ['a host name in capitals', 'host x x web.test md5', 'host x x WEB.test md5', NOTHING],
   ['a line only for TLS', SHOP, SHOP.replace('host', 'hostssl'), FAILS],
   ['another method', 'local all all md5', 'local all all peer', FAILS],
   ['all, which is not replication', 'host replication x all md5', 'host all x all md5', FAILS],
@@ -151,6 +153,30 @@ for (const [title, wanted, own, expected] of RULES) {
     t.regex(found(access(wanted), access(own)), expected);
   });
 }
+
+const TENANTS = Array.from({ length: 3_000 }, (_, number) => number);
+const accessBy = (lines: readonly string[]) => access(lines.join('; '));
+
+for (const [kind, lineFor] of Object.entries<(number: number) => string>({
+  databases: (number) => `host t${number} +t${number} 10.0.0.0/24 md5`,
+  users: (number) => `host sameuser t${number} 10.0.0.0/24 md5`,
+  networks: (number) => `host all all 10.${number % 200}.${Math.floor(number / 200)}.0/24 md5`,
+})) {
+  test(`T5: lines for thousands of ${kind} are judged to the last one, in any order`, (t) => {
+    const lines = TENANTS.map(lineFor);
+    t.regex(found(accessBy(lines), accessBy(lines.toReversed().slice(1))), /^fails .*\(hba:3000\)/);
+  });
+}
+
+test('T5: a pg_hba.conf that would take too long to judge gives a warning', (t) => {
+  const groups = TENANTS.map((number) => `host all +t${number} samenet md5`);
+  const tooLong = /^warns .* too long to tell/;
+  t.regex(found(accessBy(groups), accessBy(groups.slice(0, -1))), FAILS);
+  t.regex(found(accessBy(groups), accessBy(groups.toReversed())), tooLong);
+  const lists = `host ${TENANTS} ${TENANTS} all md5`;
+  t.regex(found(access(lists), accessBy([SHOP, lists])), tooLong);
+  t.regex(found(access(lists), access(lists)), NOTHING);
+});
 
 test('T5: the rules that the primary has loaded count, and those that a takeover would load', (t) => {
   t.regex(found(access('', SHOP), access('')), NOTHING);
@@ -218,6 +244,8 @@ const SETTINGS: readonly (readonly [string, string, string | undefined, RegExp])
   ['shared_preload_libraries', 'x', 'x,y', WARNS],
   ['shared_preload_libraries', 'repmgr>', '', NOTHING],
   ['shared_preload_libraries', 'x', '>x', /^fails .* has the right value already/],
+  ['shared_preload_libraries', '/lib/x.so,y', 'y,x', WARNS],
+  ['listen_addresses', 'LOCALHOST,192.0.2.1,192.0.2.1', '192.0.2.2', NOTHING],
   ['wal_level', 'logical', 'replica', FAILS],
   ['ssl', 'on', 'off', FAILS],
   ['ssl', 'on', 'on>off', FAILS],
@@ -325,6 +353,7 @@ test("T5: a standby's certificate must suit the primary's clients", (t) => {
   t.regex(found(tls({ names: ['one.test'] }), tls({ names: ['two.test'] })), WARNS);
   t.regex(found(tls({ names: ['db.test'] }), tls({ names: ['*.test'] })), NOTHING);
   t.regex(found(tls({ authority: null }), tls({ authority: null, isExpired: true })), WARNS);
+  t.regex(found(tls({ names: ['A.test', 'DB.test'] }), tls({ names: ['db.test'] })), NOTHING);
   const byCertificate = { ...tls({}), ...access('hostssl all all all cert') };
   const clientAuthorities = [{ name: 'CN=clients', key: 'x' }];
   t.regex(

@@ -87,8 +87,9 @@ function isOutdated({ recorded, actual }: Sorting): boolean {
 }
 
 function databaseDifferences({ here, primary }: Pair): readonly Difference[] {
+  const wanted = new Map(primary.databases.map((database) => [database.name, database]));
   return here.databases.flatMap((database) => {
-    const there = primary.databases.find(({ name }) => name === database.name);
+    const there = wanted.get(database.name);
     if (there === undefined) return [];
     const locale = database.locales.find(
       (one) => here.unusableLocales.includes(one) && !primary.unusableLocales.includes(one),

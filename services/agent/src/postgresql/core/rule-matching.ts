@@ -1,16 +1,23 @@
 // Whether the clients that one pg_hba.conf admits would get the same answer from another one. The first line that fits
 // a client decides, so the order matters.
+import { ClientIndex, type Indexed } from './client-index.ts';
 import type { AccessRule } from './server-profile.ts';
 
 /** The clients of one kind of connection, one database, one user and one network of a rule. */
-interface Clients {
+interface Clients extends Indexed {
   readonly rule: AccessRule;
+  /** The number of the rule in its list. */
+  readonly index: number;
   readonly transport: string;
   readonly database: string;
   readonly user: string;
   /** `4:` or `6:` and the bits of a prefix; or a word such as samenet, which only the server can resolve. */
   readonly network: string;
 }
+
+/** The agent does nothing else during a comparison, so that ends at these limits. */
+const CLIENTS_MAX = 60_000;
+const STEPS_MAX = 2_000_000;
 
 const TRANSPORTS: Readonly<Record<string, readonly string[]>> = {
   host: ['tls', 'gss', 'plain'],
@@ -42,17 +49,50 @@ export function prefixLengthOf(netmask: string): number {
 
 function networksOf({ address, netmask }: AccessRule): readonly string[] {
   if (address === 'all') return ['4:', '6:'];
-  if (address === null || netmask === null) return [address ?? ''];
+  if (address === null || netmask === null) return [address?.toLowerCase() ?? ''];
   return [`${address.includes(':') ? 6 : 4}:${bitsOf(address).slice(0, prefixLengthOf(netmask))}`];
 }
 
-function clientsOf(rule: AccessRule): readonly Clients[] {
+/** Equal for two lines that differ only in the order of their names. */
+export function keyOf(rule: AccessRule): string {
+  const { type, databases, users, address, netmask, method, digest } = rule;
+  return `${type} ${databases.toSorted()} ${users.toSorted()} ${address?.toLowerCase()} ${netmask} ${method} ${digest}`;
+}
+
+function countClients(rules: readonly AccessRule[]): number {
+  const countOf = ({ type, databases, users, address }: AccessRule) =>
+    (TRANSPORTS[type]?.length ?? 1) * databases.length * users.length * (address === 'all' ? 2 : 1);
+  return rules.reduce((sum, rule) => sum + countOf(rule), 0);
+}
+
+/** A network's key is its /24, or its /64 with IPv6. A wider one has none. */
+function indexKeysOf(words: Pick<Clients, Field['name']>): Indexed['keys'] {
+  return FIELDS.map(({ name, isVague }) => {
+    const word = words[name];
+    if (word === 'all' || isVague(word)) return undefined;
+    if (name !== 'network') return word;
+    const length = '4:'.length + (word.startsWith('4') ? 24 : 64);
+    return word.length < length ? undefined : word.slice(0, length);
+  });
+}
+
+function clientsOf(rule: AccessRule, index: number): readonly Clients[] {
   const networks = networksOf(rule);
-  return (TRANSPORTS[rule.type] ?? [rule.type]).flatMap((transport) =>
-    rule.databases.flatMap((database) =>
-      rule.users.flatMap((user) =>
-        networks.map((network) => ({ rule, transport, database, user, network })),
-      ),
+  const transports = TRANSPORTS[rule.type] ?? [rule.type];
+  return rule.databases.flatMap((database) =>
+    rule.users.flatMap((user) =>
+      networks.flatMap((network) => {
+        const keys = indexKeysOf({ database, user, network });
+        return transports.map((transport) => ({
+          rule,
+          index,
+          transport,
+          database,
+          user,
+          network,
+          keys,
+        }));
+      }),
     ),
   );
 }
@@ -131,29 +171,76 @@ export interface Refused {
   readonly by: AccessRule | undefined;
 }
 
-/** The wanted rules of whose clients the own rules may refuse some. */
+/** Takes the wanted rules one by one, in their order. */
+class RuleJudge {
+  readonly #own = new ClientIndex<Clients>();
+  readonly #ownByKey = new Map<string, readonly Clients[]>();
+  readonly #earlier = new ClientIndex<Clients>();
+  steps = 0;
+
+  constructor(own: readonly AccessRule[]) {
+    for (const [index, rule] of own.entries()) {
+      const key = keyOf(rule);
+      if (!this.#ownByKey.has(key)) this.#ownByKey.set(key, clientsOf(rule, index));
+    }
+    for (const clients of [...this.#ownByKey.values()].flat()) this.#own.add(clients);
+  }
+
+  /** The answer means nothing once `steps` has passed its limit. */
+  judge(rule: AccessRule, index: number): Refused | undefined {
+    const all = clientsOf(rule, index);
+    const refusal =
+      rule.method === 'reject' ? undefined : all.map((one) => this.#refusalOf(one)).find(Boolean);
+    for (const clients of all) this.#earlier.add(clients);
+    // All clients of the same line here have been judged now.
+    for (const clients of this.#ownByKey.get(keyOf(rule)) ?? []) this.#own.delete(clients);
+    return refusal;
+  }
+
+  #refusalOf(clients: Clients): Refused | undefined {
+    const { rule, index } = clients;
+    // Clients for which an earlier wanted rule decides are judged with that rule.
+    const areDecided = (other: Clients) =>
+      this.#first(this.#earlier.near(clients), (one) => includesCommon(one, clients, other)) !==
+      undefined;
+    const by = this.#first(this.#own.near(clients), (other) =>
+      acceptsLoginOf(other.rule, rule)
+        ? includesCommon(other, clients)
+        : mayOverlap(clients, other) && !areDecided(other),
+    )?.rule;
+    const isServed = by === undefined ? areDecided(clients) : acceptsLoginOf(by, rule);
+    return isServed ? undefined : { index, by };
+  }
+
+  #first(
+    groups: readonly ReadonlySet<Clients>[],
+    fits: (one: Clients) => boolean,
+  ): Clients | undefined {
+    let first: Clients | undefined;
+    for (const group of groups) {
+      for (const one of group) {
+        this.steps += 1;
+        if (this.steps > STEPS_MAX || (first !== undefined && one.index >= first.index)) break;
+        if (fits(one)) first = one;
+      }
+    }
+    return first;
+  }
+}
+
+/** The wanted rules of whose clients the own rules may refuse some. With too much work, only the first of them. */
 export function refusedRules(
   wanted: readonly AccessRule[],
   own: readonly AccessRule[],
-): readonly Refused[] {
-  const ownClients = own.flatMap(clientsOf);
-  const earlier: Clients[] = [];
-  const refusalOf = (clients: Clients): Pick<Refused, 'by'> | undefined => {
-    // Clients for which an earlier wanted rule decides are judged with that rule.
-    const areDecided = (other: Clients) =>
-      earlier.some((one) => includesCommon(one, clients, other));
-    for (const other of ownClients) {
-      if (!mayOverlap(clients, other)) continue;
-      if (!acceptsLoginOf(other.rule, clients.rule)) {
-        if (!areDecided(other)) return { by: other.rule };
-      } else if (includesCommon(other, clients)) return undefined;
-    }
-    return areDecided(clients) ? undefined : { by: undefined };
-  };
-  return wanted.flatMap((rule, index) => {
-    const all = clientsOf(rule);
-    const refusal = rule.method === 'reject' ? undefined : all.map(refusalOf).find(Boolean);
-    earlier.push(...all);
-    return refusal === undefined ? [] : [{ index, ...refusal }];
-  });
+): { readonly refused: readonly Refused[]; readonly isComplete: boolean } {
+  const refused: Refused[] = [];
+  if (Math.max(countClients(wanted), countClients(own)) > CLIENTS_MAX)
+    return { refused, isComplete: false };
+  const judge = new RuleJudge(own);
+  for (const [index, rule] of wanted.entries()) {
+    const refusal = judge.judge(rule, index);
+    if (judge.steps > STEPS_MAX) return { refused, isComplete: false };
+    if (refusal !== undefined) refused.push(refusal);
+  }
+  return { refused, isComplete: true };
 }

@@ -46,10 +46,16 @@ export function listIn(value: string): readonly string[] {
   return value.split(',').map(libraryName).filter(Boolean);
 }
 
+/** A library may be named with its directory, or without. */
+function librariesIn(value: string): readonly string[] {
+  return listIn(value).map((path) => path.slice(path.lastIndexOf('/') + 1));
+}
+
 /** Whether clients that work with the value `there` would fail with the value `here`. */
 function turnsAway(name: string, here: string, there: string): boolean {
   if (LIMITS.includes(name)) return Number(here) < Number(there);
-  if (PRELOADING.test(name)) return listIn(there).some((one) => !listIn(here).includes(one));
+  if (PRELOADING.test(name))
+    return librariesIn(there).some((one) => !librariesIn(here).includes(one));
   if (name === 'listen_addresses') return reachOf(listIn(here)) < reachOf(listIn(there));
   if (name === 'wal_level') return there === 'logical';
   if (name === 'ssl' || name === 'track_commit_timestamp') return isOn(there) && !isOn(here);

@@ -80,7 +80,8 @@ export class OwnProfile {
     const described = await this.#describe();
     const hasChanged = JSON.stringify(described.profile) !== JSON.stringify(this.profile);
     if (hasChanged) this.revision += 1;
-    this.#described = described;
+    // Each new object is compared again, which takes a while with thousands of rules.
+    if (hasChanged || described.loadedAt !== this.#described?.loadedAt) this.#described = described;
     await this.#publish(described);
     this.#last = { stamp, written: await stampOf(this.#file), at: now() };
   }

@@ -5,6 +5,9 @@ import type { Question } from './session.ts';
 /** Backups, copies and pg_rewind leave out the files of this directory, and the role koi may read them. */
 export const PROFILE_FILE = 'pg_stat_tmp/koi.stat';
 
+/** About 18,000 lines of pg_hba.conf. */
+export const PROFILE_BYTES_MAX = 10_000_000;
+
 const Text = v.nullable(v.string());
 const Texts = v.array(v.string());
 const Versions = v.array(v.object({ name: v.string(), version: v.string() }));
@@ -184,5 +187,5 @@ export const PUBLISHED: Question<string> = {
   answer: v.string(),
   text: `select to_json(coalesce(
     case when (pg_stat_file('${PROFILE_FILE}', true)).modification > now() - interval '10 minutes'
-      then encode(pg_read_binary_file('${PROFILE_FILE}', 0, 10000000, true), 'hex') end, ''))`,
+      then encode(pg_read_binary_file('${PROFILE_FILE}', 0, ${PROFILE_BYTES_MAX}, true), 'hex') end, ''))`,
 };

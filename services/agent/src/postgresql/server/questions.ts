@@ -4,6 +4,7 @@ import * as v from 'valibot';
 import { GAP_SETTING } from '../core/checks.ts';
 import type { Configuration } from '../core/configuration-facts.ts';
 import { MIRRORED, WAITING_VALUES } from '../core/server-settings.ts';
+import { LACKED_RIGHTS } from './public-rights.ts';
 import { Offset, type Question } from './session.ts';
 
 const Text = v.nullable(v.string());
@@ -218,7 +219,8 @@ export const STATE: Question<State> = {
       'hastySubscriptions', (select json_agg(format('%I in the database %I', subname, datname) order by subname)
         from pg_subscription join pg_database on pg_database.oid = subdbid
         where subenabled and subsynccommit !~* '^${WAITING}$'),
-      'role', (select json_build_object('verifier', rolpassword, 'hasRights', ${HAS_RIGHTS})
+      'role', (select json_build_object('verifier', rolpassword,
+        'hasRights', ${HAS_RIGHTS} and not exists (${LACKED_RIGHTS}))
         from pg_authid where rolname = 'koi'),
       'slots', (select json_agg(json_build_object('name', slot_name, 'isActive', active,
         'isPhysical', slot_type = 'physical',

@@ -39,13 +39,14 @@ export function sessionOptions(
 
 export const NOT_ADMITTED = '28000';
 export const WRONG_PASSWORD = '28P01';
+export const LACKS_RIGHT = '42501';
 export const TOO_MANY_CONNECTIONS = '53300';
 
 /** The error of a server that starts or recovers. */
 export const CANNOT_CONNECT_NOW = '57P03';
 
 /** Codes of a server that works, but does not let this client in: its rules, its password, its database, its rights. */
-const REFUSALS = [NOT_ADMITTED, WRONG_PASSWORD, '3D000', '42501'];
+const REFUSALS = [NOT_ADMITTED, WRONG_PASSWORD, '3D000', LACKS_RIGHT];
 
 export function codeOf(error: unknown): string | undefined {
   if (error instanceof DatabaseError) return error.code;

@@ -2,7 +2,14 @@
 import { quoted } from '../core/server-settings.ts';
 import type { Instance } from '../server/instance.ts';
 import { isVerifierOf, readRolePassword, verifierOf } from '../server/passfile.ts';
-import { type Details, FILE_FUNCTIONS, type Look, whether } from '../server/questions.ts';
+import { LACKED_RIGHTS } from '../server/public-rights.ts';
+import {
+  type Details,
+  FILE_FUNCTIONS,
+  type Look,
+  textsFrom,
+  whether,
+} from '../server/questions.ts';
 import { codeOf } from '../server/session.ts';
 
 /** What koi has to do about the role; undefined if nothing. */
@@ -40,8 +47,10 @@ export async function makeRole(instance: Instance): Promise<void> {
     });
     await session.run(`grant pg_monitor, pg_checkpoint to koi;
       grant connect on database postgres to koi;
-      grant execute on function ${FILE_FUNCTIONS.join(', ')} to koi;
-      commit`);
+      grant execute on function ${FILE_FUNCTIONS.join(', ')} to koi`);
+    for (const right of await session.ask(textsFrom(LACKED_RIGHTS)))
+      await session.run(`grant ${right} to koi`);
+    await session.run('commit');
   });
 }
 

@@ -17,6 +17,7 @@ function found(master: Changes, here: Changes, expiredFile?: string): string {
     master: { ...PLAIN, host: 'a', ...master },
     here: { ...PLAIN, host: 'b', ...here },
     user: 'default',
+    categories: new Map([['@read', new Set(['get', 'object|freq'])]]),
     expiredFile,
   };
   return redisDifferences(pair)
@@ -111,6 +112,31 @@ const ROWS: readonly (readonly [string, Changes, Changes, RegExp])[] = [
 for (const [title, master, here, expected] of ROWS)
   test(`T5: a Redis replica with ${title}`, (t) => t.regex(found(master, here), expected));
 
+const RIGHTS: readonly (readonly [string, string, RegExp])[] = [
+  ['-@all (~a ~b -@all +set +del)', '-@all (~b ~a -@all +del +set)', NOTHING],
+  ['-@all (~a +set) (~b +del)', '-@all (~b +del) (~a +set)', NOTHING],
+  ['-@all (~a +set) (~b +del)', '-@all (~a +del) (~b +set)', FAILS],
+  ['-@all (~a +set +del)', '-@all (~a +set) (~a +del)', WARNS],
+  ['~* +get (~a +set)', '~* +get', FAILS],
+  ['~* +get (~a +set)', '~* +@all', WARNS],
+  ['~* +@read', '~* +get +object', WARNS],
+  ['~* +@read', '~* +get', FAILS],
+  ['~* +get', '~* +@read', WARNS],
+  ['~* +set', '~* +@read', FAILS],
+  ['~* +set', '~* +@all -@read', WARNS],
+  ['~* +set', '~* +@untold', WARNS],
+  ['~* +@all', '~* -@all +@read', FAILS],
+  ['%R~a:b:* +get', '~a:* +get', WARNS],
+  ['~a:* +@all', '%R~a:* +@all', FAILS],
+  ['&a:b:* +@all', '&a:* +@all', FAILS],
+];
+
+for (const [wanted, own, expected] of RIGHTS) {
+  test(`T5: a Redis user has "${wanted}" on the master, and "${own}" on a replica`, (t) => {
+    t.regex(found(users(`x on ${wanted}`), users(`x on ${own}`)), expected);
+  });
+}
+
 test("T5: a Redis replica's expired certificate counts if the master has TLS", (t) => {
   const tls = config({ 'tls-port': '6380' });
   t.regex(found(tls, tls, '/crt'), /^fails tls-cert-file: the certificate \/crt has expired$/);
@@ -125,4 +151,13 @@ test('T5: an address that a Redis replica has skipped only warns if it has bound
     redisDifferences({ ...pair, unbound }).map(({ turnsAway }) => turnsAway);
   t.deepEqual(turnAway(['192.0.2.7']), [false]);
   t.deepEqual(turnAway(movable), [true, true]);
+});
+
+test('T5: of very many users, only the names are compared before Redis 7.2', (t) => {
+  const userNames = Array.from({ length: 301 }, (_, number) => `t${number}`);
+  const old = { version: 'redis_version:7.0.15', userNames };
+  t.regex(found(old, old), /^warns users: koi compares only the users' names/);
+  t.regex(found(old, { ...old, userNames: userNames.slice(1) }), /^fails user:t0: /);
+  const newer = { ...old, version: 'redis_version:7.2.4' };
+  t.is(found(newer, newer), '');
 });

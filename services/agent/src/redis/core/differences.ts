@@ -8,6 +8,7 @@ import {
   unboundAddress,
 } from '../../core/rules/differences.ts';
 import { userDifferences } from './user-differences.ts';
+import type { Categories } from './user-rights.ts';
 
 /** What a running server reports. A part is undefined if the server refuses its command, or lacks it. */
 export interface RedisProfile {
@@ -16,6 +17,7 @@ export interface RedisProfile {
   readonly config: ReadonlyMap<string, string> | undefined;
   /** The lines of ACL LIST. */
   readonly users: readonly string[] | undefined;
+  readonly userNames?: readonly string[] | undefined;
   /** With their versions. */
   readonly modules: ReadonlyMap<string, number> | undefined;
   /** Those that it knows by their usual names. Their new names are secrets, and no server reports them. */
@@ -27,6 +29,7 @@ export interface RedisPair {
   readonly master: RedisProfile;
   /** The user of koi. */
   readonly user: string;
+  readonly categories?: Categories;
   /** This host's certificate for clients, if it has expired. */
   readonly expiredFile: string | undefined;
   /** The numeric addresses in its bind, except loopback and the hosts' own. */
@@ -162,7 +165,7 @@ function certificateDifferences({ expiredFile, master }: RedisPair): readonly Di
 export function redisDifferences(pair: RedisPair): readonly Difference[] {
   const modules = moduleDifferences(pair);
   return [
-    ...userDifferences(pair.here, pair.master, pair.user),
+    ...userDifferences(pair.here, pair.master, pair.user, pair.categories),
     ...modules,
     // A module that is missing explains its commands.
     ...(modules.some((one) => one.turnsAway) ? [] : commandDifferences(pair)),

@@ -1,18 +1,21 @@
 // How a replica's ACL users differ from those of its master (T5). Redis does not replicate them. No text has a hash.
 import { COPY_AND_RESTART, type Difference, shortened } from '../../core/rules/differences.ts';
+import { type Categories, RightsJudge, type Selector, selectorKey } from './user-rights.ts';
 
 interface Users {
   readonly host: string;
   readonly version: string;
   /** The lines of ACL LIST. */
   readonly users: readonly string[] | undefined;
+  readonly userNames?: readonly string[] | undefined;
 }
 
 interface User {
   readonly isOn: boolean;
   /** Their hashes, or `nopass`. */
   readonly passwords: readonly string[];
-  readonly rules: readonly string[];
+  /** Its own rules come first. */
+  readonly selectors: readonly Selector[];
 }
 
 const PASSWORD = /^(#|nopass$)/;
@@ -22,37 +25,71 @@ const NO_RULE = /^(on|off|resetchannels|(skip-)?sanitize-payload)$/;
 
 const RULES_MAX = 120;
 
+/** Before 7.2, Redis computes for milliseconds to list one user's rules, and serves nobody until the list's end. */
+const SLOW_USERS_MAX = 300;
+
+export function hasTooManyUsers({
+  version,
+  userNames = [],
+}: Pick<Users, 'version' | 'userNames'>): boolean {
+  return userNames.length > SLOW_USERS_MAX && /^redis_version:(6|7\.0)\./.test(version);
+}
+
 export function usersIn(lines: readonly string[]): ReadonlyMap<string, User> {
   return new Map(
     lines.map((line) => {
       const [, name = '', ...words] = line.split(' ');
       const passwords = words.filter((word) => PASSWORD.test(word));
-      const rules = words.filter((word) => !PASSWORD.test(word) && !NO_RULE.test(word));
-      return [name, { isOn: words.includes('on'), passwords, rules }];
+      const selectors = words
+        .join(' ')
+        .split(' (')
+        .map((text, place) => (place === 0 ? text : text.slice(0, -1)).split(' '))
+        .map((rules) => rules.filter((word) => !PASSWORD.test(word) && !NO_RULE.test(word)));
+      return [name, { isOn: words.includes('on'), passwords, selectors }];
     }),
   );
 }
 
-/** False if only the server could tell, as for two different categories. */
-function allowsAsMuch({ rules: own }: User, { rules: wanted }: User): boolean {
-  const wildcardFor = (rule: string) =>
-    ({ '~': '~*', '%': '~*', '&': '&*', '+': '+@all' })[rule[0] ?? ''];
-  const grants = (rule: string) => own.includes(rule) || own.includes(wildcardFor(rule) ?? rule);
-  const isDenial = (rule: string) => rule.startsWith('-');
-  return (
-    wanted.every((rule) => isDenial(rule) || grants(rule)) &&
-    own.every((rule) => !isDenial(rule) || rule === '-@all' || wanted.includes(rule))
-  );
+/** The categories in the lines that only one of the servers has, as in `@read`. */
+export function disputedCategories(here: Users, master: Users): readonly string[] {
+  const [own, wanted] = [new Set(here.users), new Set(master.users)];
+  const lines = [...own, ...wanted].filter((line) => own.has(line) !== wanted.has(line));
+  return [...new Set(lines.join(' ').match(/(?<= [+-])@(?!all\b)[\w-]+/g))];
+}
+
+function rightsKey({ selectors }: User): string {
+  return selectors.map(selectorKey).toSorted().join('\n');
+}
+
+function shownRules({ selectors: [own = [], ...others] }: User): string {
+  return shortened([...own, ...others.map((rules) => `(${rules.join(' ')})`)].join(' '), RULES_MAX);
+}
+
+function nameDifferences(here: Users, { userNames = [], host }: Users): readonly Difference[] {
+  const own = new Set(here.userNames ?? userNames);
+  const missing = userNames
+    .filter((name) => !own.has(name))
+    .map((name) => ({
+      name: `user:${name}`,
+      turnsAway: true,
+      text: `the user ${shortened(name)} exists on ${host}, but not here`,
+      remedy: COPY_AND_RESTART,
+    }));
+  const text = `koi compares only the users' names, since listing more than ${SLOW_USERS_MAX} would stall the server`;
+  return [...missing, { name: 'users', turnsAway: false, text, remedy: 'Upgrade to Redis 7.2' }];
 }
 
 export function userDifferences(
   here: Users,
   master: Users,
   koiUser: string,
+  categories: Categories = new Map(),
 ): readonly Difference[] {
+  if ([here, master].some(hasTooManyUsers)) return nameDifferences(here, master);
   if (here.users === undefined || master.users === undefined) return [];
   const [ownUsers, wantedUsers] = [usersIn(here.users), usersIn(master.users)];
   const { host } = master;
+  const judge = new RightsJudge(categories);
   return [...new Set([...wantedUsers.keys(), ...ownUsers.keys()])].flatMap((name) => {
     const [own, wanted] = [ownUsers.get(name), wantedUsers.get(name)];
     const difference = (turnsAway: boolean, fault: string): Difference => ({
@@ -70,11 +107,12 @@ export function userDifferences(
     const lacking = `lacks a password that it has on ${host}`;
     // While koi's own password changes, a server that has not restarted yet has the old one too.
     if (lacksPassword && name !== koiUser) return difference(true, lacking);
-    if (own.rules.toSorted().join() === wanted.rules.toSorted().join())
+    if (rightsKey(own) === rightsKey(wanted))
       return lacksPassword ? difference(false, lacking) : [];
-    const [mine, theirs] = [own, wanted].map(({ rules }) => shortened(rules.join(' '), RULES_MAX));
+    const [mine, theirs] = [own, wanted].map(shownRules);
     // Two versions may describe the same rights in other words.
-    const turnsAway = here.version === master.version && !allowsAsMuch(own, wanted);
+    const turnsAway =
+      here.version === master.version && judge.lacksRights(own.selectors, wanted.selectors);
     return difference(turnsAway, `has the rules "${mine}" here, and "${theirs}" on ${host}`);
   });
 }
