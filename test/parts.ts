@@ -94,7 +94,7 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
       'test/agents/woken-address',
       'test/alone/*',
       'test/e2e/{health-shown,planned-restart,restarts}',
-      'test/hosts/{attacks,cut-off,forecast-faults,full-state,rolling-upgrade}',
+      'test/hosts/{attacks,cut-off,forecast-faults,full-state,readers,rolling-upgrade}',
       'test/takeovers/*',
     ),
   ),

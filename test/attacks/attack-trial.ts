@@ -183,7 +183,7 @@ async function runProgram(
   return JSON.parse(said);
 }
 
-function electorProcess(cluster: TestCluster, host: string): number {
+export function electorProcess(cluster: TestCluster, host: string): number {
   const found = hostProcesses(cluster.name, host).find((id) =>
     readFileSync(`/proc/${id}/cmdline`, 'utf8').includes('elector'),
   );

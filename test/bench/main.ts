@@ -38,6 +38,7 @@ import { restartFigure } from './restart.ts';
 import { scaleFigure } from './scale.ts';
 import { switchoverFigure } from './switchover.ts';
 import { upgradeFigure } from './upgrade.ts';
+import { watchersFigure } from './watchers.ts';
 import { wokenClientsFigure } from './woken-clients.ts';
 
 const figures: readonly Figure[] = [
@@ -50,6 +51,7 @@ const figures: readonly Figure[] = [
   failoverFigure({ preset: 'fast', fault: 'runner-killed', leads: true, bound: 950 }),
   failoverFigure({ preset: 'fast', fault: 'runner-stopped', leads: true, bound: 950 }),
   switchoverFigure,
+  watchersFigure,
   crashedProgramFigure,
   leaderKilledFigure,
   scaleFigure,

@@ -1,22 +1,38 @@
 // Wakes all watchers when something has changed. Changes while a watcher is busy count as one.
-import { EventEmitter, once } from 'node:events';
 
 export interface ChangeSignal {
   raise(): void;
+  /** The number of changes so far. */
+  count(): number;
   /** Yields at once and then after each change, until `signal` is aborted. The watcher finds out what changed. */
   watch(signal: AbortSignal): AsyncGenerator<void, void, undefined>;
 }
 
 export function createChangeSignal(): ChangeSignal {
-  const emitter = new EventEmitter().setMaxListeners(0);
+  const waiting = new Set<() => void>();
+  let count = 0;
   return {
-    raise: () => void emitter.emit('change'),
+    raise() {
+      count += 1;
+      for (const wake of waiting) wake();
+    },
+    count: () => count,
     async *watch(signal) {
-      while (!signal.aborted) {
-        // Listen before yielding, or a change while the watcher is busy would be lost.
-        const next = once(emitter, 'change', { signal }).catch(() => {});
-        yield;
-        await next;
+      let next: PromiseWithResolvers<void>;
+      const wake = () => next.resolve();
+      // Listeners are added once: with hundreds of watchers, adding them for each change would be most of the work.
+      waiting.add(wake);
+      signal.addEventListener('abort', wake);
+      try {
+        while (!signal.aborted) {
+          // Made before yielding, or a change while the watcher is busy would be lost.
+          next = Promise.withResolvers();
+          yield;
+          await next.promise;
+        }
+      } finally {
+        waiting.delete(wake);
+        signal.removeEventListener('abort', wake);
       }
     },
   };

@@ -40,9 +40,21 @@ export function grpcDefinition<Service extends DescService>(
   return Object.fromEntries(methods) as GrpcDefinition<Service>;
 }
 
+const encoded = new WeakMap<object, Uint8Array>();
+
+/** Makes a message that is not encoded again, however often it is sent. It must not be changed afterwards. */
+export function encodedOnce<Desc extends DescMessage>(
+  desc: Desc,
+  init: MessageInitShape<Desc>,
+): MessageShape<Desc> {
+  const message = create(desc, init);
+  encoded.set(message, toBinary(desc, message));
+  return message;
+}
+
 function methodOf({ input, output, methodKind }: DescMethod, path: string) {
   const write = (desc: DescMessage) => (init: Record<string, unknown>) =>
-    toBinary(desc, create(desc, init));
+    encoded.get(init) ?? toBinary(desc, create(desc, init));
   return {
     path,
     requestStream: methodKind === 'client_streaming' || methodKind === 'bidi_streaming',

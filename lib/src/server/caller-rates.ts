@@ -1,12 +1,12 @@
 // Limits the calls and messages of each certificate, so that a program that has gone mad does not disturb the others.
-// Without certificates, callers cannot be told apart and may do everything, so there are no limits.
+// Without certificates, callers cannot be told apart and may do everything, so only their watches are limited.
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../base/time.ts';
 import { TokenBucket } from '../base/token-bucket.ts';
 import { koiError } from '../rpc/errors.ts';
 import * as limits from '../rpc/limits.ts';
 import { CallQueue } from './call-queue.ts';
-import { type Caller, namesOf } from './caller.ts';
+import { type Caller, mayBe, namesOf } from './caller.ts';
 
 /** The part of a large message that counts as one more message. */
 const UNIT_BYTES = 4_096;
@@ -14,12 +14,19 @@ const UNIT_BYTES = 4_096;
 /** The service between electors. */
 const ELECTION = '/koi.election.v1.ElectionService/';
 
+/** Tells callers apart as well as their listener can. */
+export function nameOrAddressOf(caller: Caller): string {
+  return namesOf(caller) || caller.address;
+}
+
 export class CallerRates {
   readonly #clock: Clock;
   /** By certificate and method. The CA has not signed more certificates than there are hosts and administrators. */
   readonly #paces = new Map<string, MessagePace>();
   /** The number of open streams, by certificate and method. */
   readonly #streams = new Map<string, number>();
+  /** The caller of each open watch, by method. */
+  readonly #watches = new Map<string, string[]>();
   /** By certificate and service. */
   readonly #queues = new Map<string, CallQueue>();
 
@@ -48,6 +55,26 @@ export class CallerRates {
     }
     this.#streams.set(key, open + 1);
     return () => void this.#streams.set(key, (this.#streams.get(key) ?? 1) - 1);
+  }
+
+  /** Like `enterStream`, for a stream that also counts among the watches of all callers. */
+  enterWatch(caller: Caller, path: string): () => void {
+    const name = nameOrAddressOf(caller);
+    const open = this.#watches.get(path) ?? [];
+    const { all, each } = limits.WATCHES_RESERVE;
+    const hasFew = open.filter((one) => one === name).length < each;
+    const hasReserve = hasFew && (mayBe(caller, 'admin') || mayBe(caller, 'elector'));
+    if (open.length >= limits.WATCHES_MAX + (hasReserve ? all : 0)) {
+      const text = `all callers together have reached the limit of ${limits.WATCHES_MAX} such watches`;
+      throw koiError('OVERLOADED', `${text}: end some, or ask another elector`);
+    }
+    const leave = this.enterStream(caller, path);
+    open.push(name);
+    this.#watches.set(path, open);
+    return () => {
+      open.splice(open.indexOf(name), 1);
+      leave();
+    };
   }
 
   /**

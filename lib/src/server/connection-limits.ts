@@ -11,6 +11,8 @@ const ADDRESSES_MAX = 1_024;
 interface Address {
   readonly bucket: TokenBucket;
   connections: number;
+  /** Those of its connections that belong to people and programs, by certificate. */
+  readonly clients: Map<string, number>;
   /** Whether a caller with a valid certificate has connected from here. */
   known: boolean;
 }
@@ -35,7 +37,8 @@ export class ConnectionLimits {
   admit(from: string): string | undefined {
     const now = this.#clock.now();
     const address = this.#address(from);
-    if (address.connections >= limits.CONNECTIONS_PER_ADDRESS_MAX) {
+    const apart = [...address.clients.values()].reduce((sum, count) => sum + count, 0);
+    if (address.connections - apart >= limits.CONNECTIONS_PER_ADDRESS_MAX) {
       return `${limits.CONNECTIONS_PER_ADDRESS_MAX} connections of one address are open`;
     }
     // Known peers do not wait behind strangers.
@@ -50,6 +53,18 @@ export class ConnectionLimits {
     this.#address(from).connections -= 1;
   }
 
+  /**
+   * Counts an admitted connection for a certificate instead of its address. Returns the function to call at its end,
+   * or undefined if the certificate has too many.
+   */
+  countApart(from: string, names: string): (() => void) | undefined {
+    const { clients } = this.#address(from);
+    const open = clients.get(names) ?? 0;
+    if (open >= limits.CONNECTIONS_PER_ADDRESS_MAX) return undefined;
+    clients.set(names, open + 1);
+    return () => void clients.set(names, (clients.get(names) ?? 1) - 1);
+  }
+
   /** A caller at this address has shown a valid certificate. */
   prove(from: string): void {
     this.#address(from).known = true;
@@ -59,7 +74,7 @@ export class ConnectionLimits {
     const found = this.#addresses.get(from);
     if (found !== undefined) return found;
     const bucket = new TokenBucket(limits.HANDSHAKES_PER_ADDRESS, this.#clock.now());
-    const address = { bucket, connections: 0, known: false };
+    const address = { bucket, connections: 0, clients: new Map(), known: false };
     if (this.#addresses.size >= ADDRESSES_MAX) {
       for (const [other, { connections, known }] of this.#addresses) {
         if (connections === 0 && !known) this.#addresses.delete(other);

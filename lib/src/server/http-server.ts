@@ -11,6 +11,7 @@ import { TokenBucket } from '../base/token-bucket.ts';
 import { isLoopback } from '../config/config-address.ts';
 import { ConnectionLimits } from './connection-limits.ts';
 import { whereOf } from './edge.ts';
+import { ReadQueue, TOO_MANY_READS } from './read-queue.ts';
 import type { RefusalLog } from './refusal-log.ts';
 
 /** Not imported, because an import of the whole module also loads Node's `fetch`, which takes 3 MB. */
@@ -53,6 +54,7 @@ const METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTION
 export async function listenHttp({ address, clock, refusals, answer }: HttpOptions) {
   const limits = new ConnectionLimits(clock);
   const rates = new Map<string, TokenBucket>();
+  const reads = new ReadQueue();
   const rebindable = isLoopback(address);
 
   function admit(socket: Socket): void {
@@ -70,17 +72,25 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
     });
   }
 
-  async function waitForTurn(from: string): Promise<void> {
+  /** False: there is no room to wait. */
+  async function waitForTurn(from: string): Promise<boolean> {
     const now = clock.now();
     const rate = rates.get(from) ?? new TokenBucket(REQUESTS_PER_ADDRESS, now);
     rates.set(from, rate);
     const wait = rate.wait(now);
     rate.charge(1, now);
     if (wait > 0) await delay(wait);
+    return new Promise((resolve) => {
+      if (!reads.add(from, () => resolve(true))) resolve(false);
+    });
   }
 
   async function replyTo(request: IncomingMessage): Promise<Reply> {
-    await waitForTurn(request.socket.remoteAddress ?? '');
+    const from = request.socket.remoteAddress ?? '';
+    if (!(await waitForTurn(from))) {
+      refusals.note(`${from} (HTTP)`, TOO_MANY_READS);
+      return { status: 429, text: `${TOO_MANY_READS}\n` };
+    }
     if (!METHODS.has(request.method)) {
       const headers = { allow: 'GET, HEAD, OPTIONS' };
       return { status: 405, headers, text: 'this port is read-only\n' };

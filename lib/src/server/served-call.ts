@@ -15,6 +15,7 @@ import type { AnyMethod } from '../rpc/grpc-internals.ts';
 import { STREAMS_PER_CONNECTION_MAX } from '../rpc/limits.ts';
 import { type Caller, describeCaller } from './caller.ts';
 import type { CallerRates } from './caller-rates.ts';
+import type { ReadQueue } from './read-queue.ts';
 import type { RefusalLog } from './refusal-log.ts';
 import { requireRole } from './rights.ts';
 
@@ -22,6 +23,8 @@ export interface ServedMethod {
   /** The full name of its service. */
   readonly service: string;
   readonly method: AnyMethod;
+  /** Whether it changes nothing, and no daemon depends on it. */
+  readonly isRead: boolean;
   /** Returns a promise of the answer, or an iterable of answers. */
   readonly implementation: (request: never, context: never) => unknown;
 }
@@ -33,6 +36,7 @@ export interface Serving {
   /** The roles that may call a method. Undefined: as in `rights.ts`. */
   readonly rolesFor: ((path: string) => readonly IdentityRole[]) | undefined;
   readonly rates: CallerRates;
+  readonly reads: ReadQueue;
   readonly refusals: Pick<RefusalLog, 'note'>;
 }
 
@@ -68,7 +72,9 @@ export function guardCalls(
         const text = `${streams.size} streams are open on this connection: end some, or open another connection`;
         throw koiError('OVERLOADED', text);
       }
-      leave = rates.enterStream(caller, path);
+      leave = methods.get(path)?.isRead
+        ? rates.enterWatch(caller, path)
+        : rates.enterStream(caller, path);
       streams.add(fail);
     }
 

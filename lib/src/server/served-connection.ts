@@ -6,6 +6,8 @@ import { KoiError, koiError } from '../rpc/errors.ts';
 import { type ArrivingCall, createHandler, injectScreened } from '../rpc/grpc-internals.ts';
 import * as limits from '../rpc/limits.ts';
 import { type Caller, describeCaller } from './caller.ts';
+import { nameOrAddressOf } from './caller-rates.ts';
+import { TOO_MANY_READS } from './read-queue.ts';
 import {
   guardCalls,
   type OpenStreams,
@@ -66,7 +68,10 @@ function addMethods(server: Server, caller: Caller, serving: Serving): void {
     const definition = {
       ...method,
       requestSerialize: (request: unknown) => Buffer.from(method.requestSerialize(request)),
-      responseSerialize: (answer: unknown) => Buffer.from(method.responseSerialize(answer)),
+      responseSerialize: (answer: unknown) => {
+        const { buffer, byteOffset, length } = method.responseSerialize(answer);
+        return Buffer.from(buffer, byteOffset, length);
+      },
       // `guardCalls` decodes the request.
       requestDeserialize: (bytes: Buffer) => bytes,
     };
@@ -78,19 +83,32 @@ function addMethods(server: Server, caller: Caller, serving: Serving): void {
 /** Lets a call wait if its caller makes too many. */
 function enqueue(call: ArrivingCall, caller: Caller, serving: Serving, goAway: () => void): void {
   const served = serving.methods.get(call.path);
+  const { service = '', isRead = false } = served ?? {};
+  const start = isRead ? () => enqueueRead(call, caller, serving) : call.serve;
   // Unknown methods share one queue, since a caller can invent any number of them.
-  const queue = serving.rates.queueOf(caller, served?.service ?? '');
+  const queue = serving.rates.queueOf(caller, isRead ? `${service} reads` : service);
   if (queue === undefined) {
-    call.serve();
+    start();
     return;
   }
-  const queued = { isStream: served?.method.responseStream === true, start: call.serve };
+  const queued = { isStream: served?.method.responseStream === true, start };
   if (queue.add(queued)) call.onEnd(() => queue.remove(queued));
   else call.refuse(statusOf(NO_ROOM));
   if (!queue.isFlooded) return;
   const text = 'it floods this daemon with calls that it cancels, or that find no room to wait';
   serving.refusals.note(describeCaller(caller), text);
   goAway();
+}
+
+/** Lets a read wait for its turn among those of all callers. */
+function enqueueRead(call: ArrivingCall, caller: Caller, { reads, refusals }: Serving): void {
+  const name = nameOrAddressOf(caller);
+  if (reads.add(name, call.serve)) {
+    call.onEnd(() => reads.remove(name, call.serve));
+    return;
+  }
+  refusals.note(describeCaller(caller), TOO_MANY_READS);
+  call.refuse(statusOf(koiError('OVERLOADED', TOO_MANY_READS)));
 }
 
 const NO_ROOM = koiError(

@@ -1,6 +1,6 @@
 // Simulates the current cluster in virtual time, to see the effect of a failure. It runs the production core of
 // every reachable elector, and simple models of the runners.
-import { setImmediate } from 'node:timers/promises';
+import { setTimeout as delay } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { Elector } from '../core/elector.ts';
 import type { Input } from '../core/facts/input.ts';
@@ -14,6 +14,9 @@ const DELAY = 1;
 
 /** The longest time for which a simulation may block the event loop: no heartbeat of the elector waits for it. */
 const SLICE_MAX: Duration = 5;
+
+/** The process sleeps between slices: at its real-time priority it would keep the processor from koi-runner. */
+const SLICE_REST: Duration = 2;
 
 export interface SingleFault {
   readonly fault: 'host-dies' | 'elector-dies' | 'runner-dies' | 'service-fails';
@@ -69,7 +72,7 @@ export class FailureSimulation {
         }
       }
       if (performance.now() < pauseAt) continue;
-      await setImmediate();
+      await delay(SLICE_REST);
       pauseAt = performance.now() + SLICE_MAX;
     }
   }

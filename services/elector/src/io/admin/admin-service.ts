@@ -5,11 +5,13 @@
 import {
   type AdminService,
   ExplainResponseSchema,
+  GetClusterResponseSchema,
   ListEventsResponseSchema,
   ListFailuresResponseSchema,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { objectionToServiceName } from '@koi/lib/base/name-pattern';
 import { koiError } from '@koi/lib/rpc/errors';
+import { encodedOnce } from '@koi/lib/rpc/rpc-definition';
 import {
   boundedList,
   countFromWire,
@@ -20,15 +22,18 @@ import {
 import type { Service } from '@koi/lib/server/caller';
 import { describeUnknown } from '../../core/choice/choice-text.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
-import { type Forecast, forecasts } from '../../forecast/forecast.ts';
 import { NAMES_MAX } from '../wire/wire-charter.ts';
 import { callAuthorOf } from './call-author.ts';
-import { watchEvents } from './event-watch.ts';
+import { createClusterWatch } from './cluster-watch.ts';
+import { createEventWatch } from './event-watch.ts';
 import { type AdminServiceOptions, createLeaderCalls } from './leader-call.ts';
 import { testNotifications } from './notification-test.ts';
+import { type Freshness, shareAnswer, shareForecasts } from './shared-answers.ts';
 import { clusterToWire, viewToWire } from './wire-view.ts';
 
-export function createAdminService(options: AdminServiceOptions): Service<typeof AdminService> {
+export function createAdminService(
+  options: AdminServiceOptions & Freshness,
+): Service<typeof AdminService> {
   const { self, core, clock } = options;
   const { look, order } = createLeaderCalls(options);
   const view = () => core.cluster(clock.now());
@@ -37,30 +42,29 @@ export function createAdminService(options: AdminServiceOptions): Service<typeof
     const cluster = clusterToWire(self.cluster, view(), options.certificates);
     return { cluster, elector: self.name };
   };
-  const running = new Map<string | undefined, Promise<readonly Forecast[]>>();
+  const present = shareAnswer(options, () => encodedOnce(GetClusterResponseSchema, seen()));
+  const watchCluster = createClusterWatch(options, seen);
+  const watchEvents = createEventWatch(options);
+  const forecastsOf = shareForecasts(options);
 
-  /** Forecasts take seconds of work, so calls that arrive meanwhile share them: a flood must not delay heartbeats. */
-  function foretell(group: string | undefined): Promise<readonly Forecast[]> | undefined {
+  /** Undefined if this elector does not lead. */
+  function foretell(group: string | undefined) {
     const snapshot = core.present(clock.now(), group);
-    // This elector does not lead.
-    if (snapshot === undefined) return undefined;
-    const found = running.get(group) ?? forecasts(snapshot).finally(() => running.delete(group));
-    running.set(group, found);
-    return found;
+    return snapshot && forecastsOf(group, snapshot);
   }
 
   return {
-    getCluster: look('getCluster', seen),
+    getCluster: look('getCluster', present),
 
-    async *watchCluster(_request, context) {
+    watchCluster(_request, context) {
       callAuthorOf(context, options);
-      for await (const _change of options.changes.watch(context.signal)) yield seen();
+      return watchCluster(context.signal);
     },
 
     getNode: look('getNode', ({ name }) => {
       if (name === '') throw koiError('REQUEST_INVALID', 'the request names no node');
       namePresent(name, 'name');
-      const { electors, runners } = seen().cluster;
+      const { electors = [], runners = [] } = present().cluster ?? {};
       const elector = electors.find((one) => one.name === name);
       const runner = runners.find((one) => one.name === name);
       if (elector === undefined && runner === undefined) {
@@ -86,7 +90,7 @@ export function createAdminService(options: AdminServiceOptions): Service<typeof
     }),
 
     watchEvents: (request, context) =>
-      watchEvents(options, countFromWire(request.afterNumber, 'after_number'), context),
+      watchEvents(countFromWire(request.afterNumber, 'after_number'), context),
 
     listFailures: look('listFailures', (request) => {
       const runner = optionalName(request.runner, 'runner');

@@ -55,7 +55,7 @@ async function pair(t: ExecutionContext) {
   const addresses = new Map<string, string>();
   const a = await serveAdmin(t, 'a', addresses);
   const b = await serveAdmin(t, 'b', addresses);
-  return { a, b };
+  return { a, b, addresses };
 }
 
 test('the leader sends the events after a number, then each newly committed one', async (t) => {
@@ -121,6 +121,30 @@ test('after a broken stream the leader is asked again, from the last event on', 
   lead(a, undefined);
   lead(a, 'a', [1, 2, 3]);
   await seen.shows('a', 1, 2, 3);
+});
+
+test('the watchers of a follower share one stream of the leader, and each starts at its own number', async (t) => {
+  const { a, b, addresses } = await pair(t);
+  const { watch: watchChanges } = a.changes;
+  let sources = 0;
+  a.changes.watch = (signal) => {
+    sources += 1;
+    return watchChanges(signal);
+  };
+  lead(a, 'a', [1, 2]);
+  lead(b, 'a');
+  const first = watch(t, b, 1n);
+  await first.shows('a', 2);
+  // From now on a second stream could not be opened.
+  addresses.delete('a');
+  const second = watch(t, b);
+  await second.shows('a', 1, 2);
+  await watch(t, a).shows('a', 1, 2);
+  first.leave();
+  await first.ended;
+  lead(a, 'a', [1, 2, 3]);
+  await second.shows('a', 1, 2, 3);
+  t.is(sources, 1);
 });
 
 test('a relayed watch is never relayed again', async (t) => {
