@@ -26,6 +26,10 @@ export class Watchers implements ChangeSignal {
     this.#wake();
   }
 
+  count(): number {
+    return this.#changes;
+  }
+
   async *watch(signal: AbortSignal): AsyncGenerator<void, void, undefined> {
     const wake = () => this.#wake();
     signal.addEventListener('abort', wake);

@@ -1,8 +1,8 @@
 // Tests connections that are reset right after the handshake. The system no longer knows their address, so the server
 // could confuse them with each other.
-import { connect as connectPlain, type Socket } from 'node:net';
+import { connect as connectPlain } from 'node:net';
 import { connect } from 'node:tls';
-import { openEdge } from '@koi/lib/server/edge';
+import { type EdgeOptions, openEdge } from '@koi/lib/server/edge';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { TlsReload } from '@koi/lib/tls/tls-reload';
 import test from 'ava';
@@ -14,7 +14,7 @@ test('a connection that was reset is dropped, and the others keep their addresse
   const tls = new TlsReload({ files: pki.tlsOf('a'), cluster: CLUSTER, clock, log });
   const taken: (string | undefined)[] = [];
   const refusals = new RefusalLog(clock, log);
-  const take = ({ remoteAddress }: Socket) => void taken.push(remoteAddress);
+  const take: EdgeOptions['take'] = (_connection, caller) => void taken.push(caller instanceof Error ? undefined : caller.address);
   const edge = await openEdge('127.0.0.1:0', { tls, clock, refusals, take });
   const { port } = edge;
   t.teardown(async () => {

@@ -2,6 +2,7 @@
 // versions of both are exact, and grpc-internals.test.ts fails if an upgrade changes any of this.
 import type { Http2Server, IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import {
   Channel,
   ChannelCredentials,
@@ -109,7 +110,7 @@ export interface ArrivingCall {
  */
 export function injectScreened(
   server: Server,
-  socket: Socket,
+  socket: Duplex,
   screen: (call: ArrivingCall) => void,
 ): () => void {
   // Node's own limit would close the connection of a program that cancels 34 watches a second.

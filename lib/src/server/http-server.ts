@@ -80,9 +80,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
     const wait = rate.wait(now);
     rate.charge(1, now);
     if (wait > 0) await delay(wait);
-    return new Promise((resolve) => {
-      if (!reads.add(from, () => resolve(true))) resolve(false);
-    });
+    return reads.turn(from);
   }
 
   async function replyTo(request: IncomingMessage): Promise<Reply> {

@@ -28,6 +28,13 @@ export class ReadQueue {
     return true;
   }
 
+  /** Like `add`, but resolves when the read may start. */
+  turn(caller: string): Promise<boolean> {
+    return new Promise((resolve) => {
+      if (!this.add(caller, () => resolve(true))) resolve(false);
+    });
+  }
+
   /** Forgets a read if it still waits. */
   remove(caller: string, start: () => void): void {
     const own = this.#waiting.get(caller);

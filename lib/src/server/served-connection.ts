@@ -1,6 +1,6 @@
 // Serves one connection that the edge has accepted. Each connection has a grpc-js server of its own, so its calls
 // know their caller without looking it up, and it can be shut down alone.
-import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import { Server } from '@grpc/grpc-js';
 import { KoiError, koiError } from '../rpc/errors.ts';
 import { type ArrivingCall, createHandler, injectScreened } from '../rpc/grpc-internals.ts';
@@ -35,7 +35,7 @@ export interface ServedConnection {
 
 /** A `KoiError` as the caller is the reason for refusing the connection. */
 export function serveConnection(
-  socket: Socket,
+  socket: Duplex,
   caller: Caller | KoiError,
   serving: Serving,
 ): ServedConnection {
@@ -54,7 +54,7 @@ export function serveConnection(
 }
 
 /** Answers the first calls with the reason, and closes the connection. */
-function refuseConnection(socket: Socket, reason: KoiError): ServedConnection {
+function refuseConnection(socket: Duplex, reason: KoiError): ServedConnection {
   const goAway = injectScreened(new Server(SERVER_OPTIONS), socket, (call) => {
     call.refuse(statusOf(reason));
     goAway();

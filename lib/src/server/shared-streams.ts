@@ -1,6 +1,10 @@
 // Lets any number of watchers share one source of values. A slow watcher skips values, and delays no other.
 import { setImmediate } from 'node:timers/promises';
 import { asError } from '../base/caught-error.ts';
+import type { Duration } from '../base/time.ts';
+
+/** So few watchers cost little, and get each step of a command. */
+const FEW = 3;
 
 /** The watchers that are woken in a row. Then heartbeats get their turn. */
 const WOKEN_IN_ROW_MAX = 16;
@@ -8,7 +12,8 @@ const WOKEN_IN_ROW_MAX = 16;
 /** What a source knows about its watchers. `signal` is aborted when the last one has left. */
 export interface Audience {
   readonly signal: AbortSignal;
-  size(): number;
+  /** How long to collect changes before the next value: some time for each watcher beyond a few, up to a limit. */
+  pause(each: Duration, limit: Duration): Duration;
 }
 
 type Source<Value> = (audience: Audience) => AsyncIterable<Value>;
@@ -60,7 +65,8 @@ export class SharedStreams<Value extends object> {
 
   async #run(key: string, shared: Shared<Value>, source: Source<Value>): Promise<void> {
     try {
-      const audience = { signal: shared.over.signal, size: () => shared.watchers.size };
+      const audience: Audience = {
+signal: shared.over.signal, pause: (each, limit) => Math.min(each * Math.max(0, shared.watchers.size - FEW), limit) };
       for await (const value of source(audience)) {
         shared.latest = value;
         await wakeAll(shared);
@@ -80,7 +86,7 @@ export class SharedStreams<Value extends object> {
 
 async function wakeAll({ watchers }: Shared<unknown>): Promise<void> {
   for (const [index, watcher] of [...watchers].entries()) {
-    if (index % WOKEN_IN_ROW_MAX === 0) await setImmediate();
+    if (index > 0 && index % WOKEN_IN_ROW_MAX === 0) await setImmediate();
     watcher.wake();
   }
 }

@@ -10,7 +10,7 @@ import type { Elector } from '../../core/elector.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
 import { type Freshness, shareAnswer } from './shared-answers.ts';
 
-/** The shortest time between two views. */
+/** The shortest time between two views for many watchers. */
 const PAUSE: Duration = 50;
 
 /** How long details are collected: for each watcher, and at most. */
@@ -29,15 +29,18 @@ export function createClusterWatch(
   }));
   const streams = new SharedStreams<ReturnType<typeof present>>();
 
-  async function* views({ signal, size }: Audience) {
+  async function* views({ signal, pause }: Audience) {
     let sent = { at: LONG_AGO, roles: '', change: -1 };
     for await (const _change of changes.watch(signal)) {
       if (changes.count() === sent.change) continue;
-      const due = sent.at + Math.min(COLLECTED_PER_WATCHER * size(), COLLECTED_MAX);
+      const due = sent.at + pause(COLLECTED_PER_WATCHER, COLLECTED_MAX);
       while (clock.now() < due && roles() === sent.roles) await delay(PAUSE);
       sent = { at: clock.now(), roles: roles(), change: changes.count() };
       yield present();
-      await delay(PAUSE);
+      // The view of a large cluster is dear even for one watcher, so the rest is at least as long as the work.
+      const worked = Math.min(clock.now() - sent.at, 2 * PAUSE);
+      const rest = Math.max(worked, pause(COLLECTED_PER_WATCHER, PAUSE));
+      if (rest > 0) await delay(rest);
     }
   }
 

@@ -162,6 +162,7 @@ function shareEvents<Event extends { readonly number: number | bigint }>(
   };
 }
 
-function collect({ size }: Audience): Promise<void> {
-  return delay(Math.min(COLLECTED_PER_WATCHER * size(), COLLECTED_MAX));
+async function collect({ pause }: Audience): Promise<void> {
+  const time = pause(COLLECTED_PER_WATCHER, COLLECTED_MAX);
+  if (time > 0) await delay(time);
 }
