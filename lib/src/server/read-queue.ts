@@ -5,7 +5,7 @@ import { setTimeout as delay, setImmediate } from 'node:timers/promises';
 import type { Duration } from '../base/time.ts';
 import { READS_WAITING_MAX, READS_WORK_MAX } from '../rpc/limits.ts';
 
-/** The longest rest. A longer turn was hardly the work of a read: the process stood still. */
+/** The longest rest. A longer turn was hardly the work of one read. */
 const REST_MAX: Duration = 100;
 
 export const TOO_MANY_READS = `${READS_WAITING_MAX} reads of all callers are waiting: ask less often`;
@@ -49,21 +49,27 @@ export class ReadQueue {
       const [start = () => {}] = own;
       this.remove(caller, start);
       if (this.#waiting.delete(caller)) this.#waiting.set(caller, own);
-      const startedAt = performance.now();
+      const startedAt = cpuTime();
       start();
       await setImmediate();
-      this.#worked += performance.now() - startedAt;
+      this.#worked += cpuTime() - startedAt;
       if (this.#worked >= READS_WORK_MAX) await this.#rest();
     }
     this.#isRunning = false;
   }
 
   async #rest(): Promise<void> {
-    const before = performance.eventLoopUtilization();
+    const before = cpuTime();
     await delay(Math.min(this.#worked, REST_MAX));
     this.#worked = 0;
     // Relayed answers and the reads of other listeners may have filled the rest, so that time is made up for.
-    const { active } = performance.eventLoopUtilization(before);
+    const active = cpuTime() - before;
     if (active >= 1) await delay(Math.min(2 * active, REST_MAX));
   }
+}
+
+/** The CPU time of this process. By the clock, reads on a busy host would also rest for the work of other programs. */
+function cpuTime(): Duration {
+  const { user, system } = process.cpuUsage();
+  return (user + system) / 1_000;
 }
