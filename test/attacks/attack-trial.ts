@@ -84,18 +84,23 @@ function pinHosts(cluster: TestCluster, attacked: string): void {
 
 /**
  * Raises the priority of a process, but not of its children, so that other work on this machine does not
- * disturb the measurement. Without root nothing changes.
+ * disturb the measurement. It is that of an elector: with less, the daemons of other clusters would come first.
+ * Without root nothing changes.
  */
 function prefer(id: number): void {
-  const parameters = ['--all-tasks', '--reset-on-fork', '--rr', '--pid', '1', String(id)];
+  const parameters = ['--all-tasks', '--reset-on-fork', '--rr', '--pid', '4', String(id)];
   spawnSync('chrt', parameters, { stdio: 'ignore' });
 }
 
-/** Attacks the leader. If the name is `undefined`, there is no attack, for comparison. */
+/**
+ * Attacks the leader. If the name is `undefined`, there is no attack, for comparison. `onStart` is called after the
+ * preparations, which can block this process for longer than an elector waits for a handshake.
+ */
 export async function runAttack(
   cluster: TestCluster,
   name: AttackName | undefined,
   lasts: Duration,
+  onStart = () => {},
 ): Promise<Cost> {
   const { pki } = cluster;
   if (pki === undefined) throw new Error('a cluster without certificates is not attacked');
@@ -107,6 +112,7 @@ export async function runAttack(
   const since = Date.now();
   try {
     probe.begin();
+    onStart();
     const counts = await runProgram(name, {
       cluster: cluster.name,
       target: { host, port: Number(port), localAddress: ATTACKER },

@@ -28,8 +28,10 @@ for (const name of ATTACKS) {
   test.serial(`${name}: no lease or answer is lost, and an administrator is served`, async (t) => {
     const before = await cluster.untilSettled();
     const asked = { lasting: true, answers: 0 };
-    const asking = askAgainAndAgain(before.leader, asked);
-    const cost = await runAttack(cluster, name, LASTS);
+    let asking = Promise.resolve();
+    const cost = await runAttack(cluster, name, LASTS, () => {
+      asking = askAgainAndAgain(before.leader, asked);
+    });
     asked.lasting = false;
     await asking;
     t.is(cost.leaderChanges, 0, cost.leaderChanges === 0 ? '' : cluster.tell());

@@ -14,7 +14,8 @@ test('a connection that was reset is dropped, and the others keep their addresse
   const tls = new TlsReload({ files: pki.tlsOf('a'), cluster: CLUSTER, clock, log });
   const taken: (string | undefined)[] = [];
   const refusals = new RefusalLog(clock, log);
-  const take: EdgeOptions['take'] = (_connection, caller) => void taken.push(caller instanceof Error ? undefined : caller.address);
+  const take: EdgeOptions['take'] = (_connection, caller) =>
+    void taken.push(caller instanceof Error ? undefined : caller.address);
   const edge = await openEdge('127.0.0.1:0', { tls, clock, refusals, take });
   const { port } = edge;
   t.teardown(async () => {

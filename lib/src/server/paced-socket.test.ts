@@ -8,7 +8,13 @@ import { paceSocket } from './paced-socket.ts';
 test('after the first piece, each further one and the end take a turn', async (t) => {
   const [client, socket] = duplexPair();
   let giveTurn = (_: unknown) => {};
-  const paced = paceSocket(socket, () => new Promise((resolve) => { giveTurn = resolve; }));
+  const paced = paceSocket(
+    socket,
+    () =>
+      new Promise((resolve) => {
+        giveTurn = resolve;
+      }),
+  );
   const read: Buffer[] = [];
   paced.on('data', (bytes: Buffer) => read.push(bytes));
   const sent = Buffer.alloc(3 * PIECE, 'seven b');

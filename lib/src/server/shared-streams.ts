@@ -66,7 +66,9 @@ export class SharedStreams<Value extends object> {
   async #run(key: string, shared: Shared<Value>, source: Source<Value>): Promise<void> {
     try {
       const audience: Audience = {
-signal: shared.over.signal, pause: (each, limit) => Math.min(each * Math.max(0, shared.watchers.size - FEW), limit) };
+        signal: shared.over.signal,
+        pause: (each, limit) => Math.min(each * Math.max(0, shared.watchers.size - FEW), limit),
+      };
       for await (const value of source(audience)) {
         shared.latest = value;
         await wakeAll(shared);
