@@ -99,7 +99,7 @@ async function switchOver(cluster: TestCluster, watchers: readonly Watcher[]) {
   return { cpu, late: Math.round(worst(seenAt) - chosenAt) };
 }
 
-/** Only notes when each message arrives. Decoding those of all watchers in one process would make the last ones late. */
+/** Only notes when each message arrives. Decoding all of them in one process would make the last ones late. */
 async function openWatcher(cluster: TestCluster, elector: string, number: number) {
   const { pki } = cluster;
   if (pki === undefined) throw new Error('the cluster has no certificates');
