@@ -10,6 +10,7 @@ import { unescape as decoded } from 'node:querystring';
 import { json } from 'node:stream/consumers';
 import { getCACertificates } from 'node:tls';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { chatText, ENTITIES, LOOKALIKES } from './io/notify/chat-text.ts';
 import type { Notice } from './io/notify/notice.ts';
 
 const PART_MAX = 250;
@@ -85,7 +86,8 @@ async function post(): Promise<http.IncomingMessage> {
     `${origin}${pathname}${search}`,
     options,
   );
-  request.end(JSON.stringify(hostname === TEXT_ONLY ? { text: notice.text } : notice));
+  const body = hostname === TEXT_ONLY ? { text: chatText(notice.text, LOOKALIKES) } : { ...notice, text: chatText(notice.text, ENTITIES) };
+  request.end(JSON.stringify(body));
   const [response] = await once(request, 'response');
   return response;
 }

@@ -6,13 +6,14 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
+import { chatText, LOOKALIKES } from './chat-text.ts';
 import { Courier } from './courier.ts';
 import { deliver } from './delivery.ts';
 import { notice } from './notice.ts';
 import { openReceiver } from './receiver.fixture.ts';
 
-const noticeOf = (number: number) =>
-  notice('test', 'hello', { number, at: 0, epoch: 0, subject: 'a', rule: 'test' }, 'shop');
+const noticeOf = (number: number, text = 'hello') =>
+  notice('test', text, { number, at: 0, epoch: 0, subject: 'a', rule: 'test' }, 'shop');
 
 async function serve(t: ExecutionContext, listener: RequestListener): Promise<string> {
   const server = createServer(listener).listen(0, '127.0.0.1');
@@ -34,6 +35,18 @@ test.serial('a new notification waits for an earlier one, and ends its pause', a
     receiver.notices.map(({ number }) => number),
     [1, 1, 2],
   );
+});
+
+test.serial('a chat server gets one line without mentions, links or HTML', async (t) => {
+  const receiver = await openReceiver();
+  t.teardown(receiver.close);
+  const quoted = '<!here> &lt;\r\n@channel @**all** x@everyone ![a](b) pg@main @@read_only';
+  await deliver(noticeOf(1, quoted), { kind: 'webhook', url: receiver.url });
+  t.is(
+    receiver.notices[0]?.text.replaceAll('\u200b', '|'),
+    'shop: &lt;!here&gt; &amp;lt; @|channel @|**all** x@|everyone ![a]|(b) pg@main @@read_only',
+  );
+  t.is(chatText('<users/all> & more', LOOKALIKES), '‹users/all› & more');
 });
 
 test.serial("a URL's password is sent, and no secret of it is shown", async (t) => {

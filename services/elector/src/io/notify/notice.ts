@@ -82,7 +82,8 @@ export function notice(
   const { number, at, epoch, subject, rule, group } = event;
   const time = new Date(at).toISOString();
   const scope = group === undefined ? cluster : `${cluster}, group ${group}`;
-  const text = `${scope}: ${sentence}`;
+  // A second line could be the header of a mail, and no environment variable can hold a NUL.
+  const text = `${scope}: ${sentence}`.replaceAll(/[\p{Cc}\p{Zl}\p{Zp}]+/gu, ' ');
   return { text, kind, cluster, number, time, epoch, subject, rule, ...(group && { group }) };
 }
 
