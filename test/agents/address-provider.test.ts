@@ -305,6 +305,7 @@ test('the alarms are true: if the API refuses a host, its takeover does not move
   t.is(host.promote().code, 0);
   await host.untilReport(/^check provider failed .*401 expired/m);
   await host.untilReport(/^check provider-routes failed .*401 expired/m);
+  await host.untilReport(/^prevents provider-routes move$/m);
   t.not(host.calls('take').length, 0);
   t.is(host.owner, 'the old master');
 });

@@ -2,6 +2,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { Charter } from '../facts/charter.ts';
 import type { ElectorOptions } from '../facts/options.ts';
+import type { Peers } from '../leadership/peers.ts';
 import type { Roster } from './roster.ts';
 
 export interface RuleInput {
@@ -9,6 +10,8 @@ export interface RuleInput {
   readonly roster: Roster;
   readonly options: ElectorOptions;
   readonly now: Instant;
+  /** What the electors have told of their hosts. No election depends on it. */
+  readonly peers?: Peers;
   /** M10: the hosts that rest after repeated declines, with their reasons. Only an election has them, and no order. */
   readonly resting?: ReadonlyMap<string, string> | undefined;
 }

@@ -1,7 +1,9 @@
 // M15: why a master that serves its clients should not hand them over to a runner. A failover asks none of this.
 import type { Report } from '@koi/lib/protocol/report';
 import { checksAgainst, describeFailedChecks } from './failed-checks.ts';
+import { listenerFailureOf } from './listener-failure.ts';
 import type { RuleInput } from './rule-input.ts';
+import { missedServices } from './service-differences.ts';
 import { slownessOf } from './successor-time.ts';
 
 export interface Objection {
@@ -23,7 +25,9 @@ export function objectionTo(runner: string, input: RuleInput): Objection | undef
     ),
   ]);
   if (failure !== undefined) return { flaw: 'would not serve the clients', text: failure };
-  const stay = describeFailedChecks(charter.master ?? '', checksAgainst('move', master));
+  const missed = report === undefined ? [] : missedServices(report, master);
+  if (missed.length > 0) return { flaw: 'would not serve the clients', text: `${runner} lacks ${missed.join(', ')}` };
+  const stay = describeFailedChecks(charter.master ?? '', checksAgainst('move', master)) ?? listenerFailureOf(runner, input);
   if (stay !== undefined) return { flaw: 'would not get the clients', text: stay };
   const slowness = slownessOf(runner, input);
   return slowness === undefined ? undefined : { flaw: 'is too slow', text: slowness };

@@ -21,7 +21,7 @@ interface KeeperDependencies {
   readonly roster: Pick<MastershipDependencies['roster'], 'get' | 'heard'>;
   readonly replication: Pick<MastershipDependencies['replication'], 'draft' | 'committed'>;
   readonly timeline: Pick<MastershipDependencies['timeline'], 'propose' | 'note'>;
-  readonly peers: MastershipDependencies['peers'];
+  readonly peers: Pick<MastershipDependencies['peers'], 'hearsMajority'>;
 }
 
 export class InSyncKeeper {

@@ -103,8 +103,8 @@ export class MasterSelection {
 
   /** The rules decide by this: the newest charter, committed or not, and the runners' reports. */
   ruleInput(now: Instant): RuleInput {
-    const { options, roster } = this.#dependencies;
-    return { charter: this.#replication.draft, roster, options, now };
+    const { options, roster, peers } = this.#dependencies;
+    return { charter: this.#replication.draft, roster, options, peers, now };
   }
 
   obstacleInput(now: Instant): ObstacleInput {

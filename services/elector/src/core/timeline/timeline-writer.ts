@@ -18,6 +18,7 @@ import type { Outputs } from '../facts/effect.ts';
 import type { ElectorOptions } from '../facts/options.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { ElectorView } from '../facts/view.ts';
+import type { Peers } from '../leadership/peers.ts';
 import { surplusOf } from './repeated-events.ts';
 
 /** How long a change waits for another commit before it gets its own. */
@@ -34,7 +35,7 @@ export interface MastershipDependencies {
   readonly options: ElectorOptions;
   readonly outputs: Outputs;
   readonly roster: Roster;
-  readonly peers: { hearsMajority(now: Instant): boolean };
+  readonly peers: Peers;
   readonly replication: CharterBook;
   /** The group of services. Absent for the services in no group. */
   readonly group?: string;

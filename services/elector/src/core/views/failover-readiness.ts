@@ -4,6 +4,7 @@
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
+import { listenerFailureOf } from '../choice/listener-failure.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
@@ -13,7 +14,6 @@ import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
 import { mayHold } from '../mastership/assignments.ts';
-import { listenerFailureOf } from './load-balancers.ts';
 import {
   failedCheckOn,
   mainOf,

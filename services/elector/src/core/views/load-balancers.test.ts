@@ -1,5 +1,6 @@
 // Tests what the condition of the electors' hosts means for READY: their listeners for HTTP, and their disks.
 import type { Report } from '@koi/lib/protocol/report';
+import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import type { HostCondition } from '../facts/host-condition.ts';
 import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
@@ -67,4 +68,23 @@ test('the last words of an elector that has left the list do not count', (t) => 
 test('BLOCKED: an elector that the next election needs could not store its vote', (t) => {
   const [blocked] = viewWith({}, { diskProblem: 'its disk is full' });
   t.regex(blocked, /^1 of 3 electors would be left and 2 are needed: .*b: its disk is full$/);
+});
+
+test('M15: a switchover needs --force if load balancers would miss the host, or it lacks the address', (t) => {
+  const answer = (told: Told, a: Partial<Report>, force = false) => {
+    const { driver, now } = new RunningCluster({ a, b: {} }, { master: 'a', masterSession: 'session-a' });
+    const well = { ...PUBLIC, httpProblem: '', diskProblem: '' };
+    driver.step({ kind: 'condition', condition: well }, now);
+    const condition = { ...well, ...told };
+    driver.hear('b', { kind: 'heartbeat', leading: false, term: 0, round: 1, condition }, now);
+    driver.order({ kind: 'promote', runner: 'b', force }, now);
+    const refusal = driver.answered();
+    return refusal?.kind === 'refuse' ? refusal.text : '';
+  };
+  const services = [serviceReportOf('address', { state: 'promoted' })];
+  t.is(answer({}, {}), '');
+  t.regex(answer(UNBOUND, {}), /^b would not get the clients: load balancers get no answer/);
+  t.regex(answer({}, { services }), /^b would not serve the clients: b lacks address/);
+  t.is(answer({}, { services, differs: ['address'] }), '');
+  t.is(answer(UNBOUND, { services }, true), '');
 });

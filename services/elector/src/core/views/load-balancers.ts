@@ -1,29 +1,10 @@
 // Finds the hosts that would not answer load balancers as master, although other hosts do. Load balancers may ask
 // any elector about any host, so a host without a listener only gets a warning.
+import { describeNoAnswer } from '../choice/listener-failure.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** The entry of `runner.differs` by which a host has no listener on purpose. */
 const MEANT = 'http';
-
-/** Why the listener that is set on this host does not answer, as the master's does. Undefined if nothing is wrong. */
-export function listenerFailureOf(name: string, source: ViewSource): string | undefined {
-  const { peers, charter, now } = source;
-  const master = peers.conditionOf(charter?.master ?? '');
-  const own = peers.conditionOf(name);
-  if (master === undefined || master.http === 'unset' || master.httpProblem !== '')
-    return undefined;
-  if (own === undefined || own.http === 'unset') return undefined;
-  const peer = peers.find(name);
-  const isSilent = peer !== undefined && !peers.heard(peer, now);
-  // Too few electors are a reason of their own. Only a listener for other hosts makes this one more.
-  const silence = isSilent && own.http === 'network' ? 'its koi-elector is not heard' : '';
-  const cause = silence || own.httpProblem;
-  return cause === '' ? undefined : describeFailure(name, cause);
-}
-
-function describeFailure(host: string, cause: string): string {
-  return `load balancers get no answer from ${host}: ${cause}`;
-}
 
 export function listenerWarnings(source: ViewSource): readonly string[] {
   return [...failedListeners(source), ...missingListeners(source)];
@@ -35,7 +16,7 @@ function failedListeners({ roster, peers, options, now }: ViewSource): readonly 
     const peer = peers.find(name);
     const isSilent = peer !== undefined && !peers.heard(peer, now);
     const problem = peers.conditionOf(name)?.httpProblem;
-    return problem && !isSilent ? describeFailure(name, problem) : [];
+    return problem && !isSilent ? describeNoAnswer(name, problem) : [];
   });
   const ofRunners = roster
     .all()
