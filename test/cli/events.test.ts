@@ -50,7 +50,7 @@ const FAILOVER = {
   events: [8n, 9n, 10n],
 };
 
-const GROUP = `failover from a to b (epoch 2): no master for 2.7 s
+const GROUP = `failover from a to b (epoch 2): no master for at least 2.7 s
 ├─ detected  22:14:20.005          a failed or fell silent
 ├─ demoted   22:14:22.685  +2.7 s  all services of a are demoted
 ├─ decided   22:14:22.690  +5 ms   b is chosen
@@ -117,9 +117,9 @@ test('summaries distinguish switchovers and unfinished failovers', async (t) => 
   const { out } = await koiAdmin(['events', '--failovers', '--elector', address]);
   const heads = out.split('\n').filter((line) => /^\w/.test(line));
   t.deepEqual(heads, [
-    'switchover from a to b (epoch 2): no master for 2.7 s',
+    'switchover from a to b (epoch 2): no master for at least 2.7 s',
     'failover from a to b (epoch 3): not over yet',
-    'interruption of a, whose primary was only suspended (epoch 2): no master for 2.7 s',
+    'interruption of a, whose primary was only suspended (epoch 2): no master for at least 2.7 s',
   ]);
   t.regex(out, /asked {5}22:14:20.005 {10}requested by an administrator\n/);
 });

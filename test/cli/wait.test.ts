@@ -77,7 +77,7 @@ test('promote --wait shows each step, and how long there was no master', async (
   fake.happenings.write({ leader: 'a', events: [{ number: 9n }] });
   t.deepEqual(await run.result, {
     exit: 0,
-    out: 'promoting b (revision 12)\nb is master (epoch 3)\nthere was no master for 310 ms\n',
+    out: 'promoting b (revision 12)\nb is master (epoch 3)\nthere was no master for at least 310 ms\n',
     err: 'a demotes web\nb promotes web\nwaiting for the record of how long there was no master\n',
   });
 });
@@ -97,7 +97,7 @@ test('an accepted change does not fail if its elector is away for a moment', asy
   fake.happenings.write({ leader: 'a' });
   t.like(await run.result, {
     exit: 0,
-    out: 'promoting b (revision 12)\nb is master (epoch 3)\nthere was no master for 310 ms\n',
+    out: 'promoting b (revision 12)\nb is master (epoch 3)\nthere was no master for at least 310 ms\n',
   });
 });
 
@@ -225,7 +225,7 @@ test('when its elector dies, it continues with another one', async (t) => {
   t.is(exit, 0);
   t.is(
     out,
-    'stopping a (revision 12)\n' + 'a is stopped, b is master\nthere was no master for 310 ms\n',
+    'stopping a (revision 12)\n' + 'a is stopped, b is master\nthere was no master for at least 310 ms\n',
   );
   t.is(err, 'a demotes web\na: the connection broke; asking another elector\na answers now\n');
 });

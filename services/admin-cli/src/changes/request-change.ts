@@ -162,7 +162,7 @@ async function showGap(session: CommandRun, epoch: bigint, live: LiveLine, ended
     // While the leader changes no elector may be able to answer. The new leader sends another event.
     const asked = await askElector(session, 'listEvents', {}, { signal }).catch(() => undefined);
     const gap = asked?.failovers.find((failover) => failover.epoch === epoch)?.gap;
-    if (gap !== undefined) return live.finish(`there was no master for ${writeAge(gap)}`);
+    if (gap !== undefined) return live.finish(`there was no master for at least ${writeAge(gap)}`);
     live.show('waiting for the record of how long there was no master');
   }
 }

@@ -133,7 +133,7 @@ function failoverBlocks(failover: Failover): Page {
   const lasted =
     gap === undefined
       ? span(to === '' ? 'nobody is master' : 'not over yet', 'warning')
-      : span(`no master for ${writeAge(gap)}`, planned ? 'plain' : 'warning');
+      : span(`no master for at least ${writeAge(gap)}`, planned ? 'plain' : 'warning');
   const rows = phases(failover);
   if (margin !== '') rows.push({ cells: ['margin', '', '', margin] });
   const what = resumed

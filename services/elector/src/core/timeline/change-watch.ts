@@ -170,6 +170,8 @@ export class ChangeWatch {
       const since = failure.lostLease && { silence };
       this.#dependencies.timeline.note({ ...failureNote(name, failure), ...since }, now);
       if (failure.service !== '' && told.stage !== CHANGE.failed) told.failed = true;
+      // If it stays master, that is recorded again. Otherwise its next change would count from this failure.
+      if (failure.service !== '' && told.stage === CHANGE.master) told.stage = undefined;
     }
   }
 

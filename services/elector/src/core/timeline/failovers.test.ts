@@ -6,6 +6,7 @@ import test from 'ava';
 import type { Decision } from '../facts/charter.ts';
 import type { EventRule } from '../facts/rule-names.ts';
 import type { FailoverView } from '../facts/view.ts';
+import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
 import { failovers } from './failovers.ts';
 
 /** The time, the rule, the subject, the current epoch, and the lost lease if the event has one. */
@@ -395,4 +396,39 @@ test("an outage counts from the master's last sign of life, or from the end of i
     const dated = events.map((one) => (one.at === 20_000 ? { ...one, silence: 8_000 } : one));
     t.is(failovers(dated, 'c').at(-1)?.gap, 9_500);
   }
+});
+
+const SWITCHOVER: readonly Line[] = [
+  [470_000, 'promote', 'c', 1],
+  [480_000, 'live', 'b', 1],
+  [482_000, 'target', 'c', 2],
+  [483_000, 'promoted', 'c', 2],
+];
+
+for (const [trouble, back] of [['not-heard', 'promoted'], ['failed', 'promoted'], ['stopped', 'master']] as const) {
+  test(`${trouble} and then ${back} is no part of a later switchover`, (t) => {
+    const events = listed([[0, 'only-one', 'b', 1], [100, trouble, 'b', 1], [900, back, 'b', 1], ...SWITCHOVER]);
+    t.like(failovers(events, 'c').at(-1), { planned: true, detectedAt: 470_000, gap: 3_000 });
+  });
+}
+
+test('silence in maintenance is no time without a master', (t) => {
+  const events = listed([
+    ...BEGUN,
+    [10_000, 'maintenance', '', 1],
+    [20_000, 'not-heard', 'b', 1],
+    [90_000, 'maintenance', '', 1],
+    [92_000, 'only-one', 'c', 2],
+    [93_000, 'promoted', 'c', 2],
+  ]);
+  t.is(failovers(events, 'c').at(-1)?.gap, 3_000);
+});
+
+test('a failure that the master outlasts starts no failover', (t) => {
+  const cluster = new RunningCluster({ s: {} });
+  const failures = [{ at: 1, service: 'gone', action: 'stop', text: 'it ended with 1' }];
+  cluster.run(6_000, { r: { failures }, s: {} });
+  const { decisions } = cluster.view;
+  t.true(decisions.some(({ rule }) => rule === 'failed'));
+  t.deepEqual(failovers(decisions, 'r'), []);
 });

@@ -13,6 +13,9 @@ const ENDINGS: readonly EventRule[] = ['released', 'counted-out', 'confirmed-dow
 /** Changes that show that a master is lost. */
 const LOSSES: readonly EventRule[] = [CHANGE.notHeard, CHANGE.failed, CHANGE.stopped];
 
+/** The states of a master that has stopped serving clients in a planned change. */
+const LEAVINGS: readonly EventRule[] = [CHANGE.standby, CHANGE.live, CHANGE.stopped];
+
 /** Events that belong to a current failover, whatever their subject. */
 const COMPANIONS: readonly EventRule[] = [
   'leader',
@@ -75,10 +78,7 @@ export function failovers(
     if (isChoice(event)) {
       choose(event);
     } else if (rule === CHANGE.promoted) {
-      const draft = found.findLast((one) => one.epoch === event.epoch && one.to === subject);
-      if (draft === undefined || draft.promotedAt !== undefined) return;
-      draft.events.push(event.number);
-      draft.promotedAt = event.at;
+      complete(event);
     } else if (rule === CHANGE.leaseLost) {
       addMargin(event);
     } else if (ENDINGS.includes(rule)) {
@@ -91,9 +91,8 @@ export function failovers(
     } else if ((isOrder || rule === 'demote') && (holder ?? open) !== undefined) {
       begin(event, true);
     } else if (callsOff(event)) {
-      found.pop();
-      open = undefined;
-    } else if (open?.planned && isHolder && rule === CHANGE.standby) {
+      dropOpen();
+    } else if (open?.planned && isHolder && LEAVINGS.includes(rule)) {
       if (open.demotedAt === undefined) open.leftAt ??= event.at;
     } else if (open !== undefined && COMPANIONS.includes(rule)) {
       open.events.push(event.number);
@@ -102,6 +101,20 @@ export function failovers(
       const draft = begin(event, rule === CHANGE.stopped);
       if (event.silence !== undefined) draft.heardAt ??= event.at - event.silence;
     }
+  }
+
+  function complete(event: Decision): void {
+    // The master may have been silent between its choice and its promotion.
+    if (callsOff(event)) dropOpen();
+    const draft = found.findLast((one) => one.epoch === event.epoch && one.to === event.subject);
+    if (draft === undefined || draft.promotedAt !== undefined) return;
+    draft.events.push(event.number);
+    draft.promotedAt = event.at;
+  }
+
+  function dropOpen(): void {
+    if (open !== undefined) found.pop();
+    open = undefined;
   }
 
   /** Adds an event to the failover that is under way. If there is none, it begins with this event. */
@@ -129,7 +142,9 @@ export function failovers(
   /** Whether the master stays: it is heard again in time, or the administrator's order is void. */
   function callsOff({ subject, rule }: Decision): boolean {
     if (open === undefined || open.demotedAt !== undefined) return false;
-    if (!open.planned) return subject === holder && rule === CHANGE.master;
+    const [first] = open.events;
+    const isOrdered = open.planned && events.some(({ number, kind }) => number === first && kind === 'decision');
+    if (!isOrdered) return subject === holder && (rule === CHANGE.master || rule === CHANGE.promoted);
     const isVoid = GIVING_UP_RULES.includes(rule) || rule === 'elect';
     return isVoid || (subject === holder && (rule === 'start' || rule === 'promote'));
   }
@@ -166,8 +181,7 @@ export function failovers(
 
   /** Nobody knows who was master after a forgotten choice, nor how the failover before it ended. */
   function loseTrack(): void {
-    if (open !== undefined) found.pop();
-    open = undefined;
+    dropOpen();
     holder = undefined;
   }
 
@@ -180,7 +194,9 @@ export function failovers(
   }
   return found.map(({ leftAt, heardAt, ...draft }) => {
     const { detectedAt, demotedAt = detectedAt, promotedAt } = draft;
-    const began = Math.min(leftAt ?? heardAt ?? detectedAt, demotedAt);
+    // In maintenance a silent master needs no lease, and may have served all the time.
+    const maintainedAt = timeline.findLast(({ rule, at }) => rule === 'maintenance' && at <= demotedAt)?.at ?? -Infinity;
+    const began = Math.max(maintainedAt, Math.min(leftAt ?? heardAt ?? detectedAt, demotedAt));
     const gap = promotedAt === undefined ? undefined : Math.max(0, promotedAt - began);
     return { ...draft, gap, events: draft.events.sort((a, b) => a - b) };
   });

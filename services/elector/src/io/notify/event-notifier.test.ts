@@ -99,7 +99,7 @@ test('each decision is reported, and each failover when it is over, and nothing 
   await until(() => notices.length === 2);
   t.deepEqual(
     notices.toSorted((one, other) => one.number - other.number).map(({ text }) => text),
-    ['shop: c is promoted', 'shop: failover from b to c: nobody was master for 2.1 s'],
+    ['shop: c is promoted', 'shop: failover from b to c: nobody was master for at least 2.1 s'],
   );
 });
 
@@ -124,7 +124,7 @@ test('an event of a service group names the group, and counts separately', async
       ['shop, group web: b is promoted', 'web'],
       ['shop: d is promoted', undefined],
       ['shop, group web: c is promoted', 'web'],
-      ['shop, group web: failover from b to c: nobody was master for 2.1 s', 'web'],
+      ['shop, group web: failover from b to c: nobody was master for at least 2.1 s', 'web'],
     ],
   );
 });

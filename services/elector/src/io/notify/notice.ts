@@ -48,7 +48,7 @@ export function noticeOf(
   if (change === undefined) return undefined;
   const { from, planned, gap } = change;
   const what = planned ? 'switchover' : 'failover';
-  const sentence = `${what} from ${from} to ${event.subject}: nobody was master for ${describeDuration(gap)}`;
+  const sentence = `${what} from ${from} to ${event.subject}: nobody was master for at least ${describeDuration(gap)}`;
   return failoverNotice(change, sentence, event, cluster);
 }
 
