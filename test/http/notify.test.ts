@@ -69,6 +69,14 @@ test.serial(
     await untilKept();
     t.deepEqual(kinds(), [], 'a switchover is no news');
 
+    // Only its elector can tell that a witness reboots.
+    await cluster.host(master).stop('elector');
+    await sleep(9_000);
+    cluster.host(master).startDaemon('elector');
+    await cluster.untilSettled(next);
+    await untilKept();
+    t.deepEqual(kinds(), [], 'an orderly stop is no news');
+
     cluster.host(next).kill();
     await people.until(() => kinds().includes('failover') && kinds().includes('unprotected'));
     const [one = '', other = ''] = cluster.others(next);

@@ -59,6 +59,7 @@ export class ConditionWatch {
   }
 
   stop(): void {
+    this.#note({ stopping: true });
     this.#isStarted = false;
     this.#cancel();
   }

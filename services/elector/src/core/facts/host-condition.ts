@@ -12,6 +12,8 @@ export interface HostCondition {
   readonly diskProblem: string;
   /** Absent: there are none. */
   readonly deliveries?: Deliveries | undefined;
+  /** Whether the elector is shutting down in order. Absent: no. */
+  readonly stopping?: boolean | undefined;
 }
 
 /** The notifications of a leader that the charter may not have yet, by the numbers of their events. */

@@ -224,7 +224,7 @@ function checkFailureOf(
 
 /** An elector and a runner with the same name are on the same host, and die together. */
 function electorFindings(
-  { charter, options }: ViewSource,
+  { charter, options, peers }: ViewSource,
   electors: readonly ElectorView[],
 ): readonly Finding[] {
   const needed = majority(options);
@@ -244,6 +244,7 @@ function electorFindings(
   const causes = electors.flatMap(({ name, heard, problem }) => {
     if (name === host || (heard && problem === '')) return [];
     if (charter?.stopped.includes(name)) return stoppedHost(name);
+    if (!heard && peers.conditionOf(name)?.stopping) return planned(`a failover needs the vote of ${name}, which was shut down`);
     return unplanned(
       `a failover needs the vote of ${name}, which ${heard ? 'cannot vote' : 'does not answer'}`,
     );

@@ -1,5 +1,5 @@
 // Tests after which histories people hear that the protection is lost, or is back.
-import type { ServiceReport } from '@koi/lib/protocol/report';
+import type { RunnerState, ServiceReport } from '@koi/lib/protocol/report';
 import { downReportOf, reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import type { Check } from '@koi/lib/protocol/service-health';
 import test from 'ava';
@@ -115,6 +115,16 @@ const BROKEN_EVERYWHERE: Part = {
   blocked: [crashOn('b')],
   mainReason: { text: crashOn('b'), planned: false },
 };
+
+/** The cluster is not protected, and b is in this state after its last report. */
+const withB = (state: RunnerState, reported = state, services = [serviceReportOf('db')]): Part => ({
+  ...LOST,
+  runners: [...runners, { ...master, name: 'b', state, report: reportOf(1, { state: reported, services }) }],
+});
+const SHUT_DOWN = withB('disconnected', 'stopped');
+const DEAD = withB('disconnected', 'standby');
+const adding = (failure: string) => withB('standby', 'standby', [serviceReportOf('db'), serviceReportOf('redis', { failure })]);
+const PROMOTING: Part = { runners: [withShop(serviceReportOf('db', { state: 'promoting' }))] };
 
 /** Each history starts after a minute of READY. */
 const CASES: readonly (readonly [string, History, readonly string[]])[] = [
@@ -244,6 +254,15 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       'the archive works again',
     ],
   ],
+  ['a reboot', [[200, SHUT_DOWN], [200, withB('live')]], []],
+  ['a host that does not return', [[1_000, SHUT_DOWN]], [LOSS]],
+  ['a failure after a reboot', [[60, SHUT_DOWN], [40, withB('failed')]], [LOSS]],
+  ['a power cut after a reboot', [[60, SHUT_DOWN], [40, DEAD]], [LOSS]],
+  ['a loss long after a reboot', [[60, SHUT_DOWN], [40, READY], [40, withB('live')]], [LOSS]],
+  ['a new service', [[1, withB('standby')], [300, adding('')]], []],
+  ['a new service that fails', [[1, withB('standby')], [40, adding('it ended')]], [LOSS]],
+  ['an outage that is just ending', [[28, DOWN], [10, PROMOTING], [60, READY]], []],
+  ['a promotion that hangs', [[70, PROMOTING]], ['down: the master a does not run its services']],
   ['a rolling restart', [[600, RESTART]], []],
   [
     'an election',
@@ -320,4 +339,14 @@ test('after a time without a leader, only one elector says that the protection i
   t.false(reports('unprotected', 'protected', 'protected'));
   t.true(reports('protected', 'unprotected'));
   t.true(reports('protected', 'unprotected', 'protected'));
+});
+
+test('the timeline shows whether a standby catches up after planned work', (t) => {
+  const saidAfter = (...rules: readonly Decision['rule'][]) => {
+    const events = rules.map((rule, index) => eventOf(index + 2, { rule, subject: 'b' }));
+    return play([[60, withB('live')]], [eventOf(1, { rule: 'protected' }), ...events]);
+  };
+  t.deepEqual(saidAfter('promote'), []);
+  t.deepEqual(saidAfter('stopped', 'not-heard', 'live'), []);
+  t.deepEqual(saidAfter('promote', 'standby', 'not-heard', 'live'), [LOSS]);
 });

@@ -1,10 +1,13 @@
 // Decides when a trouble, or its end, has lasted long enough for people to hear of it. It has no clock and no I/O.
 // Every elector counts, so a new leader does not begin at zero.
 import type { Duration } from '@koi/lib/base/time';
+import { isComplete } from '@koi/lib/protocol/report';
+import { containedOutages } from '../../core/choice/failed-checks.ts';
 import { CHANGES_MAX, type Decision } from '../../core/facts/charter.ts';
 import type { ProtectionChange } from '../../core/facts/input.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
+import { ofGroup } from '../../core/timeline/failovers.ts';
 import {
   isAboutProtection,
   lastOf,
@@ -12,6 +15,7 @@ import {
   type Topic,
   turnOf,
 } from '../../core/timeline/protection-events.ts';
+import { PlannedWork } from './planned-work.ts';
 import { archiveOf, outageOf, protectionOf, type Standing } from './topic-states.ts';
 
 /** Planned work is no news, unless somebody has forgotten to end it. */
@@ -25,18 +29,22 @@ class Tally {
   #good: Duration = 0;
   #bad: Duration = 0;
   #notGood: Duration = 0;
+  #ending: Duration = 0;
 
-  /** Returns the state that has lasted long enough, if any. */
-  add(state: Standing['state'], elapsed: Duration, after: Duration): 'good' | 'bad' | undefined {
+  /** Returns the state that has lasted long enough, if any. `isEnding`: the trouble may be over before a message arrives. */
+  add(state: Standing['state'], elapsed: Duration, after: Duration, isEnding = false): 'good' | 'bad' | undefined {
     this.#good = state === 'good' ? this.#good + elapsed : 0;
     if (this.#good > after) {
       this.#bad = 0;
       this.#notGood = 0;
+      this.#ending = 0;
       return 'good';
     }
     if (state === 'good' || state === 'unknown') return undefined;
     this.#notGood += elapsed;
     if (state === 'bad') this.#bad += elapsed;
+    if (isEnding && this.#bad > after) this.#ending += elapsed;
+    if (isEnding && this.#bad > after && this.#ending <= after) return undefined;
     const isLong = state === 'bad' && this.#bad > after;
     return isLong || this.#notGood > Math.max(after, PLANNED_MAX) ? 'bad' : undefined;
   }
@@ -60,6 +68,8 @@ export class ProtectionJudge {
   readonly #leadership = new Tally();
   /** By topic and group. */
   readonly #tallies = new Map<string, Tally>();
+  /** By group. */
+  readonly #work = new Map<string | undefined, PlannedWork>();
 
   constructor(name: string) {
     this.#name = name;
@@ -82,8 +92,14 @@ export class ProtectionJudge {
       // A cluster that is still being set up has no outage.
       if (!isNew) standings.push([TOPICS.outage, outageOf(group)]);
       standings.push([TOPICS.archive, archiveOf(group)]);
+      const work = this.#work.get(group.name) ?? new PlannedWork();
+      this.#work.set(group.name, work);
+      const isAtWork = work.look(group, ofGroup(decisions, group.name), elapsed, after);
       return standings.map(([topic, { state, text }]) => {
-        const lasting = this.#tallyOf(topic, group.name).add(state, elapsed, after);
+        const isEnding = topic === TOPICS.outage && isPromoting(group);
+        const isExplained = topic === TOPICS.protection || isEnding || (topic === TOPICS.outage && group.target !== undefined);
+        const judged = state === 'bad' && isAtWork && isExplained ? 'planned' : state;
+        const lasting = this.#tallyOf(topic, group.name).add(judged, elapsed, after, isEnding);
         return {
           group: group.name,
           topic,
@@ -115,6 +131,13 @@ export class ProtectionJudge {
   }
 }
 
+/** Whether the master is heard, and has not brought up all its services yet. */
+function isPromoting({ runners, master }: ClusterView): boolean {
+  const { state, report } = runners.find(({ name }) => name === master) ?? {};
+  if (report === undefined || containedOutages(report).length > 0) return false;
+  return state === 'standby' || (state === 'master' && !isComplete(report.services));
+}
+
 type Wording = Pick<ProtectionChange, 'rule' | 'text'>;
 
 interface Judged {
@@ -136,7 +159,7 @@ const STILL = {
   [CHANGE.protected]: 'still protected',
   [CHANGE.unprotected]: 'still not protected',
   [CHANGE.down]: 'still down',
-  [CHANGE.archiveStuck]: 'the archive is still stuck',
+  [CHANGE.archiveStuck]: 'backups still lack data',
   [CHANGE.up]: undefined,
   [CHANGE.archiveWorks]: undefined,
 };

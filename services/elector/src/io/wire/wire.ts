@@ -117,6 +117,7 @@ const condition = w.message('condition', {
   http: { ...httpReach, fromWire: (wire: WireHttpReach) => httpReach.find(wire) ?? 'unset' },
   httpProblem: w.text,
   diskProblem: w.text,
+  stopping: w.maybe(w.flag),
   deliveries: w.maybe(w.message('deliveries', { sending: eventNumbers, sent: eventNumbers })),
 });
 

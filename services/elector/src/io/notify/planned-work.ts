@@ -1,0 +1,85 @@
+// Follows planned work in one group of services until the group is protected again. An order ends long before its
+// effects do: a rebooted host still has to start, catch up and try its checks. A failure is never part of the work.
+import type { Duration } from '@koi/lib/base/time';
+import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import type { Decision } from '../../core/facts/charter.ts';
+import { recordedStage } from '../../core/facts/last-recorded.ts';
+import { CHANGE, type EventRule } from '../../core/facts/rule-names.ts';
+import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
+
+const STARTS: readonly EventRule[] = ['promote', 'elect', 'start', 'restart', 'maintenance', CHANGE.stopped];
+
+const ENDS: readonly EventRule[] = ['counted-out', CHANGE.failed, CHANGE.leaseLost, CHANGE.protected];
+
+export class PlannedWork {
+  #isUnderWay = false;
+  #protectedFor: Duration = 0;
+  /** The number of the last event that was read. */
+  #read = 0;
+  /** The services that each host has reported last. */
+  readonly #services = new Map<string, readonly string[]>();
+
+  /** Whether planned work explains all that is amiss in this view. `events`: those of its group. */
+  look(view: ClusterView, events: readonly Decision[], elapsed: Duration, after: Duration): boolean {
+    const { mainReason, runners, master, target } = view;
+    this.#protectedFor = mainReason === undefined ? this.#protectedFor + elapsed : 0;
+    if (this.#protectedFor > after) this.#isUnderWay = false;
+    this.#readEvents(events);
+    const isAdding = this.#noteServices(runners);
+    const isShuttingDown = mainReason !== undefined && runners.some((one) => hasShutDown(one) && !one.stopped);
+    if (isAdding || isShuttingDown || mainReason?.planned) this.#start();
+    return this.#isUnderWay && (master ?? target) !== undefined && !hasFailure(view);
+  }
+
+  #start(): void {
+    this.#isUnderWay = true;
+    this.#protectedFor = 0;
+  }
+
+  /** A rebooted elector may lead before its host is ready, and knows of the work only from the timeline. */
+  #readEvents(events: readonly Decision[]): void {
+    for (const [index, { number, rule, subject }] of events.entries()) {
+      if (number <= this.#read) continue;
+      this.#read = number;
+      const isLost = rule === CHANGE.notHeard && recordedStage(events.slice(0, index), subject)?.stage !== CHANGE.stopped;
+      if (STARTS.includes(rule)) this.#start();
+      else if (isLost || ENDS.includes(rule)) this.#isUnderWay = false;
+    }
+  }
+
+  /** Returns whether a host has got a further service. */
+  #noteServices(runners: readonly RunnerView[]): boolean {
+    let isAdding = false;
+    for (const { name, report } of runners) {
+      const names = report?.services.map((service) => service.name) ?? [];
+      if (names.length === 0) continue;
+      const known = this.#services.get(name) ?? names;
+      isAdding ||= names.some((service) => !known.includes(service));
+      this.#services.set(name, names);
+    }
+    return isAdding;
+  }
+}
+
+function hasShutDown({ report }: RunnerView): boolean {
+  return report?.state === 'stopped';
+}
+
+function hasFailure({ runners, electors }: ClusterView): boolean {
+  const away = runners.filter(hasShutDown).map(({ name }) => name);
+  return (
+    runners.some((one) => !away.includes(one.name) && hasFailed(one)) ||
+    electors.some(({ name, heard, problem }) => !away.includes(name) && (!heard || problem !== ''))
+  );
+}
+
+function hasFailed({ state, report }: RunnerView): boolean {
+  if (report === undefined || state === 'disconnected' || state === 'failed') return true;
+  if (report.declined !== undefined) return true;
+  return report.services.some(({ failure, promotable, checks = [] }) => {
+    // A standby's database fails checks while it starts or is copied.
+    const isStarting = state !== 'master' && !promotable;
+    const failed = checks.filter(({ result, untried }) => result === 'failed' && !untried);
+    return failure !== '' || failed.some(({ name }) => !isStarting || name === PROBATION_CHECK);
+  });
+}
