@@ -85,3 +85,9 @@ export function describeCheck({ name, result, text, untried }: Check): string {
   const verb = { failed: 'has failed', warning: 'warns', passed: 'has passed' }[result];
   return `check ${name} ${untried ? 'is awaited' : verb}${text === '' ? '' : `: ${text}`}`;
 }
+
+/** Why a check that prevents a restart does so. Only one of them means that the service would stay down. */
+export function describeRestartHarm({ name, text }: Pick<Check, 'name' | 'text'>): string {
+  const harm = name === 'configuration-starts' ? 'would not start again' : 'must not restart now';
+  return `${harm}: ${text}`;
+}

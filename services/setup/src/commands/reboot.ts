@@ -3,7 +3,6 @@
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { checks } from '@koi/lib/protocol/wire-health';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
 import {
@@ -17,6 +16,7 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
+import { requireRestartable } from '../hosts/host-readiness.ts';
 import type { RebootMark, Step } from '../hosts/host-work.ts';
 import { isDispensable, isPaused, replicaStates } from '../hosts/replica-hosts.ts';
 import { remark } from '../hosts/setup-steps.ts';
@@ -116,16 +116,7 @@ function requireSafe(
       `type \`systemctl enable koi-${unit}\` there`,
     );
   }
-  const runners = groupsIn(cluster).flatMap((group) =>
-    group.runners.filter(({ name }) => due.some((one) => one.name === name)),
-  );
-  for (const { name, services } of runners) {
-    const check = services
-      .flatMap((service) => checks.fromWire(service.checks, 'checks'))
-      .find(({ prevents }) => prevents === 'restart');
-    if (check !== undefined)
-      throw refused(`a service on ${name} would not start again: ${check.text}`);
-  }
+  for (const { name } of due) requireRestartable(cluster, name);
 }
 
 /** The hosts that are no master come first, and this machine as late as possible: its reboot ends the command. */
@@ -157,7 +148,7 @@ function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): reado
         : (voters.find((one) => one.destination === '') ??
           voters.find((one) => one !== host) ??
           host);
-    steps.push(allReady(seen, viewer));
+    steps.push(allReady(seen, viewer, host.name));
     for (const group of rolesOf(host)) {
       const target = successorIn(group) ?? group.able.find((name) => name !== group.master);
       if (target === undefined) throw refused(`no other host could take over from ${host.name}`);
@@ -169,7 +160,7 @@ function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): reado
           group: group.group,
           title: `makes ${target} master`,
         },
-        allReady(seen, viewer),
+        allReady(seen, viewer, host.name),
       );
       group.master = target;
     }
@@ -185,9 +176,9 @@ function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): reado
   }
 }
 
-function allReady({ members }: Survey, host: Member): Step {
+function allReady({ members }: Survey, host: Member, rebooting?: string): Step {
   const names = members.map(({ name }) => name);
-  return { kind: 'await-all-ready', host, names, title: 'waits until all hosts are ready' };
+  return { kind: 'await-all-ready', host, names, rebooting, title: 'waits until all hosts are ready' };
 }
 
 function reboot(host: Member): readonly Step[] {

@@ -6,7 +6,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, RUNNING_CHECK } from '@koi/lib/protocol/report';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn, isHeard, isSameList, type List } from './cluster-survey.ts';
-import { troubleOn, whyNotReady, whyNoVote } from './host-readiness.ts';
+import { requireRestartable, troubleOn, whyNotReady, whyNoVote } from './host-readiness.ts';
 import type { ClusterWait } from './host-work.ts';
 import { isDispensable } from './replica-hosts.ts';
 
@@ -39,11 +39,14 @@ export function whyStillWaiting(
       return wait.runsServices ? whyNotServing(cluster, wait.name) : whyNoVote(cluster, wait.name);
     case 'await-unneeded':
       return whyStillNeeded(cluster, wait.name);
-    case 'await-all-ready':
-      return wait.names
+    case 'await-all-ready': {
+      const missing = wait.names
         .filter((name) => !isDispensable(cluster, name))
         .map((name) => whyNotReady(cluster, name))
         .find(Boolean);
+      if (missing === undefined && wait.rebooting) requireRestartable(cluster, wait.rebooting);
+      return missing;
+    }
     case 'await-calm':
       requireNoTrouble(cluster, wait.name);
       return waited < WATCHED_FOR ? `nothing has failed on ${wait.name} so far` : undefined;

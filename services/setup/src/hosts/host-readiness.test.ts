@@ -3,8 +3,11 @@ import { create } from '@bufbuild/protobuf';
 import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CommitPolicy } from '@koi/gen/koi/cluster/v1/service_pb';
+import { checks } from '@koi/lib/protocol/wire-health';
 import test from 'ava';
+import { whyStillWaiting } from './cluster-waits.ts';
 import { whyNotReady } from './host-readiness.ts';
+import { thisHost } from './shell-host.ts';
 
 function clusterWith(mode: RunnerMode, inSync: string[], replicas: string[] = [], lag = 0n) {
   const lags = [{ host: 'c', bytes: lag }];
@@ -46,4 +49,14 @@ test('if commits do not wait, a host in sync is ready although no set is in forc
   };
   t.is(whyNot(CommitPolicy.OFF), undefined);
   t.is(whyNot(CommitPolicy.AVAILABLE), 'db on a is not in sync yet');
+});
+
+test('a check that has begun to prevent a restart stops the reboot of its host', (t) => {
+  const check = { name: 'survives-a-restart', result: 'warning', text: 'it costs a copy', prevents: 'restart' } as const;
+  const services = [{ name: 'db', checks: checks.toWire([check]) }];
+  const runners = [{ name: 'c', state: RunnerState.STANDBY, services }];
+  const cluster = create(ClusterSchema, { leader: 'a', runners });
+  const before = (rebooting: string) => whyStillWaiting({ kind: 'await-all-ready', host: thisHost('a'), names: ['c'], rebooting }, cluster, 0);
+  t.is(before('b'), undefined);
+  t.throws(() => before('c'), { message: 'a service on c must not restart now: it costs a copy' });
 });

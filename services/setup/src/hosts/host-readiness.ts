@@ -8,6 +8,9 @@ import {
   ReadReplicaState,
   type Service,
 } from '@koi/gen/koi/cluster/v1/service_pb';
+import { describeRestartHarm } from '@koi/lib/protocol/service-health';
+import { checks as wireChecks } from '@koi/lib/protocol/wire-health';
+import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from './cluster-survey.ts';
 import { replicaStates } from './replica-hosts.ts';
 
@@ -72,10 +75,7 @@ export function troubleOn(
   name: string,
   checkNames: readonly string[],
 ): string | undefined {
-  const services = groupsIn(cluster).flatMap(
-    ({ runners }) => runners.find((one) => one.name === name)?.services ?? [],
-  );
-  for (const { name: service, failure, checks } of services) {
+  for (const { name: service, failure, checks } of servicesOn(cluster, name)) {
     const check = checks.find(
       (one) => one.result === CheckResult.FAILED && checkNames.includes(one.name),
     );
@@ -83,4 +83,16 @@ export function troubleOn(
       return `${service} on ${name}: ${failure || check?.text}`;
   }
   return undefined;
+}
+
+/** Throws if a check prevents the restart of one of a host's services. */
+export function requireRestartable(cluster: Cluster, name: string): void {
+  const check = servicesOn(cluster, name)
+    .flatMap(({ checks }) => wireChecks.fromWire(checks, 'checks'))
+    .find(({ prevents, result, untried }) => prevents === 'restart' && result !== 'passed' && !untried);
+  if (check !== undefined) throw refused(`a service on ${name} ${describeRestartHarm(check)}`, 'when that is over, type the same command again');
+}
+
+function servicesOn(cluster: Cluster, name: string): readonly Service[] {
+  return groupsIn(cluster).flatMap(({ runners }) => runners.find((one) => one.name === name)?.services ?? []);
 }

@@ -111,7 +111,8 @@ export type ClusterWait =
   | On<'await-holders'>
   | On<'await-newcomer', { name: string; runsServices: boolean }>
   | On<'await-unneeded', { name: string }>
-  | On<'await-all-ready', { names: Names }>
+  /** Fails if a check then forbids the restart of the host `rebooting`. */
+  | On<'await-all-ready', { names: Names; rebooting?: string | undefined }>
   /** Fails if a service of that host does. */
   | On<'await-calm', { name: string }>
   /** Fails if a pooler does not run on one of these hosts. Its service never fails for that. */

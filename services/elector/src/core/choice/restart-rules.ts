@@ -7,6 +7,7 @@ import {
   readReplicaStates,
   type ServiceState,
 } from '@koi/lib/protocol/report';
+import { describeRestartHarm } from '@koi/lib/protocol/service-health';
 import { commandFor } from '../facts/charter.ts';
 import { describeState, rejectionOf } from './eligibility.ts';
 import {
@@ -56,7 +57,7 @@ export function objectionToRestart(hosts: readonly string[], scope: Scope): stri
     const { master } = input.charter;
     if (master === undefined || heardReport(master, input)?.state !== 'master')
       return `${prefixOf(input)}nobody is master now`;
-    const objection = hosts.map((host) => whyItStaysDown(host, input)).find(Boolean);
+    const objection = hosts.map((host) => harmOfRestart(host, input)).find(Boolean);
     if (objection !== undefined) return objection;
     if (hosts.includes(master) && successorOf(input, []) === undefined)
       return describeLastHost(master, input);
@@ -77,11 +78,11 @@ export function reasonToSkip(host: string, scope: Scope): string | undefined {
   return isAway ? `the read replica ${host} is not heard` : undefined;
 }
 
-function whyItStaysDown(host: string, input: RuleInput): string | undefined {
+function harmOfRestart(host: string, input: RuleInput): string | undefined {
   if (isPausedReplica(host, input))
     return `a restart would resume the paused replay on ${host}: resume it first, or leave the host out`;
   const [check] = checksAgainst('restart', heardReport(host, input));
-  return check && `${check.service} on ${host} would not start again: ${check.text}`;
+  return check && `${check.service} on ${host} ${describeRestartHarm(check)}`;
 }
 
 function describeLastHost(master: string, input: RuleInput): string {

@@ -5,6 +5,7 @@ import test from 'ava';
 import { ABSENT_AFTER, SETTLED_AFTER } from '../choice/best-survivor.ts';
 import { LED_AT } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
+import type { Command } from '../facts/input.ts';
 import { attachAll, HOLDING, led, reporting } from './led-cluster.fixture.ts';
 
 /** What a host reports. `data`: undefined while its server starts. */
@@ -69,8 +70,8 @@ function cluster(set: Partial<InSyncSet>, part: Partial<Charter> = {}) {
       }
     },
     /** Gives the order, and returns its answer. */
-    order() {
-      driver.order({ kind: 'accept-loss' }, now);
+    order(command: Command = { kind: 'accept-loss' }) {
+      driver.order(command, now);
       if (driver.answered() === undefined) driver.storeAll(['b', 'c'], now);
       return driver.answered();
     },
@@ -216,4 +217,13 @@ test('D11: what only an administrator can end is refused for good', (t) => {
   const { run, order } = cluster({ members: ['r', 't'] }, { stopped: ['t'] });
   run(SILENCE, { ...hosts, t: { data: undefined } });
   t.like(order(), NEVER);
+});
+
+test('D7: an order that meets the election of a declining host says that it has accepted nothing', (t) => {
+  const { run, order } = cluster({ members: ['r', 's'] });
+  run(500, { r: { data: '4.1', report: { state: 'master', epoch: 4, sinceDeclined: 3_000 } }, s: { data: '4.1' } });
+  for (const runner of ['r', 's']) {
+    const answer = order({ kind: 'promote', runner, acceptLoss: true });
+    t.regex(JSON.stringify(answer), /"refuse".*no loss is accepted: r has declined.*koi-admin demote/);
+  }
 });

@@ -1,12 +1,13 @@
 // Judges an administrator's order: it is refused, is in force already, or changes the charter.
 import { unreachable } from '@koi/lib/base/assert';
 import { describeDuration, type Instant } from '@koi/lib/base/time';
+import { servesAsMaster } from '@koi/lib/protocol/report';
 import { chooseSurvivor, type LossInput } from '../choice/best-survivor.ts';
 import { describeUnknown } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { forgottenMembers, objectionToForgetting } from '../choice/forgotten-service.ts';
 import { holdOf } from '../choice/preferences.ts';
-import { isCatchingUp } from '../choice/read-replicas.ts';
+import { isCatchingUp, isOnlyMember } from '../choice/read-replicas.ts';
 import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { setsAfterLoss } from '../choice/sealed-data.ts';
@@ -108,6 +109,8 @@ function weighPromote(
 ): Verdict {
   const { charter, roster } = input;
   if (charter.maintenance) return inMaintenance(`promoting ${runner}`);
+  const obstacle = acceptLoss === true ? obstacleToLoss(runner, input) : undefined;
+  if (obstacle !== undefined) return refused('RUNNER_NOT_ELECTABLE', obstacle);
   if (charter.master === runner) {
     if (charter.target === undefined && !charter.manual) return HOLDS;
     const text = `an administrator wants ${runner} to stay master`;
@@ -146,6 +149,17 @@ function weighPromote(
   const loss = isLossy ? ', without the data that it does not have' : '';
   const text = `an administrator wants ${runner} as master${loss}`;
   return change({ target: runner, forced, manual: false, inSync }, runner, 'promote', text);
+}
+
+/** D7 needs a vacant role. A host that declines again and again has the role for moments, in which the order would do nothing. */
+function obstacleToLoss(runner: string, input: RuleInput): string | undefined {
+  const { charter } = input;
+  const report = heardReport(charter.master, input);
+  if (report === undefined || servesAsMaster(report)) return undefined;
+  const isAccepted = charter.master === runner && isOnlyMember(runner, charter);
+  if (report.declined === undefined && (isAccepted || report.sinceDeclined === undefined)) return undefined;
+  const cause = `${charter.master} has declined before, but is elected at this moment`;
+  return `no loss is accepted: ${cause}. Type ${commandFor(charter, 'demote')}, and then this command again`;
 }
 
 /** D11: the loss is accepted on the host that the leader chooses. */

@@ -79,17 +79,17 @@ const BLOCKED: readonly {
   {
     title: 'a new database is promoted, and its standby has no data yet',
     runners: { r: FIRST_PRIMARY, s: WITHOUT_DATA },
-    says: /^s cannot take over: it cannot promote the new service database yet$/,
+    says: /^s could take over only in part: it cannot promote the new service database yet$/,
   },
   {
     title: 'the first promotion of a new database is under way',
     runners: { r: { ...HOLDING, ...withNew({ state: 'promoting' }) }, s: WITHOUT_DATA },
-    says: /^s cannot take over: it cannot promote the new service database yet$/,
+    says: /^s could take over only in part: it cannot promote the new service database yet$/,
   },
   {
     title: 'a new database is promoted before its standby has loaded the service',
     runners: { r: FIRST_PRIMARY, s: {} },
-    says: /^s cannot take over: it cannot promote the new service database yet$/,
+    says: /^s could take over only in part: it cannot promote the new service database yet$/,
   },
   {
     title: 'the master has booted, and its lease is not over yet',

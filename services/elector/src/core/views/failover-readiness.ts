@@ -190,7 +190,7 @@ function lackFinding(name: string, input: RuleInput): Finding | undefined {
   const text = lackOf(name, input);
   if (text === undefined) return undefined;
   return {
-    text: `${name} cannot take over: ${text}`,
+    text: `${name} could take over only in part: ${text}`,
     short: unplanned(`${name} cannot run all services of the master`),
   };
 }

@@ -89,7 +89,7 @@ test('a disabled service causes a warning only if it leaves no host', (t) => {
 test('BLOCKED: each standby lacks a service of the master, unless that service is new or leaves', (t) => {
   const blocked = (part: Partial<ServiceReport>) =>
     cluster({ s: {} }, having({ state: 'promoted', ...part })).core.cluster(AT).blocked;
-  t.deepEqual(blocked({}), ['s cannot take over: it lacks web']);
+  t.deepEqual(blocked({}), ['s could take over only in part: it lacks web']);
   t.deepEqual(blocked({ onProbation: true }), []);
   t.deepEqual(blocked({ removed: true }), []);
 });
