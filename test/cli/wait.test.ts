@@ -225,7 +225,8 @@ test('when its elector dies, it continues with another one', async (t) => {
   t.is(exit, 0);
   t.is(
     out,
-    'stopping a (revision 12)\n' + 'a is stopped, b is master\nthere was no master for at least 310 ms\n',
+    'stopping a (revision 12)\n' +
+      'a is stopped, b is master\nthere was no master for at least 310 ms\n',
   );
   t.is(err, 'a demotes web\na: the connection broke; asking another elector\na answers now\n');
 });

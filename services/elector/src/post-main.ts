@@ -86,7 +86,10 @@ async function post(): Promise<http.IncomingMessage> {
     `${origin}${pathname}${search}`,
     options,
   );
-  const body = hostname === TEXT_ONLY ? { text: chatText(notice.text, LOOKALIKES) } : { ...notice, text: chatText(notice.text, ENTITIES) };
+  const body =
+    hostname === TEXT_ONLY
+      ? { text: chatText(notice.text, LOOKALIKES) }
+      : { ...notice, text: chatText(notice.text, ENTITIES) };
   request.end(JSON.stringify(body));
   const [response] = await once(request, 'response');
   return response;

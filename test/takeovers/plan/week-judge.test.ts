@@ -1,5 +1,6 @@
 // Shows that the judge of the week finds each kind of harm, and excuses no more than the README lists.
 import test from 'ava';
+import type { Work } from './week-alarms.ts';
 import { hasControl, PIECE_NAMES, piecesOf } from './week-draw.ts';
 import {
   changesBetween,
@@ -8,7 +9,6 @@ import {
   type Incident,
   judgeWork,
   type Snapshot,
-  type Work,
 } from './week-judge.ts';
 
 const WORK: Work = { database: 'mariadb', name: 'import', primary: 'a', standby: 'b' };
@@ -41,25 +41,22 @@ test("the application's crashes and deployments explain nothing, and have no con
 
 test('a reboot explains what happens to its host, but a copy only after an import into Redis', (t) => {
   const own = 'failed-statement b, ended-session b, restart b';
-  t.is(explainedBy({ name: 'import-during-reboot' }), `${own}, alarm`);
-  t.is(explainedBy({ name: 'reboot', database: 'redis' }), `${own}, alarm`);
-  t.is(
-    explainedBy({ name: 'import-during-reboot', database: 'redis' }),
-    `${own}, full-copy b, alarm`,
-  );
+  t.is(explainedBy({ name: 'import-during-reboot' }), own);
+  t.is(explainedBy({ name: 'reboot', database: 'redis' }), own);
+  t.is(explainedBy({ name: 'import-during-reboot', database: 'redis' }), `${own}, full-copy b`);
 });
 
 test('a switchover explains nothing on the third host, and a restart only with PostgreSQL', (t) => {
   const clients = 'failed-statement a, failed-statement b, ended-session a, ended-session b';
-  t.is(explainedBy({ name: 'switchover' }), `${clients}, master-change b, alarm`);
+  t.is(explainedBy({ name: 'switchover' }), `${clients}, master-change b`);
   t.is(
     explainedBy({ name: 'switchover', database: 'postgresql' }),
-    `${clients}, restart a, master-change b, alarm`,
+    `${clients}, restart a, master-change b`,
   );
 });
 
 test("neither an outage nor the standbys' stop explains an ended session of the primary", (t) => {
-  t.is(explainedBy({ name: 'switch-away' }), 'master-change a, alarm');
+  t.is(explainedBy({ name: 'switch-away' }), 'master-change a');
   t.notRegex(explainedBy({ name: 'standbys-stop' }), / a\b|full-copy|master-change/);
 });
 
@@ -74,8 +71,24 @@ test('a switchover explains only one election', (t) => {
 });
 
 test('an upgrade explains only the alarms about an absent daemon', (t) => {
-  const vote: Incident = { kind: 'alarm', text: '1 of 3 electors would be left and 2 are needed' };
+  const vote: Incident = {
+    kind: 'alarm',
+    text: '1 of 3 electors would be left and 2 are needed: b is not heard',
+  };
   t.deepEqual(judgeWork({ ...WORK, name: 'upgrade' }, [vote, ...ALL]).harm, ALL);
+});
+
+test('planned work explains only its own alarms, on its own hosts', (t) => {
+  const piecesFor = (text: string) =>
+    (['reboot', 'switchover', 'switch-away', 'standbys-stop'] as const)
+      .filter((name) => judgeWork({ ...WORK, name }, [{ kind: 'alarm', text }]).harm.length === 0)
+      .join(' ');
+  t.is(piecesFor('b cannot take over: not heard for 2.0 s'), 'reboot switch-away standbys-stop');
+  t.is(piecesFor('c cannot take over: not heard for 2.0 s'), 'switch-away standbys-stop');
+  t.is(piecesFor('nobody is master'), 'switchover switch-away');
+  t.is(piecesFor('b cannot take over: it has failed: db: start exited with code 1'), '');
+  t.is(piecesFor('db on b fails the check serves-same-clients: it lacks a user'), '');
+  t.is(piecesFor('1 of 3 electors would be left and 2 are needed: b: its disk is full'), '');
 });
 
 test("a batch explains a long statement only on MySQL's standbys", (t) => {

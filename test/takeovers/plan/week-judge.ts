@@ -1,6 +1,5 @@
 // Judges the ordinary week: each incident is harm, unless the work explains it or the control has it too.
-import type { DatabaseName } from './condition-list.ts';
-import type { PieceName } from './week-draw.ts';
+import { explainsAlarm, type Work } from './week-alarms.ts';
 
 export const INCIDENT_KINDS = [
   'failed-statement',
@@ -20,14 +19,6 @@ export interface Incident {
   /** Absent if it concerns no single host. */
   readonly host?: string;
   readonly text: string;
-}
-
-/** A piece with the hosts that had these roles at its start. */
-export interface Work {
-  readonly database: DatabaseName;
-  readonly name: PieceName;
-  readonly primary: string;
-  readonly standby: string;
 }
 
 export interface Snapshot {
@@ -65,16 +56,9 @@ export function changesBetween(before: Snapshot, after: Snapshot): readonly Inci
   return found;
 }
 
-/** While a daemon restarts, a failover really lacks its vote or its report. */
-const ABSENT_DAEMON =
-  /^nobody leads$|electors would be left|has not reported yet|^\w+ would wait for \w+( and \w+)?$/;
-
-const SLOW_REPLAY = /executes a long statement| s to replay /;
-
-function explains(
-  { database, name, primary, standby }: Work,
-  { kind, host, text }: Incident,
-): boolean {
+function explains(work: Work, { kind, host, text }: Incident): boolean {
+  if (kind === 'alarm') return explainsAlarm(work, text);
+  const { database, name, primary, standby } = work;
   const hitsClient = kind === 'failed-statement' || kind === 'ended-session';
   switch (name) {
     case 'reboot':
@@ -82,24 +66,18 @@ function explains(
       // The import exceeds Redis' repl-backlog-size.
       if (kind === 'full-copy')
         return database === 'redis' && name !== 'reboot' && host === standby;
-      return kind === 'alarm' || (host === standby && (hitsClient || kind === 'restart'));
+      return host === standby && (hitsClient || kind === 'restart');
     case 'switchover':
     case 'switchover-after-import':
       if (kind === 'master-change') return host === standby;
       // PostgreSQL cannot become a standby while it runs.
       if (kind === 'restart') return database === 'postgresql' && host === primary;
-      return kind === 'alarm' || (hitsClient && (host === primary || host === standby));
-    case 'batch':
-      // MySQL logs rows, so its standbys search a table without a key for seconds. A takeover would wait for that.
-      return database === 'mysql' && kind === 'alarm' && SLOW_REPLAY.test(text);
-    case 'upgrade':
-    case 'upgrade-without-names':
-      return kind === 'alarm' && ABSENT_DAEMON.test(text);
+      return hitsClient && (host === primary || host === standby);
     case 'switch-away':
       // A suspended primary continues in a new epoch.
-      return kind === 'alarm' || (kind === 'master-change' && host === primary);
+      return kind === 'master-change' && host === primary;
     case 'standbys-stop':
-      return kind === 'alarm' || (host !== primary && (hitsClient || kind === 'restart'));
+      return host !== primary && (hitsClient || kind === 'restart');
     default:
       return false;
   }

@@ -4,6 +4,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { WAIT_MAX } from '@koi/lib/base/until.fixture';
 import type { Reading } from '../plan/growth-judge.ts';
+import type { Work } from '../plan/week-alarms.ts';
 import type { WeekRequest } from '../plan/week-command-line.ts';
 import { hasControl, type Piece } from '../plan/week-draw.ts';
 import {
@@ -12,7 +13,6 @@ import {
   judgeWork,
   mayBeNative,
   type Verdict,
-  type Work,
 } from '../plan/week-judge.ts';
 import { untilRuns } from '../site/application.ts';
 import { within } from '../site/wait-for.ts';

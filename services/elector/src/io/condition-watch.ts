@@ -52,6 +52,10 @@ export class ConditionWatch {
     this.#note({ deliveries });
   }
 
+  noteStopping(): void {
+    this.#note({ stopping: true });
+  }
+
   start(): void {
     this.#isStarted = true;
     this.#options.feed({ kind: 'condition', condition: this.#condition });
@@ -59,7 +63,6 @@ export class ConditionWatch {
   }
 
   stop(): void {
-    this.#note({ stopping: true });
     this.#isStarted = false;
     this.#cancel();
   }

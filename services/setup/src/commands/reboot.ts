@@ -178,7 +178,13 @@ function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): reado
 
 function allReady({ members }: Survey, host: Member, rebooting?: string): Step {
   const names = members.map(({ name }) => name);
-  return { kind: 'await-all-ready', host, names, rebooting, title: 'waits until all hosts are ready' };
+  return {
+    kind: 'await-all-ready',
+    host,
+    names,
+    rebooting,
+    title: 'waits until all hosts are ready',
+  };
 }
 
 function reboot(host: Member): readonly Step[] {

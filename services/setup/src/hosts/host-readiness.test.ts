@@ -52,11 +52,21 @@ test('if commits do not wait, a host in sync is ready although no set is in forc
 });
 
 test('a check that has begun to prevent a restart stops the reboot of its host', (t) => {
-  const check = { name: 'survives-a-restart', result: 'warning', text: 'it costs a copy', prevents: 'restart' } as const;
+  const check = {
+    name: 'survives-a-restart',
+    result: 'warning',
+    text: 'it costs a copy',
+    prevents: 'restart',
+  } as const;
   const services = [{ name: 'db', checks: checks.toWire([check]) }];
   const runners = [{ name: 'c', state: RunnerState.STANDBY, services }];
   const cluster = create(ClusterSchema, { leader: 'a', runners });
-  const before = (rebooting: string) => whyStillWaiting({ kind: 'await-all-ready', host: thisHost('a'), names: ['c'], rebooting }, cluster, 0);
+  const before = (rebooting: string) =>
+    whyStillWaiting(
+      { kind: 'await-all-ready', host: thisHost('a'), names: ['c'], rebooting },
+      cluster,
+      0,
+    );
   t.is(before('b'), undefined);
   t.throws(() => before('c'), { message: 'a service on c must not restart now: it costs a copy' });
 });

@@ -89,10 +89,18 @@ export function troubleOn(
 export function requireRestartable(cluster: Cluster, name: string): void {
   const check = servicesOn(cluster, name)
     .flatMap(({ checks }) => wireChecks.fromWire(checks, 'checks'))
-    .find(({ prevents, result, untried }) => prevents === 'restart' && result !== 'passed' && !untried);
-  if (check !== undefined) throw refused(`a service on ${name} ${describeRestartHarm(check)}`, 'when that is over, type the same command again');
+    .find(
+      ({ prevents, result, untried }) => prevents === 'restart' && result !== 'passed' && !untried,
+    );
+  if (check !== undefined)
+    throw refused(
+      `a service on ${name} ${describeRestartHarm(check)}`,
+      'when that is over, type the same command again',
+    );
 }
 
 function servicesOn(cluster: Cluster, name: string): readonly Service[] {
-  return groupsIn(cluster).flatMap(({ runners }) => runners.find((one) => one.name === name)?.services ?? []);
+  return groupsIn(cluster).flatMap(
+    ({ runners }) => runners.find((one) => one.name === name)?.services ?? [],
+  );
 }

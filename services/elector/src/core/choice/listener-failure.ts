@@ -2,7 +2,10 @@
 import type { RuleInput } from './rule-input.ts';
 
 /** Why the listener that is set on this host does not answer, as the master's does. Undefined if nothing is wrong. */
-export function listenerFailureOf(name: string, { peers, charter, now }: RuleInput): string | undefined {
+export function listenerFailureOf(
+  name: string,
+  { peers, charter, now }: RuleInput,
+): string | undefined {
   if (peers === undefined) return undefined;
   const master = peers.conditionOf(charter.master ?? '');
   const own = peers.conditionOf(name);
@@ -20,4 +23,3 @@ export function listenerFailureOf(name: string, { peers, charter, now }: RuleInp
 export function describeNoAnswer(host: string, cause: string): string {
   return `load balancers get no answer from ${host}: ${cause}`;
 }
-

@@ -26,8 +26,12 @@ export function objectionTo(runner: string, input: RuleInput): Objection | undef
   ]);
   if (failure !== undefined) return { flaw: 'would not serve the clients', text: failure };
   const missed = report === undefined ? [] : missedServices(report, master);
-  if (missed.length > 0) return { flaw: 'would not serve the clients', text: `${runner} lacks ${missed.join(', ')}` };
-  const stay = describeFailedChecks(charter.master ?? '', checksAgainst('move', master)) ?? listenerFailureOf(runner, input);
+  // A part of the services is better than a master that cannot serve.
+  if (missed.length > 0 && checksAgainst('serving', master).length === 0)
+    return { flaw: 'would not serve the clients', text: `${runner} lacks ${missed.join(', ')}` };
+  const stay =
+    describeFailedChecks(charter.master ?? '', checksAgainst('move', master)) ??
+    listenerFailureOf(runner, input);
   if (stay !== undefined) return { flaw: 'would not get the clients', text: stay };
   const slowness = slownessOf(runner, input);
   return slowness === undefined ? undefined : { flaw: 'is too slow', text: slowness };

@@ -221,9 +221,15 @@ test('D11: what only an administrator can end is refused for good', (t) => {
 
 test('D7: an order that meets the election of a declining host says that it has accepted nothing', (t) => {
   const { run, order } = cluster({ members: ['r', 's'] });
-  run(500, { r: { data: '4.1', report: { state: 'master', epoch: 4, sinceDeclined: 3_000 } }, s: { data: '4.1' } });
+  run(500, {
+    r: { data: '4.1', report: { state: 'master', epoch: 4, sinceDeclined: 3_000 } },
+    s: { data: '4.1' },
+  });
   for (const runner of ['r', 's']) {
     const answer = order({ kind: 'promote', runner, acceptLoss: true });
-    t.regex(JSON.stringify(answer), /"refuse".*no loss is accepted: r has declined.*koi-admin demote/);
+    t.regex(
+      JSON.stringify(answer),
+      /"refuse".*no loss is accepted: r has declined.*koi-admin demote/,
+    );
   }
 });

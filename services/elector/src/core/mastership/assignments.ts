@@ -67,12 +67,13 @@ export class Assignments {
       replication: { committed },
       roster,
       options,
+      peers,
     } = this.#dependencies;
     if (committed === undefined) return;
     this.restartOrders.look(now);
     const stays = this.reasonToGo(roster.get(committed.master)) === undefined;
     this.#announcement.look(committed, stays, now);
-    const input = { charter: committed, roster, options, now };
+    const input = { charter: committed, roster, options, peers, now };
     this.switchover.look(input, committed.target !== undefined && this.#couldStay(committed));
   }
 

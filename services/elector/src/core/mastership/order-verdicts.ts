@@ -151,13 +151,14 @@ function weighPromote(
   return change({ target: runner, forced, manual: false, inSync }, runner, 'promote', text);
 }
 
-/** D7 needs a vacant role. A host that declines again and again has the role for moments, in which the order would do nothing. */
+/** D7 needs a vacant role. A host that keeps declining has the role for moments, and the order would do nothing. */
 function obstacleToLoss(runner: string, input: RuleInput): string | undefined {
   const { charter } = input;
   const report = heardReport(charter.master, input);
   if (report === undefined || servesAsMaster(report)) return undefined;
   const isAccepted = charter.master === runner && isOnlyMember(runner, charter);
-  if (report.declined === undefined && (isAccepted || report.sinceDeclined === undefined)) return undefined;
+  if (report.declined === undefined && (isAccepted || report.sinceDeclined === undefined))
+    return undefined;
   const cause = `${charter.master} has declined before, but is elected at this moment`;
   return `no loss is accepted: ${cause}. Type ${commandFor(charter, 'demote')}, and then this command again`;
 }

@@ -405,9 +405,18 @@ const SWITCHOVER: readonly Line[] = [
   [483_000, 'promoted', 'c', 2],
 ];
 
-for (const [trouble, back] of [['not-heard', 'promoted'], ['failed', 'promoted'], ['stopped', 'master']] as const) {
+for (const [trouble, back] of [
+  ['not-heard', 'promoted'],
+  ['failed', 'promoted'],
+  ['stopped', 'master'],
+] as const) {
   test(`${trouble} and then ${back} is no part of a later switchover`, (t) => {
-    const events = listed([[0, 'only-one', 'b', 1], [100, trouble, 'b', 1], [900, back, 'b', 1], ...SWITCHOVER]);
+    const events = listed([
+      [0, 'only-one', 'b', 1],
+      [100, trouble, 'b', 1],
+      [900, back, 'b', 1],
+      ...SWITCHOVER,
+    ]);
     t.like(failovers(events, 'c').at(-1), { planned: true, detectedAt: 470_000, gap: 3_000 });
   });
 }

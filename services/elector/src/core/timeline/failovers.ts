@@ -143,8 +143,10 @@ export function failovers(
   function callsOff({ subject, rule }: Decision): boolean {
     if (open === undefined || open.demotedAt !== undefined) return false;
     const [first] = open.events;
-    const isOrdered = open.planned && events.some(({ number, kind }) => number === first && kind === 'decision');
-    if (!isOrdered) return subject === holder && (rule === CHANGE.master || rule === CHANGE.promoted);
+    const isOrdered =
+      open.planned && events.some(({ number, kind }) => number === first && kind === 'decision');
+    if (!isOrdered)
+      return subject === holder && (rule === CHANGE.master || rule === CHANGE.promoted);
     const isVoid = GIVING_UP_RULES.includes(rule) || rule === 'elect';
     return isVoid || (subject === holder && (rule === 'start' || rule === 'promote'));
   }
@@ -195,7 +197,9 @@ export function failovers(
   return found.map(({ leftAt, heardAt, ...draft }) => {
     const { detectedAt, demotedAt = detectedAt, promotedAt } = draft;
     // In maintenance a silent master needs no lease, and may have served all the time.
-    const maintainedAt = timeline.findLast(({ rule, at }) => rule === 'maintenance' && at <= demotedAt)?.at ?? -Infinity;
+    const maintainedAt =
+      timeline.findLast(({ rule, at }) => rule === 'maintenance' && at <= demotedAt)?.at ??
+      -Infinity;
     const began = Math.max(maintainedAt, Math.min(leftAt ?? heardAt ?? detectedAt, demotedAt));
     const gap = promotedAt === undefined ? undefined : Math.max(0, promotedAt - began);
     return { ...draft, gap, events: draft.events.sort((a, b) => a - b) };

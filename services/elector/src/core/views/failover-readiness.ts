@@ -244,7 +244,8 @@ function electorFindings(
   const causes = electors.flatMap(({ name, heard, problem }) => {
     if (name === host || (heard && problem === '')) return [];
     if (charter?.stopped.includes(name)) return stoppedHost(name);
-    if (!heard && peers.conditionOf(name)?.stopping) return planned(`a failover needs the vote of ${name}, which was shut down`);
+    if (!heard && peers.conditionOf(name)?.stopping)
+      return planned(`a failover needs the vote of ${name}, which was shut down`);
     return unplanned(
       `a failover needs the vote of ${name}, which ${heard ? 'cannot vote' : 'does not answer'}`,
     );

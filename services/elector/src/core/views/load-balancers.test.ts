@@ -72,7 +72,10 @@ test('BLOCKED: an elector that the next election needs could not store its vote'
 
 test('M15: a switchover needs --force if load balancers would miss the host, or it lacks the address', (t) => {
   const answer = (told: Told, a: Partial<Report>, force = false) => {
-    const { driver, now } = new RunningCluster({ a, b: {} }, { master: 'a', masterSession: 'session-a' });
+    const { driver, now } = new RunningCluster(
+      { a, b: {} },
+      { master: 'a', masterSession: 'session-a' },
+    );
     const well = { ...PUBLIC, httpProblem: '', diskProblem: '' };
     driver.step({ kind: 'condition', condition: well }, now);
     const condition = { ...well, ...told };

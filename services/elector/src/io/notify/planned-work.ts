@@ -7,9 +7,21 @@ import { recordedStage } from '../../core/facts/last-recorded.ts';
 import { CHANGE, type EventRule } from '../../core/facts/rule-names.ts';
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 
-const STARTS: readonly EventRule[] = ['promote', 'elect', 'start', 'restart', 'maintenance', CHANGE.stopped];
+const STARTS: readonly EventRule[] = [
+  'promote',
+  'elect',
+  'start',
+  'restart',
+  'maintenance',
+  CHANGE.stopped,
+];
 
-const ENDS: readonly EventRule[] = ['counted-out', CHANGE.failed, CHANGE.leaseLost, CHANGE.protected];
+const ENDS: readonly EventRule[] = [
+  'counted-out',
+  CHANGE.failed,
+  CHANGE.leaseLost,
+  CHANGE.protected,
+];
 
 export class PlannedWork {
   #isUnderWay = false;
@@ -20,13 +32,19 @@ export class PlannedWork {
   readonly #services = new Map<string, readonly string[]>();
 
   /** Whether planned work explains all that is amiss in this view. `events`: those of its group. */
-  look(view: ClusterView, events: readonly Decision[], elapsed: Duration, after: Duration): boolean {
+  look(
+    view: ClusterView,
+    events: readonly Decision[],
+    elapsed: Duration,
+    after: Duration,
+  ): boolean {
     const { mainReason, runners, master, target } = view;
     this.#protectedFor = mainReason === undefined ? this.#protectedFor + elapsed : 0;
     if (this.#protectedFor > after) this.#isUnderWay = false;
     this.#readEvents(events);
     const isAdding = this.#noteServices(runners);
-    const isShuttingDown = mainReason !== undefined && runners.some((one) => hasShutDown(one) && !one.stopped);
+    const isShuttingDown =
+      mainReason !== undefined && runners.some((one) => hasShutDown(one) && !one.stopped);
     if (isAdding || isShuttingDown || mainReason?.planned) this.#start();
     return this.#isUnderWay && (master ?? target) !== undefined && !hasFailure(view);
   }
@@ -41,7 +59,9 @@ export class PlannedWork {
     for (const [index, { number, rule, subject }] of events.entries()) {
       if (number <= this.#read) continue;
       this.#read = number;
-      const isLost = rule === CHANGE.notHeard && recordedStage(events.slice(0, index), subject)?.stage !== CHANGE.stopped;
+      const isLost =
+        rule === CHANGE.notHeard &&
+        recordedStage(events.slice(0, index), subject)?.stage !== CHANGE.stopped;
       if (STARTS.includes(rule)) this.#start();
       else if (isLost || ENDS.includes(rule)) this.#isUnderWay = false;
     }

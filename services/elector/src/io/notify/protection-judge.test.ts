@@ -119,11 +119,16 @@ const BROKEN_EVERYWHERE: Part = {
 /** The cluster is not protected, and b is in this state after its last report. */
 const withB = (state: RunnerState, reported = state, services = [serviceReportOf('db')]): Part => ({
   ...LOST,
-  runners: [...runners, { ...master, name: 'b', state, report: reportOf(1, { state: reported, services }) }],
+  electors: emptyView.electors.map((one) => ({ ...one, heard: true })),
+  runners: [
+    ...runners,
+    { ...master, name: 'b', state, report: reportOf(1, { state: reported, services }) },
+  ],
 });
 const SHUT_DOWN = withB('disconnected', 'stopped');
 const DEAD = withB('disconnected', 'standby');
-const adding = (failure: string) => withB('standby', 'standby', [serviceReportOf('db'), serviceReportOf('redis', { failure })]);
+const adding = (failure: string) =>
+  withB('standby', 'standby', [serviceReportOf('db'), serviceReportOf('redis', { failure })]);
 const PROMOTING: Part = { runners: [withShop(serviceReportOf('db', { state: 'promoting' }))] };
 
 /** Each history starts after a minute of READY. */
@@ -254,14 +259,65 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       'the archive works again',
     ],
   ],
-  ['a reboot', [[200, SHUT_DOWN], [200, withB('live')]], []],
+  [
+    'a reboot',
+    [
+      [200, SHUT_DOWN],
+      [200, withB('live')],
+    ],
+    [],
+  ],
   ['a host that does not return', [[1_000, SHUT_DOWN]], [LOSS]],
-  ['a failure after a reboot', [[60, SHUT_DOWN], [40, withB('failed')]], [LOSS]],
-  ['a power cut after a reboot', [[60, SHUT_DOWN], [40, DEAD]], [LOSS]],
-  ['a loss long after a reboot', [[60, SHUT_DOWN], [40, READY], [40, withB('live')]], [LOSS]],
-  ['a new service', [[1, withB('standby')], [300, adding('')]], []],
-  ['a new service that fails', [[1, withB('standby')], [40, adding('it ended')]], [LOSS]],
-  ['an outage that is just ending', [[28, DOWN], [10, PROMOTING], [60, READY]], []],
+  [
+    'a failure after a reboot',
+    [
+      [60, SHUT_DOWN],
+      [40, withB('failed')],
+    ],
+    [LOSS],
+  ],
+  [
+    'a power cut after a reboot',
+    [
+      [60, SHUT_DOWN],
+      [40, DEAD],
+    ],
+    [LOSS],
+  ],
+  [
+    'a loss long after a reboot',
+    [
+      [60, SHUT_DOWN],
+      [40, READY],
+      [40, withB('live')],
+    ],
+    [LOSS],
+  ],
+  [
+    'a new service',
+    [
+      [1, withB('standby')],
+      [300, adding('')],
+    ],
+    [],
+  ],
+  [
+    'a new service that fails',
+    [
+      [1, withB('standby')],
+      [40, adding('it ended')],
+    ],
+    [LOSS],
+  ],
+  [
+    'an outage that is just ending',
+    [
+      [28, DOWN],
+      [10, PROMOTING],
+      [60, READY],
+    ],
+    [],
+  ],
   ['a promotion that hangs', [[70, PROMOTING]], ['down: the master a does not run its services']],
   ['a rolling restart', [[600, RESTART]], []],
   [

@@ -32,7 +32,12 @@ class Tally {
   #ending: Duration = 0;
 
   /** Returns the state that has lasted long enough, if any. `isEnding`: the trouble may be over before a message arrives. */
-  add(state: Standing['state'], elapsed: Duration, after: Duration, isEnding = false): 'good' | 'bad' | undefined {
+  add(
+    state: Standing['state'],
+    elapsed: Duration,
+    after: Duration,
+    isEnding = false,
+  ): 'good' | 'bad' | undefined {
     this.#good = state === 'good' ? this.#good + elapsed : 0;
     if (this.#good > after) {
       this.#bad = 0;
@@ -97,7 +102,10 @@ export class ProtectionJudge {
       const isAtWork = work.look(group, ofGroup(decisions, group.name), elapsed, after);
       return standings.map(([topic, { state, text }]) => {
         const isEnding = topic === TOPICS.outage && isPromoting(group);
-        const isExplained = topic === TOPICS.protection || isEnding || (topic === TOPICS.outage && group.target !== undefined);
+        const isExplained =
+          topic === TOPICS.protection ||
+          isEnding ||
+          (topic === TOPICS.outage && group.target !== undefined);
         const judged = state === 'bad' && isAtWork && isExplained ? 'planned' : state;
         const lasting = this.#tallyOf(topic, group.name).add(judged, elapsed, after, isEnding);
         return {
