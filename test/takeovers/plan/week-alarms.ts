@@ -12,9 +12,6 @@ export interface Work {
 
 const ANY = '\\w+';
 
-/** The checks that fail while a server has no primary to follow. */
-const FOLLOWING = '(replicates|follows-master)';
-
 const SLOW_REPLAY = '.*(executes a long statement| s to replay ).*';
 
 /** While the daemons of these hosts are away, a failover lacks their votes and reports. */
@@ -36,7 +33,6 @@ function returnOf(host: string): readonly string[] {
   return [
     `${host} cannot take over: (${states})`,
     `${ANY} on ${host} awaits the check .*`,
-    `${ANY} on ${host} fails the check ${FOLLOWING}: .*`,
   ];
 }
 
@@ -60,7 +56,8 @@ function alarmsOf({ database, name, primary, standby }: Work): readonly string[]
       return absenceOf(ANY);
     case 'switch-away': {
       const late = `${ANY} cannot take over: (it has had no reply for .*|its reports arrive .* late)`;
-      return [NO_MASTER, late, ...absenceOf(ANY), ...returnOf(ANY)];
+      const asked = `${ANY} has not reported yet how much data it has`;
+      return [NO_MASTER, NO_STANDBY, late, asked, ...absenceOf(ANY), ...returnOf(ANY)];
     }
     case 'standbys-stop':
       return [NO_STANDBY, ...absenceOf(standbys), ...returnOf(standbys)];
