@@ -30,10 +30,7 @@ function absenceOf(host: string): readonly string[] {
 /** The servers of these hosts start, or turn to their primary, and catch up. */
 function returnOf(host: string): readonly string[] {
   const states = `stopped, not standby|its services are not ready yet|${ANY} is not promotable|${ANY} may lack .*`;
-  return [
-    `${host} cannot take over: (${states})`,
-    `${ANY} on ${host} awaits the check .*`,
-  ];
+  return [`${host} cannot take over: (${states})`, `${ANY} on ${host} awaits the check .*`];
 }
 
 const NO_STANDBY = `${ANY}: no standby has all .*`;

@@ -31,7 +31,7 @@ class Tally {
   #notGood: Duration = 0;
   #ending: Duration = 0;
 
-  /** Returns the state that has lasted long enough, if any. `isEnding`: the trouble may be over before a message arrives. */
+  /** Returns the state that has lasted long enough, if any. `isEnding`: a message might arrive too late. */
   add(
     state: Standing['state'],
     elapsed: Duration,
