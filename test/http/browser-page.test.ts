@@ -59,7 +59,7 @@ test('it shows the master, and updates during a failover', async (t) => {
   t.is(await page.locator('img').count(), 0);
   cluster.host(master).kill();
   await untilSays(page, /No contact with \w, the last master/);
-  const after = await untilSays(page, /Failover from \w to \w: nobody was master for \d/);
+  const after = await untilSays(page, /Failover from \w to \w: nobody was master for at least \d/);
   const next = (await cluster.untilSettled()).master;
   t.true(after.includes(`${next} is master`));
   t.true(

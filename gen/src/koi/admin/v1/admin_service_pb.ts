@@ -1622,6 +1622,8 @@ export const FaultSchema: GenEnum<Fault> = /*@__PURE__*/
  * to relay a call. It then adds two metadata keys: koi-relayed-by is its own name, and koi-asker is the administrator whom
  * it has authenticated, such as "admin/alice".
  *
+ * A reader's certificate allows only the methods that get, list, watch and explain. Elector b relays these as "root/b".
+ *
  * @generated from service koi.admin.v1.AdminService
  */
 export const AdminService: GenService<{
@@ -1638,7 +1640,8 @@ export const AdminService: GenService<{
   },
   /**
    * Sends the cluster at once, and again whenever anything but an age changes. Quick changes may be sent as one. The call is
-   * not relayed: it sends the asked elector's own view, which names the leader.
+   * not relayed: it sends the asked elector's own view, which names the leader. With many watchers, a change may wait half a
+   * second, unless it is one of the leader or of a master.
    *
    * @generated from rpc koi.admin.v1.AdminService.WatchCluster
    */

@@ -284,7 +284,7 @@ export type Failover = Message<"koi.cluster.v1.Failover"> & {
   /**
    * The time without a master, up to promoted_time. It starts at the last master's last report if that has fallen silent, and
    * otherwise at detected_time or demoted_time, the earlier one. The preparation of a switchover does not count. Absent: it is
-   * not over.
+   * not over. It is a lower bound of the outage: it can lack the time without a leader, and failed promotions.
    *
    * @generated from field: google.protobuf.Duration gap = 10;
    */

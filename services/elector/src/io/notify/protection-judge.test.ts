@@ -254,10 +254,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       [60, STUCK],
       [60, READY],
     ],
-    [
-      'the archive is stuck, so backups lack the latest data: db on a fails the check archives: no room',
-      'the archive works again',
-    ],
+    ['backups lack data: db on a fails the check archives: no room', 'the archive works again'],
   ],
   [
     'a reboot',

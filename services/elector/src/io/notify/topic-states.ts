@@ -87,5 +87,5 @@ export function archiveOf(view: ClusterView): Standing {
   if (view.maintenance || (fault === undefined && masterOf(view) === undefined))
     return { state: 'unknown', text: '' };
   if (fault === undefined) return { state: 'good', text: 'the archive works again' };
-  return { state: 'bad', text: `the archive is stuck, so backups lack the latest data: ${fault}` };
+  return { state: 'bad', text: `backups lack data: ${fault}` };
 }
