@@ -160,7 +160,7 @@ test('bash: every part of a command line', async (t) => {
     ['koi-setup --config x pki r', ['renew']],
     ['koi-setup pki -', offline],
     ['koi-setup pki show -', [...offline, '--directory']],
-    ['koi-setup pki issue --elector --r', ['--runner']],
+    ['koi-setup pki issue --elector --ru', ['--runner']],
     ['koi-setup pki issue d --elector ', []],
     ['koi-setup pki bundle ', ['alpha', 'beta', 'gamma']],
     ['koi-setup pki bundle beta ', []],
@@ -216,7 +216,7 @@ whereInstalled('fish')('fish: every place of a command line', async (t) => {
     'renew',
     'show',
   ]);
-  t.deepEqual(await words('koi-setup pki issue d --elector --r'), ['--runner']);
+  t.deepEqual(await words('koi-setup pki issue d --elector --ru'), ['--runner']);
   t.deepEqual(
     (await words('koi-setup pki show --')).toSorted(),
     [...offline, '--directory'].toSorted(),
@@ -263,7 +263,7 @@ zpty -r z seen '*go> *'; zpty -wn z $'${line}\\x18'; zpty -r z seen '*over*'; zp
   t.deepEqual(await words('koi-admin -o '), ['json', 'text', 'wide']);
   t.deepEqual(await words('koi-admin elect -o '), ['json', 'text', 'wide']);
   t.deepEqual(await words('koi-setup pki '), ['bundle', 'init', 'issue', 'renew', 'show']);
-  t.deepEqual(await words('koi-setup pki issue d --elector --r'), ['--runner']);
+  t.deepEqual(await words('koi-setup pki issue d --elector --ru'), ['--runner']);
   t.deepEqual(await words('koi-setup pki show --t'), []);
   t.false((await words('koi-setup pki bundle alpha ')).includes('beta'));
   t.deepEqual(shell.asked, ['10.0.0.1:42012 nodes']);

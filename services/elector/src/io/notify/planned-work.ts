@@ -26,6 +26,8 @@ const ENDS: readonly EventRule[] = [
 export class PlannedWork {
   #isUnderWay = false;
   #protectedFor: Duration = 0;
+  /** The hosts that had shut down at the last look. They excuse no later trouble. */
+  #shutDown: readonly string[] = [];
   /** The number of the last event that was read. */
   #read = 0;
   /** The services that each host has reported last. */
@@ -43,8 +45,9 @@ export class PlannedWork {
     if (this.#protectedFor > after) this.#isUnderWay = false;
     this.#readEvents(events);
     const isAdding = this.#noteServices(runners);
-    const isShuttingDown =
-      mainReason !== undefined && runners.some((one) => hasShutDown(one) && !one.stopped);
+    const shutDown = runners.filter(hasShutDown).map(({ name }) => name);
+    const isShuttingDown = shutDown.some((name) => !this.#shutDown.includes(name));
+    this.#shutDown = shutDown;
     if (isAdding || isShuttingDown || mainReason?.planned) this.#start();
     return this.#isUnderWay && (master ?? target) !== undefined && !hasFailure(view);
   }
@@ -61,6 +64,7 @@ export class PlannedWork {
       this.#read = number;
       const isLost =
         rule === CHANGE.notHeard &&
+        !this.#shutDown.includes(subject) &&
         recordedStage(events.slice(0, index), subject)?.stage !== CHANGE.stopped;
       if (STARTS.includes(rule)) this.#start();
       else if (isLost || ENDS.includes(rule)) this.#isUnderWay = false;

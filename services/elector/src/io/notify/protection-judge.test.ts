@@ -264,6 +264,22 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     ],
     [],
   ],
+  [
+    'an outage in planned work',
+    [
+      [5, SHUT_DOWN],
+      [70, { ...SHUT_DOWN, ...PROMOTING }],
+    ],
+    ['down: the master a does not run its services'],
+  ],
+  [
+    'a loss long after a spare host was shut down',
+    [
+      [60, { runners: SHUT_DOWN.runners ?? [] }],
+      [40, SHUT_DOWN],
+    ],
+    [LOSS],
+  ],
   ['a host that does not return', [[1_000, SHUT_DOWN]], [LOSS]],
   [
     'a failure after a reboot',

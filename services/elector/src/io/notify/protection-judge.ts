@@ -102,11 +102,9 @@ export class ProtectionJudge {
       const isAtWork = work.look(group, ofGroup(decisions, group.name), elapsed, after);
       return standings.map(([topic, { state, text }]) => {
         const isEnding = topic === TOPICS.outage && isPromoting(group);
-        const isExplained =
-          topic === TOPICS.protection ||
-          isEnding ||
-          (topic === TOPICS.outage && group.target !== undefined);
-        const judged = state === 'bad' && isAtWork && isExplained ? 'planned' : state;
+        // Clients notice an outage, whatever work has led to it.
+        const isExplained = state === 'bad' && isAtWork && topic === TOPICS.protection;
+        const judged = isExplained ? 'planned' : state;
         const lasting = this.#tallyOf(topic, group.name).add(judged, elapsed, after, isEnding);
         return {
           group: group.name,

@@ -151,6 +151,7 @@ const requestBody: Arbitrary<RequestBody> = fc.oneof(
       http: 'local',
       httpProblem: 'it is taken',
       diskProblem: 'it is full',
+      stopping: true,
       deliveries: { sending: [7], sent: [6, 8] },
     } as const),
   }),
