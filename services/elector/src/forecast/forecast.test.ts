@@ -2,7 +2,7 @@
 // forecasts with real hosts.
 
 import type { Report } from '@koi/lib/protocol/report';
-import { reportOf } from '@koi/lib/protocol/report.fixture';
+import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { charterOf, optionsFor } from '../core/elector-core.fixture.ts';
 import type { Charter } from '../core/facts/charter.ts';
@@ -85,6 +85,16 @@ test('a service of the master fails: the next host takes over at once', async (t
   const { master, failover = 1_000 } = await run(present(), 'service-fails', 'b');
   t.is(master, 'c');
   t.true(failover < 100, `${failover}`);
+});
+
+test('no takeover is promised for a service that is restarted in place', async (t) => {
+  const services = [
+    serviceReportOf('db', { state: 'promoted' }),
+    serviceReportOf('shop', { state: 'promoted', contained: true }),
+  ];
+  const runners = [runner('a'), runner('b', { ...HOLDS, services })];
+  const { text } = await run({ ...present(), runners }, 'service-fails', 'b');
+  t.regex(text, /^a service of b other than shop fails: /);
 });
 
 test('no other host can be master: nobody takes over', async (t) => {

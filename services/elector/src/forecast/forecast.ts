@@ -122,8 +122,14 @@ function describe(outcome: Omit<Forecast, 'text'>, present: ClusterSnapshot): st
   if (leader === undefined) found.push('nobody can lead');
   else if (leader !== options.name) found.push(`${leader} leads`);
   if (blocked.length > 0) found.push('no failover left');
+  // F2: these are restarted in place.
+  const services = runners.find(({ name }) => name === subject)?.report.services ?? [];
+  const contained = services.filter((one) => one.contained).map(({ name }) => name);
+  const exceptions = contained.length === 0 ? '' : ` other than ${contained.join(', ')}`;
   const [victim] = fault.split('-');
   const event =
-    victim === 'service' ? `a service of ${subject} fails` : `${victim} ${subject} dies`;
+    victim === 'service'
+      ? `a service of ${subject}${exceptions} fails`
+      : `${victim} ${subject} dies`;
   return `${event}: ${found.join(', ')}`;
 }
