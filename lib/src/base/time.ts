@@ -47,6 +47,12 @@ export function describeDuration(duration: Duration): string {
   return `${(duration / 3_600_000).toFixed(1)} h`;
 }
 
+/** A lower bound: "at least 2.7 s". Minutes and hours are rounded down. */
+export function describeLowerBound(duration: Duration): string {
+  const step = duration < 7_200_000 ? 60_000 : 360_000;
+  return `at least ${describeDuration(duration < 120_000 ? duration : duration - (duration % step))}`;
+}
+
 /** An estimate, without the digits that nobody can know: "about 3 s", "about 12 min". */
 export function describeEstimate(duration: Duration): string {
   const seconds = Math.max(1, Math.round(duration / 1_000));

@@ -10,7 +10,7 @@ import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { askCluster, askElector } from '../electors/ask-elector.ts';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { clusterOf, groupPrefix } from '../render/cluster-page.ts';
-import { writeAge } from '../render/format.ts';
+import { writeAge, writeLowerBound } from '../render/format.ts';
 import { print } from '../render/print.ts';
 import { TIMEOUT_MAX } from '../terminal/option-values.ts';
 import { activityOf, type Change, type Danger, NO_ACTIVITY } from './change-goal.ts';
@@ -162,7 +162,7 @@ async function showGap(session: CommandRun, epoch: bigint, live: LiveLine, ended
     // While the leader changes no elector may be able to answer. The new leader sends another event.
     const asked = await askElector(session, 'listEvents', {}, { signal }).catch(() => undefined);
     const gap = asked?.failovers.find((failover) => failover.epoch === epoch)?.gap;
-    if (gap !== undefined) return live.finish(`there was no master for at least ${writeAge(gap)}`);
+    if (gap !== undefined) return live.finish(`there was no master for ${writeLowerBound(gap)}`);
     live.show('waiting for the record of how long there was no master');
   }
 }

@@ -19,7 +19,7 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { askElector } from '../electors/ask-elector.ts';
 import { type Open, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { groupPrefix } from '../render/cluster-page.ts';
-import { writeAge, writeClock, writeTime } from '../render/format.ts';
+import { writeClock, writeLowerBound, writeTime } from '../render/format.ts';
 import { print, printNotice } from '../render/print.ts';
 import { readSince } from '../terminal/option-values.ts';
 import { rejectionRow } from './why.ts';
@@ -133,7 +133,7 @@ function failoverBlocks(failover: Failover): Page {
   const lasted =
     gap === undefined
       ? span(to === '' ? 'nobody is master' : 'not over yet', 'warning')
-      : span(`no master for at least ${writeAge(gap)}`, planned ? 'plain' : 'warning');
+      : span(`no master for ${writeLowerBound(gap)}`, planned ? 'plain' : 'warning');
   const rows = phases(failover);
   if (margin !== '') rows.push({ cells: ['margin', '', '', margin] });
   const what = resumed

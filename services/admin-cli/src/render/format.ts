@@ -3,7 +3,7 @@ import { type Duration, durationMs, type Timestamp, timestampDate } from '@bufbu
 import { type Elector, ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
-import { describeDuration } from '@koi/lib/base/time';
+import { describeDuration, describeLowerBound } from '@koi/lib/base/time';
 import { type Span, span, type Tone } from '@koi/lib/terminal/page';
 
 /** How long the process of an elector or a runner was stopped, as it reports itself. */
@@ -48,6 +48,10 @@ export function writeMode(mode: RunnerMode): string {
 
 export function writeAge(duration: Duration): string {
   return describeDuration(durationMs(duration));
+}
+
+export function writeLowerBound(duration: Duration): string {
+  return describeLowerBound(durationMs(duration));
 }
 
 /** P10: how long its event loop, process or machine was stopped recently; empty: it was not. */

@@ -1,5 +1,5 @@
 // Turns an event of the timeline into a notification.
-import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { type Duration, describeLowerBound } from '@koi/lib/base/time';
 import type { Decision } from '../../core/facts/charter.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
 import { failovers, ofGroup } from '../../core/timeline/failovers.ts';
@@ -48,7 +48,7 @@ export function noticeOf(
   if (change === undefined) return undefined;
   const { from, planned, gap } = change;
   const what = planned ? 'switchover' : 'failover';
-  const sentence = `${what} from ${from} to ${event.subject}: nobody was master for at least ${describeDuration(gap)}`;
+  const sentence = `${what} from ${from} to ${event.subject}: nobody was master for ${describeLowerBound(gap)}`;
   return failoverNotice(change, sentence, event, cluster);
 }
 
