@@ -75,7 +75,10 @@ export async function returnSavedWal(instance: Instance, task: Task): Promise<vo
       ? statSync(join(from, name)).size === control.segmentBytes
       : existsSync(join(to, name));
   const names = namesIn(from).filter(isWhole).toSorted();
-  await markFiles(instance, await transfer(names, { from, to }, task), 'ready');
-  await removeTree(from);
+  const returned = await transfer(names, { from, to }, task);
+  await markFiles(instance, returned, 'ready');
+  for (const name of returned) await rm(join(from, name));
+  if (returned.length === names.length) await removeTree(from);
+  else task.say(`keeps the rest in ${from}: make room for it, and restart this server`);
   await syncPath(instance.data);
 }
