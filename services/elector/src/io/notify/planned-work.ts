@@ -1,7 +1,7 @@
 // Follows planned work in one group of services until the group is protected again. An order ends long before its
 // effects do: a rebooted host still has to start, catch up and try its checks. A failure is never part of the work.
 import type { Duration } from '@koi/lib/base/time';
-import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import type { Check } from '@koi/lib/protocol/service-health';
 import type { Decision } from '../../core/facts/charter.ts';
 import { recordedStage } from '../../core/facts/last-recorded.ts';
 import { CHANGE, type EventRule } from '../../core/facts/rule-names.ts';
@@ -22,6 +22,9 @@ const ENDS: readonly EventRule[] = [
   CHANGE.leaseLost,
   CHANGE.protected,
 ];
+
+/** The checks that a healthy standby may fail for long, while it loads its data or catches up. */
+const CATCHING_UP = ['accepts-clients', 'has-failover-slots', 'keeps-up', 'replays'];
 
 export class PlannedWork {
   #isUnderWay = false;
@@ -101,9 +104,15 @@ function hasFailed({ state, report }: RunnerView): boolean {
   if (report === undefined || state === 'disconnected' || state === 'failed') return true;
   if (report.declined !== undefined) return true;
   return report.services.some(({ failure, promotable, checks = [] }) => {
-    // A standby's database fails checks while it starts or is copied.
     const isStarting = state !== 'master' && !promotable;
-    const failed = checks.filter(({ result, untried }) => result === 'failed' && !untried);
-    return failure !== '' || failed.some(({ name }) => !isStarting || name === PROBATION_CHECK);
+    return failure !== '' || checks.some((check) => isFault(check, isStarting));
   });
+}
+
+/** Whether a check shows a trouble that waiting does not cure. `isStarting`: it is from a standby that is not ready. */
+function isFault({ name, result, untried }: Check, isStarting: boolean): boolean {
+  if (untried || result === 'passed') return false;
+  if (!isStarting) return result === 'failed';
+  // A failed login to the primary is only a warning, but such a standby never catches up.
+  return name === 'logs-in-to-peers' || (result === 'failed' && !CATCHING_UP.includes(name));
 }

@@ -129,6 +129,13 @@ const SHUT_DOWN = withB('disconnected', 'stopped');
 const DEAD = withB('disconnected', 'standby');
 const adding = (failure: string) =>
   withB('standby', 'standby', [serviceReportOf('db'), serviceReportOf('redis', { failure })]);
+const returning = (name: string, result: Check['result'] = 'failed'): History => {
+  const checks = [{ name, result, text: '' }];
+  return [
+    [60, SHUT_DOWN],
+    [40, withB('live', 'live', [serviceReportOf('db', { promotable: false, checks })])],
+  ];
+};
 const PROMOTING: Part = { runners: [withShop(serviceReportOf('db', { state: 'promoting' }))] };
 
 /** Each history starts after a minute of READY. */
@@ -280,6 +287,9 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     ],
     [LOSS],
   ],
+  ['a standby that catches up after a reboot', returning('keeps-up'), []],
+  ['a standby that returns with a full disk', returning('disk-takes-writes'), [LOSS]],
+  ['a standby that returns behind a firewall', returning('logs-in-to-peers', 'warning'), [LOSS]],
   ['a host that does not return', [[1_000, SHUT_DOWN]], [LOSS]],
   [
     'a failure after a reboot',
