@@ -80,14 +80,16 @@ test('all places show the same verdict in each state', async (t) => {
   reporting.setReports(master, FULL_DISK);
   await allShow('DOWN', 'it is full');
 
-  const noteHandBack = (service: string, stage: string) => {
+  const noteHandBack = (service: string, stage: string, primary = master) => {
     const directory = reporting.fileOf(master, `handed-back/${service}`);
     mkdirSync(directory, { recursive: true });
-    writeFileSync(`${directory}/note.json`, JSON.stringify({ stage }));
+    writeFileSync(`${directory}/note.json`, JSON.stringify({ stage, handover: { primary } }));
   };
   for (const host of cluster.others()) reporting.setReports(host);
   // koi still runs this service.
   noteHandBack('base', 'noted');
+  // No client waits for a standby.
+  noteHandBack('mail', 'noted', 'another-host');
   await allShow('READY');
   noteHandBack('shop', 'noted');
   await allShow('DOWN', `koi has given up shop, and systemd has not taken over on ${master}`);

@@ -6,17 +6,21 @@ import { dirname, join } from 'node:path';
 import { objectionToServiceName } from '@koi/lib/base/name-pattern';
 import { SERVICES_MAX, servicesIn } from '@koi/lib/services/services-folder';
 
-/** The notes are next to the configuration file, so a runner of another cluster on this host does not see them. */
+/**
+ * Lists those that this host will serve under systemd: no client waits for a standby. The notes are next to the
+ * configuration file, so a runner of another cluster on this host does not see them.
+ */
 export async function servicesInHandBack(
-  configFile: string,
+  config: { readonly file: string; readonly name: string },
   servicesDirectory: string,
 ): Promise<readonly string[]> {
-  const directory = join(dirname(configFile), 'handed-back');
+  const directory = join(dirname(config.file), 'handed-back');
   // Most hosts have none, and this costs an idle runner less than an error does.
   if (!existsSync(directory)) return [];
   const open: string[] = [];
   for (const name of await readdir(directory).catch((): string[] => [])) {
-    if (objectionToServiceName(name) === '' && (await isOpen(join(directory, name, 'note.json'))))
+    const note = join(directory, name, 'note.json');
+    if (objectionToServiceName(name) === '' && (await isOpenFor(config.name, note)))
       open.push(name);
   }
   if (open.length === 0) return [];
@@ -24,9 +28,10 @@ export async function servicesInHandBack(
   return open.filter((name) => !installed.has(name)).slice(0, SERVICES_MAX);
 }
 
-async function isOpen(note: string): Promise<boolean> {
+async function isOpenFor(primary: string, note: string): Promise<boolean> {
   try {
-    return JSON.parse(await readFile(note, 'utf8')).stage === 'noted';
+    const { stage, handover } = JSON.parse(await readFile(note, 'utf8'));
+    return stage === 'noted' && handover.primary === primary;
   } catch {
     // `koi-setup status` names a damaged note.
     return false;

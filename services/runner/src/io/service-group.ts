@@ -151,7 +151,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     feed(contents);
     if (contents.kind === 'folder') await scripts.state.copies.refresh(contents.services);
     options.onFolder?.();
-    if (group === undefined) handingBack = await servicesInHandBack(config.file, servicesDirectory);
+    if (group === undefined) handingBack = await servicesInHandBack(config, servicesDirectory);
   };
   const ended = Promise.withResolvers<{ readonly detached: boolean }>();
   let lastReport: Report | undefined;

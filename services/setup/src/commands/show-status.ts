@@ -76,6 +76,7 @@ export async function showStatus(
 function outageOf(unfinished: readonly UnfinishedCommand[], cluster: Cluster | undefined) {
   const verdict = cluster && wholeVerdictIn(cluster);
   if (verdict?.state === VerdictState.DOWN) return verdict.reason;
+  if (cluster?.verdict !== undefined) return undefined;
   const services = unfinished.flatMap(({ mayBeDown }) => mayBeDown).join(', ');
   if (services === '') return undefined;
   return `koi has given up ${services}, and systemd has not taken over on all hosts`;

@@ -626,7 +626,8 @@ export const VerdictState = {
   READY: 1,
 
   /**
-   * Nobody is master, or a failover is impossible, doubtful or too slow. `blocked` has all reasons.
+   * Nobody is master, the master is still promoting, or a failover is impossible, doubtful or too slow.
+   * `blocked` has all reasons against a failover.
    *
    * @generated from enum value: VERDICT_STATE_BLOCKED = 2;
    */

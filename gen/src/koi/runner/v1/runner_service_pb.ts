@@ -467,7 +467,7 @@ export type Report = Message<"koi.runner.v1.Report"> & {
   httpProblem?: string | undefined;
 
   /**
-   * The services of this host that a hand-back has taken from koi, and not yet given to systemd.
+   * The services that a hand-back has taken from koi, and not yet given to systemd. Only their primary's host names them.
    *
    * @generated from field: repeated string handing_back = 37;
    */

@@ -32,10 +32,19 @@ test('old checks give no verdict DOWN, in maintenance or of a silent master', (t
   t.is(verdictOf(cluster.view).state, 'blocked');
 });
 
-test('a slow promotion has the verdict DOWN once people were told so of its group', (t) => {
+test('a slow promotion is BLOCKED, and DOWN once people were told so of its group', (t) => {
   const about = { number: 1, at: 0, term: 1, epoch: 4, subject: '', text: '', rejected: [] };
   const decisions: Decision[] = [{ ...about, kind: 'change', rule: 'down', group: 'web' }];
-  t.is(verdictOf({ ...viewWith('promoting'), decisions }).state, 'ready');
+  t.like(verdictOf({ ...viewWith('promoting'), decisions }), {
+    state: 'blocked',
+    reason: 'r has not promoted db yet',
+  });
   t.is(verdictOf({ ...viewWith('promoting'), decisions, name: 'web' }).state, 'down');
   t.is(verdictOf({ ...viewWith('promoted'), decisions, name: 'web' }).state, 'ready');
+});
+
+test('a hand-back is DOWN only when koi has stopped the service, in whatever group', (t) => {
+  const view = new RunningCluster({ r: { handingBack: ['db'] }, s: {} }).view;
+  t.is(verdictOf(view).state, 'down');
+  t.is(verdictOf({ ...view, groups: [{ ...viewWith('promoted'), name: 'web' }] }).state, 'ready');
 });

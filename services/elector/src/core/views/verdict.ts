@@ -1,6 +1,6 @@
 // Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages show this verdict,
 // and have no rules of their own.
-import { isComplete } from '@koi/lib/protocol/report';
+import { isComplete, isEssential } from '@koi/lib/protocol/report';
 import { checksAgainst, containedOutages, describeFailedChecks } from '../choice/failed-checks.ts';
 import { type ClusterView, type RunnerView, VERDICT_STATES, type Verdict } from '../facts/view.ts';
 import { lastOf, TOPICS } from '../timeline/protection-events.ts';
@@ -13,9 +13,10 @@ export function verdictOf(view: NamedView): Verdict {
   const { leader, master, mainReason, runners } = view;
   if (leader === undefined) return { state: 'unknown', reason: 'nobody leads', outages: [] };
   const holder = runners.find(({ name }) => name === master);
-  const outages = [...abandonedServices(runners), ...(holder ? outagesOn(holder, view) : [])];
+  const outages = [...abandonedServices(view), ...(holder ? outagesOn(holder, view) : [])];
   if (outages.length > 0) return { state: 'down', reason: outages.join('; '), outages };
-  if (mainReason !== undefined) return { state: 'blocked', reason: mainReason.text, outages };
+  const obstacle = mainReason?.text ?? (holder && unfinishedPromotion(holder));
+  if (obstacle !== undefined) return { state: 'blocked', reason: obstacle, outages };
   const failure = holder?.state === 'disconnected' ? 'stays silent' : 'fails';
   return { state: 'ready', reason: `if ${master} ${failure}, another host takes over`, outages };
 }
@@ -50,15 +51,26 @@ function outagesOn({ name, state, report }: RunnerView, view: NamedView): readon
   return isReported ? [`the master ${name} does not run its services`] : [];
 }
 
-function abandonedServices(runners: readonly RunnerView[]): readonly string[] {
-  const hosts = runners.filter(
-    ({ state, report }) => state !== 'disconnected' && report?.handingBack !== undefined,
-  );
-  if (hosts.length === 0) return [];
-  const services = [...new Set(hosts.flatMap(({ report }) => report?.handingBack ?? []))].join(
-    ', ',
-  );
-  const names = hosts.map(({ name }) => name).join(', ');
+/** Names the services that the master still has to promote. Until then its clients fare as without a master. */
+function unfinishedPromotion({ name, report }: RunnerView): string | undefined {
+  const open = report?.services.filter((one) => isEssential(one) && one.state !== 'promoted') ?? [];
+  if (open.length === 0) return undefined;
+  return `${name} has not promoted ${open.map((one) => one.name).join(', ')} yet`;
+}
+
+/** Describes the services that koi has stopped for a hand-back, and that systemd has not started. */
+function abandonedServices(view: ClusterView): readonly string[] {
   const remedy = 'if `koi-setup hand-back` was interrupted, type it again';
-  return [`koi has given up ${services}, and systemd has not taken over on ${names}: ${remedy}`];
+  return view.runners.flatMap(({ name, state, report }) => {
+    if (state === 'disconnected' || report?.handingBack === undefined) return [];
+    const services = report.handingBack.filter((one) => !isPromoted(one, name, view)).join(', ');
+    if (services === '') return [];
+    return `koi has given up ${services}, and systemd has not taken over on ${name}: ${remedy}`;
+  });
+}
+
+function isPromoted(service: string, host: string, view: ClusterView): boolean {
+  return [view, ...(view.groups ?? [])]
+    .flatMap(({ runners }) => runners.find(({ name }) => name === host)?.report?.services ?? [])
+    .some(({ name, state }) => name === service && state === 'promoted');
 }
