@@ -1,6 +1,9 @@
 // Tests `koi-admin watch`: its output, updates of changed parts only, the change to another elector, and the state of
 // the terminal afterwards.
+
+import { setTimeout as delay } from 'node:timers/promises';
 import anyTest from 'ava';
+import { LEADERLESS_MAX } from '../../services/admin-cli/src/electors/reconnecting-stream.ts';
 import { startFake } from './fake-elector.ts';
 import { koiAdmin, startKoiAdmin, writeElectors } from './koi-admin.ts';
 import { ScreenReader } from './screen-reader.ts';
@@ -189,4 +192,16 @@ test('it leaves an elector without a leader for one that has a leader', async (t
   run.interrupt();
   const { out } = await run.result;
   t.true(out.includes('12:03:11 a: the elector knows no leader; asking another elector\n'), out);
+});
+
+test('it stays with the elector of --elector when that loses its leader', async (t) => {
+  const { views, address } = await startFake(t, {});
+  views.write(SHOP);
+  const run = startKoiAdmin(['watch', '--elector', address], { wall: WALL });
+  await run.until('leader: b');
+  views.write({ ...SHOP, cluster: { ...SHOP.cluster, leader: '' } });
+  await run.until('leader: nobody');
+  await delay(LEADERLESS_MAX + 200);
+  run.interrupt();
+  t.notRegex((await run.result).out, /asking another elector/);
 });
