@@ -10,11 +10,11 @@ export class BootFiles<Name extends string> {
   readonly #directory: string;
 
   constructor(directory: string) {
-    this.#directory = directory;
+    this.#directory = join(directory, '.');
   }
 
   pathOf(name: Name): string {
-    return join(this.#directory, name);
+    return `${this.#directory}/${name}`;
   }
 
   has(name: Name): boolean {

@@ -35,6 +35,11 @@ export function textOf(file: string, encoding: 'utf8' | 'latin1' = 'utf8'): stri
   }
 }
 
+/** The same for a file that is usually absent. An error costs several times as much as this test. */
+export function rareTextOf(file: string): string | undefined {
+  return statSync(file, { throwIfNoEntry: false }) && textOf(file);
+}
+
 /** None if there is no such directory. */
 export function namesIn(directory: string): readonly string[] {
   try {

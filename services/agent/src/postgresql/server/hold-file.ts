@@ -1,6 +1,6 @@
 // The file DATA.koi-hold next to the data. Its first line says whether other data replace them, and the rest is for
 // people.
-import { removeDurably, replaceDurably, textOf, writtenAt } from '../../io/owned-files.ts';
+import { rareTextOf, removeDurably, replaceDurably, writtenAt } from '../../io/owned-files.ts';
 import type { Hold } from '../core/situation.ts';
 
 function fileOf(data: string): string {
@@ -8,7 +8,7 @@ function fileOf(data: string): string {
 }
 
 export function readHold(data: string): Hold | undefined {
-  const [kind, ...lines] = textOf(fileOf(data))?.trim().split('\n') ?? [];
+  const [kind, ...lines] = rareTextOf(fileOf(data))?.trim().split('\n') ?? [];
   if (kind === undefined) return undefined;
   return {
     text: lines.join(' ') || `${fileOf(data)} keeps the server down: remove that file`,

@@ -7,7 +7,7 @@ import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { BackgroundJob } from '../../io/background-job.ts';
 import { Crashes } from '../../io/crashes.ts';
 import type { Agent } from '../../io/database.ts';
-import { mayAccess, textOf, writtenAt } from '../../io/owned-files.ts';
+import { mayAccess, rareTextOf, writtenAt } from '../../io/owned-files.ts';
 import { within } from '../../io/waiting.ts';
 import { ConfirmersProof } from './confirmers-proof.ts';
 import {
@@ -109,7 +109,7 @@ export class Instance {
 
   /** The file with its latest messages. With logging_collector, it writes them to files of its own after its start. */
   get log(): string {
-    const named = /^\S+ (.+)$/m.exec(textOf(this.inData('current_logfiles')) ?? '')?.[1];
+    const named = /^\S+ (.+)$/m.exec(rareTextOf(this.inData('current_logfiles')) ?? '')?.[1];
     if (named === undefined) return this.output;
     const own = isAbsolute(named) ? named : this.inData(named);
     return writtenAt(own) > writtenAt(this.output) ? own : this.output;

@@ -3,6 +3,7 @@ import { createHash, createHmac, pbkdf2Sync, randomBytes } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { type Invocation, type Member, otherMembers } from '../../core/facts/invocation.ts';
 import type { PostgresqlSettings } from '../../io/agent-settings.ts';
+import { keepingLastResult } from '../../io/last-result.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { type Password, passwordFor, rolePassword, USUAL_LINE } from '../core/passfile-lines.ts';
 import { libpqHostOf } from './settings.ts';
@@ -10,12 +11,13 @@ import { libpqHostOf } from './settings.ts';
 const ITERATIONS = 4_096;
 
 function readPassfile(file: string, choose: (text: string) => Password): Password {
-  if (!mayAccess(file, 'read') || !statSync(file).isFile()) {
+  const found = mayAccess(file, 'read') ? statSync(file) : undefined;
+  if (!found?.isFile()) {
     return {
       fault: `postgres cannot read ${file}: it needs a line ${USUAL_LINE}, the same on all hosts`,
     };
   }
-  if ((statSync(file).mode & 0o077) !== 0) {
+  if ((found.mode & 0o077) !== 0) {
     return { fault: `others may read ${file}, so PostgreSQL ignores it: chmod 600 ${file}` };
   }
   const chosen = choose(readFileSync(file, 'utf8'));
@@ -27,6 +29,10 @@ export function readPeerPassword(settings: PostgresqlSettings, host: Member): Pa
   return readPassfile(passfile, (text) => passwordFor(text, libpqHostOf(settings, host), port));
 }
 
+const rolePasswordIn = keepingLastResult((text: string, port: number, ...peers: string[]) =>
+  rolePassword(text, peers, port),
+);
+
 export function readRolePassword({
   settings,
   invocation,
@@ -35,7 +41,7 @@ export function readRolePassword({
   readonly invocation: Invocation;
 }): Password {
   const peers = otherMembers(invocation).map((host) => libpqHostOf(settings, host));
-  return readPassfile(settings.passfile, (text) => rolePassword(text, peers, settings.port));
+  return readPassfile(settings.passfile, (text) => rolePasswordIn(text, settings.port, ...peers));
 }
 
 /** What the server stores instead of a password (RFC 5803). Clients normalise a password before they use it. */
@@ -50,16 +56,9 @@ export function verifierOf(
   return `SCRAM-SHA-256$${iterations}:${salt.toString('base64')}$${stored}:${keyOf('Server Key').toString('base64')}`;
 }
 
-/** The hash takes milliseconds, and the agent compares each second. */
-let last:
-  | { readonly password: string; readonly verifier: string; readonly isSame: boolean }
-  | undefined;
-
-export function isVerifierOf(password: string, verifier: string): boolean {
-  if (last?.password !== password || last.verifier !== verifier) {
-    const [, iterations, salt] = /^SCRAM-SHA-256\$([1-9]\d{0,5}):([^$]+)\$/.exec(verifier) ?? [];
-    const same = salt && verifierOf(password, Buffer.from(salt, 'base64'), Number(iterations));
-    last = { password, verifier, isSame: same === verifier };
-  }
-  return last.isSame;
-}
+/** Whether a stored verifier belongs to this password. The hash takes milliseconds. */
+export const isVerifierOf = keepingLastResult((password: string, verifier: string): boolean => {
+  const [, iterations, salt] = /^SCRAM-SHA-256\$([1-9]\d{0,5}):([^$]+)\$/.exec(verifier) ?? [];
+  if (salt === undefined) return false;
+  return verifierOf(password, Buffer.from(salt, 'base64'), Number(iterations)) === verifier;
+});

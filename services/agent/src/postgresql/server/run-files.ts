@@ -3,6 +3,7 @@
 import * as v from 'valibot';
 import { FLAG_FILES, type FlagFile, flagsInFiles } from '../../core/earlier/earlier-postgres.ts';
 import { BootFiles } from '../../io/boot-files.ts';
+import { keepingLastResult } from '../../io/last-result.ts';
 import { textOf } from '../../io/owned-files.ts';
 import type { ServerSettings } from '../core/server-settings.ts';
 
@@ -72,17 +73,27 @@ export type Flags = v.InferOutput<typeof Flags>;
 /** A damaged record counts as a missing one: the agent has to manage without the flags after each boot, too. */
 const FlagsText = v.fallback(v.pipe(v.string(), v.parseJson(), Flags), { hostSettings: {} });
 
+const flagsIn = keepingLastResult((text: string) => v.parse(FlagsText, text));
+
+const commandLineIn = keepingLastResult((text: string): ServerSettings => {
+  const lines = [...text.matchAll(/^(\w+)=(.*)$/gm)];
+  return new Map(lines.map(([, name = '', value = '']) => [name, value]));
+});
+
 export class RunFiles extends BootFiles<RunFile | FlagFile> {
+  /** Once they are gone, only a downgrade brings them back, and that ends this process. */
+  #mayHaveFlagFiles = true;
+
   get commandLine(): ServerSettings {
-    const lines = [...this.read('settings').matchAll(/^(\w+)=(.*)$/gm)];
-    return new Map(lines.map(([, name = '', value = '']) => [name, value]));
+    return commandLineIn(this.read('settings'));
   }
 
   /** The files of an earlier release come first: after a downgrade they are newer than the record. */
-  get flags(): Flags {
-    return FLAG_FILES.some((name) => this.has(name))
+  get flags(): Readonly<Flags> {
+    this.#mayHaveFlagFiles &&= FLAG_FILES.some((name) => this.has(name));
+    return this.#mayHaveFlagFiles
       ? flagsInFiles((name) => textOf(this.pathOf(name)))
-      : v.parse(FlagsText, this.read('flags'));
+      : flagsIn(this.read('flags'));
   }
 
   get hostSettings(): ServerSettings {

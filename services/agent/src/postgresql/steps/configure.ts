@@ -220,10 +220,10 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
   const source = sourceOf(instance);
   const isCurrent =
     source !== undefined && source.epoch === invocation.master?.epoch && reachesMaster;
-  const line =
-    isCurrent || source === undefined ? followLine(instance, source) : run.read('follow.conf');
+  const written = run.read('follow.conf');
+  const line = isCurrent || source === undefined ? followLine(instance, source) : written;
   const essence = (one: string) => settingIn(one, 'primary_conninfo')?.replace(SENDER_TIMEOUT, '');
-  const isMoved = essence(line) !== essence(run.read('follow.conf'));
+  const isMoved = essence(line) !== essence(written);
   const slots = changing.get('synchronized_standby_slots');
   const isLoaded =
     look.conninfo === wantedConninfo(instance) &&
@@ -233,7 +233,7 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
       slots === runningValue(details.configuration, 'synchronized_standby_slots'));
   const needsReload = !isLoaded && details.configuration.loads;
   if (text === present && overridden.length === 0 && !isMoved && !needsReload) return undefined;
-  return { text, overridden, followLine: isMoved ? line : run.read('follow.conf') };
+  return { text, overridden, followLine: isMoved ? line : written };
 }
 
 export async function correctConfiguration(

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
-import { namesIn, removeDurably, replaceDurably, textOf } from '../../io/owned-files.ts';
+import { namesIn, rareTextOf, removeDurably, replaceDurably } from '../../io/owned-files.ts';
 import { tellRule } from '../../io/rule-log.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { quoted } from '../core/server-settings.ts';
@@ -53,7 +53,7 @@ export async function listStandingSlots(instance: Instance): Promise<void> {
 
 /** Undefined if this server has not been the primary since it last dropped its old slots. */
 export function readStandingSlots(instance: Instance): readonly string[] | undefined {
-  return textOf(instance.inData(STANDING_SLOTS))?.split(/\s+/);
+  return rareTextOf(instance.inData(STANDING_SLOTS))?.split(/\s+/);
 }
 
 /** A slot that slot-rules.ts drops. */
