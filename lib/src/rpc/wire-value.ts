@@ -126,7 +126,7 @@ export function digestFromWire(digest: string, field: string): string {
 /** A text for people, from any sender. It is cut after `TEXT_MAX` characters, and has no halves of surrogate pairs. */
 export function boundedText(text: string): string {
   const cut = text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX - 1)}…`;
-  return cut.replaceAll(/\p{Cs}/gu, '\ufffd');
+  return cut.toWellFormed();
 }
 
 /** A list with at most `max` entries. */

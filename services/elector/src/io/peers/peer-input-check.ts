@@ -68,7 +68,8 @@ export class PeerInputCheck {
 
 /** Throws if a count in this part of a message is too high. `name`: what the part is called. */
 function refuseAbove(most: number, part: object, name: string, isCharter = false): void {
-  for (const [key, value] of Object.entries(part)) {
+  for (const key in part) {
+    const value: unknown = Reflect.get(part, key);
     // No count continues from it, and a margin may be days long.
     if (key === 'lostLease') continue;
     if (typeof value === 'object' && value !== null) {
