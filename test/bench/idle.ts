@@ -13,7 +13,8 @@ import {
   writeService,
 } from './idle-hosts.ts';
 import { missingPacemaker, openPacemaker } from './pacemaker.ts';
-import { koiPostgres, koiPostgresPatient } from './postgresql/koi-postgres.ts';
+import { koiPostgres, koiPostgresPatient, koiPostgresVirtual } from './postgresql/koi-postgres.ts';
+import { koiRelease } from './postgresql/koi-release.ts';
 import type { PostgresManager } from './postgresql/managed-postgres.ts';
 import { patroni } from './postgresql/patroni.ts';
 
@@ -34,6 +35,8 @@ function withPostgres(name: string, manager: PostgresManager): Candidate {
 // The first one waits until no other test cluster runs on this machine.
 const SUBJECTS: readonly Candidate[] = [
   withPostgres('koi, PostgreSQL', koiPostgres),
+  withPostgres(`${koiRelease.name}, PostgreSQL`, koiRelease),
+  withPostgres('koi with virtual times, PostgreSQL', koiPostgresVirtual),
   withPostgres('koi with patient times, PostgreSQL', koiPostgresPatient),
   { name: 'koi', open: (network) => openKoi({ network }) },
   {

@@ -29,7 +29,12 @@ import { overloadFigures } from './overload.ts';
 import { pooledFigure } from './pooled-switchovers.ts';
 import { againstReleaseFigures } from './postgresql/against-release.ts';
 import { healthyCostFigures } from './postgresql/healthy-cost.ts';
-import { koiPostgres, koiPostgresFast, koiPostgresPatient } from './postgresql/koi-postgres.ts';
+import {
+  koiPostgres,
+  koiPostgresFast,
+  koiPostgresPatient,
+  koiPostgresVirtual,
+} from './postgresql/koi-postgres.ts';
 import { majorUpgradeFigure } from './postgresql/major-upgrade-pause.ts';
 import { patroni, patroniFailsafe, patroniFast } from './postgresql/patroni.ts';
 import { pgAutoFailover, pgAutoFailoverFast } from './postgresql/pg-auto-failover.ts';
@@ -75,6 +80,7 @@ const figures: readonly Figure[] = [
   ...[
     koiPostgres,
     koiPostgresFast,
+    koiPostgresVirtual,
     koiPostgresPatient,
     patroni,
     patroniFast,

@@ -1,4 +1,4 @@
-// Checks that `timing: patient` holds on overloaded hosts that pause: PostgreSQL on three hosts and a writing client
+// Checks that the long leases hold on overloaded hosts that pause: PostgreSQL on three hosts and a writing client
 // share a small CPU quota with busy loops, and one whole host after another stands still for up to 5 s. The default
 // times get the same treatment for a short while, which shows that it is hard enough to cause failovers.
 import { readFileSync } from 'node:fs';
@@ -28,7 +28,7 @@ const CALM_QUOTA = 1;
 
 const SEED = 1;
 const PAUSE_MIN: Duration = 500;
-const PAUSE_MAX = pauseHeld(PRESETS.patient);
+const PAUSE_MAX = pauseHeld(PRESETS.virtual);
 
 /** From the end of one pause to the next. The shorter time is less than the manual demands. */
 const GAP_MIN: Duration = 3_000;
@@ -72,6 +72,7 @@ interface Stage {
 }
 
 export const overloadFigures: readonly Figure[] = [
+  figureOf('virtual', endureBothWays),
   figureOf('patient', endureBothWays),
   figureOf('default', async (stage, minutes) => [
     await endure(stage, Math.min(minutes, MINUTES_WITH_DEFAULT), 'goes-on'),
@@ -274,7 +275,7 @@ function resultsOf(preset: PresetName, { stretches, leaseLeft }: Outcome): reado
     remark: '',
     ...more,
   });
-  const count = { unit: '', ...(preset === 'patient' && { bound: 0 }) };
+  const count = { unit: '', ...(preset !== 'default' && { bound: 0 }) };
   return [
     result('failovers', sum(stretches.map(({ failovers }) => failovers)), {
       ...count,

@@ -142,8 +142,12 @@ test("check-config warns of a long master's lease with a short leader's lease", 
   };
   t.regex(
     await warningsWith('{ masterLease: 10s }'),
-    /masterLease is 10 s, but timing.leaderLease only 800 ms: .*`timing: patient`/,
+    /masterLease is 10 s, but timing.leaderLease only 800 ms: .*`timing: virtual`/,
   );
-  for (const timing of ['patient', '{ heartbeat: 500ms, leaderLease: 3s, masterLease: 10s }'])
+  for (const timing of [
+    'virtual',
+    'patient',
+    '{ heartbeat: 500ms, leaderLease: 3s, masterLease: 10s }',
+  ])
     t.notRegex(await warningsWith(timing), /timing/);
 });

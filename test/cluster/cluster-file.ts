@@ -22,6 +22,8 @@ export interface ClusterTimes {
   readonly masterLease?: number;
   /** Longer than the preset's, for slow scripts. In milliseconds. */
   readonly demoteGrace?: number;
+  /** How long a primary stays suspended at most, in milliseconds. */
+  readonly suspendFor?: number | undefined;
   /** How often status scripts run, in milliseconds. */
   readonly status: number;
   /** How long a first leader waits for runners, in milliseconds. */
@@ -76,6 +78,7 @@ export function clusterFile(file: HostFile): string {
       preset: times.preset,
       ...(times.masterLease === undefined ? {} : { masterLease: `${times.masterLease}ms` }),
       ...(times.demoteGrace === undefined ? {} : { demoteGrace: `${times.demoteGrace}ms` }),
+      ...(times.suspendFor === undefined ? {} : { suspendFor: `${times.suspendFor}ms` }),
       status: `${times.status}ms`,
       initialPromotion: `${times.initialPromotion}ms`,
     },

@@ -107,7 +107,7 @@ export class Workstation {
   async install(adapt = (lines: readonly TypedLine[]) => lines): Promise<void> {
     const lines = adapt(new MarkedPage('guides/install.md').lines('init'));
     await this.typeLines(
-      lines.map(({ host, line }) => ({ host, line: `${line} --times patient` })),
+      lines.map(({ host, line }) => ({ host, line: `${line} --times virtual` })),
     );
     await this.guests.until('there is a master', ({ master }) => master !== '');
   }

@@ -51,12 +51,16 @@ test('the failover bounds cover the times that a model of the protocol measured,
   t.true(fast.masterDies < 775 + 1 && (fast.leaderDiesToo ?? 0) > 826);
 });
 
-test('the patient times hold a pause of 5 s, and are no longer than that needs', (t) => {
-  const { patient } = PRESETS;
-  t.is(pauseHeld(patient), 5_000);
-  t.true(patient.masterLease - masterLeaseMin(patient, 5) < 100);
-  t.is(Math.round(failover(patient, 3).masterDies), 11_330);
-});
+for (const [name, takes] of [
+  ['virtual', 9_682],
+  ['patient', 11_330],
+] as const)
+  test(`the ${name} times hold a pause of 5 s, and are no longer than that needs`, (t) => {
+    const times = PRESETS[name];
+    t.is(pauseHeld(times), 5_000);
+    t.true(times.masterLease - masterLeaseMin(times, 5) < 100);
+    t.is(Math.round(failover(times, 3).masterDies), takes);
+  });
 
 test('two electors survive the loss of none', (t) => {
   t.is(failover(PRESETS.default, 2).leaderDiesToo, undefined);

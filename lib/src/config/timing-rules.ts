@@ -4,7 +4,7 @@ import type { Duration } from '../base/time.ts';
 import { writeDuration } from './config-duration.ts';
 import { KILL_SHARE, type ProtocolTimes } from './lost-lease-times.ts';
 
-export const PRESET_NAMES = ['default', 'fast', 'patient'] as const;
+export const PRESET_NAMES = ['default', 'fast', 'virtual', 'patient'] as const;
 
 export type PresetName = (typeof PRESET_NAMES)[number];
 
@@ -20,6 +20,14 @@ export const PRESETS: Readonly<Record<PresetName, ProtocolTimes>> = {
   fast: { heartbeat: 50, leaderLease: 250, masterLease: 500, demoteGrace: 250, drift: 0.03 },
   // For virtual and busy hosts. The leader's lease is the shortest that outlasts a pause of 5 s (`pauseHeld`), and the
   // master's is the shortest that five electors allow with it (`masterLeaseMin`).
+  virtual: {
+    heartbeat: 250,
+    leaderLease: 7_250,
+    masterLease: 8_400,
+    demoteGrace: 1_000,
+    drift: 0.03,
+  },
+  // The same with a slower heartbeat, which needs less CPU time and leaves a woken host longer to connect again.
   patient: {
     heartbeat: 500,
     leaderLease: 8_000,
@@ -48,11 +56,13 @@ const RANK_DELAY_HEARTBEATS = 0.15;
 const ELECTION_HEARTBEATS = 2.5;
 
 /**
- * What a pause costs a lease beyond its own length, in heartbeats. The last renewal may be one old. The others have
- * closed their streams, which a host whose clock stood still may notice only after three. Two are left to connect
- * again and renew.
+ * What a pause costs a lease, in heartbeats, beyond its own length and the time in which the woken host notices its
+ * dead streams. The last renewal may be one old, and two are left to connect again and renew.
  */
-const WAKING_HEARTBEATS = 6;
+const WAKING_HEARTBEATS = 3;
+
+/** The silence that a stream of a throttled host may have, although it works. */
+const SLOW_ANSWER: Duration = 1_500;
 
 /** A master's lease that is longer than this many of the leader's was raised alone. */
 const LEASES_RATIO_MAX = 5;
@@ -86,9 +96,21 @@ export function masterLeaseMin(times: ProtocolTimes, electors: number): Duration
   return Math.ceil(bound - 1e-6);
 }
 
+/**
+ * How long a stream may be silent before it is opened again. A long lease waits for slow answers: new handshakes would
+ * delay further answers, until no stream lasts.
+ */
+export function streamSilenceMax({
+  heartbeat,
+  leaderLease,
+}: Pick<ProtocolTimes, 'heartbeat' | 'leaderLease'>): Duration {
+  return Math.max(3 * heartbeat, Math.min(leaderLease / 4, SLOW_ANSWER));
+}
+
 /** The longest pause of any one whole host that costs neither the leader nor the master its lease. */
-export function pauseHeld({ leaderLease, heartbeat }: ProtocolTimes): Duration {
-  return Math.max(0, leaderLease - WAKING_HEARTBEATS * heartbeat);
+export function pauseHeld(times: ProtocolTimes): Duration {
+  const waking = streamSilenceMax(times) + WAKING_HEARTBEATS * times.heartbeat;
+  return Math.max(0, times.leaderLease - waking);
 }
 
 /** Times that are safe, but do not do what people expect of them. */
@@ -98,7 +120,7 @@ export function timesWarnings({ leaderLease, masterLease }: ProtocolTimes): read
   const cause = `timing.masterLease is ${long}, but timing.leaderLease only ${short}`;
   const effect =
     'busy hosts keep replacing their leader, and the master can lose even the long lease';
-  return [`${cause}: ${effect}. \`timing: patient\` raises both: \`koi-setup set-times patient\``];
+  return [`${cause}: ${effect}. \`timing: virtual\` raises both: \`koi-setup set-times virtual\``];
 }
 
 /** All rules that these times break. */

@@ -120,6 +120,9 @@ test('each has its own message: no listener, no answer, and a caller that stops 
   await t.throwsAsync(Connection.dial(address, { within: 900, signal: forever }), {
     message: 'it accepted the connection, but did not answer within 900 ms',
   });
+  await t.throwsAsync(Connection.dial(address, { within: 900, handshakeMax: 1_000 }), {
+    message: 'it accepted the connection, but did not answer within 1000 ms',
+  });
   await t.throwsAsync(Connection.dial(address, { within: 20_000, signal: AbortSignal.abort() }), {
     message: 'stopped',
   });

@@ -25,6 +25,8 @@ export type RpcClient<Service extends DescService> = Client<GrpcDefinition<Servi
 export interface DialOptions {
   /** How long it may take until the server speaks HTTP/2. */
   readonly within: Duration;
+  /** A longer time instead, if the server's host has accepted the connection by then. */
+  readonly handshakeMax?: Duration;
   readonly signal?: AbortSignal;
   /** How often the server is pinged, and how long its answer may take. Absent: there are no pings. */
   readonly keepalive?: Duration;
@@ -67,7 +69,7 @@ export class Connection {
 
   /** Connects to `host:port` or `unix:/path`. Rejects with the reason if that fails. */
   static async dial(address: string, options: DialOptions): Promise<Connection> {
-    const { tls, within, signal, keepalive } = options;
+    const { tls, within, handshakeMax = within, signal, keepalive } = options;
     if (signal?.aborted) throw new Error('stopped');
     const dial = new SocketDial(address, tls);
     let ended: Error | undefined;
@@ -75,7 +77,11 @@ export class Connection {
       ended ??= new Error(why);
       dial.end();
     };
-    const timer = setTimeout(() => end(dial.describeTimeout(within)), within);
+    const giveUp = (after: Duration) => end(dial.describeTimeout(after));
+    let timer = setTimeout(() => {
+      if (!dial.isAccepted || handshakeMax <= within) giveUp(within);
+      else timer = setTimeout(() => giveUp(handshakeMax), handshakeMax - within);
+    }, within);
     const stopped = () => end('stopped');
     signal?.addEventListener('abort', stopped);
     try {

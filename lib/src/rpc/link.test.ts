@@ -5,6 +5,7 @@ import { type AddressInfo, createServer as createTcpServer } from 'node:net';
 import type { StringValueSchema } from '@bufbuild/protobuf/wkt';
 import test, { type ExecutionContext } from 'ava';
 import { until } from '../base/until.fixture.ts';
+import { PRESETS } from '../config/timing-rules.ts';
 import { createClock } from '../loop/clock.ts';
 import { EchoService } from '../server/echo-service.fixture.ts';
 import { type ServedStream, serveStream } from '../server/served-stream.ts';
@@ -67,7 +68,7 @@ function startLink(
     address,
     clock,
     // A busy machine may take long to connect, and these tests are not about that.
-    reconnect: { ...reconnectPolicyOf(200), silenceMax, attemptMax: 5_000 },
+    reconnect: { ...reconnectPolicyOf(PRESETS.default), silenceMax, attemptMax: 5_000 },
     method: EchoService.method.converse,
     onOpen: () => {
       events.push('open');
@@ -151,7 +152,7 @@ test('a peer that accepts and then refuses is called less and less often', async
     for (const stream of peer.streams) stream.refuse(koiError('NAME_TAKEN', 'somebody else'));
   }
   await until(() => opened() === 5);
-  const { waitMin } = reconnectPolicyOf(200);
+  const { waitMin } = reconnectPolicyOf(PRESETS.default);
   t.true(clock.now() - began >= (1 + 2 + 4 + 8) * waitMin);
 });
 
@@ -247,7 +248,13 @@ test('the time of an attempt that gets no answer counts as the wait before the n
   const link = new Link({
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     clock: { ...clock, now: () => clock.now() + Math.min(attempts, 2) * HOUR },
-    reconnect: { silenceMax: SILENCE_MAX, attemptMax: 5_000, waitMin: HOUR, waitMax: HOUR },
+    reconnect: {
+      silenceMax: SILENCE_MAX,
+      attemptMax: 5_000,
+      handshakeMax: 5_000,
+      waitMin: HOUR,
+      waitMax: HOUR,
+    },
     method: EchoService.method.converse,
     onOpen: () => {},
     onMessage: () => {},

@@ -3,6 +3,7 @@
 import { connect, createServer as createProxy } from 'node:net';
 import test, { type ExecutionContext } from 'ava';
 import { until } from '../base/until.fixture.ts';
+import { PRESETS } from '../config/timing-rules.ts';
 import { createClock } from '../loop/clock.ts';
 import { EchoService } from '../server/echo-service.fixture.ts';
 import { type ServedStream, serveStream } from '../server/served-stream.ts';
@@ -73,7 +74,11 @@ function startLinks(t: ExecutionContext, address: string, names: readonly string
       address,
       clock,
       dial,
-      reconnect: { ...reconnectPolicyOf(200), silenceMax: SILENCE_MAX, attemptMax: 5_000 },
+      reconnect: {
+        ...reconnectPolicyOf(PRESETS.default),
+        silenceMax: SILENCE_MAX,
+        attemptMax: 5_000,
+      },
       method: EchoService.method.converse,
       onOpen: () => link.send({ value: name }),
       onMessage: ({ value }) => heard.push(value),

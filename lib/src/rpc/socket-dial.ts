@@ -47,6 +47,10 @@ export class SocketDial {
     return this.#socket.localAddress;
   }
 
+  get isAccepted(): boolean {
+    return this.#progress === 'connected';
+  }
+
   describeTimeout(within: Duration): string {
     return describeTimeout(within, this.#to, this.#progress);
   }

@@ -140,7 +140,7 @@ runner.differs names are left alone.`)
 It edits each koi.yaml, and restarts koi's daemons in maintenance: the master
 stays, and for some seconds there is no failover. Single times that you do not
 name are removed from the files.`)
-    .examples('set-times patient --dry-run', 'set-times default demoteGrace=5s')
+    .examples('set-times virtual --dry-run', 'set-times default demoteGrace=5s')
     .runs(() => import('./commands/set-times.ts'));
   program
     .command('reboot')
@@ -242,7 +242,7 @@ function addInit(program: KoiCommand): void {
     .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
     .option('--cluster <name>', 'the name of the cluster (default: koi)')
     .addOptions([
-      new Option('--times <preset>', 'the protocol times; patient suits virtual machines').choices(
+      new Option('--times <preset>', 'the protocol times; virtual is for hosts that pause').choices(
         PRESET_NAMES,
       ),
       USER,

@@ -1,18 +1,16 @@
 // Compares PostgreSQL under koi and under its last release. Both clusters run side by side, and take turns,
 // so other load on the machine concerns both alike.
 import type { Duration } from '@koi/lib/base/time';
-import { ReleasedHosts } from '../../cluster/released-hosts.ts';
-import { LAST_RELEASE, missingRelease } from '../../systemd/released-programs.ts';
 import type { Fault } from '../database-faults.ts';
 import { type Figure, median, type Result, worst } from '../figure.ts';
 import { idleSubjectOf, measureIdle, POSTGRESQL_HOST_MAX } from '../idle-hosts.ts';
-import { koiWith } from './koi-postgres.ts';
+import { koiPostgres } from './koi-postgres.ts';
+import { koiRelease } from './koi-release.ts';
 import type { PostgresManager } from './managed-postgres.ts';
 import { Trial } from './outage-trial.ts';
 import { type Case, PLAYS, type Play, SHORT_TROUBLES } from './postgresql.ts';
 
-/** The commit to compare with. An earlier one shows what has slowed little by little. */
-const RELEASE = process.env['KOI_BENCH_RELEASE'] || LAST_RELEASE.slice(0, 8);
+const RELEASE = koiRelease.name;
 
 /** koi's median in percent of the release's. The rest above 100 is for chance. */
 const SHARE_MAX = 110;
@@ -22,24 +20,13 @@ const REJOIN_MAX: Duration = 10_000;
 
 type Pair = readonly [present: PostgresManager, released: PostgresManager];
 
-/** Builds the release for as long as `measure` runs. */
+/** Runs `measure`, unless this checkout lacks the release. */
 async function withBoth(
   measure: (managers: Pair) => Promise<readonly Result[]>,
 ): Promise<readonly Result[]> {
-  const missing = missingRelease(RELEASE);
-  if (missing !== undefined) {
-    console.log(`  ${RELEASE} is not measured: it needs ${missing}`);
-    return [];
-  }
-  // Only in the package's layout does the release's agent find its Node.
-  const released = new ReleasedHosts();
-  try {
-    await released.install(['all'], RELEASE);
-    const programs = released.programsOf('all');
-    return await measure([koiWith('koi', {}), koiWith(RELEASE, { programs })]);
-  } finally {
-    released.remove();
-  }
+  if (koiRelease.missing === undefined) return await measure([koiPostgres, koiRelease]);
+  console.log(`  ${RELEASE} is not measured: ${koiRelease.missing}`);
+  return [];
 }
 
 function playFigure({ fault, isLoaded }: Play): Figure {

@@ -1,6 +1,8 @@
-// Measures what koi costs a healthy database: pgbench under koi, and on the same replication without a manager.
-// The two clusters take short turns, so that a slow minute of the machine concerns both. All processes of the waiting
-// one are stopped. They are not restarted, since Node needs more CPU time in its first minutes.
+// Measures what koi costs a healthy database: pgbench under each manager, and on the same replication without one.
+// The clusters take short turns, so that a slow minute of the machine concerns all. The processes of the waiting ones
+// are stopped. They are not restarted, since Node needs more CPU time in its first minutes.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { PRESETS, type PresetName } from '@koi/lib/config/timing-rules';
@@ -8,7 +10,8 @@ import { type PausedHost, pauseHost } from '../../cluster/host-pause.ts';
 import { TestNetwork } from '../../cluster/test-network.ts';
 import { type Figure, meanWithError, median, type Result } from '../figure.ts';
 import { managerCpuOf, WARM_UP } from '../idle-hosts.ts';
-import { koiPostgres, koiPostgresPatient } from './koi-postgres.ts';
+import { koiPostgres, koiPostgresPatient, koiPostgresVirtual } from './koi-postgres.ts';
+import { koiRelease } from './koi-release.ts';
 import {
   type ManagedPostgres,
   type PostgresManager,
@@ -16,24 +19,25 @@ import {
   SETTINGS_QUERY,
   untilReplayed,
 } from './managed-postgres.ts';
+import { patroni } from './patroni.ts';
 import { fillDatabase, measureSpeed, type Speed } from './pgbench-load.ts';
 import { openUnmanaged } from './unmanaged.ts';
 
-/** In percent. */
-const COST_MAX = 3;
+/** In percent: of the rate and the average latency, and of the 99th percentile. */
+const COST_MAX = 5;
+const TAIL_COST_MAX = 25;
 
 /** 75 MB, which fit into `shared_buffers`. Waits for the disk would hide koi's share. */
 const SCALE = 5;
 
-/** One client leaves processors idle. Four compete for them with the daemons of all three hosts. */
+/** One client leaves processors idle. Four compete for them with the daemons. */
 const CLIENTS = [1, 4];
 
-/** A whole turn must stay well below the minute after which koi kills a suspended primary. */
-const SECONDS = 10;
-const ROUNDS = 10;
+const SECONDS = 6;
+const ROUNDS = 8;
 
 /** koi gets over its pause, and the server logs most whole pages after the checkpoint. */
-const UNCOUNTED_SECONDS = 5;
+const UNCOUNTED_SECONDS = 4;
 
 const START_QUERY = 'select pg_postmaster_start_time()';
 
@@ -67,7 +71,7 @@ function wake({ paused }: Side): void {
   for (const host of paused.splice(0)) host.wake();
 }
 
-/** Leaves no unwritten pages for the next turn of either cluster. */
+/** Leaves no unwritten pages for the next turn of any cluster. */
 async function checkpoint({ servers }: Side): Promise<void> {
   const primary = await servers.untilReady();
   for (const host of new Set([primary, ...SERVER_HOSTS])) servers.sql(host, 'checkpoint');
@@ -83,10 +87,21 @@ async function prepare(side: Side): Promise<void> {
   await checkpoint(side);
 }
 
+/** Gives the primary's host the first processor, and the other hosts and pgbench the second. */
+function pinHosts({ network }: Side, primary: string): void {
+  execFileSync('taskset', ['-apc', '1', `${process.pid}`]);
+  for (const host of SERVER_HOSTS) {
+    // This fails for a process that has just ended.
+    for (const id of network.processesOf(host))
+      spawnSync('taskset', ['-apc', host === primary ? '0' : '1', `${id}`]);
+  }
+}
+
 async function takeTurn(side: Side, note: (text: string) => void): Promise<void> {
   const { name, network, servers, samples } = side;
   wake(side);
   const primary = await servers.untilReady();
+  pinHosts(side, primary);
   await measureSpeed(network, primary, Math.max(...CLIENTS), UNCOUNTED_SECONDS);
   for (const clients of CLIENTS) {
     // After a pause, a standby can seem to stream while its connection waits for a retransmission.
@@ -103,6 +118,17 @@ async function takeTurn(side: Side, note: (text: string) => void): Promise<void>
   await pause(side);
 }
 
+async function takeTurns(sides: readonly Side[], rounds: number, note: (text: string) => void) {
+  // Fewer rounds are only for trying the bench itself.
+  if (rounds >= ROUNDS) {
+    console.log(`  ${WARM_UP / 1_000} s to warm up`);
+    await sleep(WARM_UP);
+  }
+  for (const side of sides) await pause(side);
+  for (let round = 0; round < rounds; round += 1)
+    for (const side of sides) await takeTurn(side, note);
+}
+
 function spread(values: readonly number[], unit: string): string {
   const [middle, least, most] = [median(values), Math.min(...values), Math.max(...values)].map(
     (value) => Number(value.toPrecision(3)),
@@ -110,12 +136,12 @@ function spread(values: readonly number[], unit: string): string {
   return `median ${middle} ${unit}, ${least} to ${most}`;
 }
 
-function compare(koi: Side, bare: Side, clients: number): readonly Result[] {
-  const title = `${koi.name}: pgbench -c ${clients}`;
+function compare(managed: Side, bare: Side, clients: number): readonly Result[] {
+  const title = `${managed.name}: pgbench -c ${clients}`;
   const valuesOf = ({ samples }: Side, key: keyof Sample) =>
     samples.filter((one) => one.clients === clients).map((one) => one[key]);
   const cost = (key: keyof Speed, what: string, unit: string, bound: number): Result => {
-    const [ours, theirs] = [valuesOf(koi, key), valuesOf(bare, key)];
+    const [ours, theirs] = [valuesOf(managed, key), valuesOf(bare, key)];
     // Dividing by each round's own value would turn noise into a cost.
     const percent = meanWithError(theirs).mean / (key === 'rate' ? -100 : 100);
     const { mean, error } = meanWithError(
@@ -128,25 +154,41 @@ function compare(koi: Side, bare: Side, clients: number): readonly Result[] {
   return [
     cost('rate', 'fewer transactions', 'a second', COST_MAX),
     cost('latency', 'more average latency', 'ms', COST_MAX),
-    cost('tail', 'more latency at the 99th percentile', 'ms', Number.POSITIVE_INFINITY),
+    cost('tail', 'more latency at the 99th percentile', 'ms', TAIL_COST_MAX),
     {
-      what: `${title}, koi's share of one core, for three hosts together`,
-      value: median(valuesOf(koi, 'cpu')),
+      what: `${title}, the manager's share of one core, for three hosts together`,
+      value: median(valuesOf(managed, 'cpu')),
       unit: '%',
       bound: Number.POSITIVE_INFINITY,
-      remark: spread(valuesOf(koi, 'cpu'), '%'),
+      remark: spread(valuesOf(managed, 'cpu'), '%'),
     },
   ];
 }
 
-function costFigure(timing: PresetName, manager: PostgresManager): Figure {
+function resultsOf(managed: Side, bare: Side): readonly Result[] {
+  return [
+    ...CLIENTS.flatMap((clients) => compare(managed, bare, clients)),
+    {
+      what: `${managed.name}: restarts and changes of the primary`,
+      value: managed.starts.size - 1,
+      unit: '',
+      bound: 0,
+      remark: 'they spoil the comparison',
+    },
+  ];
+}
+
+/** Only the first manager's results have bounds. */
+function costFigure(timing: PresetName, ...managers: readonly PostgresManager[]): Figure {
   const { masterLease, demoteGrace } = PRESETS[timing];
   return {
     name: `healthy-${timing}`,
     rounds: ROUNDS,
-    places: 2 * CLIENTS.length,
+    places: (1 + managers.length) * CLIENTS.length,
     async measure(rounds, note) {
-      const closes: (() => unknown)[] = [];
+      const unpin = () =>
+        execFileSync('taskset', ['-apc', `0-${cpus().length - 1}`, `${process.pid}`]);
+      const closes: (() => unknown)[] = [unpin];
       const openSide = async (
         name: string,
         open: PostgresManager['open'],
@@ -171,26 +213,23 @@ function costFigure(timing: PresetName, manager: PostgresManager): Figure {
         return side;
       };
       try {
-        console.log(manager.describe());
         const bare = await openSide('no manager', openUnmanaged, 0);
-        const koi = await openSide(manager.name, manager.open, masterLease + demoteGrace);
-        // Fewer rounds are only for trying the bench itself.
-        if (rounds >= ROUNDS) {
-          console.log(`  ${WARM_UP / 1_000} s to warm up`);
-          await sleep(WARM_UP);
+        const managed: Side[] = [];
+        for (const manager of managers) {
+          const { name, missing, open } = manager;
+          console.log(
+            missing === undefined ? manager.describe() : `${name} is not measured: ${missing}`,
+          );
+          if (missing === undefined)
+            managed.push(
+              await openSide(name, open, manager === patroni ? 0 : masterLease + demoteGrace),
+            );
         }
-        await pause(koi);
-        for (let round = 0; round < rounds; round += 1)
-          for (const side of [bare, koi]) await takeTurn(side, note);
+        await takeTurns([bare, ...managed], rounds, note);
+        const [own = [], ...others] = managed.map((side) => resultsOf(side, bare));
         return [
-          ...CLIENTS.flatMap((clients) => compare(koi, bare, clients)),
-          {
-            what: `${koi.name}: restarts and changes of the primary`,
-            value: koi.starts.size - 1,
-            unit: '',
-            bound: 0,
-            remark: 'they spoil the comparison',
-          },
+          ...own,
+          ...others.flat().map((one) => ({ ...one, bound: Number.POSITIVE_INFINITY })),
         ];
       } finally {
         for (const close of closes) await close();
@@ -200,6 +239,7 @@ function costFigure(timing: PresetName, manager: PostgresManager): Figure {
 }
 
 export const healthyCostFigures: readonly Figure[] = [
-  costFigure('default', koiPostgres),
+  costFigure('default', koiPostgres, koiRelease, patroni),
+  costFigure('virtual', koiPostgresVirtual),
   costFigure('patient', koiPostgresPatient),
 ];

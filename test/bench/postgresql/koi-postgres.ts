@@ -27,10 +27,12 @@ const IN_STEP = `select count(*) from pg_stat_replication
 export const koiPostgres = koiWith('koi', {});
 /** With `timing: fast`. */
 export const koiPostgresFast = koiWith('koi-fast', { times: { preset: 'fast' } });
-/** With `timing: patient`, which `koi-setup init` offers on a virtual machine. */
+/** With `timing: virtual`, which `koi-setup init` offers on a virtual machine. */
+export const koiPostgresVirtual = koiWith('koi-virtual', { times: { preset: 'virtual' } });
+/** With `timing: patient`. */
 export const koiPostgresPatient = koiWith('koi-patient', { times: { preset: 'patient' } });
 
-export function koiWith(name: string, options: ClusterOptions): PostgresManager {
+function koiWith(name: string, options: ClusterOptions): PostgresManager {
   const preset = options.times?.preset ?? 'default';
   return {
     name,
@@ -48,7 +50,8 @@ export interface KoiPostgres extends ManagedPostgres {
 export async function openKoi(network: TestNetwork, options: ClusterOptions): Promise<KoiPostgres> {
   const cluster = new DatabaseCluster(POSTGRESQL, {
     ...options,
-    times: { status: STATUS_DEFAULT, ...options.times },
+    // healthy-cost.ts keeps a primary suspended while other clusters have their turns.
+    times: { status: STATUS_DEFAULT, suspendFor: 300_000, ...options.times },
     network,
     patience,
     // PostgreSQL must be the only service, since only it is measured.

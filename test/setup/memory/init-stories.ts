@@ -31,13 +31,13 @@ test('init: two new hosts and a witness, with a preset', async (t) => {
       init(executorOn(world), session, ['a', 'b'], {
         package: 'koi.deb',
         witness: ['c'],
-        times: 'patient',
+        times: 'virtual',
       }),
     always: [oneMajority],
     atEnd(world) {
       requireMembers(world, 'abc', 'ab');
       authorityKept(world);
-      requireTimes(world, PRESETS.patient);
+      requireTimes(world, PRESETS.virtual);
     },
   });
   t.deepEqual(findings, []);
@@ -67,12 +67,12 @@ async function typeInit(
 }
 
 const QUESTION =
-  /^b, c are virtual machines.*\n.*takes 11\.3 s instead of 2\.7 s\n.*Redis.*\n.*yes or no/m;
-const ADVICE = /^note: b, c are virtual machines.*`koi-setup set-times patient`/m;
+  /^b, c are virtual machines.*\n.*takes 9\.7 s instead of 2\.7 s\n.*Redis.*\n.*yes or no/m;
+const ADVICE = /^note: b, c are virtual machines.*`koi-setup set-times virtual`/m;
 
 for (const [title, virtual, answer, options, preset, says] of [
-  ['a person takes the offer', 'bc', 'yes', {}, 'patient', QUESTION],
-  ['Enter takes it', 'bc', '\n', {}, 'patient', QUESTION],
+  ['a person takes the offer', 'bc', 'yes', {}, 'virtual', QUESTION],
+  ['Enter takes it', 'bc', '\n', {}, 'virtual', QUESTION],
   ['a person declines it', 'bc', 'no', {}, 'default', QUESTION],
   ['a script gets advice', 'bc', undefined, {}, 'default', ADVICE],
   ['--times answers the question', 'bc', 'yes', { times: 'fast' }, 'fast', undefined],
@@ -98,8 +98,8 @@ test('init, times: a cluster that has started keeps its times', async (t) => {
   const world = blankHosts('bc');
   await typeInit(world, undefined);
   t.regex(await typeInit(world, 'yes'), ADVICE);
-  await t.throwsAsync(typeInit(world, undefined, { times: 'patient' }), {
-    message: 'the cluster has started, and a has other times than patient',
+  await t.throwsAsync(typeInit(world, undefined, { times: 'virtual' }), {
+    message: 'the cluster has started, and a has other times than virtual',
   });
   requireTimes(world, PRESETS.default);
 });

@@ -167,7 +167,7 @@ export class SimElector {
         loop.feed({ kind: 'master-asked', host: undefined });
       }
     };
-    const patience = reconnectPolicyOf(this.options.times.heartbeat);
+    const patience = reconnectPolicyOf(this.options.times);
     const server = new ElectorServer({
       name: this.name,
       process,

@@ -1,5 +1,5 @@
-// Tests with generated stories what `timing: patient` promises: on slow hosts, one after another pauses for up to 5 s,
-// whether or not its clock counts that, and neither the master nor the leader changes. KOI_STORIES sets their number.
+// Tests with generated stories what `virtual` and `patient` promise: on slow hosts, one after another pauses for up to
+// 5 s, whether or not its clock counts that, and neither master nor leader changes. KOI_STORIES sets their number.
 import { PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
 import test from 'ava';
 import { Random } from '../simulation/random.ts';
@@ -64,13 +64,14 @@ function faultsOf(story: string): string {
   return faults.map(({ text }) => text).join('\n');
 }
 
-test('pauses of up to 5 s change neither the master nor the leader', (t) => {
-  t.timeout(60_000 + STORIES * 5_000);
-  for (let seed = 1; seed <= STORIES; seed += 1) {
-    const story = storyOf(seed, 'patient');
-    t.is(faultsOf(story), '', story);
-  }
-});
+for (const times of ['virtual', 'patient'] as const)
+  test(`${times}: pauses of up to 5 s change neither the master nor the leader`, (t) => {
+    t.timeout(60_000 + STORIES * 5_000);
+    for (let seed = 1; seed <= STORIES; seed += 1) {
+      const story = storyOf(seed, times);
+      t.is(faultsOf(story), '', story);
+    }
+  });
 
 test('the default times do not hold these pauses', (t) => {
   t.regex(faultsOf(storyOf(3, 'default')), /never disturbed|at most one promoted runner/);

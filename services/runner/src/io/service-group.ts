@@ -115,7 +115,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     scripts,
     feed,
   });
-  const reconnect = reconnectPolicyOf(heartbeat);
+  const reconnect = reconnectPolicyOf(times);
   const self = { cluster, runner: name, digest: timesDigest(times), session, group };
   const trials = new TrialGate(stateDirectory, alarms);
   const tlsOf = (elector: string) => tls?.dial({ role: 'elector', name: elector });

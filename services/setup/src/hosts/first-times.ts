@@ -18,10 +18,10 @@ export interface FirstTimes {
 }
 
 const OFFER =
-  `the preset patient holds pauses of up to ${pauseHeld(PRESETS.patient) / 1_000} s, and a failover ` +
-  `then takes ${failoverTime(PRESETS.patient)} instead of ${failoverTime(PRESETS.default)}`;
+  `the preset virtual holds pauses of up to ${pauseHeld(PRESETS.virtual) / 1_000} s, and a failover ` +
+  `then takes ${failoverTime(PRESETS.virtual)} instead of ${failoverTime(PRESETS.default)}`;
 
-const PRICE = `a Redis master that is cut off then loses up to ${PRESETS.patient.masterLease / 1_000} s of writes`;
+const PRICE = `a Redis master that is cut off then loses up to ${PRESETS.virtual.masterLease / 1_000} s of writes`;
 
 export async function chooseTimes(
   executor: Executor,
@@ -42,14 +42,14 @@ export async function chooseTimes(
   const risk = `${virtual.join(', ')} ${are}, and with the default times a short pause causes a failover`;
   const { ask } = session.terminal;
   if (ask === undefined || hasStarted || dryRun || session.options.output === 'json')
-    return { advice: `note: ${risk}: ${OFFER}. \`koi-setup set-times patient\` changes to it` };
-  const question = [risk, OFFER, PRICE, 'Use the preset patient? Type yes or no:'].join('\n');
+    return { advice: `note: ${risk}: ${OFFER}. \`koi-setup set-times virtual\` changes to it` };
+  const question = [risk, OFFER, PRICE, 'Use the preset virtual? Type yes or no:'].join('\n');
   const answer = (await ask(question, 'yes')).trim();
-  if (/^y(es)?$/i.test(answer)) return { preset: 'patient' };
+  if (/^y(es)?$/i.test(answer)) return { preset: 'virtual' };
   if (/^no?$/i.test(answer)) return {};
   throw refused(
     'nothing was changed',
-    'answer yes or no, or add --times patient or --times default',
+    'answer yes or no, or add --times virtual or --times default',
   );
 }
 

@@ -1091,7 +1091,7 @@ export const ElectionService: GenService<{
    * 2. The callee sends Welcome, with the same information about itself.
    * 3. The caller sends a Heartbeat every heartbeat, or a Coordinator while it claims a term. The callee replies to each with
    *    Grant, Refusal or Heard. With Heard, it may ask for every fifth Heartbeat only (rule P11). A caller that receives no
-   *    reply for three heartbeats, or for two after a message, connects again.
+   *    reply for three heartbeats, or for two after a message, connects again. With a long lease it waits longer.
    * 4. The caller sends Election, Resign and Store when needed. The callee replies with Answer, Prospect and Stored.
    *
    * @generated from rpc koi.election.v1.ElectionService.Converse

@@ -1174,7 +1174,7 @@ export const RunnerService: GenService<{
    * 2. The elector sends Welcome.
    * 3. The runner sends a Report every heartbeat, and at once when something changes. The leader replies to each with an
    *    Assignment, the other electors with Heard. An elector may ask for every second report only (rule P11). A runner that
-   *    receives no reply for three heartbeats, or for two after a report, connects again.
+   *    receives no reply for three heartbeats, or for two after a report, connects again. With a long lease it waits longer.
    *
    * @generated from rpc koi.runner.v1.RunnerService.Attach
    */

@@ -1,4 +1,4 @@
-// Tests after which setbacks `koi-admin why` advises the patient times.
+// Tests after which setbacks `koi-admin why` advises longer leases.
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
@@ -48,7 +48,12 @@ const FIVE_LEADERS = [0, 10_000, 20_000, 30_000, 40_000];
 const gone = ['not-heard', 0, 1] as const;
 
 const CASES: readonly (readonly [title: string, story: Story, says: RegExp | undefined])[] = [
-  ['a near miss', { left: 399 }, /ago, r nearly lost its lease\. .*set-times patient/],
+  ['a near miss', { left: 399 }, /ago, r nearly lost its lease\. .*set-times virtual/],
+  [
+    'a near miss with the virtual times',
+    { left: 399, times: PRESETS.virtual },
+    /set-times patient/,
+  ],
   ['enough of the lease', { left: 400 }, undefined],
   ['a near miss at the death of a leader', { left: 399, leaders: [-5] }, undefined],
   ['a near miss of last month', { left: 399, asked: 30 * 86_400_000 }, undefined],
@@ -66,7 +71,7 @@ const CASES: readonly (readonly [title: string, story: Story, says: RegExp | und
   [
     "a longer master's lease alone",
     { leaders: FIVE_LEADERS, times: { ...PRESETS.default, masterLease: 20_000 } },
-    /timing: patient/,
+    /timing: virtual/,
   ],
   ['the patient times', { left: 1, leaders: FIVE_LEADERS, times: PRESETS.patient }, undefined],
 ];

@@ -1,7 +1,7 @@
-// Advises `timing: patient` if hosts that were only paused or busy have cost a lease, or nearly so. No times help
+// Advises longer leases if hosts that were only paused or busy have cost a lease, or nearly so. No times help
 // against a death, so whatever a death or a restart can explain does not count.
 import { type Duration, describeDuration, type WallTime } from '@koi/lib/base/time';
-import { failover, PRESETS } from '@koi/lib/config/timing-rules';
+import { failover, PRESETS, type PresetName } from '@koi/lib/config/timing-rules';
 import { type Roster, uptimeNow } from '../choice/roster.ts';
 import type { Decision } from '../facts/charter.ts';
 import { CHANGE, type EventRule } from '../facts/rule-names.ts';
@@ -11,9 +11,8 @@ import type { ViewSource } from './view-source.ts';
 
 const { patient } = PRESETS;
 
-const REMEDY =
-  'If hosts pause or are busy, `timing: patient` suits them: `koi-setup set-times patient` sets it. ' +
-  `A failover then takes about ${Math.round(failover(patient, 1).masterDies / 1_000)} s`;
+/** The shorter one first. */
+const LONG_PRESETS = ['virtual', 'patient'] as const;
 
 /** Older setbacks say little about the hosts of today. */
 const AGE_MAX: Duration = 7 * 86_400_000;
@@ -48,13 +47,22 @@ interface Setback {
 export function timesAdvice(source: AdviceSource): string {
   const { options, wall } = source;
   const { leaderLease, masterLease } = options.times;
-  if (leaderLease >= patient.leaderLease && masterLease >= patient.masterLease) return '';
+  const preset = LONG_PRESETS.find(
+    (name) => leaderLease < PRESETS[name].leaderLease || masterLease < PRESETS[name].masterLease,
+  );
+  if (preset === undefined) return '';
   const since = Math.max(wall - AGE_MAX, lastStart(source) + masterLease);
   const [newest] = [...lowLeases(source), ...shortAbsences(source), ...changingLeaders(source)]
     .filter(({ at }) => at > since)
     .toSorted((a, b) => b.at - a.at);
   if (newest === undefined) return '';
-  return `${describeDuration(Math.max(0, wall - newest.at))} ago, ${newest.text}. ${REMEDY}`;
+  return `${describeDuration(Math.max(0, wall - newest.at))} ago, ${newest.text}. ${remedyBy(preset)}`;
+}
+
+function remedyBy(preset: PresetName): string {
+  const seconds = Math.round(failover(PRESETS[preset], 1).masterDies / 1_000);
+  const advice = `If hosts pause or are busy, \`timing: ${preset}\` suits them`;
+  return `${advice}: \`koi-setup set-times ${preset}\` sets it. A failover then takes about ${seconds} s`;
 }
 
 /** When the youngest runner started. Its host may have been dead at any time before. */

@@ -6,6 +6,7 @@ import {
   ElectionService,
 } from '@koi/gen/koi/election/v1/election_service_pb';
 import { until } from '@koi/lib/base/until.fixture';
+import { PRESETS } from '@koi/lib/config/timing-rules';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
@@ -58,7 +59,7 @@ function call(t: ExecutionContext, self: Identity, address: string, silenceMax =
     self,
     peer: { name: 'b', address },
     clock,
-    reconnect: { ...reconnectPolicyOf(200), silenceMax, attemptMax: 5_000 },
+    reconnect: { ...reconnectPolicyOf(PRESETS.default), silenceMax, attemptMax: 5_000 },
     log: quiet.log,
     feed(input) {
       inputs.push(input);

@@ -1,0 +1,32 @@
+// Provides koi's last release as a manager of PostgreSQL, for comparisons in the same run.
+import { ReleasedHosts } from '../../cluster/released-hosts.ts';
+import { LAST_RELEASE, missingRelease } from '../../systemd/released-programs.ts';
+import { koiPostgres, openKoi } from './koi-postgres.ts';
+import type { PostgresManager } from './managed-postgres.ts';
+
+/** The commit to compare with. An earlier one shows what has slowed little by little. */
+const RELEASE = process.env['KOI_BENCH_RELEASE'] || LAST_RELEASE.slice(0, 8);
+
+const missing = missingRelease(RELEASE);
+
+/** With the default times. Each cluster builds the release from the git history. */
+export const koiRelease: PostgresManager = {
+  name: RELEASE,
+  missing: missing && `it needs ${missing}`,
+  cycle: koiPostgres.cycle,
+  describe: () => `koi at commit ${RELEASE}`,
+  async open(network) {
+    // Only in the package's layout does the release's agent find its Node.
+    const released = new ReleasedHosts();
+    try {
+      await released.install(['all'], RELEASE);
+      // An earlier commit may not know this key.
+      const times = LAST_RELEASE.startsWith(RELEASE) ? {} : { suspendFor: undefined };
+      const servers = await openKoi(network, { times, programs: released.programsOf('all') });
+      return { ...servers, close: () => servers.close().finally(() => released.remove()) };
+    } catch (error) {
+      released.remove();
+      throw error;
+    }
+  },
+};
