@@ -79,7 +79,7 @@ export class ElectorEndpoint {
     if (process === undefined) throw new Error(`${elector.name} does not run`);
     const { clock } = process;
     const self = { cluster: CLUSTER, name: elector.name };
-    const { silenceMax } = reconnectPolicyOf(elector.options.times);
+    const { nameHeldFor } = reconnectPolicyOf(elector.options.times);
     const inputCheck = new PeerInputCheck(clock, () => elector.core?.known ?? NOTHING_KNOWN);
     const feed = (input: Input) => {
       const credible = inputCheck.check(input);
@@ -89,7 +89,7 @@ export class ElectorEndpoint {
     this.#feed = feed;
     const served = { self, clock, feed, refusals };
     this.#options = options;
-    this.#peers = createPeerService({ ...served, silenceMax, electors: ELECTORS });
+    this.#peers = createPeerService({ ...served, nameHeldFor, electors: ELECTORS });
     this.#runners = createRunnerService(served);
   }
 

@@ -76,7 +76,7 @@ async function serveElector(
     }),
   );
   const served = { self, clock, feed, refusals };
-  const peers = createPeerService({ ...served, silenceMax: WAIT_MAX, electors: ELECTORS });
+  const peers = createPeerService({ ...served, nameHeldFor: WAIT_MAX, electors: ELECTORS });
   const runners = createRunnerService(served);
   server.add(ElectionService, peers.implementation);
   server.add(RunnerService, runners.implementation);

@@ -249,9 +249,9 @@ test('the time of an attempt that gets no answer counts as the wait before the n
     address: `127.0.0.1:${(server.address() as AddressInfo).port}`,
     clock: { ...clock, now: () => clock.now() + Math.min(attempts, 2) * HOUR },
     reconnect: {
+      ...reconnectPolicyOf(PRESETS.default),
       silenceMax: SILENCE_MAX,
       attemptMax: 5_000,
-      handshakeMax: 5_000,
       waitMin: HOUR,
       waitMax: HOUR,
     },

@@ -20,6 +20,8 @@ export function reconnectPolicyOf({
   return {
     /** A stream that was silent for this long is closed and opened again. */
     silenceMax: streamSilenceMax({ heartbeat, leaderLease }),
+    /** An elector refuses a second stream of a caller for this long. A woken one must not keep its leader waiting. */
+    nameHeldFor: 3 * heartbeat,
     /** How long one attempt to connect may take. At default times that is less than a lost SYN's first retry. */
     attemptMax: 2.5 * heartbeat,
     /** The same if the other host has accepted the connection. */

@@ -65,7 +65,7 @@ export interface ElectorServerOptions {
   readonly station: Station;
   readonly codec: Codec;
   readonly flow: FlowControl;
-  readonly patience: Pick<ReconnectPolicy, 'silenceMax'>;
+  readonly patience: Pick<ReconnectPolicy, 'nameHeldFor'>;
   readonly electors: readonly { readonly name: string }[];
   readonly known: () => Elector['known'];
   readonly feed: (input: Input) => void;
@@ -108,7 +108,7 @@ export class ElectorServer {
       onFirst(packet, stream: PeerStream) {
         const earlier = callers.get(name);
         const now = process.clock.now();
-        if (earlier !== undefined && now - earlier.lastHeard < patience.silenceMax) {
+        if (earlier !== undefined && now - earlier.lastHeard < patience.nameHeldFor) {
           throw koiError('NAME_TAKEN', `an elector named ${name} is connected already`);
         }
         callers.set(name, stream);

@@ -176,4 +176,11 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     story: 'a-short-cut-at-fast-times',
     promise: { mustHold: 'r-f is never disturbed' },
   },
+  {
+    name: "a caller's name is held for as long as a slow stream is kept",
+    rule: 'P7',
+    edits: [reconnectPolicy('nameHeldFor: 3 * heartbeat,', 'nameHeldFor: 1_500,')],
+    story: 'a-woken-elector-accepts-its-leader',
+    promise: { mustHold: 'at most 1 terms' },
+  },
 ];

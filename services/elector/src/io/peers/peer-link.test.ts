@@ -35,7 +35,7 @@ async function serve(
   const service = createPeerService({
     self,
     clock,
-    silenceMax: SILENCE_MAX,
+    nameHeldFor: SILENCE_MAX,
     electors: ['a', 'b', 'c'],
     hasGroups,
     ...quietLog(),

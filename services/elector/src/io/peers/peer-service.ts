@@ -30,7 +30,7 @@ export interface StreamServiceOptions {
 
 export interface PeerServiceOptions extends StreamServiceOptions {
   /** If a caller was silent for this long, another one of the same name may replace it. */
-  readonly silenceMax: Duration;
+  readonly nameHeldFor: Duration;
   /** The names in the elector list. */
   readonly electors: readonly string[];
   /** Whether our charter has service groups. Absent: it has none. */
@@ -67,7 +67,7 @@ export function createPeerService(options: PeerServiceOptions) {
     }
     requireName(caller, 'elector', name);
     const earlier = callers.get(name);
-    if (earlier !== undefined && clock.now() - earlier.lastHeard < options.silenceMax) {
+    if (earlier !== undefined && clock.now() - earlier.lastHeard < options.nameHeldFor) {
       throw koiError(
         'NAME_TAKEN',
         `an elector named ${name} is already connected to ${self.name}: ` +
