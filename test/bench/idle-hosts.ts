@@ -66,6 +66,7 @@ export function idleSubjectOf(manager: PostgresManager): Subject {
       console.log(`  ${manager.name}: ${manager.describe()}`);
       const servers = await manager.open(network);
       await servers.untilReady();
+      await servers.promoteLeader?.();
       return () => servers.close();
     },
   };

@@ -81,6 +81,11 @@ export async function openKoi(network: TestNetwork, options: ClusterOptions): Pr
     sql: servers.ask,
     untilReady: () =>
       until(followedPrimary, { limit: patience, every: 200, explain: () => koi.tell() }),
+    async promoteLeader() {
+      const { leader, master } = await koi.until('somebody leads', () => true);
+      if (leader !== master) await cluster.promote(leader);
+      await koi.until(`${leader} is master`, (view) => view.master === leader);
+    },
     stopManager: (host) => koi.host(host).signal('runner', 'SIGSTOP'),
     stopInOrder: async (host) => void (await koi.host(host).stop('runner')),
     close: () => cluster.close(),
