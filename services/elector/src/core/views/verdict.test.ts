@@ -48,3 +48,12 @@ test('a hand-back is DOWN only when koi has stopped the service, in whatever gro
   t.is(verdictOf(view).state, 'down');
   t.is(verdictOf({ ...view, groups: [{ ...viewWith('promoted'), name: 'web' }] }).state, 'ready');
 });
+
+test('an application that is still being promoted is BLOCKED, unless it restarts on request', (t) => {
+  const stateWith = (restarting: boolean) => {
+    const shop = serviceReportOf('shop', { state: 'promoting', contained: true, restarting });
+    const s = { services: [serviceReportOf('shop')] };
+    return verdictOf(new RunningCluster({ r: { services: [shop] }, s }).view).state;
+  };
+  t.deepEqual([false, true].map(stateWith), ['blocked', 'ready']);
+});

@@ -1,6 +1,6 @@
 // Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages show this verdict,
 // and have no rules of their own.
-import { isComplete, isEssential } from '@koi/lib/protocol/report';
+import { awaitedServices, isComplete, isEstablished } from '@koi/lib/protocol/report';
 import { checksAgainst, containedOutages, describeFailedChecks } from '../choice/failed-checks.ts';
 import { type ClusterView, type RunnerView, VERDICT_STATES, type Verdict } from '../facts/view.ts';
 import { lastOf, TOPICS } from '../timeline/protection-events.ts';
@@ -53,7 +53,9 @@ function outagesOn({ name, state, report }: RunnerView, view: NamedView): readon
 
 /** Names the services that the master still has to promote. Until then its clients fare as without a master. */
 function unfinishedPromotion({ name, report }: RunnerView): string | undefined {
-  const open = report?.services.filter((one) => isEssential(one) && one.state !== 'promoted') ?? [];
+  const open = awaitedServices(report?.services ?? []).filter(
+    (one) => isEstablished(one) && one.state !== 'promoted' && !one.restarting,
+  );
   if (open.length === 0) return undefined;
   return `${name} has not promoted ${open.map((one) => one.name).join(', ')} yet`;
 }

@@ -290,6 +290,15 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
   ['a standby that catches up after a reboot', returning('keeps-up'), []],
   ['a standby that returns with a full disk', returning('disk-takes-writes'), [LOSS]],
   ['a standby that returns behind a firewall', returning('logs-in-to-peers', 'warning'), [LOSS]],
+  [
+    'a master that dies just after the end of a loss',
+    [
+      [60, LOST],
+      [25, READY],
+      [9, { runners: runners.map((one) => ({ ...one, state: 'disconnected' })) }],
+    ],
+    [LOSS],
+  ],
   ['a host that does not return', [[1_000, SHUT_DOWN]], [LOSS]],
   [
     'a failure after a reboot',

@@ -50,8 +50,11 @@ export function protectionOf(view: ClusterView, isNew: boolean): Standing {
       state: isPlanned(view) ? 'planned' : 'bad',
       text: `no longer protected: ${mainReason.text}`,
     };
+  const holder = runners.find(({ name }) => name === master);
+  // The standby may be about to take over, and then has none of its own.
+  if (holder?.state === 'disconnected') return { state: 'unknown', text: '' };
   // A cluster without services is READY, too, but there is nothing to protect yet.
-  const services = runners.find(({ name }) => name === master)?.report?.services ?? [];
+  const services = holder?.report?.services ?? [];
   if (isNew && services.length === 0) return { state: 'bad', text: '' };
   return {
     state: 'good',

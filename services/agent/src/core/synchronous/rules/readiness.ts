@@ -117,7 +117,8 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
         return { failure: undefined };
       const time = `${Math.floor(delayOf(situation, first.host) / 1_000)} s`;
       const lag = amountText(lagOf(server, first).unflushed);
-      const remedy = 'Its link or its disk is too slow for the writes, or a copy fills the link';
+      const remedy =
+        'Its link or its disk is too slow for the writes, a copy fills the link, or it pauses';
       const failure = `commits have waited ${time} for ${first.host}, which lacks ${lag}. ${remedy}`;
       return { failure };
     },
