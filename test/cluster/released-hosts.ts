@@ -32,7 +32,9 @@ export class ReleasedHosts {
     const release = join(this.#place, 'release');
     mkdirSync(release);
     await buildRelease(commit, release);
-    copyFileSync(process.execPath, join(this.#place, 'node'));
+    const node = join(this.#place, 'node');
+    // The kernel maps more of a fresh copy, which would count as the release's memory. Another disk needs one.
+    await link(process.execPath, node).catch(() => copyFileSync(process.execPath, node));
     for (const host of hosts) await this.#unpack(release, host);
   }
 
