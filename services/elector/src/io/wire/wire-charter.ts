@@ -1,7 +1,7 @@
 // Converts the charter and the elector's record from protobuf to the core's types and back.
-import { create, type MessageInitShape } from '@bufbuild/protobuf';
+import type { MessageInitShape } from '@bufbuild/protobuf';
 import { RestartStep as WireRestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { type Event, EventKind, EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
+import { type Event, EventKind, type EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
 import type {
   CharterSchema,
   Counter,
@@ -111,25 +111,14 @@ function withDetails(found: Decision, wire: Event): Decision {
   return { ...found, choiceReason: choiceReason ?? choiceReasonIn(text, subject, epoch) };
 }
 
-/** A leader stores and sends the whole timeline with each decision, and a switchover waits for that. */
-const translated = new WeakMap<Decision, Event>();
-
-function decisionToWire(told: Decision): Event {
-  const wire =
-    translated.get(told) ??
-    create(EventSchema, {
-      ...event.toWire(told),
-      ...details.toWire(told),
-      eventTime: wallToWire(told.at),
-      group: told.group ?? '',
-    });
-  translated.set(told, wire);
-  return wire;
-}
-
 /** A decision or a change as an event of the timeline. */
-export const decisionCodec: w.Codec<Decision, Event> = {
-  toWire: decisionToWire,
+export const decisionCodec: w.Codec<Decision, Event, MessageInitShape<typeof EventSchema>> = {
+  toWire: (told) => ({
+    ...event.toWire(told),
+    ...details.toWire(told),
+    eventTime: wallToWire(told.at),
+    group: told.group ?? '',
+  }),
   fromWire(wire) {
     const found = {
       ...event.fromWire(wire),
