@@ -165,7 +165,7 @@ test("the README's figures are those of the measurements", (t) => {
       .filter(Number.isFinite) ?? [];
   const measured = [
     'koi, default',
-    'koi, patient',
+    'koi, virtual',
     'Patroni 4, `failsafe_mode`',
     'Patroni 4, tightest',
   ].map((row) => cellsOf('docs/reference/measurements.md', row));
