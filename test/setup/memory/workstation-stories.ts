@@ -142,7 +142,16 @@ test('status: after an interrupted hand-back it is not READY, also on the witnes
   const services = [
     { name: 'db', agent: 'redis', isInstalled: false, note: { handover, stage: 'noted' } },
   ];
-  const executor = { ...executorOn(world), request: async () => printed({ services }) };
+  const serving = { ...executorOn(world), request: async () => printed({ services }) };
+  t.is(await showStatus(serving, session, {}), 0, 'koi has not stopped db yet');
+  said.splice(0);
+  const executor: typeof serving = {
+    ...serving,
+    async cluster(host) {
+      const view = await serving.cluster(host);
+      return view && { ...view, runners: view.runners.map((one) => ({ ...one, services: [] })) };
+    },
+  };
   t.is(await showStatus(executor, session, {}), 1);
   t.regex(
     said.splice(0).join('\n'),

@@ -22,7 +22,12 @@ import type { Executor } from '../hosts/host-work.ts';
 import type { Said } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { collectNotes } from './host-notes.ts';
-import { type UnfinishedCommand, unfinishedCommands } from './unfinished-commands.ts';
+import {
+  abandonedPrimaries,
+  type HostNotes,
+  type UnfinishedCommand,
+  unfinishedCommands,
+} from './unfinished-commands.ts';
 
 const VERDICTS = [EXIT.DONE, EXIT.REFUSED, EXIT.UNREACHABLE];
 
@@ -56,11 +61,9 @@ export async function showStatus(
   if (isRemembered) announce(session, view.member);
   const cluster = await executor.cluster(view.member);
   const notes = await collectNotes(executor, session, options, { ...view, cluster });
-  const unfinished = unfinishedCommands(
-    notes.filter((one) => typeof one !== 'string'),
-    cluster,
-  );
-  const outage = view.verdict === EXIT.UNREACHABLE ? undefined : outageOf(unfinished, cluster);
+  const hosts = notes.filter((one) => typeof one !== 'string');
+  const unfinished = unfinishedCommands(hosts, cluster);
+  const outage = view.verdict === EXIT.UNREACHABLE ? undefined : outageOf(hosts, cluster);
   printView(session, view.said, unfinished, outage);
   const warnings = [
     ...notes.flatMap((why) =>
@@ -73,11 +76,10 @@ export async function showStatus(
 }
 
 /** The reason for the verdict DOWN. The page of an earlier release may lack it, and its runners report no hand-back. */
-function outageOf(unfinished: readonly UnfinishedCommand[], cluster: Cluster | undefined) {
+function outageOf(hosts: readonly HostNotes[], cluster: Cluster | undefined) {
   const verdict = cluster && wholeVerdictIn(cluster);
   if (verdict?.state === VerdictState.DOWN) return verdict.reason;
-  if (cluster?.verdict !== undefined) return undefined;
-  const services = unfinished.flatMap(({ mayBeDown }) => mayBeDown).join(', ');
+  const services = abandonedPrimaries(hosts, cluster).join(', ');
   if (services === '') return undefined;
   return `koi has given up ${services}, and systemd has not taken over on all hosts`;
 }

@@ -1,6 +1,7 @@
 // Decides from the hosts' notes which commands of koi-setup are unfinished. Such a command may also still be running.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { HostService } from '@koi/lib/services/hand-back';
 import type { Stage, Upgrade } from '@koi/lib/services/major-upgrade';
 import { groupsIn } from '../hosts/cluster-survey.ts';
@@ -72,9 +73,24 @@ function handBacks(hosts: Hosts): Found {
   return [...byWish].map(([keepsStandbys, services]) => {
     const option = keepsStandbys ? ['--keep-standbys'] : [];
     const command = words('koi-setup', 'hand-back', ...namesOf(services), ...option);
-    const withdrawn = services.filter((one) => !one.isInstalled && one.note?.stage === 'noted');
+    const withdrawn = services.filter(isWithdrawn);
     return { ...unfinished(command, 'a hand-back is not complete'), mayBeDown: namesOf(withdrawn) };
   });
+}
+
+function isWithdrawn({ isInstalled, note }: HostService): boolean {
+  return !isInstalled && note?.stage === 'noted';
+}
+
+/** Lists the services whose primary koi has stopped for a hand-back, and systemd has not started. */
+export function abandonedPrimaries(hosts: Hosts, cluster: Cluster | undefined): readonly string[] {
+  const promoted = (cluster === undefined ? [] : groupsIn(cluster))
+    .flatMap(({ runners }) => runners.filter(({ state }) => state !== RunnerState.DISCONNECTED))
+    .flatMap(({ services }) => services.filter(({ state }) => state === ServiceState.PROMOTED));
+  const withdrawn = hosts.flatMap(({ name, services }) =>
+    services.filter((one) => isWithdrawn(one) && one.note?.handover.primary === name),
+  );
+  return namesOf(withdrawn).filter((name) => !namesOf(promoted).includes(name));
 }
 
 function upgrades(hosts: Hosts): Found {
