@@ -10,6 +10,7 @@ export class BootFiles<Name extends string> {
   readonly #directory: string;
 
   constructor(directory: string) {
+    // This normalizes the path once. `pathOf` runs dozens of times a second.
     this.#directory = join(directory, '.');
   }
 

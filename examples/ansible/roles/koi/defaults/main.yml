@@ -6,7 +6,7 @@ koi_cluster: koi
 koi_witnesses: "{{ groups['koi_witnesses'] | default([]) }}"
 # All hosts of the cluster. The first one keeps the CA.
 koi_hosts: "{{ (groups['koi'] + koi_witnesses) | unique }}"
-# The value of `timing` in koi.yaml, such as virtual for virtual machines, or { preset: virtual, demoteGrace: 5s }.
+# The value of `timing` in koi.yaml, such as `virtual` for hosts that pause, or { preset: virtual, demoteGrace: 5s }.
 # The role restarts nothing: on a running cluster, type `koi-setup set-times` with the same times first.
 koi_timing: {}
 # A directory with services on the machine that runs Ansible, as `koi-setup fetch-services` writes it. Your own tasks
