@@ -1,41 +1,41 @@
 // Configures ava. Long test files start first, so that none is left running alone at the end.
 import { writeFileSync } from 'node:fs';
 import { KEPT_LOGS } from './lib/src/base/kept-logs.fixture.ts';
-import { leaveLogsOfFailures, newLogDirectory } from './test/failure-logs.ts';
-import { RESULTS_FILE, recordResults } from './test/results.ts';
+import { leaveLogsOfFailures, newLogDirectory } from './test/suite/failure-logs.ts';
+import { RESULTS_FILE, recordResults } from './test/suite/results.ts';
 
 const FIRST = [
-  'test/postgresql/shared-accidents',
-  'test/postgresql/shared-readiness',
-  'test/mysql-family/mysql-data',
-  'test/mysql-family/mysql-by-hand',
-  'test/mysql-family/mariadb-data',
-  'test/hosts/faults',
+  'test/databases/postgresql/shared-accidents',
+  'test/databases/postgresql/shared-readiness',
+  'test/databases/mysql-family/mysql-data',
+  'test/databases/mysql-family/mysql-by-hand',
+  'test/databases/mysql-family/mariadb-data',
+  'test/daemons/hosts/faults',
   'services/runner/src/io/lost-lease/lost-lease-stories',
-  'test/booted/booted',
-  'test/systemd/changing-hosts',
-  'test/systemd/major-upgrade',
-  'test/systemd/backup-pages',
-  'test/systemd/takeover',
-  'test/systemd/upgrade-faults',
-  'test/systemd/upgrade',
-  'test/mutants/elector-mutants',
-  'test/mutants/other-mutants',
+  'test/booted/story/booted',
+  'test/booted/changing-hosts',
+  'test/booted/major-upgrade',
+  'test/booted/backup-pages',
+  'test/booted/takeover',
+  'test/booted/upgrade-faults',
+  'test/booted/upgrade',
+  'test/sim/mutants/elector-mutants',
+  'test/sim/mutants/other-mutants',
   'test/sim/storms',
   'test/sim/scenarios/scenarios',
-  'test/quick',
+  'test/suite/quick',
   'test/sim/rule-coverage',
   'test/sim/fuzz-seeds',
-  'test/tidy-shell',
+  'test/static/tidy/tidy-shell',
   'services/runner/src/main',
   'services/elector/src/main',
   'services/runner/src/io/original-scripts',
   'services/runner/src/io/script/script',
   'services/runner/src/io/lost-lease/deadman-claim',
   'services/runner/src/io/lost-lease/deadman-succession',
-  'test/cli/pki-interference',
-  'test/cli/completion',
-  'test/tls/tls-keeper',
+  'test/programs/cli/pki-interference',
+  'test/programs/cli/completion',
+  'test/programs/tls/tls-keeper',
 ];
 
 function placeOf(path) {
@@ -48,7 +48,7 @@ const LAST_OUTPUT_MAX = 3_000;
 
 const logs = newLogDirectory();
 
-// ava calls this interface an experiment, so test/suite.test.ts checks that it still works.
+// ava calls this interface an experiment, so test/suite/suite.test.ts checks that it still works.
 async function observeRun(run) {
   const recording = await recordResults(run);
   if (leaveLogsOfFailures(recording, logs)) process.stdout.write(`  The logs are in ${logs}\n`);
@@ -62,7 +62,11 @@ async function observeRun(run) {
 export default {
   files: ['**/*.test.ts', '!gen/**', '!dist/**'],
   extensions: ['ts'],
-  require: ['./test/file-mask.ts', './test/property-seed.ts', './test/log-directory.ts'],
+  require: [
+    './test/suite/file-mask.ts',
+    './test/suite/property-seed.ts',
+    './test/suite/log-directory.ts',
+  ],
   workerThreads: false,
   timeout: '5m',
   sortTestFiles: (one, other) => placeOf(one) - placeOf(other),

@@ -1,8 +1,8 @@
 // Compares a new database with an aged one. Both clusters run side by side and take turns, so other load on the
 // machine concerns both alike.
 import type { Duration } from '@koi/lib/base/time';
-import { AGED_DATABASES } from '../takeovers/week/aged-databases.ts';
-import { type AgedDatabase, AgedSite } from '../takeovers/week/aged-site.ts';
+import { AGED_DATABASES } from '../databases/takeovers/week/aged-databases.ts';
+import { type AgedDatabase, AgedSite } from '../databases/takeovers/week/aged-site.ts';
 import { FAULTS, playFault } from './database-faults.ts';
 import { underKoi } from './faulty-servers.ts';
 import { type Figure, median, type Result } from './figure.ts';

@@ -9,8 +9,8 @@ import {
   admitStrangers,
   type Cost,
   runAttack,
-} from '../attacks/attack-trial.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+} from '../daemons/attacks/attack-trial.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, type Result, worst } from './figure.ts';
 
 /** The length of one attack. */

@@ -6,9 +6,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { nodeFlags, nodeSettings } from '../cluster/daemon-settings.ts';
-import { freePorts } from '../cluster/free-port.ts';
-import { makeTestPki } from '../cluster/test-pki.ts';
+import { nodeFlags, nodeSettings } from '../daemons/cluster/daemon-settings.ts';
+import { freePorts } from '../daemons/cluster/free-port.ts';
+import { makeTestPki } from '../daemons/cluster/test-pki.ts';
 import { ownCpuOf } from './host-cost.ts';
 
 const PROGRAM = fileURLToPath(new URL('./bare-stream.ts', import.meta.url));

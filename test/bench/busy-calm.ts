@@ -1,9 +1,9 @@
 // Checks that a healthy but busy host keeps its role: while 32 loops compete for the CPUs, the master must not
 // change, and only status scripts may run.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { startBusyLoops } from '../cluster/busy-loops.ts';
-import { scriptsRunIn } from '../cluster/overlap.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { startBusyLoops } from '../daemons/cluster/busy-loops.ts';
+import { scriptsRunIn } from '../daemons/cluster/overlap.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { busyLoops } from './busy.ts';
 import type { Figure } from './figure.ts';
 import { inMemory } from './in-memory.ts';

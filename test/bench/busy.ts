@@ -3,10 +3,10 @@
 // down, by the scripts' own log.
 import type { Duration } from '@koi/lib/base/time';
 import { PRESETS } from '@koi/lib/config/timing-rules';
-import { startBusyLoops } from '../cluster/busy-loops.ts';
-import { readKeptLease } from '../cluster/kept-lease.ts';
-import { handoversIn, overlapsIn, promotionsIn } from '../cluster/overlap.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { startBusyLoops } from '../daemons/cluster/busy-loops.ts';
+import { readKeptLease } from '../daemons/cluster/kept-lease.ts';
+import { handoversIn, overlapsIn, promotionsIn } from '../daemons/cluster/overlap.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 import { inMemory } from './in-memory.ts';
 

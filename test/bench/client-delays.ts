@@ -1,13 +1,13 @@
 // Measures how much later than the server each client of docs/guides/applications.md writes again after a power cut.
 import type { Duration } from '@koi/lib/base/time';
-import type { Way } from '../applications/application-fleet.ts';
-import { ApplicationSite } from '../applications/application-site.ts';
-import { type PowerCut, playPowerCut } from '../applications/power-cut.ts';
+import type { Way } from '../databases/applications/application-fleet.ts';
+import { ApplicationSite } from '../databases/applications/application-site.ts';
+import { type PowerCut, playPowerCut } from '../databases/applications/power-cut.ts';
 import {
   missingFor,
   SERVED_DATABASES,
   type ServedDatabase,
-} from '../applications/served-databases.ts';
+} from '../databases/applications/served-databases.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 
 /** A client that nobody wakes may need its timeout of 5 s, of which the failover takes half. */

@@ -1,7 +1,7 @@
 // Measures a restart in place (F1): from the kill of a program under the agent `command` to its next first line.
 import type { Duration } from '@koi/lib/base/time';
-import { TestCluster } from '../cluster/test-cluster.ts';
-import { addApplication, crash, untilSteady } from '../takeovers/site/application.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
+import { addApplication, crash, untilSteady } from '../databases/takeovers/site/application.ts';
 import { type Figure, median, worst } from './figure.ts';
 
 export const crashedProgramFigure: Figure = {

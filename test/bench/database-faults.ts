@@ -1,9 +1,9 @@
 // The faults of a database's primary that measurements compare, whichever database it is: how long no server confirms a
 // row after each.
 import type { Duration } from '@koi/lib/base/time';
-import type { TestNetwork } from '../cluster/test-network.ts';
-import type { Confirmation } from '../databases/confirmations.ts';
-import type { Writer } from '../databases/writer.ts';
+import type { TestNetwork } from '../daemons/cluster/test-network.ts';
+import type { Confirmation } from '../databases/common/confirmations.ts';
+import type { Writer } from '../databases/common/writer.ts';
 import type { FaultyServers } from './faulty-servers.ts';
 import { median, type Result, worst } from './figure.ts';
 

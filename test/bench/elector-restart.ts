@@ -1,7 +1,7 @@
 // Measures whether a restart of koi-elector disturbs the master on the same host, which has only one processor. The
 // start takes half a second of CPU time, more than a lease with `timing: fast` can spare.
-import type { HostNetwork } from '../cluster/cluster-options.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import type { HostNetwork } from '../daemons/cluster/cluster-options.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import type { Figure } from './figure.ts';
 
 const host = 'a';

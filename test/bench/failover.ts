@@ -3,9 +3,9 @@
 
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { failover, PRESETS } from '@koi/lib/config/timing-rules';
-import { handoversIn, overlapsIn } from '../cluster/overlap.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
-import type { TestHost } from '../cluster/test-host.ts';
+import { handoversIn, overlapsIn } from '../daemons/cluster/overlap.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
+import type { TestHost } from '../daemons/cluster/test-host.ts';
 import { type Figure, worst } from './figure.ts';
 
 /** What happens to the master. In the last two cases its services continue. */

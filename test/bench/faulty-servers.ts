@@ -1,5 +1,5 @@
 // What measurements do to the servers of a replicated database, whichever it is.
-import type { DatabaseCluster } from '../databases/database-cluster.ts';
+import type { DatabaseCluster } from '../databases/common/database-cluster.ts';
 
 /** Three servers, of which one accepts writes. */
 export interface FaultyServers {

@@ -3,8 +3,8 @@
 // machine affects both.
 import { spawnSync } from 'node:child_process';
 import type { Duration } from '@koi/lib/base/time';
-import { builtPrograms } from '../cluster/built-programs.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { builtPrograms } from '../daemons/cluster/built-programs.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, median } from './figure.ts';
 
 /** The first runs are not counted, since they read the programs from disk. */

@@ -1,9 +1,9 @@
 // Measures how long there is no master after an administrator stops one, either only the unit or the whole host. It
 // uses three booted hosts with the package installed, at default times, and the scripts' clock.
 import type { Duration } from '@koi/lib/base/time';
-import { overlapsIn } from '../cluster/overlap.ts';
-import { GuestCluster } from '../systemd/guest-cluster.ts';
-import { trialPackage } from '../systemd/trial-package.ts';
+import { GuestCluster } from '../booted/guest-cluster.ts';
+import { trialPackage } from '../booted/trial-package.ts';
+import { overlapsIn } from '../daemons/cluster/overlap.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 
 /** The command that stops the master, and the one that brings it back. */

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Instant } from '@koi/lib/base/time';
-import { hostProcesses } from '../cluster/host-processes.ts';
-import type { TestNetwork } from '../cluster/test-network.ts';
+import { hostProcesses } from '../daemons/cluster/host-processes.ts';
+import type { TestNetwork } from '../daemons/cluster/test-network.ts';
 
 /** The parts that are counted separately. `scripts` includes everything that koi-runner starts for a script. */
 export const PARTS = ['elector', 'runner', 'deadman', 'scripts'] as const;

@@ -1,10 +1,10 @@
 // Measures how several hosts on a network of their own react to faults. It repeats the rounds that
 // faults.test.ts runs once, often enough to find a worst case, and compares that with what koi promises.
 import type { Duration } from '@koi/lib/base/time';
-import { overlapsIn } from '../cluster/overlap.ts';
-import { describeRound, playFault, type RoundOutcome } from '../hosts/fault-round.ts';
-import { type HostFault, hostFaults, type Outcome, victims } from '../hosts/host-fault.ts';
-import { openHostStage } from '../hosts/host-stage.ts';
+import { overlapsIn } from '../daemons/cluster/overlap.ts';
+import { describeRound, playFault, type RoundOutcome } from '../daemons/hosts/fault-round.ts';
+import { type HostFault, hostFaults, type Outcome, victims } from '../daemons/hosts/host-fault.ts';
+import { openHostStage } from '../daemons/hosts/host-stage.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 
 /** The longest time without a master, at default times. */

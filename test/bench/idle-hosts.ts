@@ -4,9 +4,9 @@ import { mkdirSync, readdirSync, readFileSync, readlinkSync, rmSync, writeFileSy
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
-import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
-import { TestNetwork } from '../cluster/test-network.ts';
+import type { ClusterOptions } from '../daemons/cluster/cluster-options.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
+import { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { median, worst } from './figure.ts';
 import { cpuWithChildren } from './host-cost.ts';
 import { type PostgresManager, SERVER_HOSTS } from './postgresql/managed-postgres.ts';

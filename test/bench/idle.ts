@@ -1,6 +1,6 @@
 // Measures what an idle host costs: with nothing to manage and with a script that runs each second, under koi and under
 // Pacemaker, and with PostgreSQL, under koi and under Patroni. The CPU time includes PostgreSQL's.
-import type { TestNetwork } from '../cluster/test-network.ts';
+import type { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { type Figure, median, type Result } from './figure.ts';
 import {
   EACH_SECOND,

@@ -4,8 +4,8 @@
 import { mkdtempSync, rmSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { ClusterOptions } from '../cluster/cluster-options.ts';
-import { buildRelease, LAST_RELEASE, missingRelease } from '../systemd/released-programs.ts';
+import { buildRelease, LAST_RELEASE, missingRelease } from '../booted/released-programs.ts';
+import type { ClusterOptions } from '../daemons/cluster/cluster-options.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 import {
   EACH_SECOND,

@@ -1,9 +1,9 @@
 // Measures how long a cluster has no leader after the leading elector has died, as reported by the remaining electors
 // to their watchers. It also checks, by the scripts that ran, that the master was not disturbed.
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { overlapsIn, scriptsRunIn } from '../cluster/overlap.ts';
-import type { AdminClient } from '../cluster/test-admin.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { overlapsIn, scriptsRunIn } from '../daemons/cluster/overlap.ts';
+import type { AdminClient } from '../daemons/cluster/test-admin.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, worst } from './figure.ts';
 
 /** If there is no leader after this time, there never will be one. */

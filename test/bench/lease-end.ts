@@ -3,11 +3,11 @@
 import { cpSync, mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import { busyBodies, setBusy, writeBusyService } from '../cluster/busy-service.ts';
-import { readKeptLease } from '../cluster/kept-lease.ts';
-import { overlapsIn } from '../cluster/overlap.ts';
-import type { LogLine } from '../cluster/promotion-log.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { busyBodies, setBusy, writeBusyService } from '../daemons/cluster/busy-service.ts';
+import { readKeptLease } from '../daemons/cluster/kept-lease.ts';
+import { overlapsIn } from '../daemons/cluster/overlap.ts';
+import type { LogLine } from '../daemons/cluster/promotion-log.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 import { inMemory } from './in-memory.ts';
 import { StillDisk } from './still-disk.ts';

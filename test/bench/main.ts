@@ -2,8 +2,8 @@
 //   npm run bench -- [--rounds N] [--minutes N] [NAME...]      NAME is the name of a measurement, or its start
 // Exits with 1 if a result exceeds its bound, or if a measurement fails.
 import { parseArgs } from 'node:util';
-import { missingForGuests } from '../systemd/guest-base.ts';
-import { missingForUpgrades } from '../systemd/upgrade-cluster.ts';
+import { missingForGuests } from '../booted/guest-base.ts';
+import { missingForUpgrades } from '../booted/upgrade-cluster.ts';
 import { agedFigures } from './aged-database.ts';
 import { attacksFigure } from './attacks.ts';
 import { busyFigure } from './busy.ts';

@@ -1,8 +1,8 @@
 // Measures MariaDB and MySQL under koi: how long nobody can write after a fault, and whether a confirmed row is lost.
 import type { Duration } from '@koi/lib/base/time';
-import { DatabaseCluster } from '../databases/database-cluster.ts';
-import { mysqlFamily } from '../databases/mysql-family.ts';
-import { MARIADB, MYSQL, type ServerKind } from '../mysql-family/server-kind.ts';
+import { DatabaseCluster } from '../databases/common/database-cluster.ts';
+import { mysqlFamily } from '../databases/common/mysql-family.ts';
+import { MARIADB, MYSQL, type ServerKind } from '../databases/mysql-family/server-kind.ts';
 import { FAULTS, type Fault, playFault, resultsOf } from './database-faults.ts';
 import { underKoi } from './faulty-servers.ts';
 import type { Figure, Result } from './figure.ts';

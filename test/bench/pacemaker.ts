@@ -4,7 +4,7 @@
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import type { Duration } from '@koi/lib/base/time';
-import type { TestNetwork } from '../cluster/test-network.ts';
+import type { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { SERVER_HOSTS } from './postgresql/managed-postgres.ts';
 
 const PROGRAMS = ['/usr/sbin/corosync', '/usr/sbin/pacemakerd', '/usr/sbin/crm_mon'];

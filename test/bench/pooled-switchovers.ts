@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, WallTime } from '@koi/lib/base/time';
-import { PooledCluster, SERVERS } from '../pgbouncer/pooled-cluster.ts';
+import { PooledCluster, SERVERS } from '../databases/pgbouncer/pooled-cluster.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 
 /** How long the clients work undisturbed between two switchovers. */

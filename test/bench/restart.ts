@@ -1,7 +1,7 @@
 // Measures how repeated kills of koi-runner affect its services: a thousand kills at random moments. KOI_SEED=N
 // repeats the same moments.
-import { runRestartTrial } from '../cluster/restart-trial.ts';
-import type { Fault } from '../cluster/restart-verdict.ts';
+import { runRestartTrial } from '../daemons/cluster/restart-trial.ts';
+import type { Fault } from '../daemons/cluster/restart-verdict.ts';
 import type { Figure, Result } from './figure.ts';
 
 /** Kills a runner with SIGKILL and restarts it. */

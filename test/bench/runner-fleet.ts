@@ -3,7 +3,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import { readTlsMaterial } from '@koi/lib/tls/tls-files';
-import type { TestCluster } from '../cluster/test-cluster.ts';
+import type { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { FleetRunner } from './fleet-runner.ts';
 
 /** The longest time to wait for anything. */

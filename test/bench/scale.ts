@@ -8,7 +8,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { openChannel, openClient } from '@koi/lib/rpc/channel.fixture';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 import { RunnerFleet } from './runner-fleet.ts';
 

@@ -1,8 +1,8 @@
 // Measures a planned switchover whose scripts take no time: from the call to the first line of the new master's
 // promote script, and how long there is no master in between.
 import type { Duration } from '@koi/lib/base/time';
-import { handoversIn, overlapsIn } from '../cluster/overlap.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { handoversIn, overlapsIn } from '../daemons/cluster/overlap.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, median, worst } from './figure.ts';
 
 /** Calls PromoteRunner to move the role from one host to the next. */

@@ -4,9 +4,9 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
-import { startBusyLoops } from '../cluster/busy-loops.ts';
-import { scriptsRunIn } from '../cluster/overlap.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { startBusyLoops } from '../daemons/cluster/busy-loops.ts';
+import { scriptsRunIn } from '../daemons/cluster/overlap.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, median, worst } from './figure.ts';
 
 /** Number of processes that always want a processor. With the cluster's own load, the load average is about 11. */

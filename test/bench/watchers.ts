@@ -11,11 +11,11 @@ import { type Duration, NEVER, type WallTime } from '@koi/lib/base/time';
 import { WAIT_MAX } from '@koi/lib/base/until.fixture';
 import { STREAMS_PER_CALLER_MAX } from '@koi/lib/rpc/limits';
 import { wallFromWire } from '@koi/lib/rpc/wire-value';
-import { shownOf } from '../attacks/attack-orders.ts';
-import { electorProcess } from '../attacks/attack-trial.ts';
-import { dial } from '../attacks/raw-caller.ts';
-import { grpcMessage } from '../attacks/raw-frame.ts';
-import { TestCluster } from '../cluster/test-cluster.ts';
+import { shownOf } from '../daemons/attacks/attack-orders.ts';
+import { electorProcess } from '../daemons/attacks/attack-trial.ts';
+import { dial } from '../daemons/attacks/raw-caller.ts';
+import { grpcMessage } from '../daemons/attacks/raw-frame.ts';
+import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 import { ownCpuOf } from './host-cost.ts';
 

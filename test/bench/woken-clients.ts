@@ -3,14 +3,14 @@
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
-import { ApplicationSite } from '../applications/application-site.ts';
-import { nodeClient } from '../applications/client-libraries.ts';
-import { ClientProcess } from '../applications/client-process.ts';
-import { QUIET_AFTER } from '../applications/power-cut.ts';
-import { missingFor, SERVED_POSTGRESQL } from '../applications/served-databases.ts';
-import { addVirtualAddress, VIRTUAL_ADDRESS } from '../cluster/agent-folder.ts';
-import { CLIENT_HOST } from '../databases/database.ts';
-import type { PostgresServers } from '../databases/postgresql.ts';
+import { addVirtualAddress, VIRTUAL_ADDRESS } from '../daemons/cluster/agent-folder.ts';
+import { ApplicationSite } from '../databases/applications/application-site.ts';
+import { nodeClient } from '../databases/applications/client-libraries.ts';
+import { ClientProcess } from '../databases/applications/client-process.ts';
+import { QUIET_AFTER } from '../databases/applications/power-cut.ts';
+import { missingFor, SERVED_POSTGRESQL } from '../databases/applications/served-databases.ts';
+import { CLIENT_HOST } from '../databases/common/database.ts';
+import type { PostgresServers } from '../databases/common/postgresql.ts';
 import { type Figure, median, worst } from './figure.ts';
 
 const CONNECTIONS = 500;

@@ -3,10 +3,10 @@
 
 import test from 'ava';
 import fc from 'fast-check';
-import { OUTSIDERS, outsiderCase, TRAITORS, traitorCase } from '../fuzz/fuzz-case.ts';
-import { playFuzzRun } from '../fuzz/fuzz-run.ts';
-import { HostileTally } from '../fuzz/hostile-tally.ts';
-import { replayTraffic } from '../fuzz/replay-traffic.ts';
+import { OUTSIDERS, outsiderCase, TRAITORS, traitorCase } from '../daemons/fuzz/fuzz-case.ts';
+import { playFuzzRun } from '../daemons/fuzz/fuzz-run.ts';
+import { HostileTally } from '../daemons/fuzz/hostile-tally.ts';
+import { replayTraffic } from '../daemons/fuzz/replay-traffic.ts';
 
 const STEPS_MAX = 400;
 const SEEDS = [1, 2];

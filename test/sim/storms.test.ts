@@ -1,6 +1,6 @@
 // Runs storms that follow from KOI_SEED. `npm run explore` draws new ones.
 import test from 'ava';
-import { SEED } from '../seed.ts';
+import { SEED } from '../suite/seed.ts';
 import { replayCommand } from './runs/replay-command.ts';
 import { simulate } from './runs/simulate.ts';
 

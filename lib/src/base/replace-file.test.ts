@@ -1,4 +1,4 @@
-// Tests the replacement of files. `test/power-cuts` tests its syncs.
+// Tests the replacement of files. `test/databases/power-cuts` tests its syncs.
 import {
   mkdirSync,
   mkdtempSync,

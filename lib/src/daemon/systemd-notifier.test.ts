@@ -1,4 +1,4 @@
-// Tests the messages to systemd and their moments. test/package tests with a real socket that they arrive.
+// Tests the messages to systemd and their moments. test/programs/package tests with a real socket that they arrive.
 import test from 'ava';
 import { connectNotifier, muteReason } from './systemd-notifier.ts';
 

@@ -1,4 +1,4 @@
-// Tests the message about an uncaught error. test/package/fault.test.ts causes such errors in the programs.
+// Tests the message about an uncaught error.
 import test from 'ava';
 import { describeFault } from './uncaught-error.ts';
 

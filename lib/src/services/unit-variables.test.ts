@@ -1,4 +1,4 @@
-// Tests the reading of a unit's variables. test/systemd/server-environment.test.ts compares it with systemd itself.
+// Tests the reading of a unit's variables. test/booted/server-environment.test.ts compares it with systemd itself.
 import test from 'ava';
 import { unitVariables } from './unit-variables.ts';
 

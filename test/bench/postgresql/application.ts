@@ -1,9 +1,9 @@
 // The application at which all managers are measured: one libpq client on a host of its own. It keeps its
 // connection, writes row after row, and connects again after an error.
-import type { TestNetwork } from '../../cluster/test-network.ts';
-import { psqlOn, TIMEOUTS } from '../../databases/postgresql.ts';
-import { Writer } from '../../databases/writer.ts';
-import { BIN } from '../../postgresql/postgres-files.ts';
+import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
+import { psqlOn, TIMEOUTS } from '../../databases/common/postgresql.ts';
+import { Writer } from '../../databases/common/writer.ts';
+import { BIN } from '../../databases/postgresql/postgres-files.ts';
 import { SERVER_HOSTS } from './managed-postgres.ts';
 
 /** As docs/guides/applications.md recommends. */

@@ -1,6 +1,7 @@
 // Provides koi's last release as a manager of PostgreSQL, for comparisons in the same run.
-import { ReleasedHosts } from '../../cluster/released-hosts.ts';
-import { LAST_RELEASE, missingRelease } from '../../systemd/released-programs.ts';
+
+import { LAST_RELEASE, missingRelease } from '../../booted/released-programs.ts';
+import { ReleasedHosts } from '../../daemons/cluster/released-hosts.ts';
 import { koiPostgres, openKoi } from './koi-postgres.ts';
 import type { PostgresManager } from './managed-postgres.ts';
 

@@ -2,7 +2,7 @@
 // hosts go from Debian's PostgreSQL to the newest, and back before the next round.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
-import { UpgradeCluster } from '../../systemd/upgrade-cluster.ts';
+import { UpgradeCluster } from '../../booted/upgrade-cluster.ts';
 import { type Figure, median, type Result, worst } from '../figure.ts';
 
 /** By pgbench's scale. */

@@ -2,7 +2,7 @@
 // Debian's packages.
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
-import type { TestNetwork } from '../../cluster/test-network.ts';
+import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
 import type { FaultyServers } from '../faulty-servers.ts';
 
 /** The hosts with a server each. The network also has the member `client`, which has none. */

@@ -1,11 +1,11 @@
 // Causes faults in a PostgreSQL cluster under any manager, and observes them at the application and at the servers.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
-import { pauseHost } from '../../cluster/host-pause.ts';
-import { TestNetwork } from '../../cluster/test-network.ts';
-import { type Confirmation, longestPause } from '../../databases/confirmations.ts';
-import { psqlOn } from '../../databases/postgresql.ts';
-import { Writer } from '../../databases/writer.ts';
+import { pauseHost } from '../../daemons/cluster/host-pause.ts';
+import { TestNetwork } from '../../daemons/cluster/test-network.ts';
+import { type Confirmation, longestPause } from '../../databases/common/confirmations.ts';
+import { psqlOn } from '../../databases/common/postgresql.ts';
+import { Writer } from '../../databases/common/writer.ts';
 import { type Fault, playFault, type Scene } from '../database-faults.ts';
 import { ROWS, startApplication } from './application.ts';
 import {

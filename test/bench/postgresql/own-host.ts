@@ -3,7 +3,7 @@
 import { type ChildProcess, type SpawnOptions, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import type { Duration } from '@koi/lib/base/time';
-import { signalProcess } from '../../cluster/host-processes.ts';
+import { signalProcess } from '../../daemons/cluster/host-processes.ts';
 
 /** The longest time for a host to start or to end on a busy machine. */
 const patience: Duration = 20_000;

@@ -3,9 +3,9 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, globSync, renameSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { CACHE, missingForGuests } from '../../systemd/guest-base.ts';
-import { downloadPackages } from '../../systemd/guest-packages.ts';
-import { alone } from '../../systemd/one-maker.ts';
+import { CACHE, missingForGuests } from '../../booted/guest-base.ts';
+import { downloadPackages } from '../../booted/guest-packages.ts';
+import { alone } from '../../booted/one-maker.ts';
 import { programVersion } from './program-version.ts';
 
 /** Remove it to get Debian's latest corrections. */

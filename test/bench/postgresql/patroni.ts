@@ -3,8 +3,8 @@ import { execFile } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import type { TestNetwork } from '../../cluster/test-network.ts';
-import { BIN } from '../../postgresql/postgres-files.ts';
+import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
+import { BIN } from '../../databases/postgresql/postgres-files.ts';
 import { type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import {
   ETCD,

@@ -1,8 +1,8 @@
 // Runs PostgreSQL under pg_auto_failover with its monitor on a host of its own, as its manual describes.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import type { TestNetwork } from '../../cluster/test-network.ts';
-import { BIN } from '../../postgresql/postgres-files.ts';
+import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
+import { BIN } from '../../databases/postgresql/postgres-files.ts';
 import { type PostgresManager, SERVER_HOSTS } from './managed-postgres.ts';
 import { programVersion } from './program-version.ts';
 import { askServer, type HostManager, PARAMETERS, ServerHosts } from './server-hosts.ts';

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import type { Duration } from '@koi/lib/base/time';
-import type { TestNetwork } from '../../cluster/test-network.ts';
-import { BIN } from '../../postgresql/postgres-files.ts';
+import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
+import { BIN } from '../../databases/postgresql/postgres-files.ts';
 import { meanWithError } from '../figure.ts';
 
 /** Each unit has 15 MB. A small scale is for trying the bench itself. */

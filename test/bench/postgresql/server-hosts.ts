@@ -6,9 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
-import { signalProcess } from '../../cluster/host-processes.ts';
-import type { TestNetwork } from '../../cluster/test-network.ts';
-import { BIN } from '../../postgresql/postgres-files.ts';
+import { signalProcess } from '../../daemons/cluster/host-processes.ts';
+import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
+import { BIN } from '../../databases/postgresql/postgres-files.ts';
 import { type ManagedPostgres, SERVER_HOSTS } from './managed-postgres.ts';
 import { OwnHost } from './own-host.ts';
 

@@ -2,8 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
-import { patientPsql } from '../../databases/postgresql.ts';
-import { Writer } from '../../databases/writer.ts';
+import { patientPsql } from '../../databases/common/postgresql.ts';
+import { Writer } from '../../databases/common/writer.ts';
 import { median, type Result, worst } from '../figure.ts';
 import { ROWS } from './application.ts';
 import { SERVER_HOSTS } from './managed-postgres.ts';

@@ -1,7 +1,7 @@
 // Runs PostgreSQL's synchronous replication as an administrator sets it up by hand, without any manager. As under koi,
 // each standby has a slot, and a commit waits for either of the two.
-import type { TestNetwork } from '../../cluster/test-network.ts';
-import { BIN } from '../../postgresql/postgres-files.ts';
+import type { TestNetwork } from '../../daemons/cluster/test-network.ts';
+import { BIN } from '../../databases/postgresql/postgres-files.ts';
 import { type ManagedPostgres, SERVER_HOSTS } from './managed-postgres.ts';
 import { PARAMETERS, ServerHosts } from './server-hosts.ts';
 

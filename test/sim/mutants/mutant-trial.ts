@@ -7,7 +7,7 @@ import type { Outcome } from './mutant.ts';
 
 /** The story's traces are not compared here: only its promises and the checkers matter. */
 export function tryOut(story: string): Outcome {
-  const path = new URL(`../../scenarios/${story}.txt`, import.meta.url);
+  const path = new URL(`../stories/${story}.txt`, import.meta.url);
   const scenario = parseScenario(story, readFileSync(path, 'utf8'));
   const promised = new Set(scenario.promises.map(({ number }) => number));
   const { faults } = play(scenario);

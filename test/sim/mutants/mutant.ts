@@ -35,7 +35,7 @@ export interface Mutant {
   /** The broken rule in docs/development/PROTOCOL.md, or of the agent; `2` means the charter's text in section 2. */
   readonly rule: string;
   readonly edits: readonly Edit[];
-  /** A name in test/scenarios. A seed would not do: any new kind of fault turns it into another storm. */
+  /** A name in test/sim/stories. A seed would not do: any new kind of fault turns it into another storm. */
   readonly story: string;
   /** The promise that must be broken. A run that breaks only another one proves nothing. */
   readonly promise: Promised;

@@ -7,7 +7,7 @@ import { diff } from './scenario-diff.ts';
 import { play } from './scenario-play.ts';
 import { parseScenario, ScenarioRefusal, withTraces } from './scenario-text.ts';
 
-const FOLDER = fileURLToPath(new URL('../../scenarios', import.meta.url));
+const FOLDER = fileURLToPath(new URL('../stories', import.meta.url));
 const ENDING = '.txt';
 
 /** The result of checking one file. */
@@ -39,7 +39,7 @@ export function hasAgent(name: string): boolean {
 /** Plays one story. With `rewrite`, new traces are written to its file if every promise was kept. */
 export function review(name: string, rewrite: boolean, folder = FOLDER): Verdict {
   const path = join(folder, `${name}${ENDING}`);
-  const at = (line: number) => `test/scenarios/${name}${ENDING}:${line}`;
+  const at = (line: number) => `test/sim/stories/${name}${ENDING}:${line}`;
   const text = readFileSync(path, 'utf8');
   try {
     const scenario = parseScenario(name, text);

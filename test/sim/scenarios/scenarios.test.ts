@@ -92,7 +92,7 @@ for (const [promise, pause] of [
     t.deepEqual(kept.complaints, []);
     const { complaints } = reviewText(kept.text.replace('run 800 ms', `run ${pause} ms`), true);
     t.deepEqual(complaints, [
-      `test/scenarios/a.txt:1: "${promise}" does not hold: ${pause} ms passed`,
+      `test/sim/stories/a.txt:1: "${promise}" does not hold: ${pause} ms passed`,
     ]);
   });
 }

@@ -1,4 +1,5 @@
-// Tests the probes of disks where no disk has to fail. test/postgresql and test/takeovers fill real ones.
+// Tests the probes of disks where no disk has to fail. test/databases/postgresql and test/databases/takeovers fill real
+// ones.
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,5 @@
-// Tests how the agent reads the console of a real PgBouncer. test/recorders/pgbouncer-recorder.ts has recorded that.
+// Tests how the agent reads the console of a real PgBouncer. test/databases/recorders/pgbouncer-recorder.ts has
+// recorded that.
 import test, { type ExecutionContext } from 'ava';
 import { DatabaseError } from 'pg';
 import { replay } from '../io/recorded-answers.fixture.ts';

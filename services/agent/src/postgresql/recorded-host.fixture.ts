@@ -1,4 +1,5 @@
-// A host whose server and files are those of a recorded scene. test/recorders/postgresql-recorder.ts makes the scenes.
+// A host whose server and files are those of a recorded scene. test/databases/recorders/postgresql-recorder.ts makes
+// the scenes.
 import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, readlinkSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';

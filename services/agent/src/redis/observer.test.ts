@@ -1,4 +1,5 @@
-// Tests what a status makes of the answers of real Redis servers. test/recorders/redis-recorder.ts has recorded them.
+// Tests what a status makes of the answers of real Redis servers. test/databases/recorders/redis-recorder.ts has
+// recorded them.
 import { ErrorReply } from '@redis/client';
 import test, { type ExecutionContext } from 'ava';
 import type { Invocation } from '../core/facts/invocation.ts';

@@ -1,4 +1,4 @@
-// Tests forecasts on copies of a cluster, with each single failure. test/hosts/forecast-faults.test.ts compares
+// Tests forecasts on copies of a cluster, with each single failure. test/daemons/hosts/forecast-faults.test.ts compares
 // forecasts with real hosts.
 
 import type { Report } from '@koi/lib/protocol/report';

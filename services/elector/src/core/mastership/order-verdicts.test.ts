@@ -1,4 +1,5 @@
-// Tests when a leader accepts a rolling restart or forgets a runner. The stories in test/scenarios run whole restarts.
+// Tests when a leader accepts a rolling restart or forgets a runner. The stories in test/sim/stories run whole
+// restarts.
 import { PROBATION_CHECK, type Report, type ServiceReport } from '@koi/lib/protocol/report';
 import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';

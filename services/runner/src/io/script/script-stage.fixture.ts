@@ -18,7 +18,7 @@ import { writeText } from '../process/text-file.ts';
 import { type KnownScript, type ScriptOrder, ScriptRunner } from './script.ts';
 
 export const FIXTURES = fileURLToPath(
-  new URL('../../../../../test/fixtures/services', import.meta.url),
+  new URL('../../../../../test/programs/fixtures/services', import.meta.url),
 );
 
 const TIMEOUT = 60_000;

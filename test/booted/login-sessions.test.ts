@@ -1,0 +1,129 @@
+// Tests that a demotion ends workers behind su, runuser and sudo on a host with pam_systemd, which moves them out of
+// their service's cgroup into a login session.
+
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
+import test from 'ava';
+import { TestNetwork } from '../daemons/cluster/test-network.ts';
+import {
+  ON_MASTER,
+  ROOT,
+  type Settings,
+  scriptEnvironment,
+} from '../programs/agents/trial-service.ts';
+import { chosenDebian } from './debian-release.ts';
+import { Guest } from './guest.ts';
+import { guestBase, missingForGuests } from './guest-base.ts';
+import { GuestFolder } from './guest-folder.ts';
+import { writeHostNames } from './guest-layer.ts';
+import { downloadPackages } from './guest-packages.ts';
+
+const here = skipIfMissing(test.serial, missingForGuests());
+let folder: GuestFolder | undefined;
+let network: TestNetwork | undefined;
+let guest: Guest;
+
+const CGROUP = '/sys/fs/cgroup/trial';
+const WORKER = 'sleep 1234';
+const CALLS = [
+  `su worker -c '${WORKER}'`,
+  `su - worker -c 'timeout 1h ${WORKER}'`,
+  `runuser -l worker -c '${WORKER}'`,
+  `runuser -u worker -- ${WORKER}`,
+  `sudo -u worker ${WORKER}`,
+  `sudo -i -u worker ${WORKER}`,
+];
+
+test.before('boot', async (t) => {
+  t.timeout(1_800_000);
+  network = await TestNetwork.open(['a']);
+  folder = new GuestFolder();
+  const common = folder.makeFolder('common');
+  for (const path of ['agents', 'packaging/koi-service.sh']) {
+    cpSync(join(ROOT, path), join(common, 'opt', path), { recursive: true });
+  }
+  downloadPackages(chosenDebian(), join(common, 'opt/debs'), ['libpam-systemd', 'sudo']);
+  const [, option = ''] = network.enter('a');
+  const namespace = option.slice('--net='.length);
+  const layers = [common, guestBase()];
+  guest = new Guest({ name: 'a', folder, layers, namespace, shared: [], visible: [] });
+  writeHostNames(guest.upper, 'a', ['a'], network);
+  await guest.start();
+  await guest.type(`dpkg -i /opt/debs/*.deb
+useradd -m worker
+mkdir -p /run/tell/50-trial /run/tell/ask ${CGROUP}
+printf '[Service]\\nExecStart=/bin/sh /opt/job\\nKillMode=process\\n' >/etc/systemd/system/job.service`);
+});
+test.afterEach.always('end the workers', async () => {
+  await guest?.attempt(`kill -KILL ${(await workers()).join(' ')}`);
+});
+test.after.always('remove', async () => {
+  await folder?.close();
+  network?.close();
+});
+
+async function workers(): Promise<readonly string[]> {
+  return (await guest.attempt(`pgrep -xf '${WORKER}'`)).out.match(/\d+/g) ?? [];
+}
+
+/** Promotes a service whose program makes these calls. Returns a function that runs a script, for its exit code. */
+async function promote(agent: string, settings: Settings, calls: readonly string[]) {
+  const home = `/opt/agents/${agent}`;
+  const run = async (action: string, reason = '') => {
+    const variables = {
+      ...scriptEnvironment(action, settings),
+      ...ON_MASTER,
+      KOI_SERVICE: agent,
+      KOI_AGENT: home,
+      KOI_TELL: '/run/tell/50-trial',
+      KOI_CGROUP: CGROUP,
+      KOI_REASON: reason,
+    };
+    const words = Object.entries(variables).map(([name, value]) => `'${name}=${value}'`);
+    const command = `env -i ${words.join(' ')} ${home}/${action} >>/var/log/scripts.log 2>&1`;
+    return (await guest.attempt(command)).code;
+  };
+  await guest.type(`echo "${calls.join(' & ')} & wait" >/opt/job`);
+  await run('promote');
+  await until(async () => (await workers()).length === calls.length, { every: 200 });
+  // Without a login session, these tests would prove nothing.
+  await guest.type(
+    `grep session- ${(await workers()).map((id) => `/proc/${id}/cgroup`).join(' ')}`,
+  );
+  return run;
+}
+
+const COMMAND = { command: ['/bin/sh', '/opt/job'], when: 'master', 'stop-signal': 'TERM' };
+
+here('command: a demotion ends the workers, even one that su has left behind', async (t) => {
+  const run = await promote('command', COMMAND, [...CALLS, `su - worker -c 'setsid -f ${WORKER}'`]);
+  t.is(await run('demote'), 0);
+  t.deepEqual(await workers(), []);
+});
+
+here('command: the stop after a kill ends the workers that have left the cgroup', async (t) => {
+  const run = await promote('command', COMMAND, CALLS);
+  await guest.type(`echo 1 >${CGROUP}/cgroup.kill`);
+  t.notDeepEqual(await workers(), []);
+  t.is(await run('stop', 'lost-lease'), 0);
+  t.deepEqual(await workers(), []);
+});
+
+for (const reason of ['planned', 'lost-lease']) {
+  here(
+    `systemd-unit: a demotion ends the unit's login sessions, and no other (${reason})`,
+    async (t) => {
+      await guest.type(`systemd-run su worker -c 'exec sleep 999'`);
+      const run = await promote('systemd-unit', { unit: 'job.service' }, CALLS);
+      await guest.type(': >/run/tell/50-trial/health');
+      t.is(await run('status'), 90);
+      t.is(await run('demote', reason), 0);
+      t.deepEqual(await workers(), []);
+      t.is((await guest.attempt(`pgrep -xf 'sleep 999'`)).code, 0);
+      const { out } = await guest.attempt('cat /run/tell/50-trial/health');
+      t.regex(out, /^check unit-under-control warning .* login session.* runuser -u/m);
+    },
+  );
+}

@@ -1,0 +1,104 @@
+// Changes that administrators make to koi's accounts. These tests use the shared cluster.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import anyTest from 'ava';
+import { literal } from '../../../services/agent/src/mysql/server/session.ts';
+import type { Host } from '../../programs/agents/replicated-trial.ts';
+import { PASSWORD } from './mysql-files.ts';
+import type { MysqlTrial } from './mysql-trial.ts';
+import type { ServerKind } from './server-kind.ts';
+import { settledTrial } from './shared-mysql-trial.ts';
+
+/** Changes a standby's account on the primary alone, and makes the standby log in again. */
+function changeAccount(trial: MysqlTrial, primary: Host, standby: Host, statement: string): void {
+  const ids = `select id from information_schema.processlist where user = 'koi-${standby}'`;
+  const id = trial.sql(primary, `${ids} order by id desc limit 1`);
+  trial.sql(primary, `set sql_log_bin = 0; ${statement}; kill ${id}`);
+}
+
+export function testAccounts(kind: ServerKind): void {
+  const test = skipIfMissing(anyTest.serial, kind.missing);
+
+  test("koi restores a standby's account after a new password, a lock and a revoked right", async (t) => {
+    const { trial, a, b, c } = await settledTrial(t, kind);
+    changeAccount(trial, a, b, `alter user 'koi-${b}' identified by 'another' account lock`);
+    changeAccount(trial, a, c, `revoke replication slave on *.* from 'koi-${c}'`);
+    await trial.untilSettled();
+    trial.write(a, 'confirmed');
+    t.is(trial.rows(a), 'confirmed');
+  });
+
+  test("koi drops a former host's account, and spares the owner's accounts with the same prefix", async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const owned = ["'koi-monitor'", "'koi-feed'"];
+    trial.sql(
+      a,
+      `create user 'koi-monitor'; grant process on *.* to 'koi-monitor';
+      create user 'koi-feed' identified by 'another' password expire never;
+      grant replication slave on *.* to 'koi-feed'; create user 'koi-local'@localhost`,
+    );
+    const shown = owned
+      .map((name) => `show create user ${name}; show grants for ${name}`)
+      .join(';');
+    const before = trial.sql(a, shown);
+    trial.beginAs(t, a, 'koi-local', 'do sleep(300)');
+    const sessions = "select count(*) from information_schema.processlist where user = 'koi-local'";
+    await trial.untilAnswer(a, sessions, '1');
+    trial.sql(
+      a,
+      `set sql_log_bin = 0; alter user 'koi-${b}' identified by 'older';
+      rename user 'koi-${b}' to 'koi-former'`,
+    );
+    // As c33d94e made it.
+    if (kind.agent === 'mariadb')
+      trial.sql(
+        a,
+        `set sql_log_bin = 0;
+        grant replication slave on *.* to 'koi-former2' identified by ${literal(PASSWORD)}`,
+      );
+    const former = "select count(*) from mysql.user where user like 'koi-former%'";
+    await trial.until('it is dropped', () => trial.sql(a, former) === '0');
+    await trial.untilSettled();
+    t.is(trial.sql(a, sessions), '1');
+    t.is(trial.sql(a, shown), before);
+    trial.kill(a);
+    trial.mustPromote(b);
+    await trial.untilSettled();
+    for (const host of [a, b]) t.is(trial.sql(host, shown), before);
+    trial.sql(b, `drop user ${owned}, 'koi-local'@localhost`);
+  });
+
+  // That may happen at a standby's first start, since MySQL creates an account before it grants the rights.
+  test('a primary whose login to a standby has no rights says so, and logs in again', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const address = trial.network.addressOf(a);
+    trial.sql(a, `create user koi@'${address}' identified by ${literal(PASSWORD)}`);
+    await trial.untilHas(b, a);
+    const ofPrimary = `user = 'koi' and host like '${address}:%'`;
+    const id = trial.sql(
+      b,
+      `select min(id) from information_schema.processlist where ${ofPrimary}`,
+    );
+    trial.sql(b, `kill ${id}`);
+    t.regex(
+      await trial.untilCheck(a, 'sees-standbys', 'warning', [a, b]),
+      new RegExp(`^the primary cannot ask ${b} .Access denied; you need`),
+    );
+    trial.sql(a, `drop user koi@'${address}'`);
+    await trial.untilSettled();
+    await trial.untilCheck(a, 'sees-standbys', 'passed');
+  });
+
+  test('a standby that cannot confirm leaves the hosts in sync, and says why', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const rival = `'koi-${b}'@'${trial.network.addressOf(b)}'`;
+    changeAccount(trial, a, b, `create user ${rival} identified by 'another'`);
+    await trial.until('it has left', () => trial.leader.set?.members.includes(b) === false);
+    t.regex(
+      await trial.untilCheck(b, 'confirms', 'failed', [a, b]),
+      /Access denied for user 'koi-/,
+    );
+    trial.sql(a, `set sql_log_bin = 0; drop user ${rival}`);
+    await trial.untilSettled();
+    await trial.untilCheck(b, 'confirms', 'passed');
+  });
+}

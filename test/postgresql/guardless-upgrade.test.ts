@@ -1,5 +1,0 @@
-// Upgrades a cluster of the release before the last one.
-import { GUARDLESS_RELEASE } from '../systemd/released-programs.ts';
-import { testUpgradeFrom } from './upgrade-stories.ts';
-
-testUpgradeFrom(GUARDLESS_RELEASE);

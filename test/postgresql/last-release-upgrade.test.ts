@@ -1,5 +1,0 @@
-// Upgrades all hosts of a cluster of the last release, in the manual's order.
-import { LAST_RELEASE } from '../systemd/released-programs.ts';
-import { testUpgradeFrom } from './upgrade-stories.ts';
-
-testUpgradeFrom(LAST_RELEASE);

@@ -1,0 +1,124 @@
+// The plan of copy-config on hosts in memory, whose configuration is one word.
+import test from 'ava';
+import { copyConfigOn } from '../../../../services/setup/src/configuration/copy-config.ts';
+import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
+import type { Said } from '../../../../services/setup/src/hosts/shell-host.ts';
+import { failed, printed } from '../memory/executor-basics.ts';
+import { quietSession } from '../memory/interruptions.ts';
+import { executorOn } from '../memory/memory-executor.ts';
+import { DATABASE } from '../memory/service-files.ts';
+import { clusterOf, lose } from '../memory/story-runner.ts';
+
+class Hosts {
+  readonly world = clusterOf({ voters: 'abc', runners: 'abc', typedOn: 'b' });
+  readonly files = new Map(Object.entries({ a: 'new', b: 'old', c: 'old' }));
+  readonly loaded = new Map<string, string | undefined>();
+  /** The steps that have changed something. */
+  readonly effects: string[] = [];
+  printed = '';
+  /** The host whose server refuses the new files. */
+  refusing = '';
+  /** ssh is lost after so many effects. */
+  effectsMax = Number.POSITIVE_INFINITY;
+
+  /** `answer`: types the confirmation. Without it there is no terminal. */
+  type(
+    options: { yes?: boolean; dryRun?: boolean },
+    answer?: () => string,
+    ...args: readonly string[]
+  ) {
+    const print = (text: string | Uint8Array) => {
+      this.printed += text;
+    };
+    const terminal = {
+      ...quietSession().terminal,
+      out: print,
+      err: print,
+      ask: answer && (async () => answer()),
+    };
+    const executor = {
+      ...executorOn(this.world),
+      request: async (request: Request) => this.#run(request),
+      pipe: async (_from: Request, to: Request) => this.#run(to),
+    };
+    return copyConfigOn(executor)({ terminal, options: { output: 'text' } }, args, options);
+  }
+
+  #run({ host, command: [kind] }: Request): Said {
+    const { name } = host;
+    if (kind === 'list-config') return printed([DATABASE]);
+    if (kind === 'compare-config') {
+      const differences = this.files.get(name) === 'new' ? [] : [{ path: '/f', lines: ['+ new'] }];
+      const obstacles = name === this.refusing ? ['a library is missing'] : [];
+      return printed({ differences, obstacles });
+    }
+    if (this.effects.length >= this.effectsMax) return failed();
+    if (kind === 'reload-config') this.loaded.set(name, this.files.get(name));
+    else this.files.set(name, 'new');
+    this.effects.push(`${kind} ${name}`);
+    return printed();
+  }
+}
+
+const EFFECTS = [
+  'take-config b',
+  'reload-config b',
+  'take-config c',
+  'reload-config c',
+  'reload-config a',
+];
+
+test('copy-config shows the difference, asks, and reloads the primary last', async (t) => {
+  const hosts = new Hosts();
+  await hosts.type({}, () => {
+    t.regex(hosts.printed, /^db on b, from a: \/f\n {2}\+ new\n/);
+    return 'copy';
+  });
+  t.deepEqual(hosts.effects, EFFECTS);
+});
+
+test('copy-config changes nothing unasked, in a dry run, or if any server refuses', async (t) => {
+  const hosts = new Hosts();
+  await t.throwsAsync(hosts.type({}), { message: /needs --yes/ });
+  await t.throwsAsync(
+    hosts.type({}, () => 'no'),
+    { message: /not confirmed/ },
+  );
+  await t.throwsAsync(hosts.type({}, undefined, 'web'), { message: /web is no service/ });
+  await hosts.type({ dryRun: true });
+  for (const name of 'ac') {
+    hosts.refusing = name;
+    await t.throwsAsync(hosts.type({ yes: true }), { message: `${name}: a library is missing` });
+  }
+  t.deepEqual(hosts.effects, []);
+});
+
+test('copy-config continues after an interruption at any step', async (t) => {
+  for (const count of EFFECTS.keys()) {
+    const hosts = Object.assign(new Hosts(), { effectsMax: count });
+    await t.throwsAsync(hosts.type({ yes: true }), { message: /this step has failed/ });
+    await Object.assign(hosts, { effectsMax: Number.POSITIVE_INFINITY }).type({ yes: true });
+    t.deepEqual(Object.fromEntries(hosts.loaded), { a: 'new', b: 'new', c: 'new' });
+  }
+});
+
+test('copy-config copies nothing after a failover during its question', async (t) => {
+  const hosts = new Hosts();
+  const answer = () => {
+    lose(hosts.world, 'a');
+    return 'copy';
+  };
+  await t.throwsAsync(hosts.type({}, answer), { message: /a is no longer the primary/ });
+  t.deepEqual(hosts.effects, []);
+});
+
+test('copy-config names a dead host, and serves the others', async (t) => {
+  const hosts = new Hosts();
+  lose(hosts.world, 'c');
+  await hosts.type({ yes: true });
+  t.regex(hosts.printed, /leaves out c/);
+  t.deepEqual(
+    hosts.effects,
+    EFFECTS.filter((effect) => !effect.endsWith(' c')),
+  );
+});

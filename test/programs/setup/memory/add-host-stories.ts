@@ -1,0 +1,189 @@
+// Interrupts `koi-setup add-host` at every moment.
+import assert from 'node:assert/strict';
+import { PRESETS } from '@koi/lib/config/timing-rules';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import test from 'ava';
+import { prepare } from '../../../../services/setup/src/commands/add-host.ts';
+import { prepare as removeHost } from '../../../../services/setup/src/commands/remove-host.ts';
+import { prepare as setTimes } from '../../../../services/setup/src/commands/set-times.ts';
+import { requireMembers, requireTimes } from './host-invariants.ts';
+import { KILL, quietSession } from './interruptions.ts';
+import { executorOn } from './memory-executor.ts';
+import { SERVICES } from './memory-host.ts';
+import { DATABASE, PASSWORD, putService, SERVER_CONFIG } from './service-files.ts';
+import { allowing, clusterOf, command, die, findingsOf, settle } from './story-runner.ts';
+
+const THREE = { voters: 'abc', runners: 'abc', typedOn: 'b' };
+const FRESH = { package: 'koi.deb' };
+
+test('add-host: a new host without a vote', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    blank: 'd',
+    type: command(prepare, ['d'], FRESH),
+    atEnd: (world) => requireMembers(world, 'abc', 'abcd'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('add-host: a new host with a vote', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    blank: 'd',
+    type: command(prepare, ['d'], { ...FRESH, vote: true }),
+    atEnd: (world) => requireMembers(world, 'abcd', 'abcd'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('add-host: a vote for a host that runs services, next to a single elector', async (t) => {
+  const findings = await findingsOf({
+    voters: 'a',
+    runners: 'ab',
+    typedOn: 'a',
+    type: command(prepare, ['b'], { vote: true }),
+    atEnd: (world) => requireMembers(world, 'ab', 'ab'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('add-host: a witness for two hosts, from a machine outside the cluster', async (t) => {
+  const findings = await findingsOf({
+    voters: 'ab',
+    runners: 'ab',
+    blank: 'c',
+    type: command(prepare, ['c'], { ...FRESH, voteOnly: true, via: 'a' }),
+    atEnd: (world) => requireMembers(world, 'abc', 'ab'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('add-host: a new machine replaces a dead voter under its name', async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    before(world) {
+      world.host('c').replaceMachine();
+      settle(world);
+    },
+    type: command(prepare, ['c'], FRESH),
+    atEnd: (world) => requireMembers(world, 'abc', 'abc'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('add-host: remove-host gives up a new voter that dies at any moment', async (t) => {
+  const giveUp = allowing(/^the cluster has no host named d/, command(removeHost, ['d'], {}));
+  const add = command(prepare, ['d'], { ...FRESH, voteOnly: true });
+  const findings = await findingsOf({
+    ...THREE,
+    blank: 'd',
+    faults: [{ name: 'd dies', strike: (world) => die(world, 'd') }],
+    async type(world, session) {
+      await add(world, session);
+      await giveUp(world, session);
+    },
+    retype: giveUp,
+    atEnd: (world) => requireMembers(world, 'abc', 'abc'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('add-host: a vote is refused while the times of the hosts differ', async (t) => {
+  const world = clusterOf({ ...THREE, blank: 'd' });
+  const { disk } = world.host('c');
+  disk.store(CONFIG_FILE, `${disk.read(CONFIG_FILE)}\ntiming: { masterLease: 10s }\n`);
+  const add = command(prepare, ['d'], { ...FRESH, vote: true });
+  await t.throwsAsync(add(world, quietSession()), {
+    message: /^timing\.masterLease in koi\.yaml differs between . and c/,
+  });
+  t.false(world.host('d').disk.has(CONFIG_FILE));
+});
+
+test("add-host: a new standby has the primary's configuration and its own HTTP address when it starts", async (t) => {
+  const findings = await findingsOf({
+    ...THREE,
+    blank: 'd',
+    before(world) {
+      world.host('a').disk.store(SERVER_CONFIG, 'of the primary');
+      for (const name of 'abc') {
+        const { disk } = world.host(name);
+        disk.store(CONFIG_FILE, `${disk.read(CONFIG_FILE)}http: { listen: "${name}:8008" }\n`);
+      }
+    },
+    type: command(prepare, ['d'], FRESH),
+    faults: [KILL],
+    always: [
+      (world) => {
+        const { running, disk } = world.host('d');
+        if (disk.has(PASSWORD)) assert.equal(disk.read(SERVER_CONFIG), 'of the primary');
+        if (!running.has('runner')) return;
+        assert.equal(running.get('runner')?.config.http, 'd:8008');
+      },
+    ],
+    atEnd: (world) => requireMembers(world, 'abc', 'abcd'),
+  });
+  t.deepEqual(findings, []);
+});
+
+test('add-host: a host that votes gets the programs of notify in /etc/koi', async (t) => {
+  const world = clusterOf({ ...THREE, blank: 'd' });
+  const notify = 'notify: { people: /etc/koi/notify, program: /usr/bin/logger }\n';
+  for (const name of 'abc') {
+    const { disk } = world.host(name);
+    disk.store(CONFIG_FILE, `${disk.read(CONFIG_FILE)}${notify}`);
+  }
+  const copied = async (vote: boolean) => {
+    const steps = await prepare(executorOn(world), quietSession(), ['d'], { ...FRESH, vote });
+    return steps.flatMap((step) => (step.kind === 'copy-program' ? step.file : []));
+  };
+  t.deepEqual(await copied(true), ['/etc/koi/notify']);
+  t.deepEqual(await copied(false), []);
+});
+
+test('add-host: a host without the database gets neither its configuration nor a virtual address', async (t) => {
+  const world = clusterOf({ ...THREE, blank: 'd' });
+  putService(world.host('b'), SERVICES, 'address', 'agent: virtual-ip');
+  putService(world.host('b'), SERVICES, 'name', 'agent: dns');
+  const steps = await prepare(executorOn(world), quietSession(), ['d'], {
+    ...FRESH,
+    without: DATABASE,
+  });
+  t.like(
+    steps.find(({ kind }) => kind === 'write-without'),
+    { services: [DATABASE, 'address', 'name'] },
+  );
+  t.false(steps.some(({ kind }) => kind === 'configure-standby'));
+});
+
+test("add-host: a new host, and one that has missed set-times, get the cluster's times", async (t) => {
+  const world = clusterOf({ ...THREE, blank: 'd' });
+  world.host('c').cutPower();
+  settle(world);
+  await command(setTimes, ['patient', 'demoteGrace=3s'], {})(world, quietSession());
+  world.host('c').boot(world.now);
+  const add = command(prepare, ['d'], FRESH);
+  await t.throwsAsync(add(world, quietSession()), { message: /differs between . and c/ });
+  await command(prepare, ['c'], {})(world, quietSession());
+  await add(world, quietSession());
+  requireTimes(world, { ...PRESETS.patient, demoteGrace: 3_000 });
+});
+
+for (const [hosts, hook, says] of [
+  ['abc', '/etc/koi/fence', /^copy-program: copies the self-fence hook \/etc\/koi\/fence to d/m],
+  ['abc', '/usr/sbin/fence', /^remark: .*does not copy the self-fence hook \/usr\/sbin\/fence/m],
+  ['bc', '/etc/koi/fence', /^remark: warning: b has a self-fence hook, and d none/m],
+] as const) {
+  test(`add-host: the self-fence hook ${hook} of ${hosts} is copied or named`, async (t) => {
+    const world = clusterOf({ ...THREE, blank: 'd' });
+    for (const name of hosts) {
+      const { disk } = world.host(name);
+      disk.store(CONFIG_FILE, `${disk.read(CONFIG_FILE)}runner: { fence: ${hook} }\n`);
+    }
+    const planned = async (voteOnly: boolean) => {
+      const steps = await prepare(executorOn(world), quietSession(), ['d'], { ...FRESH, voteOnly });
+      return steps.map(({ kind, title }) => `${kind}: ${title}`).join('\n');
+    };
+    t.regex(await planned(false), says);
+    t.notRegex(await planned(true), /fence/);
+  });
+}

@@ -1,0 +1,259 @@
+// What the shell lines of hosts/shell-lines.ts do to files, effect by effect. If a line changes, its twin here must.
+
+import { basename } from 'node:path';
+import { parseConfig } from '@koi/lib/config/config-file';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import { linesOfNote } from '../../../../services/setup/src/hosts/change-note.ts';
+import { PKI, UNFINISHED, UNWATCHED } from '../../../../services/setup/src/hosts/host-facts.ts';
+import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
+import { withElectors } from '../../../../services/setup/src/own-host/config-rewrite.ts';
+import { withTimes } from '../../../../services/setup/src/own-host/timing-section.ts';
+import { textForNode, writeClusterText } from '../../../../services/setup/src/pki/pki-config.ts';
+import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
+import {
+  AGENTS,
+  CERTIFICATE,
+  KEY,
+  type MemoryHost,
+  PROGRAM,
+  SERVICES,
+  TRUSTED,
+} from './memory-host.ts';
+import type { MemoryShell } from './memory-shell.ts';
+import { remembering } from './remembering.ts';
+import { flawIn, SERVER_CONFIG, servicesIn } from './service-files.ts';
+
+/** Each throws a `Failure` if its line would fail. */
+export type Twins = {
+  readonly [Kind in Action['kind']]?: (
+    shell: MemoryShell,
+    action: Action & { kind: Kind },
+  ) => void | Promise<void>;
+};
+
+const STAGE = `${SERVICES}.new`;
+
+export const AUTHORITY_FILES = { [`${PKI}/ca.pem`]: AUTHORITY, [`${PKI}/ca.key`]: 'key of the CA' };
+
+export const nodeAt = (name: string) => ({ name, address: `${name}:42012`, known: true });
+
+export const issuedFile = (name: string) => `${PKI}/nodes/${name}/host.pem`;
+
+export const clusterText = remembering((name: string, voters: readonly string[]) =>
+  writeClusterText(CLUSTER, name, voters.map(nodeAt), ''),
+);
+
+const rewritten = remembering(withElectors);
+
+const timed = remembering(withTimes);
+
+/** The text of PROGRAM on a host whose koi-setup lacks the newest hidden commands. */
+export const EARLIER_RELEASE = 'an earlier koi';
+
+const adapted = remembering((text: string, name: string) =>
+  textForNode({ file: CONFIG_FILE, text, config: parseConfig(text, CONFIG_FILE, name) }, name),
+);
+
+export const FILE_ACTIONS: Twins = {
+  'require-koi'({ machine }) {
+    if (!machine.disk.has(PROGRAM)) throw refused('koi is not installed on this host');
+  },
+  install(shell) {
+    shell.effect('the installation', () => shell.machine.disk.store(PROGRAM, 'koi'));
+  },
+  'create-cluster'(shell, { nodes }) {
+    const { disk, name } = shell.machine;
+    const names = nodes.map((node) => node.name);
+    if (!disk.has(`${PKI}/ca.pem`)) {
+      shell.effect('writing koi.yaml', () => disk.store(CONFIG_FILE, clusterText(name, names)));
+      shell.effect('making the CA', () => {
+        for (const [path, text] of Object.entries(AUTHORITY_FILES)) disk.store(path, text);
+        for (const one of names)
+          disk.store(issuedFile(one), certificateFor(one, true, 'first key'));
+      });
+      unpack(shell, bundleFor(name, shell.machine, false));
+    }
+    sync(shell);
+  },
+  'copy-first-bundle'(shell, { from }) {
+    const { disk, name } = shell.machine;
+    if (disk.read(KEY) !== '' && disk.read(CERTIFICATE) !== '') return;
+    unpackBundle(shell, bundleFor(name, shell.source(from), name !== from.name));
+  },
+
+  'issue-certificate': (shell, { name, votes }) => certify(shell, name, votes),
+  'renew-certificate': (shell, { name }) =>
+    certify(shell, name, letsVote(name, shell.machine.disk.read(issuedFile(name)))),
+  'copy-bundle'(shell, { from, withConfig }) {
+    const { disk, name } = shell.machine;
+    if (withConfig) shell.effect('removing the certificate', () => disk.remove(CERTIFICATE));
+    unpackBundle(shell, bundleFor(name, shell.source(from), withConfig));
+  },
+  'move-authority'(shell, { from }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from).disk;
+    disk.remove(`${PKI}.koi-copy`);
+    // tar does not notice if its input ends between two files.
+    for (const path of source.list(PKI)) {
+      if (!shell.receivesFrom(from)) break;
+      const text = source.read(`${PKI}/${path}`);
+      shell.effect(`unpacking pki/${path}`, () => disk.write(`${PKI}.koi-copy/${path}`, text));
+    }
+    shell.source(from);
+    putInPlace(shell, PKI, `${PKI}.koi-copy`);
+  },
+
+  'write-listen'(shell, { model }) {
+    const { disk, name } = shell.machine;
+    const own = `http: { listen: "${model.replace(/.*:/, `${name}:`)}" }`;
+    const text = `${disk.read(CONFIG_FILE).replace(/^http:.*\n/m, '')}${own}\n`;
+    shell.effect('writing http.listen', () => disk.store(CONFIG_FILE, text));
+  },
+  'configure-standby'(shell, { from }) {
+    const text = shell.source(from).disk.read(SERVER_CONFIG);
+    shell.effect('configuring the standby', () => shell.machine.disk.store(SERVER_CONFIG, text));
+  },
+  'remove-upload'(shell, { directory }) {
+    shell.effect('removing the upload', () => shell.machine.disk.remove(directory));
+  },
+  'copy-passwords'(shell, { from, files }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from).disk;
+    for (const path of files.filter((one) => disk.read(one) === ''))
+      shell.effect(`placing ${path}`, () => disk.store(path, source.read(path)));
+  },
+  'copy-program'(shell, { from, file }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from).disk;
+    if (disk.has(file) || !source.has(file)) return;
+    shell.effect(`placing ${file}`, () => disk.store(file, source.read(file)));
+  },
+  'stage-services'(shell, { from, directory, skipped }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from);
+    shell.effect('emptying the stage', () => disk.remove(STAGE));
+    for (const path of source.disk.list(directory)) {
+      if (!shell.receivesFrom(from)) break;
+      const text = source.disk.read(`${directory}/${path}`);
+      shell.effect(`staging ${path}`, () => disk.write(`${STAGE}/${path}`, text));
+    }
+    for (const name of skipped) disk.remove(`${STAGE}/${name}`);
+    sync(shell);
+    shell.source(from);
+  },
+  'stage-agents'(shell, { from, folders, stage }) {
+    const { disk } = shell.machine;
+    const source = shell.source(from).disk;
+    shell.effect("emptying the agents' stage", () => disk.remove(stage));
+    for (const folder of folders) {
+      for (const path of source.list(folder)) {
+        if (!shell.receivesFrom(from)) break;
+        const [file, text] = [
+          `${stage}/${basename(folder)}/${path}`,
+          source.read(`${folder}/${path}`),
+        ];
+        shell.effect(`staging ${file}`, () => disk.write(file, text));
+      }
+    }
+    sync(shell);
+    shell.source(from);
+  },
+  'check-services'({ machine }, { stage, agents }) {
+    const flaw = flawIn(machine, stage, agents);
+    if (flaw !== undefined) throw refused(flaw);
+  },
+  'take-agents'(shell) {
+    const { disk } = shell.machine;
+    const stage = `${AGENTS}.new`;
+    const paths = disk.list(stage);
+    if (paths.length === 0) throw refused('nothing was copied');
+    for (const path of paths)
+      shell.effect(`taking the agent's ${path}`, () =>
+        disk.move(`${stage}/${path}`, `${AGENTS}/${path}`),
+      );
+  },
+  'take-services'(shell, { skipped, deletes }) {
+    const { machine } = shell;
+    const { disk } = machine;
+    const [staged, present] = [servicesIn(machine, STAGE), servicesIn(machine)];
+    if (staged.length === 0) throw refused('nothing was copied');
+    // A new service arrives by one rename, and a changed one file by file.
+    const paths = staged.flatMap((name) =>
+      present.includes(name) ? disk.list(`${STAGE}/${name}`).map((one) => `${name}/${one}`) : name,
+    );
+    for (const path of paths)
+      shell.effect(`taking ${path}`, () => disk.move(`${STAGE}/${path}`, `${SERVICES}/${path}`));
+    for (const name of present)
+      if (deletes && !staged.includes(name) && !skipped.includes(name))
+        shell.effect(`removing ${name}`, () => disk.remove(`${SERVICES}/${name}`));
+  },
+  'begin-watch'(shell, { digest }) {
+    unpack(shell, { [UNWATCHED]: digest });
+    sync(shell);
+  },
+  'end-watch'(shell) {
+    shell.effect('ending the watch', () => shell.machine.disk.remove(UNWATCHED));
+  },
+
+  'write-note'(shell, { note }) {
+    const text = `${linesOfNote(note).join('\n')}\n`;
+    unpack(shell, { [`${UNFINISHED}.new`]: text });
+    putInPlace(shell, UNFINISHED);
+  },
+  'remove-note'(shell) {
+    shell.effect('removing the note', () => shell.machine.disk.remove(UNFINISHED));
+  },
+  'check-times'({ machine }) {
+    if (machine.disk.read(PROGRAM) === EARLIER_RELEASE) throw misused('unknown command');
+  },
+  'write-times'(shell, { wanted }) {
+    const { disk } = shell.machine;
+    const { text } = timed(disk.read(CONFIG_FILE), wanted, CONFIG_FILE);
+    shell.effect('writing the times', () => disk.store(CONFIG_FILE, text));
+  },
+  'write-electors'(shell, { list }) {
+    const { disk } = shell.machine;
+    const entries = list.map(({ name, address, priority }) => `${name}=${address},${priority}`);
+    const text = rewritten(disk.read(CONFIG_FILE), entries, CONFIG_FILE);
+    shell.effect('writing the list', () => disk.store(CONFIG_FILE, text));
+  },
+};
+
+function sync(shell: MemoryShell): void {
+  shell.effect('sync', () => shell.machine.disk.sync());
+}
+
+function certify(shell: MemoryShell, name: string, votes: boolean): void {
+  const certificate = certificateFor(name, votes, `key of ${shell.world.now}`);
+  shell.effect(`certifying ${name}`, () => shell.machine.disk.store(issuedFile(name), certificate));
+}
+
+type Archive = Readonly<Record<string, string>>;
+
+/** A bundle is so small that it arrives whole or not at all. */
+function bundleFor(name: string, { disk }: MemoryHost, withConfig: boolean): Archive {
+  const certificate = disk.read(issuedFile(name));
+  if (certificate === '') throw refused(`${name} has no certificate`);
+  const tls = { [TRUSTED]: AUTHORITY, [CERTIFICATE]: certificate, [KEY]: keyOf(certificate) };
+  return withConfig ? { ...tls, [CONFIG_FILE]: adapted(disk.read(CONFIG_FILE), name) } : tls;
+}
+
+function unpackBundle(shell: MemoryShell, bundle: Archive): void {
+  const renamed = Object.entries(bundle).map(([path, text]) => [
+    path === CERTIFICATE ? `${path}.new` : path,
+    text,
+  ]);
+  unpack(shell, Object.fromEntries(renamed));
+  putInPlace(shell, CERTIFICATE);
+}
+
+function putInPlace(shell: MemoryShell, path: string, made = `${path}.new`): void {
+  sync(shell);
+  shell.effect(`renaming ${made}`, () => shell.machine.disk.move(made, path));
+}
+
+function unpack(shell: MemoryShell, archive: Archive): void {
+  for (const [path, text] of Object.entries(archive))
+    shell.effect(`writing ${path}`, () => shell.machine.disk.write(path, text));
+}

@@ -1,0 +1,164 @@
+// The executor for hosts in memory. ssh's executor is hosts/ssh-executor.ts.
+import type { Duration } from '@koi/lib/base/time';
+import { HANDED_BACK } from '@koi/lib/services/hand-back';
+import { localAgentsOf } from '@koi/lib/settings/agent-folders';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
+import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
+import {
+  type Answers,
+  type Facts,
+  factsIn,
+  PKI,
+  REBOOT_DUE,
+  UNFINISHED,
+  UNWATCHED,
+} from '../../../../services/setup/src/hosts/host-facts.ts';
+import type { Action, Executor } from '../../../../services/setup/src/hosts/host-work.ts';
+import {
+  type Host,
+  overSsh,
+  type Said,
+  thisHost,
+} from '../../../../services/setup/src/hosts/shell-host.ts';
+import { uploadOf } from '../../../../services/setup/src/own-host/tree-transfer.ts';
+import { ORDERS, UNIT_ACTIONS } from './daemon-actions.ts';
+import { basicsOn, failed, printed } from './executor-basics.ts';
+import { FILE_ACTIONS, issuedFile, nodeAt, type Twins } from './file-actions.ts';
+import { viewFrom } from './memory-admin.ts';
+import type { MemoryCluster } from './memory-cluster.ts';
+import { CERTIFICATE, MemoryHost, PROGRAM, TRUSTED } from './memory-host.ts';
+import { ConnectionLost, isReachable, MemoryShell, machineAt } from './memory-shell.ts';
+import { remembering } from './remembering.ts';
+import { DATABASE, LOCAL, PASSWORD, servicesIn, treeOn } from './service-files.ts';
+
+const LOGIN_TAKES: Duration = 100;
+
+const TWINS: Twins = { ...FILE_ACTIONS, ...UNIT_ACTIONS, ...ORDERS };
+
+const parsed = remembering((name: string, config: string) => {
+  const facts = factsIn(name, { ...answersOf(new MemoryHost(name)), config });
+  return typeof facts === 'string' ? facts : facts.config;
+});
+
+function factsOf(machine: MemoryHost): Facts | string {
+  const answers = answersOf(machine);
+  const config = parsed(machine.name, answers.config);
+  return typeof config === 'string' ? config : { ...answers, config };
+}
+
+export function executorOn(world: MemoryCluster): Executor {
+  /** Undefined: the host does not answer. */
+  function ask<Answer>(host: Host, question: (machine: MemoryHost) => Answer): Answer | undefined {
+    world.moments.requireAlive();
+    const machine = machineAt(world, host);
+    return isReachable(world, machine) ? question(machine) : undefined;
+  }
+  function askOrFail<Answer>(host: Host, question: (machine: MemoryHost) => Answer): Answer {
+    const answer = ask(host, question);
+    if (answer === undefined) throw refused(`cannot read the services on ${host.name}`);
+    return answer;
+  }
+  const listServices = (host: Host, directory: string) =>
+    askOrFail(host, (machine) => servicesIn(machine, directory));
+  return {
+    ...basicsOn(world.moments),
+    // The only request is the trial of ports, and these hosts have no firewalls.
+    request: async ({ host }) => ask(host, () => printed()) ?? failed(),
+    act: (action) => act(world, action),
+    order: (host, order) => act(world, { ...order, host }),
+    hostAt: async (name, _address, user) =>
+      name === world.typedOn?.name ? thisHost(name) : overSsh(name, name, user),
+    async facts(host) {
+      if (host.destination === '' && !world.typedOn) return factsOf(new MemoryHost('workstation'));
+      return ask(host, factsOf) ?? `cannot log in to ${host.name}: ssh: no route to host`;
+    },
+    knowsName: async () => true,
+    addresses: async () => ({ login: '', own: [] }),
+    machine: async (host) =>
+      askOrFail(host, ({ isVirtual, disk }) => ({
+        isVirtual,
+        hasTiming: /^timing:/m.test(disk.read(CONFIG_FILE)),
+      })),
+    async status(host) {
+      const leader = ask(host, (machine) => viewFrom(world, machine))?.leader;
+      const out = leader ? 'automatic failover: READY' : 'UNKNOWN: nobody leads';
+      return { succeeded: Boolean(leader), code: leader ? 0 : 3, out, errors: '' };
+    },
+    cluster: async (host) => ask(host, (machine) => viewFrom(world, machine)),
+    resolve: async (nodes) => nodes.map(({ name }) => nodeAt(name)),
+    download: async (host) => askOrFail(host, treeOn),
+    async upload(host, tree, digest) {
+      const shell = new MemoryShell(world, host);
+      const { disk, config } = askOrFail(host, (machine) => machine);
+      for (const [path, file] of Object.entries(tree)) {
+        if (config === undefined || file.kind !== 'file') continue;
+        const write = () => disk.write(`${uploadOf(config, digest)}/${path}`, atob(file.base64));
+        try {
+          shell.effect(`uploading ${path}`, write);
+        } catch (error) {
+          throw error instanceof ConnectionLost ? refused(error.message) : error;
+        }
+      }
+    },
+    services: async (host, directory) => listServices(host, directory),
+    passwords: async (host, directory, skipped) =>
+      listServices(host, directory).includes(DATABASE) && !skipped.includes(DATABASE)
+        ? [PASSWORD]
+        : [],
+    agents: async (host, directory, skipped) =>
+      listServices(host, directory).includes(LOCAL) && !skipped.includes(LOCAL)
+        ? [`${localAgentsOf(directory)}/${LOCAL}`]
+        : [],
+    digest: async (host, directories) =>
+      askOrFail(host, ({ disk }) =>
+        directories
+          .flatMap((directory) => disk.list(directory).map((path) => `${directory}/${path}`))
+          .map((file) => `${file}=${disk.read(file)}`)
+          .join(),
+      ),
+    unwatched: async (host) => askOrFail(host, ({ disk }) => disk.read(UNWATCHED)),
+    issued: async (host, name) => ask(host, ({ disk }) => disk.read(issuedFile(name))) ?? '',
+    hasCharter: async (host) =>
+      ask(host, (one) => one.running.has('elector') && one.record.charter !== undefined) === true,
+    hasBooted: async (host) => ask(host, ({ disk }) => !disk.has(REBOOT_DUE)) === true,
+  };
+}
+
+function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
+  const read = (path: string) => disk.read(path).trim();
+  return {
+    hostname: name,
+    setup: disk.has(PROGRAM) ? PROGRAM : '',
+    config: read(CONFIG_FILE),
+    trusted: read(TRUSTED),
+    certificate: read(CERTIFICATE),
+    authority: read(`${PKI}/ca.pem`),
+    unfinished: read(UNFINISHED),
+    noteFiles: [HANDED_BACK, UNWATCHED].filter((path) => disk.has(path)).join('\n'),
+    rebootDue: read(REBOOT_DUE),
+    units: [...running.keys()].toSorted().join('\n'),
+    enabled: [...enabled].toSorted().join('\n'),
+  };
+}
+
+async function act(world: MemoryCluster, action: Action): Promise<Said> {
+  // TypeScript cannot see that the function and the action are of the same kind.
+  const twin = TWINS[action.kind] as ((shell: MemoryShell, action: Action) => unknown) | undefined;
+  if (twin === undefined || !('host' in action))
+    throw new Error(`hosts in memory cannot do ${action.kind}`);
+  const shell = new MemoryShell(world, action.host);
+  await world.moments.sleep(LOGIN_TAKES);
+  try {
+    shell.reach();
+    await twin(shell, action);
+    // The work may be done, and its answer lost.
+    shell.reach();
+    return printed();
+  } catch (error) {
+    // The line of a reboot takes every failure of ssh for a success.
+    if (error instanceof ConnectionLost)
+      return action.kind === 'reboot' ? printed() : failed(error.message);
+    if (error instanceof Failure) return failed(error.message, error.exitCode);
+    throw error;
+  }
+}
