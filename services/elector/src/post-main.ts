@@ -1,6 +1,6 @@
 // koi-post: posts the notification on its standard input to a web server, as curl would: with the system's CAs, the
 // password of the URL, and the proxy of the environment. It prints the result, then the start of the server's answer.
-// Exit code 1: it has not arrived. It never prints a secret of a URL.
+// It exits with 1 if the notification was not delivered. It never prints a secret of a URL.
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import http from 'node:http';
@@ -13,9 +13,10 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { chatText, ENTITIES, LOOKALIKES } from './io/notify/chat-text.ts';
 import type { Notice } from './io/notify/notice.ts';
 
+/** The number of characters that are printed of a response or an error. */
 const PART_MAX = 250;
 
-/** This server refuses fields that it does not know. */
+/** The server that gets only the field `text`, because it refuses fields that it does not know. */
 const TEXT_ONLY = 'chat.googleapis.com';
 
 const { url: written, notice } = (await json(process.stdin)) as { url: string; notice: Notice };
@@ -23,34 +24,39 @@ const url = new URL(written);
 const login = `${decoded(url.username)}:${decoded(url.password)}`;
 const { env } = process;
 
+/** Returns the trusted CA certificates: those of Node, of the system, and in `CURL_CA_BUNDLE`. */
 function authorities(): string[] {
   const own = env['CURL_CA_BUNDLE'] ? [readFileSync(env['CURL_CA_BUNDLE'], 'utf8')] : [];
   return [...getCACertificates('default'), ...getCACertificates('system'), ...own];
 }
 
-/** curl takes a proxy without a scheme, too. */
+/**
+ * Returns the URL of the environment's proxy, or undefined if none is set. Like curl, accepts a proxy without a scheme.
+ */
 function proxyFor(scheme: string): string | undefined {
   const names = [`${scheme}_proxy`, 'all_proxy'].flatMap((name) => [name, name.toUpperCase()]);
   const proxy = names.map((name) => env[name]).find(Boolean);
   if (proxy === undefined || /^https?:/i.test(proxy)) return proxy;
-  // Node would go round it.
+  // Node would silently bypass any other kind of proxy.
   if (proxy.includes('://')) throw new Error('only an HTTP proxy works: set https_proxy');
   return `http://${proxy}`;
 }
 
-/** For curl a name includes those below it. Node wants a dot for that. */
+/** Returns `no_proxy` in Node's syntax. For curl a name includes its subdomains, while Node needs a leading dot. */
 function unproxied(): string {
   const names = (env['no_proxy'] ?? env['NO_PROXY'])?.match(/[^\s,]+/g) ?? [];
   return names.flatMap((name) => [name, `.${name}`]).join(',');
 }
 
-/** Servers and Node quote what they were asked for. */
+/**
+ * Hides the parts of the URL in a text, and shortens it to one line. Errors of servers and of Node may quote the URL.
+ */
 function withoutSecrets(text: string): string {
   const parts = [
     url.password,
     url.username,
     Buffer.from(login).toString('base64'),
-    // Some services put the token there.
+    // Some services put the token in the host name.
     url.hostname,
     ...url.pathname.split('/'),
     ...url.search.slice(1).split(/[&=]/),
@@ -95,7 +101,10 @@ async function post(): Promise<http.IncomingMessage> {
   return response;
 }
 
-/** The notification has arrived even if the answer never ends. */
+/**
+ * Returns the first chunk of the body, or '' if none comes in time. The notification is delivered even if the body
+ * never ends.
+ */
 async function startOf(response: http.IncomingMessage): Promise<string> {
   const signal = AbortSignal.timeout(500);
   const first = once(response.setEncoding('utf8'), 'data', { signal }).catch(() => []);
@@ -103,6 +112,7 @@ async function startOf(response: http.IncomingMessage): Promise<string> {
   return text;
 }
 
+/** Prints the lines that are not empty, and exits. */
 function end(isDelivered: boolean, ...lines: readonly string[]): void {
   process.stdout.write(lines.filter(Boolean).join('\n'), () => process.exit(isDelivered ? 0 : 1));
 }

@@ -38,7 +38,10 @@ const AFTER_REPORT = 4;
  */
 const OVER_AFTER = 2;
 
-/** Forecasts each single failure that could happen now. */
+/**
+ * Simulates each single failure that could happen now, and returns who would lead and be master afterwards. Failures
+ * that cannot be simulated, or not within `FORECASTS_MAX`, are left out.
+ */
 export async function forecasts(present: ClusterSnapshot): Promise<readonly Forecast[]> {
   const end = performance.now() + FORECASTS_MAX;
   const made: Forecast[] = [];
@@ -49,7 +52,10 @@ export async function forecasts(present: ClusterSnapshot): Promise<readonly Fore
   return made;
 }
 
-/** An elector and a runner with the same name are one host. */
+/**
+ * Lists the failures to simulate: the death of each host, and a failed service on the master. An elector and a runner
+ * with the same name are one host.
+ */
 export function singleFaults({ electors, runners, charter }: ClusterSnapshot): SingleFault[] {
   const { master = '' } = charter;
   const running = runners.map(({ name }) => name);
@@ -61,7 +67,10 @@ export function singleFaults({ electors, runners, charter }: ClusterSnapshot): S
   return isMasterHeard ? [...faults, { fault: 'service-fails', subject: master }] : faults;
 }
 
-/** Simulates a failure on a copy of the current cluster. Returns undefined if the copy has no majority. */
+/**
+ * Simulates a failure on a copy of the current cluster. Returns the leader and master afterwards and the failover's
+ * time, or undefined if the copy has no majority.
+ */
 export async function forecast(
   present: ClusterSnapshot,
   { fault, subject }: SingleFault,

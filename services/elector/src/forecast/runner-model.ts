@@ -26,6 +26,7 @@ export class RunnerModel {
     this.report = { ...this.report, ...part };
   }
 
+  /** Returns the next report. Demotes first if the lease has ended. */
   next(now: Instant): Report {
     if (this.report.promoted && now >= this.#leaseEnd) {
       this.#demote();
@@ -58,6 +59,7 @@ export class RunnerModel {
     this.change({ services });
   }
 
+  /** Accepts a lease, and promotes at once unless the runner has failed. */
   #hold({ epoch, duration }: Lease, now: Instant): void {
     const { report } = this;
     if (epoch <= report.released || (epoch === report.epoch && report.leaseEnded)) return;

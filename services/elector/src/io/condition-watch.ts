@@ -12,7 +12,7 @@ import type { Input } from '../core/facts/input.ts';
 
 const DISK_EVERY: Duration = 5_000;
 
-/** A record with a full timeline fits into this. */
+/** The free space that the state directory needs: enough for a record with a full timeline. */
 const ROOM_BYTES = 512 * 1024;
 
 interface ConditionOptions {
@@ -88,7 +88,7 @@ function reachOf(address: string | undefined): HttpReach {
   return isLoopback(address) ? 'local' : 'network';
 }
 
-/** Why no record could be written there. Empty if one could. */
+/** Returns why the elector's record could not be written to the directory, such as a full disk, or '' if it could. */
 export async function obstacleToWrites(directory: string): Promise<string> {
   try {
     await access(directory, constants.W_OK);

@@ -7,7 +7,10 @@ import { lockDirectory } from '@koi/lib/daemon/directory-lock';
 import { recordAmong } from '../core/leadership/lost-majority.ts';
 import { readRecord, writeRecord } from './record-file.ts';
 
-/** Runs `[--config FILE] NAME...`, and ends the process. */
+/**
+ * Runs `koi-elector continue-with [--config FILE] NAME...`: rewrites the stopped elector's record so that only the
+ * named electors remain. Exits with 0, or prints the error and exits with 1.
+ */
 export async function continueWith(args: readonly string[]): Promise<never> {
   try {
     const options = {
@@ -28,7 +31,7 @@ async function changeRecord(file: string, survivors: readonly string[]): Promise
   if (!survivors.includes(name) || !survivors.every(isListed)) {
     throw new Error(`name the electors of ${file} that are left, ${name} among them`);
   }
-  // The record must stay the elector's own.
+  // Drop root, so that the elector's user still owns the record.
   const { uid, gid } = statSync(elector.stateDirectory);
   if (process.geteuid?.() === 0) {
     process.setgid?.(gid);

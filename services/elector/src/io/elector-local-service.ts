@@ -10,6 +10,9 @@ import { viewToWire } from './admin/wire-view.ts';
 
 type Core = Pick<Elector, 'cluster' | 'standing'>;
 
+/**
+ * Creates the gRPC service for the elector's local socket, which shows this daemon's own state even without a leader.
+ */
 export function createElectorLocalService(
   options: LocalOptions & { readonly core: Core },
 ): Service<typeof LocalService> {

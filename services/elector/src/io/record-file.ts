@@ -45,7 +45,10 @@ export class DamagedRecordError extends StartRefusal {
   }
 }
 
-/** Reads the record of a state directory. It is empty if there is no file. */
+/**
+ * Reads the elector's stored vote and charter from its state directory, and removes a half-written draft. Returns an
+ * empty record if there is no file. Throws a `DamagedRecordError` if the file cannot be trusted.
+ */
 export async function readRecord(directory: string): Promise<ElectorRecord> {
   const file = join(directory, RECORD_FILE);
   // No other elector has relied on a half-written record.
@@ -98,6 +101,7 @@ export class RecordFile {
   }
 }
 
+/** Replaces the elector's record in its state directory, atomically and durably. */
 export async function writeRecord(directory: string, record: ElectorRecord): Promise<void> {
   const draft = join(directory, TEMPORARY_FILE);
   await replaceFile(join(directory, RECORD_FILE), encodeRecord(record), { mode: FILE_MODE, draft });
@@ -107,12 +111,16 @@ function formatOf({ charter }: ElectorRecord): number {
   return charter?.groups === undefined ? FORMAT : GROUPS_FORMAT;
 }
 
+/** Returns the content of the record file: a header with the format and checksum, then the record as JSON. */
 export function encodeRecord(record: ElectorRecord): string {
   const body = `${toJsonString(ElectorRecordSchema, create(ElectorRecordSchema, recordCodec.toWire(record)))}\n`;
   return `koi-elector-record ${formatOf(record)} sha256 ${checksum(body)}\n${body}`;
 }
 
-/** Parses the content of a file. Throws a `DamagedRecordError` with the file's name. */
+/**
+ * Parses the content of a record file. Throws a `DamagedRecordError` that names `file` if the header, checksum or
+ * content is invalid.
+ */
 export function decodeRecord(text: string, file: string): ElectorRecord {
   const header = /^koi-elector-record (\d+) sha256 ([0-9a-f]{64})\n/.exec(text);
   if (header === null) {

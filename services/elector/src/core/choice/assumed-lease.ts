@@ -17,10 +17,11 @@ export class AssumedLease {
    * leader may not know.
    */
   countedOutAt: Instant;
-  /** That first bound. */
+  /** The initial value of `countedOutAt`: when a master that this leader does not know is certainly down. */
   readonly #unknownDownAt: Instant;
   /** The epoch that this leader has elected and not leased yet. 0 if there is none. */
   #unleased = 0;
+  /** The number of elections in a row that led to no lease. */
   #inVain = 0;
   /** M2: no election before this time, for any reason that keeps elected runners from getting a lease. */
   restsUntil: Instant = LONG_AGO;
@@ -34,24 +35,26 @@ export class AssumedLease {
     this.#unknownDownAt = this.countedOutAt;
   }
 
-  /** M2: a renewal never shortens a bound. */
+  /** M2: extends the bound for a lease that was just given. A renewal never shortens the bound. */
   renewed(duration: Duration, receivedAt: Instant): void {
     this.#unleased = 0;
     this.lastLease = duration;
     this.countedOutAt = latest(this.countedOutAt, receivedAt + downWithin(duration, this.#times));
   }
 
-  /** M8: after a master has acknowledged the end of maintenance, it has demoteGrace to be down. */
+  /** M8: extends the bound when the master acknowledges the end of maintenance. It then has demoteGrace to be down. */
   acknowledged(receivedAt: Instant): void {
     this.countedOutAt = latest(this.countedOutAt, receivedAt + downWithin(0, this.#times));
   }
 
-  /** The last master of this charter is down, so there is nothing to wait for, unless there may be a later one. */
+  /**
+   * Ends the wait because the charter's last master is down. If there may be a later master, the initial bound applies.
+   */
   freed(charter: Charter): void {
     this.countedOutAt = mayLackMaster(charter) ? this.#unknownDownAt : LONG_AGO;
   }
 
-  /** M2: a master that this leader elected and never leased is counted out at once. */
+  /** Records an election. M2: until the new master gets its first lease, it can be counted out at once. */
   elected(epoch: number, now: Instant): void {
     this.#inVain = this.#unleased === 0 ? 0 : this.#inVain + 1;
     if (this.#inVain >= ELECTIONS_IN_VAIN_MAX) this.restsUntil = now + this.#times.masterLease;
@@ -59,6 +62,7 @@ export class AssumedLease {
     this.lastLease = undefined;
   }
 
+  /** Whether this leader has elected a master for the epoch, and has not given it a lease yet. */
   neverLeased(epoch: number): boolean {
     return this.#unleased === epoch && epoch !== 0;
   }

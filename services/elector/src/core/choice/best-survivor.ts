@@ -22,6 +22,7 @@ export interface LossInput extends ObstacleInput {
   readonly unchanged: UnchangedData;
 }
 
+/** The leader's answer to `promote --accept-loss` without a host. */
 export type LossChoice =
   | { readonly kind: 'chosen'; readonly runner: string; readonly text: string }
   /** This runner is master, or becomes it, without a further loss. */
@@ -43,6 +44,10 @@ const LASTING: ReadonlySet<Rejection['rule']> = new Set(['passive', 'stopped', '
 const notYet = (text: string): LossChoice => ({ kind: 'not-yet', text });
 const refused = (text: string): LossChoice => ({ kind: 'refused', text });
 
+/**
+ * Chooses the host that loses the least data, for `promote --accept-loss` without a host (D11). The result may instead
+ * say that no loss is needed, that it is too early to choose, or that the order is refused.
+ */
 export function chooseSurvivor(input: LossInput): LossChoice {
   const { master, target } = input.charter;
   if (master !== undefined) return withMaster(master, input);
@@ -61,6 +66,7 @@ export function chooseSurvivor(input: LossInput): LossChoice {
   return returningHost(input) ?? untoldHost(known) ?? bestOf(known);
 }
 
+/** Returns the answer while the charter still names a master. */
 function withMaster(master: string, { charter, roster, now }: LossInput): LossChoice {
   const entry = roster.get(master);
   const isHeard = roster.heard(entry, now);
@@ -80,7 +86,10 @@ function hasSuccessor({ members }: InSyncSet, input: LossInput): boolean {
   );
 }
 
-/** The hosts that are heard have every confirmed commit, so something else keeps them from the role. */
+/**
+ * Returns the answer if the hosts that are heard have every confirmed commit, so that something else keeps them from
+ * becoming master.
+ */
 function withoutLoss(input: LossInput): LossChoice {
   const choice = choose(input);
   if (choice.chosen !== undefined) return notYet(`${choice.chosen.name} is about to be elected`);
@@ -93,7 +102,10 @@ function withoutLoss(input: LossInput): LossChoice {
   return heard.length > 0 && heard.every(isLasting) ? refused(text) : notYet(text);
 }
 
-/** A new leader counts the silence from its own start: the runners may not have found it yet. */
+/**
+ * Returns `not-yet` if a silent runner may only be restarting, otherwise undefined. A new leader counts the silence
+ * from its own start: the runners may not have found it yet.
+ */
 function returningHost({ charter, roster, startedAt, now }: LossInput): LossChoice | undefined {
   for (const name of charter.runners) {
     const entry = roster.get(name);
@@ -105,7 +117,10 @@ function returningHost({ charter, roster, startedAt, now }: LossInput): LossChoi
   return undefined;
 }
 
-/** A host that may have more than it has reported so far. If it is a member, its seal may even end the wait. */
+/**
+ * Returns `not-yet` or `refused` if a host may have more data than it has reported, otherwise undefined. If that host
+ * is in sync, its seal may even end the wait.
+ */
 function untoldHost(input: LossInput): LossChoice | undefined {
   const { charter } = input;
   for (const { service, members } of charter.inSync) {
@@ -118,7 +133,7 @@ function untoldHost(input: LossInput): LossChoice | undefined {
           `${name} may have more data, but an administrator has stopped it: run ${order}`,
         );
       }
-      // After a restart it knows the end of its log only when it has replayed it.
+      // After a restart, a delayed replica knows the end of its log only when it has replayed the log.
       if (found.replication?.readReplica === 'delayed')
         return notYet(`${service} on ${name} is delayed, and may have more than it has replayed`);
       const failed = found.checks?.find(({ result }) => result === 'failed');
@@ -134,6 +149,7 @@ function untoldHost(input: LossInput): LossChoice | undefined {
   return undefined;
 }
 
+/** Whether a service that has not sealed has reported all that it can: see `SETTLED_AFTER`. */
 function isSettled(host: string, service: ServiceReport, input: LossInput): boolean {
   const { state, replication } = service;
   const hasAnswered = replication === undefined || replication.sealed === input.seal.number;
@@ -141,7 +157,10 @@ function isSettled(host: string, service: ServiceReport, input: LossInput): bool
   return state === 'started' && hasAnswered && isUnchanged;
 }
 
-/** If the hosts with the most data cannot be master, nobody is chosen: another one would lose what they have. */
+/**
+ * Chooses among the hosts with the most data. If none of them can be master, nobody is chosen: any other host would
+ * lose their data.
+ */
 function bestOf(input: LossInput): LossChoice {
   const fullest = withMostData(input);
   if (fullest.length === 0) return refused('no host that is heard reports any data');
@@ -168,7 +187,7 @@ function bestOf(input: LossInput): LossChoice {
   return { kind: 'chosen', runner: name, text: reasons.join(', and ') };
 }
 
-/** The first service whose data differ decides. */
+/** Returns the heard hosts with the most data. The first service whose data differ decides. */
 function withMostData(input: LossInput): readonly ReportedEntry[] {
   const services = input.charter.inSync.map(({ service }) => service);
   let left = survivors(input).filter(({ report }) =>
@@ -182,12 +201,14 @@ function withMostData(input: LossInput): readonly ReportedEntry[] {
   return left;
 }
 
+/** Returns a service's sealed position, or its reported data if it has not sealed. Empty if it has none. */
 function dataOf(report: Report, service: string, input: LossInput): string {
   const found = serviceIn(report, service);
   if (found === undefined) return '';
   return (isSealed(input)(found) ? found.replication?.position : found.data) ?? '';
 }
 
+/** Returns why a runner could not be master even after an accepted loss, or undefined if it could. */
 function rejectionAfterLoss(entry: ReportedEntry, input: LossInput): Rejection | undefined {
   const charter = { ...input.charter, inSync: setsAfterLoss(entry.name, input) };
   const against = rejection(entry, { ...input, charter });
@@ -196,7 +217,10 @@ function rejectionAfterLoss(entry: ReportedEntry, input: LossInput): Rejection |
   return isOnItsWay ? undefined : against;
 }
 
-/** A standby can take over at once, and a delayed read replica has to replay most. */
+/**
+ * Returns 0 for a standby, which can take over at once, 1 for a serving read replica, and 2 for other read replicas. A
+ * delayed one has the most to replay.
+ */
 function distanceFromRole(report: Report): number {
   const states = readReplicaStates(report);
   if (states.length === 0) return 0;

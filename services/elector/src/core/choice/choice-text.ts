@@ -1,20 +1,21 @@
 // Sentences about runners that several modules use, such as the one that records who becomes master and why.
 
 /**
- * `why` says how the last master went down. Empty if there was none. Electors of earlier releases read the reason from
- * this wording.
+ * Returns the timeline's sentence for an election, as in "b is promoted (epoch 7): REASON". It starts with `why`, which
+ * says how the last master went down, and is empty if there was none. Electors of earlier releases parse the reason
+ * from this wording.
  */
 export function describeChoice(why: string, name: string, epoch: number, reason: string): string {
   const before = why === '' ? '' : `${why}; `;
   return `${before}${name} is promoted (epoch ${epoch}): ${reason}`;
 }
 
-/** The text of a decision, with the administrator who ordered it, if known. */
+/** Appends the administrator who gave the order, if known, to the text of a decision. */
 export function signed(text: string, orderedBy: string | undefined): string {
   return orderedBy === undefined ? text : `${text} (${orderedBy})`;
 }
 
-/** Says that there is no runner of this name, and lists the runners that the charter knows. */
+/** Returns the error message for an unknown runner name, with a list of the known runners. */
 export function describeUnknown(runner: string, known: readonly string[]): string {
   const names = known.join(', ') || 'none has reported yet';
   return `there is no runner named ${runner}; known runners: ${names}`;

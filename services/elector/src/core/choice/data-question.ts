@@ -10,6 +10,7 @@ export const DATA_WAIT: Duration = 1_000;
 /** An older answer is asked for again. */
 export const DATA_AGE_MAX: Duration = 3_000;
 
+/** The leader's numbered request that all runners report how much data they have. */
 export class DataQuestion {
   readonly #term: number;
   readonly #roster: Roster;
@@ -27,7 +28,10 @@ export class DataQuestion {
     return this.#asked === 0 ? 0 : this.#term * 1_000_000 + this.#asked;
   }
 
-  /** `near`: a master must be chosen soon, or as soon as possible. */
+  /**
+   * Asks a new question when an election becomes near, and again when the answers are too old. `near`: a master must be
+   * chosen soon, or as soon as possible.
+   */
   look(near: boolean, now: Instant): void {
     const begins = near && !this.#near;
     this.#near = near;
@@ -37,7 +41,7 @@ export class DataQuestion {
     this.#askedAt = now;
   }
 
-  /** The first of these runners that has not answered. Undefined if no answer is awaited. */
+  /** Returns the wait for the first candidate that has not answered, or undefined if no answer is awaited. */
   awaited(candidates: readonly RosterEntry[], now: Instant): Waiting | undefined {
     const until = this.#askedAt + DATA_WAIT;
     if (now >= until || candidates.length < 2) return undefined;
@@ -57,6 +61,7 @@ export class DataQuestion {
   }
 }
 
+/** Whether any service of the runner reports how much data it has. */
 function tells({ report }: RosterEntry): boolean {
   return report?.services.some(({ data }) => data !== undefined) === true;
 }

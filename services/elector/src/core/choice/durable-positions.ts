@@ -12,7 +12,7 @@ export class DurablePositions {
   /** The highest position for each service, host and epoch. */
   readonly #positions = new Map<string, DurablePosition>();
   #epoch = 0;
-  /** The services that the charter knew at the last look. */
+  /** The services that the charter knew at the last call of `add`. */
   #stored: readonly string[] = [];
   readonly #overtaken = new Set<string>();
 
@@ -20,7 +20,9 @@ export class DurablePositions {
     return [...this.#positions.values()];
   }
 
-  /** The least that a host must have in the charter's epoch. Undefined: nothing is known. */
+  /**
+   * Returns the lowest position that a host's service must have in the charter's epoch, or undefined if none is known.
+   */
   of(host: string, service: string, role: KnownRole): string | undefined {
     return this.all
       .filter((one) => one.host === host && one.service === service && one.epoch <= role.epoch)
@@ -29,7 +31,7 @@ export class DurablePositions {
       .at(-1);
   }
 
-  /** Takes in a runner's report. `role` is what this elector's charter says. */
+  /** Records the positions in a runner's report. `role` is from this elector's charter. */
   note(host: string, { services }: Report, role: KnownRole): void {
     const told = services.flatMap(({ name: service, replication }) => {
       const { durable: position, durableEpoch: epoch = 0 } = replication ?? {};
@@ -39,7 +41,7 @@ export class DurablePositions {
     this.#overtaken.delete(host);
   }
 
-  /** Takes in a position that another elector has heard. */
+  /** Records a position that another elector has passed on. */
   learn(told: DurablePosition, role: KnownRole): void {
     const { host, service } = told;
     const before = this.of(host, service, role);
@@ -52,6 +54,7 @@ export class DurablePositions {
     return this.#overtaken.has(host);
   }
 
+  /** Records positions. If the epoch has changed, first carries the known positions over into the new one. */
   add(told: readonly DurablePosition[], role: KnownRole): void {
     this.#dropForgotten(role);
     if (role.epoch !== this.#epoch) {
@@ -63,7 +66,10 @@ export class DurablePositions {
     for (const one of told) this.#keep(carriedInto(role, one));
   }
 
-  /** D12: a new service of the same name may start in the same epoch, and with less. */
+  /**
+   * D12: drops the positions of forgotten services. A new service of the same name may start in the same epoch, with
+   * less data.
+   */
   #dropForgotten(role: KnownRole): void {
     const stored = storedServices(role);
     const forgotten = this.#stored.filter((service) => !stored.includes(service));
@@ -74,6 +80,7 @@ export class DurablePositions {
     }
   }
 
+  /** Stores a position if it is higher than the known one, and there is room. */
   #keep(told: DurablePosition | undefined): void {
     if (told === undefined) return;
     const key = `${told.service} ${told.host} ${told.epoch}`;
@@ -85,8 +92,9 @@ export class DurablePositions {
 }
 
 /**
- * What a position of an earlier epoch still proves. The records beyond the one that the new master needed were never
- * confirmed, or their loss was accepted. So a rewind may remove them.
+ * Returns the position that a report of an earlier epoch still proves in the role's epoch, or undefined if it proves
+ * none. The records beyond the one that the new master needed were never confirmed, or their loss was accepted. So a
+ * rewind may remove them.
  */
 function carriedInto(role: KnownRole, told: DurablePosition): DurablePosition | undefined {
   const { epoch, inSync, runners } = role;

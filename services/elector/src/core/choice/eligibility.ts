@@ -97,7 +97,10 @@ function describeLateness({ delay }: RosterEntry, { unanswered }: Report): strin
   return `its reports arrive ${describeDuration(delay)} late`;
 }
 
-/** A state with its cause. People would misread the word `live`, so it has only its cause: "web is not promotable". */
+/**
+ * Describes the state of a runner that is not a standby, with its cause, as in "failed: web is disabled". People would
+ * misread the word `live`, so for that state only the cause is returned: "web is not promotable".
+ */
 export function describeState(report: Report, readings: readonly Readings[] = []): string {
   const services = report.services.filter(isEssential);
   const failed = services.find((service) => service.failure !== '');
@@ -120,7 +123,7 @@ export function describeState(report: Report, readings: readonly Readings[] = []
   return `${report.state}, not standby`;
 }
 
-/** The first rule that rejects a runner. Undefined if the runner can be elected. */
+/** Returns why a runner cannot be master, by the first rule that rejects it, or undefined if it can be elected. */
 export function rejection(entry: RosterEntry, input: RuleInput): Rejection | undefined {
   const { report } = entry;
   if (report === undefined) return unheard(entry.name);
@@ -131,12 +134,14 @@ export function rejection(entry: RosterEntry, input: RuleInput): Rejection | und
   return undefined;
 }
 
-/** The rejection of a runner that has never reported to this elector. */
+/** Returns the reason against electing a runner that has never reported to this elector. */
 export function unheard(runner: string): Rejection {
   return { runner, rule: 'not-heard', reason: 'has not reported yet' };
 }
 
-/** The rejection for a runner's name, even if the runner has never reported. */
+/**
+ * Returns why the named runner cannot be master, or undefined if it can. A runner that has never reported is rejected.
+ */
 export function rejectionOf(name: string, input: RuleInput): Rejection | undefined {
   const entry = input.roster.get(name);
   return entry === undefined ? unheard(name) : rejection(entry, input);

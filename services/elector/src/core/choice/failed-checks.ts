@@ -9,29 +9,40 @@ export function hasFailedCheck({ services }: Report): boolean {
   return services.some(({ checks }) => checks?.some(({ result }) => result === 'failed'));
 }
 
+/** Returns the checks that have not passed, including warnings. */
 function openChecks({ services }: Pick<Report, 'services'>): readonly FailedCheck[] {
   return services.flatMap(({ name: service, checks = [] }) =>
     checks.filter(({ result }) => result !== 'passed').map((check) => ({ ...check, service })),
   );
 }
 
+/** Returns the failed checks of all services in a report, each with the name of its service. */
 export function failedChecks(report: Pick<Report, 'services'>): readonly FailedCheck[] {
   return openChecks(report).filter(({ result }) => result === 'failed');
 }
 
-/** F4: the failed checks of the contained services that are down, or keep failing. */
+/**
+ * F4: returns the failed checks of the contained services that are down, or keep failing. A service is contained if its
+ * host keeps its role without it.
+ */
 export function containedOutages(
   report: Pick<Report, 'services'> | undefined,
 ): readonly FailedCheck[] {
   return failedChecks(report ?? { services: [] }).filter(({ name }) => name === RUNNING_CHECK);
 }
 
-/** The first failed check that may explain why a host cannot be master. */
+/**
+ * Returns the first failed check that may explain why a host cannot be master, or undefined if there is none. Ignores
+ * contained services, without which a host keeps its role.
+ */
 export function explainingCheck({ services }: Report): FailedCheck | undefined {
   return failedChecks({ services: services.filter(({ contained }) => !contained) })[0];
 }
 
-/** The checks that were tried, and prevent this. A warning can only prevent what no takeover needs. */
+/**
+ * Returns the checks in a report that were tried, have failed, and prevent the action `what`. For `restart` and
+ * `restore`, which no takeover needs, warnings count too.
+ */
 export function checksAgainst(
   what: Prevented,
   report: Pick<Report, 'services'> | undefined,
@@ -42,7 +53,9 @@ export function checksAgainst(
   );
 }
 
-/** The first check with its text, and the names of the others. Undefined if there is none. */
+/**
+ * Returns a sentence with the first failed check's text and the names of the others, or undefined if the list is empty.
+ */
 export function describeFailedChecks(
   host: string,
   [first, ...others]: readonly FailedCheck[],
@@ -53,6 +66,7 @@ export function describeFailedChecks(
   return `${service} on ${host} ${untried ? 'awaits' : 'fails'} the check ${name}${text && `: ${text}`}${more}`;
 }
 
+/** Joins the names of the checks with commas. */
 export function namesOf(checks: readonly Check[]): string {
   return checks.map(({ name }) => name).join(', ');
 }

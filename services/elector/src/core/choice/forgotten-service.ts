@@ -4,7 +4,10 @@ import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import { type Charter, isRemoved, storedServices } from '../facts/charter.ts';
 import type { RuleInput } from './rule-input.ts';
 
-/** Why one group of services objects. Undefined: it does not. */
+/**
+ * Returns why one group may not drop what it stores about a service, or undefined if it may. It objects while a host
+ * has the service, or may still have it.
+ */
 export function objectionToForgetting(service: string, input: RuleInput): string | undefined {
   const { charter, roster, now } = input;
   const holder = roster
@@ -29,7 +32,10 @@ export function objectionToForgetting(service: string, input: RuleInput): string
   return undefined;
 }
 
-/** The hosts in sync that have left the list of runners by their silence, and not by an administrator's order. */
+/**
+ * Returns the members of in-sync sets that were dropped from the charter's runners for their silence, and not by an
+ * administrator's order.
+ */
 export function forgottenMembers(sets: readonly InSyncSet[], charter: Charter): readonly string[] {
   return sets
     .flatMap(({ members }) => members)

@@ -9,7 +9,10 @@ export const MAIN = '';
 
 const ROLE_KEYS: ReadonlySet<string> = new Set(Object.keys(foundingRole()));
 
-/** The charter as one group sees it. Without groups this is the charter itself. */
+/**
+ * Returns the charter as one group sees it: with that group's master, epoch and events at the top level. Without groups
+ * this is the charter itself.
+ */
 export function charterOf(charter: Charter, group: string): Charter {
   const { groups = {} } = charter;
   if (charter.groups === undefined && group === MAIN) return charter;
@@ -23,7 +26,7 @@ export function charterOf(charter: Charter, group: string): Charter {
   return { ...charter, ...own, seenBy: group, otherMasters: others };
 }
 
-/** What a charter says about one group, if anything. */
+/** Returns one group's state in the charter, or the initial state if the group or the charter is missing. */
 export function roleIn(charter: Charter | undefined, group: string): Role {
   if (charter === undefined) return foundingRole();
   return group === MAIN ? charter : (roleOf(charter, group) ?? foundingRole());
@@ -33,6 +36,7 @@ function roleOf({ groups = {} }: Charter, group: string): Role | undefined {
   return Object.hasOwn(groups, group) ? groups[group] : undefined;
 }
 
+/** Returns the fields that belong to one group, without those of the whole cluster. */
 function ownPart(change: Partial<Charter>): Partial<Role> {
   return Object.fromEntries(Object.entries(change).filter(([key]) => ROLE_KEYS.has(key)));
 }
@@ -55,10 +59,11 @@ function wholeChange(whole: Charter, group: string, change: Partial<Charter>): P
   };
 }
 
+/** Lets one group read and change the replicated charter as if it were the only group. */
 export class GroupCharter implements CharterBook {
   readonly #whole: Replication;
   readonly #group: string;
-  /** For one version this always returns the same object, because callers compare versions by identity. */
+  /** Caches the group's view of each version, because callers compare versions by identity. */
   readonly #seen = new WeakMap<Charter, Charter>();
 
   constructor(whole: Replication, group: string) {

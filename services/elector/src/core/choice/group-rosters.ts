@@ -37,18 +37,19 @@ export class GroupRosters {
     return { roster, publicRoles: new PublicRoles(roster, this.#times) };
   }
 
-  /** The same, but an unknown group is stored. */
+  /** Returns the group's data, and creates the group if it is unknown. */
   #get(group: string): Group {
     const found = this.#look(group);
     this.#groups.set(group, found);
     return found;
   }
 
-  /** For reading only. */
+  /** Returns a group's roster for reading. An unknown group is not created. */
   seen(group: string): Roster {
     return this.#look(group).roster;
   }
 
+  /** Returns a group's roster, and creates the group if it is unknown. */
   of(group: string): Roster {
     return this.#get(group).roster;
   }
@@ -58,7 +59,7 @@ export class GroupRosters {
     return this.#look(group).publicRoles;
   }
 
-  /** The groups of which this host reports to be master. Without a name: those that have any master. */
+  /** Returns the groups of which `host` reports being master, or without a host, all groups that have a master. */
   mastersNamed(host: string | undefined, now: Instant) {
     return [...this.#groups].flatMap(([group, { roster, publicRoles: roles }]) => {
       const entry = roles.reported(now);
@@ -83,7 +84,7 @@ export class GroupRosters {
     return !this.#groups.has(group) && this.#groups.size > GROUPS_MAX && !this.#makeRoom();
   }
 
-  /** Removes a group about which nothing is known any more. */
+  /** Removes one group that has no runners left. Returns whether there was one. */
   #makeRoom(): boolean {
     const { reported } = this;
     for (const name of this.#groups.keys()) {
@@ -109,6 +110,7 @@ export class GroupRosters {
     this.seen(group).disconnect(runner, session, now);
   }
 
+  /** M9: stores a relayed report. Returns the runner's entry, or undefined if the report is dropped. */
   relayed(relayed: RelayedReport, via: string, now: Instant): ReportedEntry | undefined {
     const { group = MAIN } = relayed;
     return this.#refuses(group) ? undefined : this.of(group).relayed(relayed, via, now);
@@ -122,7 +124,7 @@ export class GroupRosters {
     return all.length === 0 ? undefined : all.slice(0, DURABLE_POSITIONS_MAX);
   }
 
-  /** D9: takes in the positions that another elector has heard. */
+  /** D9: records the positions that another elector has passed on. */
   learn(told: readonly DurablePosition[] | undefined, charter: Charter | undefined): void {
     for (const { group = MAIN, ...one } of told ?? []) {
       if (!this.#refuses(group)) this.of(group).durable.learn(one, roleIn(charter, group));

@@ -11,7 +11,10 @@ export function isLeaving(report: Report | undefined, service: string): boolean 
   return services.some(({ name, removed }) => name === service && removed);
 }
 
-/** Whether commits may wait for this runner, and would no longer do so soon after it has begun to leave. */
+/**
+ * Whether the master's commits may still wait for this standby, which can soon be taken out of the in-sync set. False
+ * for the last standby with `strict`, since commits would go on waiting for it.
+ */
 export function confirmsCommits({ name, report }: RosterEntry, input: RuleInput): boolean {
   const { charter, roster, now } = input;
   const master = roster.get(charter.master);

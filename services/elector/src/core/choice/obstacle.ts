@@ -30,7 +30,7 @@ export interface ObstacleInput extends RuleInput {
 /** A new leader waits this many masterLeases for a report of the runner that an administrator wants as master. */
 export const TARGET_LEASES = 2;
 
-/** Why nobody may be chosen yet. Undefined if the rules may choose now. */
+/** Returns what the leader must wait for before it chooses a master, or undefined if it may choose now. */
 export function obstacle(input: ObstacleInput): Waiting | undefined {
   if (input.charter.manual) {
     const [elect, promote] = ['elect', 'promote NAME'].map((one) => commandFor(input.charter, one));
@@ -55,8 +55,8 @@ export function obstacle(input: ObstacleInput): Waiting | undefined {
 }
 
 /**
- * Finds a runner that still reports something promoted, which blocks any choice. Runners that were released or counted
- * out do not block it.
+ * Returns the name of a heard runner that still reports a promoted service, or undefined if there is none. Such a
+ * runner blocks any election, unless it is in `except`: the runners that were released or counted out.
  */
 export function stillPromoted(input: RuleInput, except: ReadonlySet<string>): string | undefined {
   const { roster, now } = input;
@@ -66,7 +66,10 @@ export function stillPromoted(input: RuleInput, except: ReadonlySet<string>): st
     ?.name;
 }
 
-/** Runners with the most data are preferred, so all candidates must report their data first. */
+/**
+ * Returns the wait for candidates to report their data, if any. Runners with the most data are preferred, so all must
+ * report first.
+ */
 function awaitedData(input: ObstacleInput): Waiting | undefined {
   const { roster, question, seal, charter, now } = input;
   const electable = roster.all().filter((entry) => rejection(entry, input) === undefined);
@@ -79,7 +82,7 @@ function awaitedData(input: ObstacleInput): Waiting | undefined {
   return question.awaited(electable, now);
 }
 
-/** The first leader of a cluster gives all runners time to start. */
+/** Returns the wait in which a new cluster's leader gives all runners time to start, if it still applies. */
 function firstStart(input: ObstacleInput): Waiting | undefined {
   const { charter, roster, now } = input;
   if (charter.epoch > 0 || charter.target !== undefined) return undefined;
@@ -98,6 +101,8 @@ export function targetAwaitedUntil({ times }: ElectorOptions, startedAt: Instant
 }
 
 /**
+ * Returns the wait for the runner that an administrator wants as master, while it reconnects or replays its log.
+ * Undefined if there is no such wait.
  * An answered `promote` must not be lost because its target is reconnecting. So a new leader gives the target time to
  * report, and a broken stream may be replaced before the target counts as silent.
  */
@@ -139,8 +144,8 @@ export function describeLostHolder(
 }
 
 /**
- * M8: what ends the wait for a master that has not acknowledged the end of maintenance. `restarted`: it reports again,
- * but has forgotten that it was master.
+ * M8: returns a sentence that tells the administrator how to end the wait for a master that has not acknowledged the
+ * end of maintenance. `restarted`: the master reports again, but has forgotten that it was master.
  */
 export function describeUnconfirmed(holder: string, restarted: boolean, charter: Charter): string {
   const order = commandFor(charter, `confirm-down ${holder}`);
@@ -153,7 +158,9 @@ export function describeUnconfirmed(holder: string, restarted: boolean, charter:
   );
 }
 
-/** Why nobody can be master, with a reason for each runner. */
+/**
+ * Returns the unlimited wait of a leader that finds no electable runner. Its text has the reason against each runner.
+ */
 export function nobodyElectable(choice: Choice | undefined): Waiting {
   const reasons = choice?.rejections.map(({ runner, reason }) => `${runner}: ${reason}`) ?? [];
   return { rule: 'nobody', text: reasons.join('; ') || 'no runner is known', until: NEVER };

@@ -7,19 +7,23 @@ import type { PreferenceRule } from '../facts/rule-names.ts';
 import { failedChecks, hasFailedCheck, namesOf } from './failed-checks.ts';
 import type { ReportedEntry } from './roster.ts';
 
-/** How long ago a runner failed, if it is held back for that. Otherwise undefined. */
+/** Returns how long ago a runner failed, if that is less than `promotionHold`, otherwise undefined. */
 export function holdOf(report: Report | undefined, promotionHold: Duration): Duration | undefined {
   const ago = report?.sinceFailure;
   return ago !== undefined && ago < promotionHold ? ago : undefined;
 }
 
-/** A reason to prefer other runners. It does not count if there are no others. */
+/**
+ * Returns "failed … ago, held for …" if the runner has failed within `promotionHold`, otherwise undefined. Such a
+ * runner is chosen only if there is no other.
+ */
 export function heldBack(report: Report, promotionHold: Duration): string | undefined {
   const ago = holdOf(report, promotionHold);
   if (ago === undefined) return undefined;
   return `failed ${describeDuration(ago)} ago, held for ${describeDuration(promotionHold)}`;
 }
 
+/** A runner with the facts that the preferences compare. */
 export type Candidate = ReportedEntry & {
   /** The number of other groups of which it is master. */
   readonly roles: number;
@@ -31,6 +35,7 @@ export type Candidate = ReportedEntry & {
 
 interface Preference {
   readonly name: PreferenceRule;
+  /** Why the preferred runner is chosen. */
   readonly reason: (report: Report) => string;
   /** Why another runner ranks below the preferred one. */
   readonly behind: (report: Report) => string;
@@ -38,6 +43,7 @@ interface Preference {
   readonly compare: (a: Candidate, b: Candidate) => number;
 }
 
+/** The rules that compare candidates, the most important first. */
 export const PREFERENCES: readonly Preference[] = [
   {
     // If all runners have declined, they are asked again, the one that declined longest ago first.
@@ -94,7 +100,7 @@ export const PREFERENCES: readonly Preference[] = [
   },
 ];
 
-/** An event that never happened counts as the oldest. */
+/** Returns an age for comparison. An event that never happened counts as the oldest. */
 function ageOf(since: Duration | undefined): Duration {
   return since ?? Number.MAX_SAFE_INTEGER;
 }

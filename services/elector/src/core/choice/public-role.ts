@@ -15,8 +15,10 @@ export const ASKED_FOR: Duration = 60_000;
 /** P11: how many heartbeats it takes until a master that has sent fewer reports can be called master. */
 const RENEWED_HEARTBEATS = 2.5;
 
+/** A host's role as it is shown to clients. `backup` is a standby. */
 export type PublicRole = 'master' | 'backup' | 'read-replica' | 'none';
 
+/** Tracks the roles that clients are shown for the hosts of one group. */
 export class PublicRoles {
   readonly #roster: Roster;
   readonly #times: Times;
@@ -29,13 +31,14 @@ export class PublicRoles {
     this.#times = times;
   }
 
+  /** Records the runner as the newest master if its report holds a newer epoch. */
   note({ name, report }: ReportedEntry, now: Instant): void {
     const { epoch, released } = report;
     if (epoch <= this.#newest.epoch || epoch <= released) return;
     this.#newest = { epoch, runner: name, since: now };
   }
 
-  /** P11: a client asks whether the present master is master. */
+  /** P11: records that a client has asked about the present master. */
   ask(now: Instant): void {
     this.#askedAt = now;
   }

@@ -11,7 +11,7 @@ export interface Rank {
   readonly reason: string;
 }
 
-/** The electable runners, the next master first. */
+/** Returns the electable runners in the order in which they would be chosen, each with the reason for its place. */
 export function ranking(input: RuleInput): readonly Rank[] {
   const first = choose(input);
   if (first.chosen === undefined) return [];
@@ -28,6 +28,7 @@ export function ranking(input: RuleInput): readonly Rank[] {
   }
 }
 
+/** Returns why `entry` ranks directly below `before`. */
 function laterPlace(entry: Candidate, before: Candidate, { charter, options }: RuleInput): Rank {
   const runner = entry.name;
   if (before.name === charter.target) {

@@ -3,18 +3,22 @@ import { isReadReplica, type Report, readReplicaStates } from '@koi/lib/protocol
 import type { Charter } from '../facts/charter.ts';
 import type { RuleInput } from './rule-input.ts';
 
+/** Whether the charter has in-sync sets, and the runner is the only member of each. */
 export function isOnlyMember(runner: string, { inSync }: Charter): boolean {
   return inSync.length > 0 && inSync.every(({ members }) => members.join() === runner);
 }
 
-/** Whether a runner is rejected as a read replica. If it is the only host in sync, no other one could be chosen. */
+/**
+ * Whether a runner may not be master because it is a read replica. False if it is the only host in sync, since no other
+ * host could be chosen then.
+ */
 export function onlyFollows(runner: string, report: Report | undefined, charter: Charter): boolean {
   return isReadReplica(report) && !isOnlyMember(runner, charter);
 }
 
 /**
- * Whether a read replica is on its way to the role after an accepted loss (D7). It becomes a standby only when it has
- * learned of that, and has replayed what it has received.
+ * Whether a read replica is preparing to become master after an accepted loss (D7). It becomes a standby only when it
+ * has learned of the decision, and has replayed what it has received.
  */
 export function isCatchingUp(runner: string, { roster, charter, now }: RuleInput): boolean {
   const entry = roster.get(runner);
@@ -24,7 +28,7 @@ export function isCatchingUp(runner: string, { roster, charter, now }: RuleInput
   return states.length > 0 && replays && isOnlyMember(runner, charter);
 }
 
-/** Why a host is not a standby, if it is a read replica. */
+/** Returns a phrase such as "a read replica that is not ready", or undefined if the host is not a read replica. */
 export function describeReplica(report: Report): string | undefined {
   const states = readReplicaStates(report);
   if (states.includes('paused')) return 'a read replica whose replay is paused until you resume it';

@@ -8,21 +8,25 @@ import type { RuleInput } from './rule-input.ts';
 /** From this many declines in a row on, a host rests after each. Most causes pass sooner. */
 const DECLINES_BEFORE_REST = 3;
 
-/** It counts from the decline, like the runner's own pause of 2 s. A takeover is later by the difference at most. */
+/**
+ * The time for which such a host is not elected. It counts from the decline, like the runner's own pause of 2 s, so it
+ * delays a takeover by the difference at most.
+ */
 const DECLINE_REST: Duration = 6_000;
 
-/** A decline after this time starts a new row. */
+/** A decline after this time starts a new streak. */
 const ROW_GAP: Duration = 60_000;
 
+/** The consecutive declines of one host, with the time and reason of the last. */
 interface Row {
   readonly count: number;
   readonly at: Instant;
   readonly reason: string;
-  /** Those of the election that the host has declined. */
+  /** The result of `circumstancesOf` at the election that the host has declined. */
   readonly circumstances: string;
 }
 
-/** One leader's memory. The next leader starts anew, and only asks sooner for that. */
+/** Counts each host's declines during one term. The next leader starts from zero, which only makes it ask sooner. */
 export class RepeatedDeclines {
   readonly #rows = new Map<string, Row>();
   /** The last election, until its host declines. */
@@ -32,7 +36,7 @@ export class RepeatedDeclines {
     this.#asked = { name: entry.name, circumstances: circumstancesOf(entry, charter) };
   }
 
-  /** Takes in the master's last report. */
+  /** Counts a decline if the master's last report has one, at most once for each election. */
   look(holder: RosterEntry | undefined, now: Instant): void {
     const reason = holder?.report?.declined;
     if (reason === undefined || this.#asked === undefined) return;
@@ -63,7 +67,10 @@ function restEndOf({ count, at }: Row): Instant {
   return count < DECLINES_BEFORE_REST ? at : at + DECLINE_REST;
 }
 
-/** What a host reports of its services, and the administrators' orders to it. An attempt changes none of them. */
+/**
+ * Returns a fingerprint of a host's services and of the administrators' orders to it. An attempt to promote does not
+ * change it.
+ */
 function circumstancesOf({ name, session, report }: RosterEntry, charter: Charter): string {
   const services = report?.services.map((service) => [
     service.name,

@@ -39,6 +39,7 @@ export interface CharterBook {
 export class Replication implements CharterBook {
   readonly term: number;
   readonly #dependencies: ElectorDependencies;
+  /** The newest index of this term that each elector has on disk. */
   readonly #acknowledged = new Map<string, number>();
   #proposals: Proposal[] = [];
   #closed = false;
@@ -61,7 +62,7 @@ export class Replication implements CharterBook {
     return this.#proposals.length >= PROPOSALS_MAX;
   }
 
-  /** The leadership is over. Orders that still wait for their commit are answered elsewhere, or not at all. */
+  /** Drops the pending proposals at the end of the leadership. Their orders are answered elsewhere, or not at all. */
   close(): void {
     this.#closed = true;
     this.#proposals = [];
@@ -100,14 +101,20 @@ export class Replication implements CharterBook {
     }
   }
 
-  /** P1: an elector that is not in our list can be reached only over the stream that it opened. */
+  /**
+   * Whether a message can be sent to an elector. P1: one that is not in our list can be reached only over the stream
+   * that it opened.
+   */
   #reaches(peer: Peer, now: Instant): boolean {
     return (
       peer.connected || (peer.listed === undefined && this.#dependencies.peers.heard(peer, now))
     );
   }
 
-  /** C1: only acknowledgements of this leader's term count. A later index acknowledges the earlier ones. */
+  /**
+   * Records that an elector has stored a version, and commits all versions that a majority has. C1: only
+   * acknowledgements of this leader's term count. A later index acknowledges the earlier ones.
+   */
   acknowledge(elector: string, version: Version, now: Instant): void {
     if (this.#closed || version.term !== this.term) return;
     const index = Math.max(version.index, this.#acknowledged.get(elector) ?? 0);
@@ -125,8 +132,8 @@ export class Replication implements CharterBook {
   }
 
   /**
-   * C4: an elector reports its version when a stream opens. If its disk was replaced or is older, its earlier
-   * acknowledgements no longer count, and it gets the newest version again.
+   * C4: records the version that an elector reports when a stream opens. If its disk was replaced or is older, its
+   * earlier acknowledgements no longer count, and it gets the newest version again.
    */
   introduced(elector: string, held: Version | undefined): void {
     const index = held?.term === this.term ? held.index : 0;

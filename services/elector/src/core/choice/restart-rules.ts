@@ -25,6 +25,7 @@ const UP: readonly ServiceState[] = ['started', 'promoting', 'promoted', 'demoti
 /** The groups of services that a restart concerns. */
 export type Scope = readonly RuleInput[];
 
+/** Returns a host's last report, or undefined if the host is unknown or silent. */
 export function heardReport(
   host: string | undefined,
   { roster, now }: RuleInput,
@@ -33,11 +34,15 @@ export function heardReport(
   return roster.heard(entry, now) ? entry.report : undefined;
 }
 
+/** Returns "group NAME: " for the start of a message, or '' for the services in no group. */
 export function prefixOf({ charter: { seenBy = '' } }: RuleInput): string {
   return seenBy === '' ? '' : `group ${seenBy}: `;
 }
 
-/** The hosts whose services run, those that are master of the most groups last. */
+/**
+ * Returns the hosts in the order of a rolling restart: masters of the most groups come last. If `named` is empty, takes
+ * all hosts whose services run, except paused read replicas.
+ */
 export function restartOrder(named: readonly string[], scope: Scope): readonly string[] {
   const runs = (host: string) =>
     scope.some((input) =>
@@ -65,12 +70,18 @@ export function objectionToRestart(hosts: readonly string[], scope: Scope): stri
   return undefined;
 }
 
-/** A server forgets in a restart that its replay was paused, and would replay the changes that were held back. */
+/**
+ * Whether a host is a read replica whose replay is paused. A server forgets the pause in a restart, and would replay
+ * the changes that were held back.
+ */
 function isPausedReplica(host: string, input: RuleInput): boolean {
   return readReplicaStates(heardReport(host, input)).includes('paused');
 }
 
-/** Why a restart continues without a read replica, on which nothing depends. Undefined if it does not. */
+/**
+ * Returns why a rolling restart skips a host, or undefined if it does not. Only a silent read replica is skipped, since
+ * nothing depends on it.
+ */
 export function reasonToSkip(host: string, scope: Scope): string | undefined {
   const isOutside = ({ charter, roster }: RuleInput) =>
     isReadReplica(roster.get(host)?.report) && charter.master !== host;
@@ -78,6 +89,7 @@ export function reasonToSkip(host: string, scope: Scope): string | undefined {
   return isAway ? `the read replica ${host} is not heard` : undefined;
 }
 
+/** Returns what harm a restart of the host would do, or undefined if none is known. */
 function harmOfRestart(host: string, input: RuleInput): string | undefined {
   if (isPausedReplica(host, input))
     return `a restart would resume the paused replay on ${host}: resume it first, or leave the host out`;
@@ -85,6 +97,7 @@ function harmOfRestart(host: string, input: RuleInput): string | undefined {
   return check && `${check.service} on ${host} ${describeRestartHarm(check)}`;
 }
 
+/** Returns why no host could take over from the master, and how to restart it anyway. */
 function describeLastHost(master: string, input: RuleInput): string {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== master);
@@ -97,7 +110,10 @@ function describeLastHost(master: string, input: RuleInput): string {
   return `${prefixOf(input)}no other host could take over from ${master}${why}: ${remedy}`;
 }
 
-/** Who takes over from the master: if possible, a quick host without a failed check that is restarted already. */
+/**
+ * Returns the host that takes over from the master in a rolling restart, or undefined if none can. Prefers a quick host
+ * without a failed check that is restarted already (`done`).
+ */
 export function successorOf(input: RuleInput, done: readonly string[]): string | undefined {
   const others = electable(input).filter(
     ({ name, lacks }) => name !== input.charter.master && lacks.length === 0,
@@ -115,13 +131,19 @@ export function successorOf(input: RuleInput, done: readonly string[]): string |
   return prefer(best.filter(({ report }) => report.priority === highest))?.chosen.name;
 }
 
-/** M15: whether the leader would object to a switchover from this host now. */
+/**
+ * M15: whether `host` is master, and the leader would now object to a switchover to its best successor, for example as
+ * too slow. False if there is no successor.
+ */
 export function awaitsFitSuccessor(host: string, input: RuleInput): boolean {
   const successor = input.charter.master === host ? successorOf(input, []) : undefined;
   return successor !== undefined && objectionTo(successor, input) !== undefined;
 }
 
-/** F4: why a restart ends instead of waiting for a fit successor. A contained service may stay down for ever. */
+/**
+ * F4: returns why a rolling restart gives up at the master `host`: a contained service of its successor is down, and
+ * may stay down for ever. Undefined if there is no such outage, or the host is not master.
+ */
 export function outageOfSuccessor(host: string, input: RuleInput): string | undefined {
   const successor = input.charter.master === host ? successorOf(input, []) : undefined;
   if (successor === undefined) return undefined;
@@ -137,7 +159,10 @@ export function isSettled(input: RuleInput): boolean {
   return target === undefined && report?.state === 'master' && isComplete(report.services);
 }
 
-/** M14: a proxy keeps its clients, unless it waits for a restart itself. */
+/**
+ * Whether a host is heard, and has stopped its services for a rolling restart. M14: a proxy may still run to keep its
+ * clients, unless it needs a restart itself.
+ */
 export function isDown(host: string, input: RuleInput): boolean {
   const report = heardReport(host, input);
   return (
@@ -151,6 +176,7 @@ export function isDown(host: string, input: RuleInput): boolean {
   );
 }
 
+/** Whether a host is back after a restart: it reports as standby, master or read replica, and its services are up. */
 export function isReady(host: string, input: RuleInput): boolean {
   const report = heardReport(host, input);
   if (report === undefined) return false;
@@ -165,10 +191,12 @@ export function failureOf(host: string, input: RuleInput): string | undefined {
   return report?.state === 'failed' ? `${host} has ${describeState(report)}` : undefined;
 }
 
-/** The replicating services whose data this host has, and whose master already relies on it. */
+/**
+ * Returns the names of the replicating services for which this host is in sync, and whose master already relies on it.
+ */
 export function syncedAt(host: string, scope: Scope): readonly string[] {
   return scope.flatMap((input) => {
-    // It is about to leave the set, and will not return.
+    // A host that has become a read replica is about to leave the set, and will not return.
     if (isReadReplica(heardReport(host, input))) return [];
     const services = heardReport(input.charter.master, input)?.services ?? [];
     return input.charter.inSync
@@ -183,7 +211,7 @@ export function syncedAt(host: string, scope: Scope): readonly string[] {
   });
 }
 
-/** Whether a host that is no master waits for a restart. */
+/** Whether a host has a service with a pending restart, and is master of no group in the scope. */
 export function waitsAsStandby(host: string, scope: Scope): boolean {
   const waits = (input: RuleInput) =>
     heardReport(host, input)?.services.some(({ pendingRestart }) => pendingRestart);

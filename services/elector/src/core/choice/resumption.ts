@@ -26,8 +26,8 @@ function isSuspended(report: Report | undefined): report is Report {
 }
 
 /**
- * S3, S4: the first epoch whose primary may be suspended on this runner, or stay so. Undefined: none, because it would
- * not be resumed. It is killed then, and can seal after its restart.
+ * S3, S4: returns the oldest epoch whose primary this runner may suspend (freeze), or keep suspended, to be resumed
+ * later. Undefined if it would not be resumed. The primary is killed then, and can seal after its restart.
  */
 export function resumableFrom(entry: RosterEntry, input: RuleInput): number | undefined {
   const { charter } = input;
@@ -46,7 +46,7 @@ export function resumableFrom(entry: RosterEntry, input: RuleInput): number | un
   return mayReturn && charter.inSync.every(isKept) ? promotionEpoch(charter) : undefined;
 }
 
-/** S2: the runner that is elected again now, if there is one. */
+/** S2: returns the choice of the suspended master if it can be elected again now, otherwise undefined. */
 export function resumption(input: ObstacleInput): Chosen | undefined {
   const { charter, roster, now } = input;
   const entry = roster.all().find((one) => mayResume(one, input));
@@ -71,8 +71,9 @@ function mayResume(entry: RosterEntry, input: RuleInput): boolean {
 }
 
 /**
- * The members stay, since commits go on waiting for them. D2: a proposal ends with its epoch. F6: a service with `off`
- * may be promoted anew, and a loss that was accepted for the last election must not count for that.
+ * Returns the in-sync sets for the new epoch of a resumed master. The members stay, since commits go on waiting for
+ * them. D2: proposed members are dropped, since a proposal ends with its epoch. F6: a service with `off` may be
+ * promoted anew, so it drops `needed`: a loss that was accepted for the last election must not count again.
  */
 export function setsAfterResumption(charter: Charter): readonly InSyncSet[] {
   return charter.inSync.map((set) => {

@@ -1,4 +1,4 @@
-// What the rules about the master decide by.
+// The state of one group of services, from which the rules choose a master.
 import type { Instant } from '@koi/lib/base/time';
 import type { Charter } from '../facts/charter.ts';
 import type { ElectorOptions } from '../facts/options.ts';
@@ -10,8 +10,8 @@ export interface RuleInput {
   readonly roster: Roster;
   readonly options: ElectorOptions;
   readonly now: Instant;
-  /** What the electors have told of their hosts. No election depends on it. */
+  /** What the electors have reported about their hosts. No election depends on it. */
   readonly peers?: Peers;
-  /** M10: the hosts that rest after repeated declines, with their reasons. Only an election has them, and no order. */
+  /** M10: the hosts that rest after repeated declines, with their reasons. Set for elections, but not for orders. */
   readonly resting?: ReadonlyMap<string, string> | undefined;
 }

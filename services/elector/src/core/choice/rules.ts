@@ -30,7 +30,10 @@ export function electable(input: RuleInput): readonly Candidate[] {
     .map((entry) => candidateOf(entry, input));
 }
 
-/** Its uptime is brought up to now: a later report does not mean a longer uptime. */
+/**
+ * Adds the facts by which runners are compared in an election to a roster entry. The uptime is extrapolated to now, so
+ * that a later report does not mean a longer uptime.
+ */
 export function candidateOf(entry: ReportedEntry, input: RuleInput): Candidate {
   const { now, charter } = input;
   const report = { ...entry.report, uptime: uptimeNow(entry, now) };
@@ -39,6 +42,10 @@ export function candidateOf(entry: ReportedEntry, input: RuleInput): Candidate {
   return { ...entry, report, roles, lacks, isSlow: slownessOf(entry.name, input) !== undefined };
 }
 
+/**
+ * Chooses the next master: the administrator's target if it is electable, otherwise the best electable runner. `chosen`
+ * is undefined if there is none. The result also lists why runners were rejected.
+ */
 export function choose(input: RuleInput): Choice {
   const { charter, roster } = input;
   const rejections = [
@@ -57,8 +64,9 @@ export function choose(input: RuleInput): Choice {
 }
 
 /**
- * The runner that would be chosen if the master's host died now. Hosts in sync report their data at different moments,
- * and usually seal with the same. So their differences do not count here.
+ * Returns the runner that would be chosen if the master's host died now, or undefined if there is none. Hosts in sync
+ * report their data at different moments, and usually seal at the same position. So their differences do not count
+ * here.
  */
 export function likelySuccessor(input: RuleInput): string | undefined {
   const { master, target, inSync } = input.charter;
@@ -73,7 +81,10 @@ export function likelySuccessor(input: RuleInput): string | undefined {
   return prefer(withoutDrawbacks(levelled, input.options.promotionHold).preferred)?.chosen.name;
 }
 
-/** Why a runner is chosen only if no better one is left, the gravest reason first. */
+/**
+ * Returns the reasons to choose a runner only as a last resort, the gravest first: it lacks a service, or has failed
+ * recently.
+ */
 export function drawbacksOf({ name: runner, lacks, report }: Candidate, promotionHold: Duration) {
   const held = heldBack(report, promotionHold);
   return [
@@ -84,7 +95,10 @@ export function drawbacksOf({ name: runner, lacks, report }: Candidate, promotio
   ];
 }
 
-/** Leaves out the runners with each kind of drawback, unless all have it. */
+/**
+ * Filters out the candidates that lack a service, then those that failed recently. A filter that would leave nobody is
+ * skipped. Returns the rest as `preferred`, and the reasons against the others as `held`.
+ */
 export function withoutDrawbacks(
   candidates: readonly Candidate[],
   promotionHold: Duration,

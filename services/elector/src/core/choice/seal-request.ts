@@ -14,7 +14,10 @@ export class SealRequest {
     this.#term = term;
   }
 
-  /** Undefined: services may follow the master. No request of another leader has the same number. */
+  /**
+   * The number of the open request, or undefined if there is none, and services may follow the master. No request of
+   * another leader has the same number.
+   */
   get number(): number | undefined {
     return this.#since === undefined ? undefined : this.#term * 1_000_000 + this.#count;
   }
@@ -24,7 +27,7 @@ export class SealRequest {
     return (this.#since ?? 0) + SEAL_WAIT;
   }
 
-  /** Begins or ends it. */
+  /** Opens a new request or ends the open one, if `isWanted` has changed. */
   look(isWanted: boolean, now: Instant): void {
     if (isWanted === (this.#since !== undefined)) return;
     this.#since = isWanted ? now : undefined;

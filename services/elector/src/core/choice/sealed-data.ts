@@ -34,6 +34,7 @@ interface SetBack extends DataPoint {
 /** How long a service's settings wait for missing members before they accept the loss. */
 const LOSS_AFTER: Duration = 10_000;
 
+/** The fields of an in-sync set without proposed members and without positions. */
 const NOTHING = { next: [], needed: undefined, end: undefined };
 
 /** The position of a service without data. */
@@ -45,7 +46,10 @@ export function isReplicating({ charter, roster }: RuleInput): boolean {
   return inSync.length > 0 || roster.all().some((entry) => replicating(entry).length > 0);
 }
 
-/** D4: which members have yet to seal; undefined: enough have. */
+/**
+ * D4: returns the leader's wait for hosts in sync that have yet to seal, that is, to stop following the old master and
+ * report their position. Undefined if enough have sealed.
+ */
 export function awaitedSeals(input: SealInput): Waiting | undefined {
   const { seal, charter, now } = input;
   for (const { set, seals } of wantedSeals(input)) {
@@ -101,11 +105,11 @@ function lacksRecentCopy({ members, commits }: InSyncSet, sealed: readonly DataP
 }
 
 /**
- * Whether a service of this host may replicate although the charter has no set of it. Its answer to the request to seal
- * shows that.
+ * Whether an election must wait to learn if this host replicates a service that has no in-sync set in the charter. True
+ * while that service has not answered the request to seal.
  */
 export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: SealInput): boolean {
-  // A cluster's first master waits for that. A later one waits only for a moment, since a status may hang.
+  // A cluster's first election waits for the answer. A later one waits only for a moment, since a status may hang.
   if (seal.number === undefined || (charter.epoch > 0 && now >= seal.patientUntil)) return false;
   const known = charter.inSync.map(({ service }) => service);
   const isOpen = ({ name, replication }: ServiceReport) =>
@@ -113,7 +117,10 @@ export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: Se
   return report?.services.some(isOpen) === true;
 }
 
-/** For which hosts a choice would wait if the present master died now, a sentence for each service. */
+/**
+ * Returns why missing data would block a failover if the master died now, as sentences such as "db would wait for b".
+ * Empty if it would not.
+ */
 export function dataBlockingFailover(input: RuleInput): readonly string[] {
   const { charter, roster, now } = input;
   return charter.inSync.flatMap((set) => {
@@ -132,13 +139,16 @@ export function dataBlockingFailover(input: RuleInput): readonly string[] {
   });
 }
 
-/** D6 also holds for the sets that the charter does not have yet. */
+/**
+ * Returns a copy of the input whose charter also has in-sync sets for the replicating services that it has not recorded
+ * yet. D6 holds for those sets too.
+ */
 export function withAllSets<Input extends SealInput>(input: Input): Input {
   const inSync = wantedSeals(input).map(({ set }) => set);
   return { ...input, charter: { ...input.charter, inSync } };
 }
 
-/** The sets after an election: they name the record that the new master needs. */
+/** Returns the in-sync sets to store when `chosen` is elected. They name the log position that the new master needs. */
 export function setsAfterElection(chosen: string, input: SealInput): readonly InSyncSet[] {
   return wantedSeals(input).map(({ set }) => {
     const sealed = sealedOf(set, input);
@@ -171,7 +181,11 @@ function isHeard(runner: string, { roster, now }: RuleInput): boolean {
   return roster.heard(roster.get(runner), now);
 }
 
-/** D5: the sets after a master has given its role back. `seal`: the others were not to follow it to its end. */
+/**
+ * D5: returns the in-sync sets after the master `holder` has given up its role. Each service that ended in order gets
+ * its last position as `end`, unless a request to seal is open (`seal`): then the standbys were not to follow it to
+ * that end.
+ */
 export function setsAfterRelease(
   holder: RosterEntry | undefined,
   charter: Charter,
@@ -185,7 +199,10 @@ export function setsAfterRelease(
   });
 }
 
-/** D7: the sets if a runner becomes master with the data that it has, although others may have more. */
+/**
+ * D7: returns the in-sync sets after an accepted loss, with `runner` as their only member. It can then become master
+ * with the data that it has, although others may have more.
+ */
 export function setsAfterLoss(
   runner: string,
   { charter, roster }: RuleInput,
@@ -204,7 +221,10 @@ export function setsAfterLoss(
   });
 }
 
-/** D7: a host's own settings accept the loss for which the choice waits: the sets then, and the decision. */
+/**
+ * D7: decides whether a host's own settings accept the loss of the data for which the election waits (`blocked`).
+ * Returns the new in-sync sets and the decision for the timeline, or undefined if no loss is accepted now.
+ */
 export function acceptedLoss(input: SealInput, blocked: Waiting | undefined) {
   const { roster, now, seal } = input;
   // A member may only be slow to seal, and have everything.
@@ -220,26 +240,28 @@ export function acceptedLoss(input: SealInput, blocked: Waiting | undefined) {
   return { inSync: setsAfterLoss(subject, input), subject, rule: 'accept-loss', text } as const;
 }
 
-/** Of a service that the charter does not know. */
+/** Returns an initial in-sync set, with the number 0, for a service that the charter does not know. */
 export function emptySet(service: string, members: readonly string[] = []): InSyncSet {
   return { service, number: 0, members, commits: 'available', ...NOTHING };
 }
 
 /**
- * Of a set that changes with the next revision: no other one has it, even if an earlier release has dropped all sets.
+ * Returns the number for an in-sync set that changes now: the charter's next revision. No earlier set has that number,
+ * even if an earlier release has dropped all sets.
  */
 export function nextNumber({ revision }: Charter): number {
   return revision + 1;
 }
 
+/** Returns all in-sync sets, recorded or not, each with the number of seals that it needs. */
 function wantedSeals(input: SealInput): readonly Wanted[] {
   const known = input.charter.inSync.map((set) => ({ set, seals: sealsNeeded(set) }));
   return [...known, ...unrecordedSets(input)];
 }
 
 /**
- * The sets of services that have data although the charter has no set: an earlier release did not keep one. Its agent
- * may have left the members. If a host still runs that release, its services decide by themselves.
+ * Returns sets for the services that have data although the charter has no set: an earlier release did not keep one.
+ * Its agent may have stored a list of members. If a host still runs that release, its services decide by themselves.
  */
 function unrecordedSets(input: SealInput): readonly Wanted[] {
   const { charter, roster, now } = input;
@@ -262,8 +284,8 @@ function unrecordedSets(input: SealInput): readonly Wanted[] {
 }
 
 /**
- * If nobody has left the members, all hosts with the service have to seal. Then only those with the most remain: one
- * with less may lack confirmed commits, and would be enough for the next election.
+ * Returns the members of a set for which no agent has stored a list. All hosts with the service have to seal. Then only
+ * those with the most data remain: one with less may lack confirmed commits, and would be enough for the next election.
  */
 function holdersOfAll(set: InSyncSet, input: SealInput): readonly string[] {
   const sealed = sealedOf(set, input);
@@ -297,7 +319,10 @@ function sealedOf(set: InSyncSet, input: SealInput): readonly DataPoint[] {
   return set.members.every(isCovered) ? answers : intact;
 }
 
-/** D9. Undefined: the host has all that it has reported, or nothing is guaranteed, or the loss is accepted (D7). */
+/**
+ * D9: returns both positions if a host has less on disk than it has reported before. Undefined if it has everything, if
+ * nothing is guaranteed, or if the loss is accepted (D7).
+ */
 function setBackOf(
   { service, commits, needed }: InSyncSet,
   point: DataPoint,
@@ -324,7 +349,7 @@ function answersOf(
   });
 }
 
-/** Whether a service has answered the present request with a position. */
+/** Returns a predicate: whether a service has answered the open request to seal with its position. */
 export function isSealed({ seal }: SealInput): (service: ServiceReport) => boolean {
   return ({ replication }) =>
     seal.number !== undefined && replication?.sealed === seal.number && replication.position !== '';
@@ -344,6 +369,7 @@ function serviceOf(entry: RosterEntry | undefined, service: string): ServiceRepo
   return entry?.report?.services.find(({ name }) => name === service);
 }
 
+/** Returns the point with the highest position, or undefined if there is none. */
 function most(points: readonly DataPoint[]): DataPoint | undefined {
   return points.toSorted((a, b) => compareServiceData(b.data, a.data))[0];
 }

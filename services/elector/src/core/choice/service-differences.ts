@@ -16,6 +16,7 @@ export function lastMasterOf({ charter, roster }: RuleInput) {
   return name === undefined || report === undefined ? undefined : { name, report };
 }
 
+/** Whether any of the hosts declares that it differs on purpose in this service or setting. */
 function isMeant(what: string, ...reports: readonly Report[]): boolean {
   return reports.some(({ differs }) => differs?.includes(what));
 }
@@ -24,7 +25,10 @@ function serviceIn({ services }: Report, name: string): ServiceReport | undefine
   return services.find((service) => service.name === name && service.removed !== true);
 }
 
-/** The services of `model` that a host lacks, unless one of the two says that it differs in them. */
+/**
+ * Returns the names of the services that the host `model` has and `host` lacks, unless either declares the difference
+ * as intended.
+ */
 export function lackedServices(host: Report, model: Report): readonly string[] {
   return model.services
     .filter(({ name, removed }) => removed !== true && serviceIn(host, name) === undefined)
@@ -63,7 +67,10 @@ export function unreadyServices(host: Report, master: Report | undefined): reado
     .map(({ name }) => name);
 }
 
-/** The settings, as SERVICE.SETTING, in which two hosts differ without saying so. */
+/**
+ * Returns the settings, as SERVICE.SETTING, in which two hosts differ, unless either declares the difference as
+ * intended.
+ */
 export function differingSettings(host: Report, model: Report): readonly string[] {
   return model.services.flatMap((service) => {
     const own = serviceIn(host, service.name);

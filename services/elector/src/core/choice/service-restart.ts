@@ -23,11 +23,15 @@ function servicesIn({ roster }: RuleInput): readonly ServiceReport[] {
   return roster.all().flatMap(({ report }) => report?.services ?? []);
 }
 
+/** Returns the sorted names of all services that any runner reports in these groups. */
 export function serviceNames(scope: Scope): readonly string[] {
   return [...new Set(scope.flatMap(servicesIn).map(({ name }) => name))].sort();
 }
 
-/** `scope`: the groups in which the service is looked for. */
+/**
+ * Returns the group and host on which a single service is to be restarted, or why the order is refused. The default
+ * host is the master. `scope`: the groups in which the service is looked for.
+ */
 export function placeRestart({ service, runner }: ServiceRestart, scope: Scope): Placement {
   const [input, other] = scope.filter((one) => serviceNames([one]).includes(service));
   if (input === undefined) {
@@ -65,13 +69,14 @@ export function placeRestart({ service, runner }: ServiceRestart, scope: Scope):
     : refused(objection);
 }
 
-/** A database that is down may report no data, so all hosts count. */
+/** Whether a service has data. A database that is down may report none, so all hosts count. */
 function hasData(service: string, input: RuleInput): boolean {
   return servicesIn(input).some(
     ({ name, data, replication }) => name === service && (data ?? replication) !== undefined,
   );
 }
 
+/** Returns why the service cannot be restarted on this host, or undefined if it can. */
 function objectionOn(
   { name, report }: ReportedEntry,
   service: string,

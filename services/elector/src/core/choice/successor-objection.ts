@@ -12,7 +12,10 @@ export interface Objection {
   readonly text: string;
 }
 
-/** Undefined if the runner would take over quickly, and serve the same clients. */
+/**
+ * M15: returns the reason against a planned switchover to this runner, or undefined if it would take over quickly, and
+ * serve the same clients.
+ */
 export function objectionTo(runner: string, input: RuleInput): Objection | undefined {
   const { roster, charter } = input;
   const report = roster.get(runner)?.report;

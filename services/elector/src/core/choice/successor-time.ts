@@ -21,7 +21,7 @@ interface Part extends Takeover {
   readonly service: ServiceView;
 }
 
-/** The time from the death of the master's host until all services of this runner are promoted. */
+/** Estimates the time from the death of the master's host until all services of this runner are promoted. */
 export function takeoverTime(runner: string, input: TakeoverInput): Duration {
   return timeOf(partsOf(runner, input), input);
 }
@@ -45,7 +45,10 @@ function limitOf({ takeoverLimit, times }: ElectorOptions): Duration {
   return takeoverLimit ?? Math.ceil(ownWait(times, true) / 1_000) * 1_000 + SERVICES_ALLOWANCE;
 }
 
-/** M2. The next leader's wait ends as late, apart from its election, which takes a heartbeat if nothing disturbs it. */
+/**
+ * M2: returns how long the leader waits for a dead master. If the leader dies too, the next leader's wait ends as late,
+ * plus its election, which takes a heartbeat if nothing disturbs it.
+ */
 function ownWait(times: Times, leaderDies: boolean): Duration {
   return downWithin(times.masterLease, times) + (leaderDies ? times.heartbeat : 0);
 }
@@ -58,7 +61,10 @@ function timeOf(parts: readonly Part[], input: TakeoverInput): Duration {
   return Math.max(waitOf(input), ...parts.map(({ backlog }) => backlog)) + promotionsOf(parts);
 }
 
-/** Services of one priority are promoted together, and those without a priority wait for no other. */
+/**
+ * Returns the total time of the promotions. Services of one priority are promoted together, and those without a
+ * priority wait for no other.
+ */
 function promotionsOf(parts: readonly Part[]): Duration {
   const longest = new Map<number | undefined, Duration>();
   for (const { service, promotion } of parts) {
@@ -70,6 +76,7 @@ function promotionsOf(parts: readonly Part[]): Duration {
   return Math.max(unordered, ordered);
 }
 
+/** Returns the backlog and promotion time of each service that a takeover waits for. Empty for a silent runner. */
 function partsOf(runner: string, { roster, charter, now }: RuleInput): readonly Part[] {
   const entry = roster.get(runner);
   if (!roster.fresh(entry, now)) return [];

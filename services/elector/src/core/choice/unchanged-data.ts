@@ -6,7 +6,10 @@ import type { ReportedEntry, Roster } from './roster.ts';
 export class UnchangedData {
   #hosts = new Map<string, { readonly state: string; readonly since: Instant }>();
 
-  /** `seal`: the number of the request. Undefined: there is none. */
+  /**
+   * Records the data that each heard host reports now. `seal` is the number of the open request. Without one, all is
+   * forgotten.
+   */
   look(roster: Roster, seal: number | undefined, now: Instant): void {
     const before = this.#hosts;
     if (seal === undefined) {

@@ -5,14 +5,21 @@ import type { RuleInput } from './rule-input.ts';
 
 const COMMAND = 'koi-setup upgrade-postgresql';
 
-/** A service whose data are replaced has no check: its start fails until it has the settings for the other data. */
+/**
+ * Returns the message with which an upgrade holds a service, or undefined if it does not. A service whose data are
+ * replaced has no check: its start fails until it has the settings for the other data.
+ */
 function holdOf(service: ServiceReport, failures: readonly FailureReport[]): string | undefined {
   const output = failures.findLast((one) => one.service === service.name)?.output;
   if (service.failure !== '' && output?.includes(`${COMMAND} again`)) return output;
   return service.checks?.find(({ name }) => name === 'upgrade')?.text;
 }
 
-/** Undefined: the upgrade, if there is one, is not the reason. Its way back stays held for as long as people wish. */
+/**
+ * Returns advice for the administrator if a major upgrade of PostgreSQL is why an election waits for the hosts
+ * `awaited`, otherwise undefined. A held host alone does not show that: the host kept for a rollback stays held for as
+ * long as people wish.
+ */
 export function adviceInUpgrade(
   service: string,
   awaited: readonly string[],

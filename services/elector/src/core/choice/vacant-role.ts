@@ -5,14 +5,17 @@ import { SKIPPED_EPOCHS } from '../leadership/lost-majority.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 
-/** P12: whether electors that were given up may have elected a later master. This ends with the next election. */
+/**
+ * P12: whether the charter may not know the latest master, because electors that were given up as lost may have elected
+ * one. This ends with the next election.
+ */
 export function mayLackMaster(charter: Charter): boolean {
   return newestEpoch(charter) - charter.epoch >= SKIPPED_EPOCHS;
 }
 
 /**
- * Whether nobody can be promoted: an earlier leader has ended the last epoch, and no later one was committed (C2).
- * The runners have to agree, in case an elector's disk was set back or replaced.
+ * Whether it is certain that no host is still master: an earlier leader has ended the last epoch, and no later one was
+ * committed (C2). The runners' reports have to agree, in case an elector's disk was set back or replaced.
  */
 export function isVacant(
   { charter, roster }: Pick<RuleInput, 'charter' | 'roster'>,
@@ -22,7 +25,10 @@ export function isVacant(
   return charter.runners.every((name) => holdsNothing(roster.get(name), term));
 }
 
-/** A report with this leader's term was sent after all earlier leaders had ended. */
+/**
+ * Whether a runner reports, in this leader's term, that it has no lease and nothing promoted. Such a report was sent
+ * after all earlier leaders had ended.
+ */
 function holdsNothing(entry: RosterEntry | undefined, term: number): boolean {
   if (entry?.report === undefined) return false;
   const { highestTerm, promoted, epoch, released, leaseEnded } = entry.report;

@@ -29,7 +29,7 @@ export interface Decision {
   /** Decisions and changes share one count, so no two events have the same number. */
   readonly number: number;
   readonly kind: EventKind;
-  /** For people. */
+  /** The time of the event, for display. */
   readonly at: WallTime;
   readonly term: number;
   readonly epoch: number;
@@ -69,8 +69,11 @@ export interface Role {
   readonly epoch: number;
   /** S3: if this epoch has resumed a suspended master, the epoch in which that was promoted. */
   readonly promotedIn?: number | undefined;
+  /** The runners that an administrator has stopped. */
   readonly stopped: readonly string[];
+  /** For each runner, a counter that rises with each `recover` order. */
   readonly recovery: Readonly<Record<string, number>>;
+  /** For each runner, a counter that rises with each `reconfigure` order. */
   readonly reconfigure: Readonly<Record<string, number>>;
   /** All runners that have ever reported and were not forgotten. */
   readonly runners: readonly string[];
@@ -89,6 +92,7 @@ export interface Restart {
   readonly group: string | undefined;
   /** What happens to the first host in `left`. */
   readonly step: RestartStep;
+  /** The hosts that are still to be restarted, the present one first. */
   readonly left: readonly string[];
   readonly done: readonly string[];
   /** Why it has ended early. Empty: it has not. */
@@ -134,7 +138,10 @@ export const CHANGES_MAX = 200;
 /** The longest text of an event in UTF-8 bytes, including its rejections. */
 export const DECISION_BYTES_MAX = 400;
 
-/** A runner's counter. A runner may have the name of an object's built-in property, such as `constructor`. */
+/**
+ * Returns a runner's counter, or 0 if it has none. This is safe for names of built-in properties, such as
+ * `constructor`.
+ */
 export function countOf(counters: Readonly<Record<string, number>>, runner: string): number {
   return Object.hasOwn(counters, runner) ? (counters[runner] ?? 0) : 0;
 }
@@ -150,7 +157,10 @@ export function newestEpoch({ epoch, groupEpoch = 0 }: Charter): number {
   return Math.max(epoch, groupEpoch);
 }
 
-/** S3: from this epoch on, all of a role's epochs have had the same primary. */
+/**
+ * S3: returns the epoch in which the present primary was promoted. It is earlier than `epoch` if the primary was
+ * suspended and resumed since.
+ */
 export function promotionEpoch({ epoch, promotedIn }: Pick<Role, 'epoch' | 'promotedIn'>): number {
   return promotedIn ?? epoch;
 }
@@ -169,14 +179,12 @@ export function lackOfData(runner: string, { inSync }: Charter): string | undefi
   return set && `${set.service} may lack ${losableIn(set)} there`;
 }
 
-/**
- * The command that an administrator types for the services of this charter, with `--group` in the view of a group.
- */
+/** Returns a quoted `koi-admin` command for use in messages, with `--group` if the charter is the view of a group. */
 export function commandFor({ seenBy = '' }: Charter, command: string): string {
   return `"koi-admin ${command}${groupOption(seenBy)}"`;
 }
 
-/** The state of services about which nothing has been decided yet. */
+/** Returns the initial state of a group of services: no master, no runners, epoch 0. */
 export function foundingRole(): Role {
   return {
     maintenanceAcknowledged: 0,

@@ -50,7 +50,7 @@ export type Effect =
       readonly runner: string;
       readonly assignment: Assignment;
     } & OfGroup)
-  /** Acknowledge a report to an elector that does not lead. `fewer`: it needs only every fifth one (P11). */
+  /** Acknowledge a runner's report without an assignment. `fewer`: this elector needs only every fifth one (P11). */
   | ({
       readonly kind: 'heard';
       readonly number: number;
@@ -104,6 +104,7 @@ export class Outputs {
     this.changed = true;
   }
 
+  /** Returns the collected effects, and clears them for the next step. */
   take(): readonly Effect[] {
     if (this.changed) this.#effects.push({ kind: 'changed' });
     this.changed = false;

@@ -10,7 +10,7 @@ export interface HostCondition {
   readonly httpProblem: string;
   /** Why the elector could not store its next vote. Empty: no reason is known. */
   readonly diskProblem: string;
-  /** Absent: there are none. */
+  /** The notifications that this elector sends or has sent. Absent if there are none. */
   readonly deliveries?: Deliveries | undefined;
   /** Whether the elector is shutting down in order. Absent: no. */
   readonly stopping?: boolean | undefined;

@@ -7,6 +7,7 @@ import type { Body, Message, RunnerSession } from './message.ts';
 import type { ChangeableOptions } from './options.ts';
 import type { ChangeRule } from './rule-names.ts';
 
+/** An administrator's order. */
 export type Command =
   /**
    * `force`: even if the runner is held back after a failure, or the switchover is slow. `acceptLoss`: even without
@@ -41,6 +42,7 @@ export type Command =
   /** Read the configuration again, on one runner or on all. */
   | { readonly kind: 'reconfigure'; readonly runner: string | undefined };
 
+/** An event for the timeline: a group's protection, outage or archive has changed its state. */
 export interface ProtectionChange {
   /** Absent for the services in no group. */
   readonly group?: string | undefined;
@@ -83,7 +85,7 @@ export type Input =
   | { readonly kind: 'wall'; readonly offset: WallTime }
   /** The loop was paused for this long before the current step. */
   | { readonly kind: 'late'; readonly away: Duration }
-  /** Reported at the start, and when it changes. */
+  /** The condition of this host. Reported at the start, and when it changes. */
   | { readonly kind: 'condition'; readonly condition: HostCondition }
   /** Notifications were sent for all events up to this number. */
   | { readonly kind: 'notified'; readonly number: number }
@@ -97,7 +99,10 @@ export type Input =
 /** The messages that electors exchange with each heartbeat. */
 const ROUTINE: ReadonlySet<Body['kind']> = new Set(['heartbeat', 'grant', 'heard']);
 
-/** Whether an input mostly repeats the previous one of its kind. Anything new in it is marked as a change. */
+/**
+ * Whether an input is routine traffic: a runner's report, an elector's heartbeat, or its acknowledgement. These mostly
+ * repeat the previous one, and anything new in them is marked as a change.
+ */
 export function isHeartbeatMessage(input: Input): boolean {
   if (input.kind === 'report') return true;
   return input.kind === 'message' && ROUTINE.has(input.message.body.kind);

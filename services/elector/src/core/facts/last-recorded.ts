@@ -42,7 +42,7 @@ export function isCheckFailureRecorded(events: readonly Decision[], runner: stri
   return event?.rule === CHANGE.checkFailed;
 }
 
-/** The epoch of the last event with one of these rules. 0 if the timeline has none. */
+/** Returns the epoch of the runner's last change event with one of these rules, or 0 if the timeline has none. */
 export function recordedEpoch(
   events: readonly Decision[],
   runner: string,

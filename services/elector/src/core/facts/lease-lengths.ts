@@ -19,7 +19,10 @@ function delta({ masterLease, leaderLease }: Times): Duration {
   return masterLease - leaderLease;
 }
 
-/** P3: how long a grant binds. */
+/**
+ * P3: returns how long an elector that has voted for a leader may vote for no other: the leader's lease plus clock
+ * drift.
+ */
 export function boundFor({ leaderLease, drift }: Times): Duration {
   return leaderLease * (1 + drift);
 }
@@ -30,14 +33,18 @@ export function downWithin(lease: Duration, { demoteGrace, drift }: Times): Dura
 }
 
 /**
- * M2: the same for a master that an earlier leader may have leased. That leader's own lease ended before the residue
- * does, and no lease that it gave ends more than Δ later.
+ * M2: returns the time from a new leader's start within which any master of an earlier leader is certainly down.
+ * `residue` is how long votes for the earlier leader still bind. That leader's own lease ends before the residue does,
+ * and no lease that it gave ends more than Δ later.
  */
 export function unknownDownWithin(residue: Duration, times: Times): Duration {
   return downWithin(residue + delta(times), times);
 }
 
-/** P3: the residue that makes a new leader wait until a master is down, even one that had other times. */
+/**
+ * P3: returns the residue that a vote must carry so that the new leader waits for `left`, until a master is down, even
+ * one that had other times. This is the inverse of `unknownDownWithin`.
+ */
 export function residueUntilDown(left: Duration, times: Times): Duration {
   return left / (1 + times.drift) - (delta(times) + times.demoteGrace);
 }
@@ -85,7 +92,10 @@ function earnedLease({ report, delay }: Arrival, { masterLease }: Times): Durati
   return masterLease - report.unanswered - delay;
 }
 
-/** M1: the lease that answers a report. Undefined if it would not be longer than the report is old. */
+/**
+ * M1: returns the length of the lease that the master gets for a report, or undefined if the lease would be over
+ * already.
+ */
 export function leaseFor(
   arrival: Arrival,
   leaderLeaseEnd: Instant,
@@ -116,17 +126,22 @@ export interface GrantReach {
 /** The record on disk is accurate to a nanosecond. */
 const ROUNDING: Duration = 0.001;
 
+/**
+ * P3: returns how long a vote given with these times binds the elector, and how long a master may stay promoted as a
+ * result.
+ */
 export function grantReachOf(times: Times): GrantReach {
   return { binding: boundFor(times), mastership: downWithin(times.masterLease, times) };
 }
 
-/** Whether the first reach is at least as long as the second. */
+/** Whether both durations of `one` are at least those of `other`, apart from rounding. False if `one` is undefined. */
 export function covers(one: GrantReach | undefined, other: GrantReach): boolean {
   if (one === undefined) return false;
   const { binding, mastership } = other;
   return one.binding + ROUNDING >= binding && one.mastership + ROUNDING >= mastership;
 }
 
+/** Combines two reaches by taking the maximum of each duration. */
 export function longer(one: GrantReach, other: GrantReach): GrantReach {
   return {
     binding: Math.max(one.binding, other.binding),

@@ -1,5 +1,4 @@
-// The messages that electors send each other, as the core sees them. `io/wire.ts` translates them to and from
-// protobuf.
+// The messages that electors send each other, as the core sees them. `io/wire` translates them to and from protobuf.
 import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration } from '@koi/lib/base/time';
 import type { Assignment, Report } from '@koi/lib/protocol/report';
@@ -14,7 +13,7 @@ export interface DurablePosition extends OfGroup {
   readonly position: string;
 }
 
-/** How many of them an elector keeps for a group, and sends in a message. */
+/** How many durable positions an elector keeps for a group, and sends in a message. */
 export const DURABLE_POSITIONS_MAX = 256;
 
 /** What an elector reports about itself when a stream opens (P1, C4). */
@@ -24,7 +23,7 @@ export interface Introduction {
   readonly charter: Charter | undefined;
   /** Whether its version of koi knows groups of services. Absent if it does. */
   readonly knowsGroups?: boolean;
-  /** D9: what it has heard from the hosts. Absent: nothing. */
+  /** D9: the positions that hosts have reported to it. Absent if there are none. */
   readonly durable?: readonly DurablePosition[] | undefined;
 }
 
@@ -80,7 +79,7 @@ export type RequestBody =
       readonly round: number;
       /** The longest recent pause of the sender's loop. */
       readonly standstill?: StandstillReport | undefined;
-      /** Absent: an earlier version of koi. */
+      /** The condition of the sender's host. Earlier versions of koi do not send it. */
       readonly condition?: HostCondition | undefined;
     }
   | { readonly kind: 'election'; readonly probe: number }

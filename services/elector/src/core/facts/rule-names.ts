@@ -137,7 +137,10 @@ export type WaitRule =
  */
 export type UnknownRule = '(unknown)';
 
-/** A name that came from another daemon or from disk. It may be any text. */
+/**
+ * Casts a rule name from another daemon or from disk to the type of rules. The name is not checked, and may be any
+ * text.
+ */
 export function ruleNamed<Known extends string>(name: string): Known | UnknownRule {
   return name as Known | UnknownRule;
 }

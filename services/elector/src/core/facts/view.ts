@@ -20,6 +20,7 @@ export type ElectorRole = 'unknown' | 'follower' | 'candidate' | 'claimant' | 'l
 export interface ElectorView extends ListedElector {
   readonly role: ElectorRole;
   readonly heard: boolean;
+  /** Whether it has a charter. */
   readonly charter: boolean;
   /** A sentence that says what prevents it from taking part. Empty if nothing does. */
   readonly problem: string;
@@ -27,6 +28,7 @@ export interface ElectorView extends ListedElector {
   readonly standstill: StandstillReport | undefined;
 }
 
+/** An elector's view of itself. */
 export interface OwnView {
   readonly term: number;
   readonly role: ElectorRole;
@@ -86,6 +88,7 @@ export interface ReplicatedService {
   readonly text: string;
 }
 
+/** The most important reason why there would be no automatic failover. */
 export interface MainReason {
   /** One short sentence. */
   readonly text: string;
@@ -96,6 +99,7 @@ export interface MainReason {
 /** From best to worst: see `VerdictState` in cluster.proto. */
 export const VERDICT_STATES = ['ready', 'blocked', 'down', 'unknown'] as const;
 
+/** The overall health of a cluster or group, with its reason. */
 export interface Verdict {
   readonly state: (typeof VERDICT_STATES)[number];
   readonly reason: string;

@@ -14,6 +14,7 @@ export const DEFER_HEARTBEATS = 1.5;
 /** P5: after a failed probe the next one starts within this time. */
 export const RETRY_HEARTBEATS = 1;
 
+/** One round of asking the other electors whether they would grant a term. */
 interface Probe {
   readonly number: number;
   readonly endsAt: Instant;
@@ -26,6 +27,7 @@ export class Candidacy {
   readonly #dependencies: ElectorDependencies;
   /** Called when a majority would grant a claim. Its term must be above all terms that were reported. */
   readonly #onWon: (now: Instant) => void;
+  /** P4: how long this elector waits before it stands, because of its rank. */
   readonly #stagger: number;
   /** The number of the last probe. */
   #number = 0;
@@ -55,7 +57,7 @@ export class Candidacy {
     return this.#probe !== undefined;
   }
 
-  /** P4: all conditions for standing, except the wait for its rank. */
+  /** P4: whether this elector may stand for leader, apart from the wait for its rank. */
   canStand(now: Instant): boolean {
     return (
       !this.#stopping &&
@@ -88,7 +90,7 @@ export class Candidacy {
     this.reset();
   }
 
-  /** An elector was granted a term, or leads: any probe of ours is over. */
+  /** Ends any probe of ours, for example because an elector was granted a term, or leads. */
   reset(): void {
     this.#probe = undefined;
     this.#deferUntil = undefined;
@@ -114,7 +116,7 @@ export class Candidacy {
     }
   }
 
-  /** P5: the next round does not defer to electors that answered and did not claim. */
+  /** P5: starts another probe, which does not defer to the electors that answered and did not claim. */
   #passOver(now: Instant): void {
     const names = [...this.#deferredTo].join(', ');
     this.#dependencies.outputs.log(
@@ -146,7 +148,7 @@ export class Candidacy {
     if (asked.length === 0) this.#evaluate(probe, now);
   }
 
-  /** Another elector asks whether we would grant it a term. */
+  /** Replies to an elector that asks whether we would grant it a term. */
   onElection(from: Peer, number: number, now: Instant): void {
     const prospect = this.#prospectFor(from, number, now);
     // P4: a higher-ranked elector with the same digest answers if it could stand, and stands at once.
@@ -172,6 +174,7 @@ export class Candidacy {
     };
   }
 
+  /** Records a reply to our probe, and evaluates the probe once enough replies have arrived. */
   onProspect(from: Peer, prospect: Prospect, now: Instant): void {
     this.#dependencies.voter.tell(prospect.highestTerm);
     const probe = this.#probe;
@@ -185,6 +188,7 @@ export class Candidacy {
     if (all || (awaited && this.#missing(probe) <= 0)) this.#evaluate(probe, now);
   }
 
+  /** P5: defers to a higher-ranked elector that stands itself, unless it failed to claim in the last round. */
   onAnswer(from: Peer, prospect: Prospect, now: Instant): void {
     if (prospect.probe !== this.#number) return;
     if (this.#passedOver.has(from.name)) {
@@ -199,7 +203,10 @@ export class Candidacy {
     this.#dependencies.outputs.markChanged();
   }
 
-  /** P6: no elector to which this one defers has answered. It claims if a majority would grant. */
+  /**
+   * P6: ends a probe in which this elector did not have to defer. Claims a term if a majority would grant it, otherwise
+   * schedules a retry.
+   */
   #evaluate(probe: Probe, now: Instant): void {
     this.#probe = undefined;
     this.#passedOver = new Set();

@@ -51,6 +51,7 @@ export class DurableWrites {
     this.#waiters.set(purpose, oldest === undefined ? [newest] : [oldest, newest]);
   }
 
+  /** Records that all writes up to this number are on disk, and runs their callbacks. */
   persisted(number: number, now: Instant): void {
     this.#durable = Math.max(this.#durable, number);
     this.problem = '';
@@ -65,12 +66,14 @@ export class DurableWrites {
     for (const waiter of ready) waiter.run(now);
   }
 
+  /** Records a failed write and schedules its retry, unless a newer write was requested. */
   failed(number: number, reason: string, now: Instant): void {
     if (number < this.#number) return;
     this.problem = reason;
     this.retryAt = now + DISK_RETRY_SHARE * this.#overdueAfter;
   }
 
+  /** Repeats a failed write if its retry is due. */
   expire(now: Instant): void {
     if (now < this.retryAt || this.#newest === undefined) return;
     this.write(this.#newest, now);

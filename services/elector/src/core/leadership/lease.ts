@@ -27,6 +27,7 @@ export class Binding {
     for (const [other, end] of this.#full) if (end <= receivedAt) this.#full.delete(other);
   }
 
+  /** Returns the elector to which this one is bound now, or undefined if it is free. */
   to(now: Instant): string | undefined {
     return this.#held !== undefined && now < this.#held.until ? this.#held.to : undefined;
   }

@@ -3,15 +3,22 @@ import type { WallTime } from '@koi/lib/base/time';
 import { type Decision, newestEpoch } from '../facts/charter.ts';
 import type { ElectorRecord } from '../facts/effect.ts';
 
-/** The lost electors may have gone on for a while, unheard. A claim takes more than half a second at default times. */
+/**
+ * How many terms the survivors skip, since the lost electors may have continued unheard for a while. A claim takes more
+ * than half a second at default times.
+ */
 export const SKIPPED_TERMS = 1_000_000;
 
-/** Fewer, since PostgreSQL needs a file for each epoch that it skips. Each of them is an election of a master. */
+/**
+ * How many epochs the survivors skip. Each stands for an election of a master. They are fewer than the terms, since
+ * PostgreSQL needs a file for each epoch that it skips.
+ */
 export const SKIPPED_EPOCHS = 1_000;
 
 /**
- * The record with which `survivors` are the whole list. Undefined if it has no charter. All survivors skip the same
- * number of terms, so the newest of their charters stays the newest.
+ * Returns an elector's record rewritten so that `survivors` are the only electors, with terms and epochs above those
+ * that the lost ones may have used. Returns it unchanged if no elector is lost, and undefined if it has no charter. All
+ * survivors skip the same number of terms, so the newest of their charters stays the newest.
  */
 export function recordAmong(
   survivors: readonly string[],

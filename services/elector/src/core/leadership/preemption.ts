@@ -39,7 +39,7 @@ export class Preemption {
     else if (this.#probe === undefined && now >= this.#dueAt) this.#start(leader, now);
   }
 
-  /** This elector claims or leads itself, so there is no leader to replace. */
+  /** Cancels any attempt to preempt. Called while this elector claims or leads, since there is no leader to replace. */
   rest(): void {
     this.#probe = undefined;
     this.#heardSince = undefined;
@@ -70,7 +70,10 @@ export class Preemption {
       this.#dependencies.outputs.send(name, { kind: 'election', probe: number });
   }
 
-  /** An elector counts as willing if it would grant us, or is bound only to the leader that would free it. */
+  /**
+   * Records a reply to our probe. An elector counts as willing if it would grant us, or is bound only to the leader
+   * that would free it.
+   */
   onProspect(from: Peer, prospect: Prospect, now: Instant): void {
     const probe = this.#probe;
     if (probe === undefined || prospect.probe !== probe.number || !probe.asked.has(from.name))
@@ -80,6 +83,7 @@ export class Preemption {
     if (probe.willing.size === probe.asked.size) this.#evaluate(probe, now);
   }
 
+  /** Ends the probe, and asks the leader to hand over if a majority is willing. */
   #evaluate(probe: Probe, now: Instant): void {
     this.#probe = undefined;
     const willing = [...probe.willing.values()].filter(Boolean).length;

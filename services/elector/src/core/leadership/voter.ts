@@ -100,8 +100,9 @@ export class Voter {
   }
 
   /**
-   * M2: a new leader adds Δ and demoteGrace to the residue, and then the drift. If a master may have a lease under
-   * longer times, the residue is made so long that this wait outlasts it.
+   * Returns the residue for a master that may have a lease under earlier, longer times, or 0 if the times were not
+   * longer. M2: a new leader adds Δ and demoteGrace to the residue, and then the drift. That wait must outlast the
+   * lease.
    */
   #mastershipResidue(now: Instant): number {
     if (covers(this.#own, this.#found)) return 0;
@@ -172,7 +173,10 @@ export class Voter {
     return undefined;
   }
 
-  /** P3: the reach of earlier processes' grants stays in the record as long as they may matter. */
+  /**
+   * Changes the record, and returns the number of its write. P3: the reach of earlier processes' grants stays in the
+   * record as long as they may matter.
+   */
   #write(change: Partial<ElectorRecord>, now: Instant): number {
     const reach = now < this.#startedAt + this.#found.mastership ? this.#found : this.#own;
     this.#record = { ...this.#record, ...change, reach };
@@ -185,7 +189,9 @@ export class Voter {
     return term === this.#record.grantedTerm && this.#record.grantedTo !== to;
   }
 
-  /** C1: stores a leader's version. `onDurable` runs when it may be acknowledged. */
+  /**
+   * C1: stores a leader's version. `onDurable` runs when it may be acknowledged. Returns false if its term is outdated.
+   */
   store(charter: Charter, from: string, now: Instant, onDurable: (now: Instant) => void): boolean {
     if (charter.version.term < this.term) return false;
     if (newer(charter.version, this.charter?.version)) {
@@ -199,10 +205,10 @@ export class Voter {
   }
 
   /**
-   * C4: an elector without a charter takes the newest one that the others have reported, and then grants only higher
-   * terms. All others must have reported first, and each must have a charter, or none of them ever had a master. This
-   * must wait until the abstention is over and no leader is heard: a leader sends its charter itself, and refusing its
-   * term would only make it resign.
+   * C4: if this elector has no charter, adopts the newest one that the others have reported, and returns whether it
+   * did. It then grants only higher terms. All others must have reported first, and each must have a charter, or none
+   * of them ever had a master. This must wait until the abstention is over and no leader is heard: a leader sends its
+   * charter itself, and refusing its term would only make it resign.
    */
   adopt(now: Instant): boolean {
     if (this.charter !== undefined || now < this.#abstainsUntil) return false;

@@ -17,7 +17,9 @@ export class Announcement {
     this.#last = term * 1_000_000;
   }
 
-  /** `stays`: whether the master has no reason to step down. */
+  /**
+   * Updates the proxies' orders from the master's last report. `stays`: whether the master has no reason to step down.
+   */
   look({ master, epoch }: Charter, stays: boolean, now: Instant): void {
     const roster = this.#roster;
     const hosts = roster.all().filter(hasProxy);
@@ -43,6 +45,7 @@ export class Announcement {
     };
   }
 
+  /** Returns the orders for a runner's proxies, or undefined if no runner has a proxy. */
   ordersFor(runner: string, { master, restart }: Charter): ProxyOrders | undefined {
     return (
       this.#orders && {

@@ -20,6 +20,7 @@ import { RestartOrders } from './restart-orders.ts';
 /** A master in one of these states must step down. */
 const LOST_STATES: readonly RunnerState[] = ['failed', 'disconnected', 'stopped'];
 
+/** What was last sent to a runner. */
 interface Told {
   readonly session: string;
   /** The version of the charter from which it follows. */
@@ -120,8 +121,9 @@ export class Assignments {
   }
 
   /**
-   * D13: after a boot, a runner cannot tell that this leader was replaced while its clock stood still, and its database
-   * would follow the old primary. A heartbeat that a majority has granted since then rules that out.
+   * D13: whether a runner must get no assignment yet, because this leader may have been replaced while its clock stood
+   * still. After a boot, a runner cannot detect that, and its database would follow the old primary. A heartbeat that a
+   * majority has granted since the runner's session began rules it out.
    */
   #mayBeOutdatedFor(entry: RosterEntry, charter: Charter): boolean {
     if (charter.inSync.length === 0) return false;
@@ -232,7 +234,10 @@ export class Assignments {
     return duration === undefined ? undefined : { epoch: charter.epoch, duration };
   }
 
-  /** M8: a master that has not acknowledged the end of maintenance learns of it only with a lease or a release. */
+  /**
+   * Returns the state of maintenance for an assignment, or undefined to withhold it. M8: a master that has not
+   * acknowledged the end of maintenance learns of it only with a lease or a release.
+   */
   #maintenanceNews(
     entry: RosterEntry,
     charter: Charter,
@@ -247,12 +252,16 @@ export class Assignments {
   }
 }
 
-/** M7: an epoch belongs to the session for which it was committed, or to one that reports holding it. */
+/**
+ * M7: whether this session of a runner may hold the charter's epoch: the epoch was committed for it, or it reports
+ * holding the epoch. The runner's name is not checked.
+ */
 export function mayHold(entry: RosterEntry | undefined, charter: Charter): boolean {
   if (entry === undefined) return false;
   return entry.session === charter.masterSession || entry.report?.epoch === charter.epoch;
 }
 
+/** Returns why a master must step down according to its own report, or undefined if it may stay. */
 function reasonInReport(report: Report, epoch: number): string | undefined {
   if (report.epoch === epoch && report.leaseEnded) return 'its lease ended';
   if (report.declined !== undefined) return `it has declined: ${report.declined}`;
@@ -264,6 +273,7 @@ function reasonInReport(report: Report, epoch: number): string | undefined {
   return `it is ${report.state}`;
 }
 
+/** Returns the reason in the assignment of a runner that does not have to step down. */
 function describeStay(name: string, charter: Charter, holds: boolean, stopped: boolean): string {
   const { epoch, master } = charter;
   if (stopped) return 'an administrator stopped it';

@@ -43,8 +43,8 @@ export class BulletinPublisher {
   }
 
   /**
-   * Whether a runner would do better than a master with a failed check, at the time of the master's last report. So a
-   * service distinguishes a fault of its host from one of all hosts.
+   * Returns the bulletin's fields that say whether a runner would do better than a master with a failed check, at the
+   * time of the master's last report. With them a service distinguishes a fault of its host from one of all hosts.
    */
   #healthOf(name: string, { report, heardAt }: RosterEntry, charter: Charter): Partial<Member> {
     const { roster, options } = this.#dependencies;

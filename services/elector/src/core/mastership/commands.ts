@@ -36,6 +36,7 @@ function judge(
   return judgeCommand(command, mastership.selection.ruleInput(now));
 }
 
+/** Carries out administrators' orders, and tracks each until it is answered. */
 export class PendingOrders {
   readonly #outputs: Outputs;
   /** Orders that wait for the leader's first commit. */
@@ -47,6 +48,7 @@ export class PendingOrders {
     this.#outputs = outputs;
   }
 
+  /** Carries out an order, queues it until the leader's first commit, or refuses it. */
   take(order: Order, leaderState: LeaderState | undefined, now: Instant): void {
     if (leaderState === undefined) {
       this.#refuse(order.id, 'NO_LEADER', 'this elector does not lead');
@@ -59,12 +61,12 @@ export class PendingOrders {
     }
   }
 
-  /** The leader's first commit is done. */
+  /** Carries out the queued orders after the leader's first commit. */
   open(leaderState: LeaderState, now: Instant): void {
     for (const order of this.#waiting.splice(0)) this.#carryOut(order, leaderState, now);
   }
 
-  /** The leadership is over. */
+  /** Refuses all open orders at the end of the leadership. Those that were already proposed may still take effect. */
   close(reason: string): void {
     const lost = `the leader lost its office before the order was committed: ${reason}; it may still take effect, once`;
     for (const id of this.#uncommitted) this.#refuse(id, 'OUTCOME_UNKNOWN', lost);
@@ -129,7 +131,10 @@ export class PendingOrders {
     });
   }
 
-  /** F7: only the event is committed. The runner gets the order after that, so no restart lacks its author. */
+  /**
+   * F7: orders the restart of one service. Only the event is committed. The runner gets the order after the commit, so
+   * no restart lacks its author.
+   */
   #restartService(
     { id, orderedBy }: Order,
     command: ServiceRestart,

@@ -28,7 +28,7 @@ export class InSyncKeeper {
   readonly #dependencies: KeeperDependencies;
   /** Since when members are away, by service and host. */
   readonly #away = new Map<string, Instant>();
-  /** The epoch in which they were missed. */
+  /** The epoch to which `#away` applies. */
   #epoch = 0;
   #isChanging = false;
 
@@ -36,6 +36,7 @@ export class InSyncKeeper {
     this.#dependencies = dependencies;
   }
 
+  /** Proposes the next change of the in-sync sets, if the master's last report calls for one. */
   review(now: Instant): void {
     const { replication, roster, timeline, peers } = this.#dependencies;
     const { draft, committed } = replication;
@@ -47,7 +48,7 @@ export class InSyncKeeper {
     // S6: the time without a master is not the standbys' fault, nor is the time in which this leader is cut off.
     if (epoch !== this.#epoch || !peers.hearsMajority(now)) this.#away.clear();
     this.#epoch = epoch;
-    // Before it has read its services directory, it has none.
+    // A runner reports no services before it has read its services directory.
     const isKept = ({ service }: InSyncSet) =>
       services.length === 0 || services.some(({ name }) => name === service);
     const inSync = draft.inSync.filter(isKept);
@@ -72,6 +73,7 @@ export class InSyncKeeper {
     });
   }
 
+  /** Returns the set after its next change, or the same object if nothing changes. */
   #nextOf(set: InSyncSet, told: ReplicationReport, charter: Charter, toldAt: Instant): InSyncSet {
     const { commits = set.commits, inForce } = told;
     const { master = '' } = charter;
@@ -95,8 +97,8 @@ export class InSyncKeeper {
   }
 
   /**
-   * Without all members that are gone, or else with one more host: then the majorities of both sets overlap in few
-   * hosts.
+   * Returns the members that the set should have next: without all that are gone, or else with one more host. Then the
+   * majorities of both sets overlap in few hosts.
    */
   #aimOf(
     { service, members, next }: InSyncSet,
@@ -123,8 +125,8 @@ export class InSyncKeeper {
   }
 
   /**
-   * A runner of an earlier release cannot seal, and would hold up every failover. D10: the master's settings may not
-   * name a read replica yet.
+   * Whether a runner may be in a service's set. A runner of an earlier release cannot seal, and would hold up every
+   * failover. D10: read replicas are excluded here, since the master's settings may not name them yet.
    */
   #mayBeMember(service: string, runner: string): boolean {
     const report = this.#dependencies.roster.get(runner)?.report;
@@ -134,15 +136,18 @@ export class InSyncKeeper {
     );
   }
 
-  /** By its configuration: a runner is also passive for a moment after a service has declined (M10). */
+  /**
+   * Whether a runner is passive by its configuration. It is also passive for a moment after a service has declined
+   * (M10), which does not count.
+   */
   #isPassive(runner: string): boolean {
     const report = this.#dependencies.roster.get(runner)?.report;
     return report?.mode === 'passive' && report.declined === undefined;
   }
 
   /**
-   * Counts by the times of the master's reports. If the master is silent, it may be dead, and then only a member can
-   * replace it.
+   * Whether a host stays in the set: it is present, or has not been away for long. Absence is measured by the times of
+   * the master's reports. If the master is silent, it may be dead, and then only a member can replace it.
    */
   #staysIn(service: string, host: string, present: readonly string[], toldAt: Instant) {
     const key = `${service} ${host}`;
@@ -157,7 +162,7 @@ export class InSyncKeeper {
     return leaves ? toldAt <= since : toldAt < since + GONE_AFTER;
   }
 
-  /** The timeline says which hosts join and leave. */
+  /** Records a change of the members in the timeline. */
   #note(before: InSyncSet, { service, members }: InSyncSet, charter: Charter, now: Instant) {
     if (deepEqual(members, before.members)) return;
     const { master = '' } = charter;

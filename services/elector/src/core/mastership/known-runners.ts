@@ -5,6 +5,10 @@ import { isRemoved } from '../facts/charter.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
+/**
+ * Updates the charter's list of runners: adds those that have newly reported, and removes those that have been silent
+ * for `forgetAfter`.
+ */
 export function reviewRunners(dependencies: MastershipDependencies, now: Instant): void {
   const { options, roster, timeline } = dependencies;
   const { draft } = dependencies.replication;
@@ -31,7 +35,7 @@ export function reviewRunners(dependencies: MastershipDependencies, now: Instant
   timeline.propose({ runners, stopped: draft.stopped.filter(kept) }, undefined, now);
 }
 
-/** When a runner will be forgotten if it stays silent. */
+/** Returns when a runner will be removed from the charter if it stays silent. `NEVER` for the master and the target. */
 export function forgetAt(name: string, dependencies: MastershipDependencies): Instant {
   const { options, roster, replication, startedAt } = dependencies;
   const { draft } = replication;

@@ -39,6 +39,7 @@ export class LeaderState {
     }
   }
 
+  /** Creates the mastership of a group. */
   #open(group: string, now: Instant): Mastership {
     const { replication, rosters, options, residue, startedAt, electors } = this.#dependencies;
     const isMain = group === MAIN;
@@ -56,7 +57,7 @@ export class LeaderState {
     return new Mastership({ ...dependencies, timeline: new TimelineWriter(dependencies) });
   }
 
-  /** C2: nothing is decided or renewed before the first commit in this leader's own term. */
+  /** Whether this leader has made its first commit. C2: nothing is decided or renewed before that. */
   get ready(): boolean {
     return this.replication.committed !== undefined;
   }
@@ -82,6 +83,7 @@ export class LeaderState {
       .map(({ name }) => name);
   }
 
+  /** Makes the decisions that are due in all groups, and advances a rolling restart. */
   decide(now: Instant): void {
     if (!this.ready) return;
     this.main.decide(now);
@@ -90,6 +92,7 @@ export class LeaderState {
     this.restart.decide(now);
   }
 
+  /** Adds masterships for newly reported groups, and removes those of groups that are gone. */
   #review(now: Instant): void {
     const { rosters, replication } = this.#dependencies;
     const reported = rosters.reported;

@@ -16,7 +16,10 @@ export class LeaderSwitchover {
     this.#last = term * 1_000_000;
   }
 
-  /** `input` has the committed charter. `couldStay`: whether nothing but the target makes the master step down. */
+  /**
+   * Updates the master's orders about a switchover. `input` has the committed charter. `couldStay`: whether nothing but
+   * the target makes the master step down.
+   */
   look(input: RuleInput, couldStay: boolean): void {
     const { master, target: successor, forced } = input.charter;
     if (master === undefined || successor === undefined || successor === master || !couldStay) {

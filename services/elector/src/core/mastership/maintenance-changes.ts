@@ -5,7 +5,10 @@ import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 import { mayHold } from './assignments.ts';
 
-/** Notes if the master has acknowledged the end of maintenance. From then on it can be counted out by time again. */
+/**
+ * Records in the charter that the master has acknowledged the end of maintenance, if this runner's report shows that.
+ * From then on the master can be counted out by time again.
+ */
 export function noteAcknowledgement(
   { options, replication, assumedLease, timeline }: MastershipDependencies,
   entry: RosterEntry,
@@ -27,8 +30,8 @@ export function noteAcknowledgement(
 }
 
 /**
- * A lost majority may have forgotten changes of maintenance that runners know. The count then continues above
- * theirs, because runners ignore lower ones.
+ * Raises the charter's count of maintenance changes above that of all runners, if one reports a higher count. This can
+ * happen after a majority of the electors was lost, and runners ignore lower counts.
  */
 export function noteForgottenMaintenance(
   { replication, roster, timeline }: MastershipDependencies,

@@ -101,7 +101,7 @@ export class MasterSelection {
     return !this.#roster.heard(holder, now) || this.#assignments.reasonToGo(holder) !== undefined;
   }
 
-  /** The rules decide by this: the newest charter, committed or not, and the runners' reports. */
+  /** Returns the input for the rules: the newest charter, committed or not, and the runners' reports. */
   ruleInput(now: Instant): RuleInput {
     const { options, roster, peers } = this.#dependencies;
     return { charter: this.#replication.draft, roster, options, peers, now };
@@ -140,7 +140,7 @@ export class MasterSelection {
     this.#commit({ target: undefined }, { subject: target, rule: 'target-lost', text }, now);
   }
 
-  /** M15. */
+  /** M15: cancels a switchover that the master has declined. */
   #giveUpDeclinedSwitchover(now: Instant): void {
     const { target } = this.#replication.draft;
     if (target === undefined) return;
@@ -169,7 +169,10 @@ export class MasterSelection {
     return choice !== undefined;
   }
 
-  /** M2: a master is replaced only after it was released or counted out. */
+  /**
+   * Ends the master's epoch if it was released or is counted out: only then may it be replaced (M2). Returns what the
+   * leader waits for, if anything.
+   */
   #reviewHolder(holder: string, now: Instant): Waiting | undefined {
     const { draft } = this.#replication;
     const entry = this.#roster.get(holder);
@@ -227,7 +230,7 @@ export class MasterSelection {
     return waiting;
   }
 
-  /** Elects a master when there is none. */
+  /** Elects a master when there is none. Returns what the leader waits for if it cannot. */
   #fill(now: Instant): Waiting | undefined {
     const { draft, term } = this.#replication;
     if (isVacant(this.ruleInput(now), term)) this.#assumedLease.freed(draft);

@@ -15,7 +15,7 @@ import { noteAcknowledgement, noteForgottenMaintenance } from './maintenance-cha
 import { MasterSelection } from './master-selection.ts';
 import { ReplicatedData } from './replicated-data.ts';
 
-/** It works from C2's commit to the end of the leadership. */
+/** Manages the master of one group, from the leader's first commit (C2) to the end of the leadership. */
 export class Mastership {
   readonly replication: CharterBook;
   /** Commits changes of the charter, with their reasons for the timeline. */
@@ -57,12 +57,12 @@ export class Mastership {
     return this.#dependencies.group;
   }
 
-  /** C2: nothing is decided or renewed before the first commit in this leader's own term. */
+  /** Whether this leader has made its first commit. C2: nothing is decided or renewed before that. */
   get ready(): boolean {
     return this.replication.committed !== undefined;
   }
 
-  /** D11: what the choice of a host after a loss decides by. */
+  /** D11: returns the input for choosing a host after an accepted loss. */
   lossInput(now: Instant): LossInput {
     return { ...this.selection.obstacleInput(now), unchanged: this.#data.unchanged };
   }

@@ -29,6 +29,7 @@ import type { RollingRestart } from './rolling-restart.ts';
 
 type RestartCommand = Extract<Command, { kind: 'restart' | 'cancel-restart' }>;
 
+/** What the leader does with an administrator's order. */
 export type Verdict =
   | ({
       readonly kind: 'change';
@@ -43,7 +44,10 @@ export type Verdict =
 
 const HOLDS: Verdict = { kind: 'holds' };
 
-/** Checks an order against the newest charter, committed or not. */
+/**
+ * Checks an administrator's order against the newest charter, committed or not. Returns the change to make, a refusal,
+ * or `holds` if the order is in force already. Changes nothing itself.
+ */
 export function judgeCommand(
   command: Exclude<Command, RestartCommand | { kind: 'accept-loss' | 'restart-service' }>,
   input: RuleInput,
@@ -151,7 +155,10 @@ function weighPromote(
   return change({ target: runner, forced, manual: false, inSync }, runner, 'promote', text);
 }
 
-/** D7 needs a vacant role. A host that keeps declining has the role for moments, and the order would do nothing. */
+/**
+ * Returns why no loss can be accepted now, or undefined if nothing prevents it. D7 needs a vacant role. A host that
+ * keeps declining has the role for moments, and the order would then do nothing.
+ */
 function obstacleToLoss(runner: string, input: RuleInput): string | undefined {
   const { charter } = input;
   const report = heardReport(charter.master, input);
@@ -163,7 +170,10 @@ function obstacleToLoss(runner: string, input: RuleInput): string | undefined {
   return `no loss is accepted: ${cause}. Type ${commandFor(charter, 'demote')}, and then this command again`;
 }
 
-/** D11: the loss is accepted on the host that the leader chooses. */
+/**
+ * D11: judges `promote --accept-loss` without a host. Returns the change that makes the best surviving host the target,
+ * `holds` if no loss is needed, or a refusal.
+ */
 export function judgeLoss(input: LossInput): Verdict {
   if (input.charter.maintenance) return inMaintenance('accepting a loss');
   const found = chooseSurvivor(input);
@@ -189,7 +199,7 @@ function remedyForReplica(runner: string, charter: Charter): string {
   return `, so it may lack confirmed commits. If the other hosts are lost, ${order} continues without them`;
 }
 
-/** This only says that nobody shall be master. The charter keeps the current one until it is released. */
+/** Judges `demote`, which only turns on manual mode. The charter keeps the current master until it is released. */
 function weighDemote(charter: Charter): Verdict {
   if (charter.maintenance) return inMaintenance('demoting the master');
   if (charter.manual) return HOLDS;
@@ -286,7 +296,10 @@ function weighForgetService(service: string, input: RuleInput): Verdict {
   );
 }
 
-/** `group`: undefined for all services. */
+/**
+ * Judges an order to start or cancel a rolling restart. Returns the change to make, a refusal, or `holds` if the order
+ * is in force already. `group` is undefined for all services.
+ */
 export function judgeRestart(
   command: RestartCommand,
   group: string | undefined,

@@ -22,13 +22,16 @@ export class ReplicatedData {
     this.#keeper = new InSyncKeeper(dependencies);
   }
 
-  /** Before a master is chosen. */
+  /** Opens or ends the request to seal, and tracks the hosts' data. Call this before choosing a master. */
   look(now: Instant): void {
     this.seal.look(this.#needsSeals(now), now);
     this.unchanged.look(this.#dependencies.roster, this.seal.number, now);
   }
 
-  /** D3: a silent master may come back, and services that seal leave it: so they are asked as late as possible. */
+  /**
+   * D3: whether services must seal now. A silent master may come back, and services that seal stop following it, so
+   * they are asked as late as possible.
+   */
   #needsSeals(now: Instant): boolean {
     const { options, roster, replication, assumedLease } = this.#dependencies;
     const { draft } = replication;

@@ -20,7 +20,10 @@ export class RestartOrders {
     this.#dependencies = dependencies;
   }
 
-  /** Returns the order's number, which is above those of earlier leaders. It replaces an open order for the same. */
+  /**
+   * Adds an order, replacing any open one for the same runner and service. Returns its number, which is above those of
+   * earlier leaders.
+   */
   add({ name: runner, session }: RosterEntry, service: string, now: Instant): number {
     this.#count += 1;
     const number = this.#dependencies.replication.term * 1_000_000 + this.#count;
@@ -32,13 +35,13 @@ export class RestartOrders {
     return number;
   }
 
-  /** Undefined: there is none. */
+  /** Returns a runner's open orders, or undefined if there are none. */
   ordersFor({ name }: RosterEntry): readonly RestartOrder[] | undefined {
     const own = this.#open.filter(({ runner }) => runner === name);
     return own.length === 0 ? undefined : own.map(({ service, number }) => ({ service, number }));
   }
 
-  /** Drops the orders that were reported, and those that would come as a surprise by now. */
+  /** Drops the orders that their runner has confirmed, and those that have expired or were for an earlier session. */
   look(now: Instant): void {
     const { roster, timeline } = this.#dependencies;
     for (const order of this.#open) {

@@ -33,7 +33,7 @@ export class RollingRestart {
     return restart?.step === 'over' ? undefined : restart;
   }
 
-  /** `group`: undefined for all. */
+  /** Returns the rules' input for one group, or for all if `group` is undefined. */
   scopeOf(group: string | undefined, now: Instant): plan.Scope {
     return this.#mastershipsOf(group).map(({ selection }) => selection.ruleInput(now));
   }
@@ -54,7 +54,7 @@ export class RollingRestart {
     else this.#advance(restart, host, whole, now);
   }
 
-  /** Ends it early, and starts the host that it has stopped. The caller commits the result. */
+  /** Ends a restart early, and starts the host that it has stopped. The caller commits the result. */
   end(restart: Restart, failure: string, now: Instant): Restart {
     if (restart.step === 'stop') this.#setStopped(restart, false, now);
     this.#reviewAt = NEVER;
@@ -89,6 +89,7 @@ export class RollingRestart {
     this.#store({ ...restart, step, left, synced: [] }, text, now);
   }
 
+  /** Stops a host, or first starts a switchover if it is master. Ends the restart if there is an objection. */
   #takeDown(restart: Restart, host: string, scope: plan.Scope, now: Instant): void {
     if (!scope.every(plan.isSettled)) return;
     const isMaster = scope.some(({ charter }) => charter.master === host);
@@ -104,7 +105,7 @@ export class RollingRestart {
       this.#handOver(restart, host, now);
       this.#store({ ...restart, step: 'switchover' }, undefined, now);
     } else {
-      // The step comes first: a host that is stopped without it would stay so.
+      // Store the step first: a host that is stopped without the stored step would stay stopped.
       this.#store({ ...restart, step: 'stop', synced: plan.syncedAt(host, scope) }, undefined, now);
       this.#setStopped(restart, true, now);
     }
@@ -141,7 +142,10 @@ export class RollingRestart {
     );
   }
 
-  /** PostgreSQL's standbys can lower some settings only after their primary has. */
+  /**
+   * Completes the restart, or starts a second round for the standbys that still need one. PostgreSQL's standbys can
+   * lower some settings only after their primary has.
+   */
   #review(restart: Restart, scope: plan.Scope, now: Instant): void {
     const left = restart.reviews
       ? restart.done.filter((host) => plan.waitsAsStandby(host, scope))
@@ -183,6 +187,7 @@ export class RollingRestart {
   }
 }
 
+/** Returns why a host is still master after its switchover. */
 function describeStay(host: string, scope: plan.Scope): string {
   const [cause] = scope
     .filter(({ charter }) => charter.master === host)

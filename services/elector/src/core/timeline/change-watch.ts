@@ -41,7 +41,9 @@ interface ToldRunner {
   failed: boolean;
   /** The last report whose failures are recorded. Undefined until it has reported to this leader. */
   report: Report | undefined;
+  /** The last epoch whose promotion is recorded. */
   promoted: number;
+  /** The last epoch whose release is recorded. */
   released: number;
   readonly checks: CheckWatch;
   readonly restarts: RestartWatch;
@@ -76,7 +78,10 @@ export class ChangeWatch {
     return this.#dependencies.replication.draft;
   }
 
-  /** Runs before any decision, so that the timeline has a change before its consequence. */
+  /**
+   * Records the changes of all runners and electors. Runs before any decision, so that the timeline has a change before
+   * its consequence.
+   */
   look(now: Instant): void {
     const charter = this.#charter;
     for (const name of this.#runners.keys()) {
@@ -86,6 +91,7 @@ export class ChangeWatch {
     for (const view of this.#dependencies.electors(now)) this.#lookAtElector(view, now);
   }
 
+  /** Starts tracking a runner from what the timeline last recorded about it. */
   #begin(name: string, { decisions: events, epoch }: Charter): ToldRunner {
     const stage = recordedStage(events, name)?.stage;
     const promoted = recordedEpoch(events, name, [CHANGE.promoted, CHANGE.master]);
@@ -280,7 +286,7 @@ export class ChangeWatch {
     );
   }
 
-  /** A decision ends the wait. */
+  /** Ends the current wait, and records its length if its start was recorded. */
   endWait(now: Instant): void {
     const open = this.#open;
     this.#open = undefined;
@@ -296,7 +302,10 @@ export class ChangeWatch {
  */
 const FAILURE_AGE_MAX: Duration = 60_000;
 
-/** `lostLease` does not count: it is less exact if an elector of an earlier release has relayed the report. */
+/**
+ * Compares two failures without `lostLease`, which is less exact if an elector of an earlier release has relayed the
+ * report.
+ */
 function isSameFailure(a: FailureReport, b: FailureReport | undefined): boolean {
   return a.at === b?.at && a.service === b.service && a.action === b.action && a.text === b.text;
 }

@@ -20,9 +20,12 @@ const RECORDED_MAX = 16;
 /** The checks of one runner. */
 export class CheckWatch {
   readonly #runner: string;
-  /** Whether the timeline's last word is that a check has failed. */
+  /** Whether the last recorded event says that a check has failed. */
   #isFailing: boolean;
-  /** Undefined: an earlier leader has recorded them, and the runner has not reported any to this one yet. */
+  /**
+   * The failed checks that are in the timeline. Undefined if an earlier leader has recorded them, and the runner has
+   * not reported any to this one yet.
+   */
   #recorded: Set<string> | undefined;
   #calmSince: Instant = NEVER;
 

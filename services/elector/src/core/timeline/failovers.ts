@@ -29,6 +29,7 @@ const COMPANIONS: readonly EventRule[] = [
   CHANGE.maintenanceAcknowledged,
 ];
 
+/** A failover while it is being reconstructed. */
 type Draft = {
   -readonly [Key in keyof Omit<FailoverView, 'gap' | 'events'>]: FailoverView[Key];
 } & {
@@ -55,8 +56,8 @@ export function ofGroup(events: readonly Decision[], group: string | undefined):
 }
 
 /**
- * The failovers in these events, the oldest first. `master` is the one after the last event. `timeline` also has the
- * events of the other groups.
+ * Reconstructs the failovers and switchovers of one group from its events, the oldest first. `master` is the one after
+ * the last event. `timeline` also has the events of the other groups.
  */
 export function failovers(
   events: readonly Decision[],
@@ -103,6 +104,7 @@ export function failovers(
     }
   }
 
+  /** Records the promotion that completes a failover. */
   function complete(event: Decision): void {
     // The master may have been silent between its choice and its promotion.
     if (callsOff(event)) dropOpen();
@@ -164,7 +166,10 @@ export function failovers(
     open = undefined;
   }
 
-  /** A master reports its margin when it is heard again, usually long after the next one was promoted. */
+  /**
+   * Adds the margin of a lost lease to its failover. A master reports it when it is heard again, usually long after the
+   * next one was promoted.
+   */
   function addMargin(event: Decision): void {
     const { lostLease } = event;
     if (lostLease === undefined) return;
@@ -181,7 +186,10 @@ export function failovers(
     draft.lostLease = lostLease;
   }
 
-  /** Nobody knows who was master after a forgotten choice, nor how the failover before it ended. */
+  /**
+   * Drops the open failover and the master. After a forgotten choice it is unknown who was master, and how the failover
+   * before it ended.
+   */
   function loseTrack(): void {
     dropOpen();
     holder = undefined;

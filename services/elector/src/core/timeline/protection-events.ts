@@ -20,15 +20,20 @@ function topicOf(rule: EventRule): Topic | undefined {
   return Object.values(TOPICS).find(({ good, bad }) => rule === good || rule === bad);
 }
 
+/** Whether an event is `protected` or `unprotected`: it records whether an automatic failover is possible. */
 export function isAboutProtection({ rule }: Decision): boolean {
   return topicOf(rule) === TOPICS.protection;
 }
 
+/** Returns a group's last event of a topic, good or bad, or undefined if there is none. */
 export function lastOf(topic: Topic, events: readonly Decision[], group: string | undefined) {
   return events.findLast((event) => event.group === group && topicOf(event.rule) === topic);
 }
 
-/** The rule of an event that says the opposite of the one before. A group's first protection is no news. */
+/**
+ * Returns an event's rule if it reverses the state of its topic, as `up` does after `down`. Undefined if it repeats the
+ * state, has no topic, or is the group's first event about protection.
+ */
 export function turnOf(
   event: Decision,
   events: readonly Decision[],
@@ -41,7 +46,10 @@ export function turnOf(
   return event.rule === topic.good ? topic.good : topic.bad;
 }
 
-/** Commits the event, unless another one already waits for its commit. */
+/**
+ * Commits an event about a group's protection, outage or archive to the timeline. Does nothing if the leader cannot
+ * commit now, or if `follows` is not the topic's last event, as when another one already waits for its commit.
+ */
 export function recordProtection(
   { group, rule, text, follows }: ProtectionChange,
   {

@@ -9,7 +9,10 @@ export const REPEATS_KEPT = 5;
 /** Events that come more slowly are a cluster's ordinary life, of which the timeline keeps the newest without gaps. */
 const REPEATS_WITHIN: Duration = 600_000;
 
-/** Which of these events, the oldest first, make room: repetitions, and then the oldest ones. */
+/**
+ * Returns the events to drop so that at most `most` remain: repetitions first, then the oldest. `events` must have the
+ * oldest first.
+ */
 export function surplusOf(events: readonly Decision[], most: number): readonly Decision[] {
   if (events.length <= most) return [];
   const repetitions = repetitionsIn(events);
@@ -35,7 +38,7 @@ function repetitionsIn(events: readonly Decision[]): ReadonlySet<Decision> {
   return repetitions;
 }
 
-/** Repetitions differ in their epochs, terms and durations. */
+/** Returns a key that all repetitions of an event share. It omits numbers, since epochs, terms and durations differ. */
 function likenessOf({ group = '', subject, rule, text }: Decision): string {
   return [group, subject, rule, text.replaceAll(/[\d.]+( (ms|s|min|h)\b)?/g, '')].join('\n');
 }

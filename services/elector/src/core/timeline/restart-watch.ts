@@ -17,7 +17,10 @@ export class RestartWatch {
     this.#runner = runner;
   }
 
-  /** The events for restarts without a new failure in the report: a runner does not list the same one for ever. */
+  /**
+   * Returns events for the restarts that come without a new failure in the report. A runner does not list a repeated
+   * failure for ever.
+   */
   look({ services }: Report, fresh: readonly FailureReport[]): readonly EventNote[] {
     const before = this.#before;
     this.#before = services;

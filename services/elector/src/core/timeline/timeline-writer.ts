@@ -116,8 +116,10 @@ export type EventNote = Pick<Decision, 'subject' | 'rule' | 'text'> &
 /** When the event happened, and under which leader. */
 export type EventContext = Pick<Decision, 'kind' | 'term' | 'epoch' | 'at' | 'group'>;
 
+/** An event that has no number yet. */
 export type FreshEvent = Omit<Decision, 'number'>;
 
+/** Builds a timeline event, still without its number. Its texts and rejections are cut to the size limit. */
 export function eventOf(note: EventNote, context: EventContext): FreshEvent {
   const text = shorten(note.text);
   const rejected = fitting(note.rejected ?? [], DECISION_BYTES_MAX - bytesOf(text));
@@ -132,7 +134,10 @@ export function eventOf(note: EventNote, context: EventContext): FreshEvent {
   };
 }
 
-/** A charter's timeline with new events added in order, without the surplus of each kind that has too many. */
+/**
+ * Returns a charter's timeline with the new events numbered and appended. Beyond the limit for each kind of event,
+ * repeated and old ones are dropped.
+ */
 export function withEvents(
   charter: Pick<Charter, 'decisions'>,
   fresh: readonly FreshEvent[],

@@ -23,6 +23,10 @@ import { serviceWarnings } from './host-warnings.ts';
 import { listenerWarnings } from './load-balancers.ts';
 import type { ViewSource } from './view-source.ts';
 
+/**
+ * Builds the cluster's status for one group of services: master, electors, runners, readiness for a failover, and
+ * warnings.
+ */
 export function describeCluster(source: ViewSource): ClusterView {
   const { charter = foundingCharter(), term, leader, now } = source;
   const { revision, master, epoch, maintenance, manual, target, decisions } = charter;
@@ -75,6 +79,7 @@ function viewElector({ name, address, priority }: ListedElector, source: ViewSou
   return { name, address, priority, role, heard, charter, problem, standstill };
 }
 
+/** Returns what prevents another elector from taking part, or '' if nothing is known to. */
 function peerProblem(peer: ReturnType<Peers['find']>, source: ViewSource): string {
   if (peer === undefined || peer.digest === undefined) return '';
   if (!source.peers.agrees(peer)) return 'its elector list or protocol times differ';
@@ -132,14 +137,17 @@ function problemOf({ voter, peers, now }: ViewSource): string {
   return peers.condition?.diskProblem ?? '';
 }
 
-/** Undefined if the master has not shown them lately. */
+/** Returns the names of the master's services, or undefined if it has not reported them lately. */
 function servicesOfMaster({ roster, charter, now }: ViewSource): readonly string[] | undefined {
   const entry = roster.get(charter?.master);
   if (!roster.heard(entry, now) || entry.hasShownServices !== true) return undefined;
   return entry.report.services.filter(({ removed }) => removed !== true).map(({ name }) => name);
 }
 
-/** The services that replicate their data, and the hosts that have every confirmed commit. */
+/**
+ * Returns each replicating service with the hosts that have every confirmed commit, and a sentence about them.
+ * `onMaster`: the master's services, if known, so that the sentence can point out a removed one.
+ */
 export function replicatedServices(
   charter: Charter | undefined,
   onMaster?: readonly string[],
@@ -172,7 +180,10 @@ function describeSet(set: InSyncSet, master: string | undefined): string {
   return `${service}: ${others.join(' and ')} ${are} in sync with ${master}${late}`;
 }
 
-/** Mistakes that prevent groups of services from working as intended. */
+/**
+ * Returns the warnings of all named groups, and warnings about mistakes that keep groups from working: outdated
+ * electors, or a service in two groups.
+ */
 export function groupWarnings(view: ClusterView): readonly string[] {
   const { groups = [], groupsAwait = [] } = view;
   const isNew = groups.some(({ master, epoch }) => master === undefined && epoch === 0);
@@ -184,7 +195,10 @@ export function groupWarnings(view: ClusterView): readonly string[] {
   return [...own, ...(isNew && names !== '' ? [awaited] : []), ...servicesInTwoPlaces(view)];
 }
 
-/** The rules take these for two services, so each may be promoted, on two hosts. */
+/**
+ * Returns a warning for each service that is in more than one group. The rules take it for two services, so it may be
+ * promoted on two hosts.
+ */
 function servicesInTwoPlaces({ runners, groups = [] }: ClusterView): readonly string[] {
   const places = new Map<string, string[]>();
   for (const { name, runners: own } of [{ name: '', runners }, ...groups]) {

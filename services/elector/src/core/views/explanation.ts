@@ -19,7 +19,10 @@ import { timesAdvice } from './times-advice.ts';
 import { verdictOf } from './verdict.ts';
 import type { ViewSource } from './view-source.ts';
 
-/** Explains the present (epoch 0 or the current one) or an earlier epoch. */
+/**
+ * Answers `koi-admin why`: who is master and why, at present (epoch 0 or the current one) or in an earlier epoch.
+ * `runner` narrows the answer about the present to one runner. Returns a refusal for an unknown runner or epoch.
+ */
 export function explain(
   source: ViewSource,
   runner: string | undefined,
@@ -69,7 +72,10 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
   return { kind: 'explained', ...present, decision, events, candidates, text };
 }
 
-/** The timeline of a group has no leaders, so they are taken from the whole charter. */
+/**
+ * Returns the times at which leaders began. They are taken from the whole charter, since the timeline of a group lacks
+ * them.
+ */
 function leadersOf({ voter }: ViewSource): readonly WallTime[] {
   const { decisions = [] } = voter.charter ?? {};
   return decisions.filter(({ rule }) => rule === 'leader').map(({ at }) => at);

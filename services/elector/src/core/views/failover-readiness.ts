@@ -34,6 +34,10 @@ interface Finding {
   readonly short: MainReason;
 }
 
+/**
+ * Works out whether there would be an automatic failover if the master's host died now. Returns the reasons against it
+ * in `blocked`, or if there are none, the likely successor and its takeover time.
+ */
 export function readinessOf(source: ViewSource, electors: readonly ElectorView[]): Readiness {
   const { charter } = source;
   const findings = blockedBy(source, electors);
@@ -92,8 +96,9 @@ function masterFindings(charter: Charter, source: ViewSource): readonly Finding[
 }
 
 /**
- * The charter names a master until its lease is over, also if its host has lost power. A koi-runner that has only
- * restarted stays in the roster, and continues its epoch.
+ * Returns a finding if the charter's master has not reported, or has restarted without its lease. The charter names a
+ * master until its lease is over, also if its host has lost power. A koi-runner that has only restarted stays in the
+ * roster, and continues its epoch.
  */
 function absenceFindings(charter: Charter, { roster }: ViewSource): readonly Finding[] {
   const { master } = charter;
@@ -132,7 +137,10 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
     .map(({ text }) => ({ text, short }));
 }
 
-/** Two reasons lack the subject that a sentence needs: tables show them next to the runner's name. */
+/**
+ * Returns the reason of a rejection as a clause. Two reasons lack the subject that a sentence needs, since tables show
+ * them next to the runner's name.
+ */
 function clauseOf({ runner, rule, reason }: Rejection, { roster }: RuleInput): string {
   const report = roster.get(runner)?.report;
   if (report === undefined) return `it ${reason}`;
@@ -170,7 +178,10 @@ function doubtAbout(name: string, input: ReadinessInput): Finding | undefined {
   return { text, short: unplanned(`load balancers get no answer from ${name}`) };
 }
 
-/** Any host in sync may seal with the most data. Then it is chosen, or the next master has to wait for it (D4). */
+/**
+ * Returns the doubts about the likely successor and all standbys in sync. Any of these standbys may seal with the most
+ * data. Then it is chosen, or the next master has to wait for it (D4).
+ */
 function doubtFindings(input: ReadinessInput): readonly Finding[] {
   const { runners, master, inSync } = input.charter;
   const successor = likelySuccessor(input);
@@ -179,6 +190,7 @@ function doubtFindings(input: ReadinessInput): readonly Finding[] {
     .flatMap((name) => (name === master ? [] : (doubtAbout(name, input) ?? [])));
 }
 
+/** Returns the short reason why too few standbys are in sync. */
 function lackOfSync(input: RuleInput): MainReason {
   const { inSync, master } = input.charter;
   const standbys = inSync.flatMap(({ members }) => members).filter((name) => name !== master);
@@ -195,6 +207,7 @@ function lackFinding(name: string, input: RuleInput): Finding | undefined {
   };
 }
 
+/** Returns a clause about the master's services that a host could not run, or undefined if none is known. */
 function lackOf(name: string, input: RuleInput): string | undefined {
   const report = input.roster.get(name)?.report;
   if (report === undefined) return undefined;
@@ -205,7 +218,10 @@ function lackOf(name: string, input: RuleInput): string | undefined {
   return unready === '' ? undefined : `it cannot promote the new service ${unready} yet`;
 }
 
-/** The last checks of a runner that is not heard say nothing about the present. */
+/**
+ * Returns a finding about a runner's failed checks, if it has any. A silent runner has none: its last checks say
+ * nothing about the present.
+ */
 function checkFailureOf(
   name: string,
   { roster, now }: RuleInput,
@@ -222,7 +238,10 @@ function checkFailureOf(
   );
 }
 
-/** An elector and a runner with the same name are on the same host, and die together. */
+/**
+ * Returns a finding if no majority of the electors would survive the master's host. An elector and a runner with the
+ * same name are on the same host, and die together.
+ */
 function electorFindings(
   { charter, options, peers }: ViewSource,
   electors: readonly ElectorView[],

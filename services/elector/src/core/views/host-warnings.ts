@@ -7,7 +7,10 @@ import type { ReportedEntry } from '../choice/roster.ts';
 import { differingSettings, lackedServices } from '../choice/service-differences.ts';
 import type { ViewSource } from './view-source.ts';
 
-/** No decision needs the wall clock. From here on it confuses people who read logs, and soon certificates. */
+/**
+ * The clock difference that gets a warning. No decision needs the wall clock, but such an error confuses people who
+ * read logs, and soon affects certificates.
+ */
 const CLOCK_ERROR_MAX: Duration = 60_000;
 
 const REMEDY =
@@ -20,7 +23,10 @@ function heardRunners({ roster, now }: ViewSource): readonly ReportedEntry[] {
     .toSorted((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** The warnings about the services of one group. */
+/**
+ * Returns warnings about the services of one group, such as those that are down, differ from the master's, are
+ * disabled, or have never worked on a standby.
+ */
 export function serviceWarnings(source: ViewSource): readonly string[] {
   const active = heardRunners(source).filter(
     ({ report }) => report.mode === 'active' || report.declined,
@@ -32,7 +38,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
       ? []
       : `${name} differs from the master ${master?.name}: ${found.join('; ')}. ${REMEDY}`;
   });
-  // On the master that is a reason against READY.
+  // On the master, a service that has never worked is a reason against READY instead.
   const untried = active
     .filter((entry) => entry !== master)
     .flatMap(({ name, report }) =>
@@ -53,7 +59,9 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
   ];
 }
 
-/** One warning for each service, so that the verdict DOWN names them all. */
+/**
+ * Returns a warning for each service of the master that may not serve clients, so that the verdict DOWN names them all.
+ */
 function outagesOn({ name, report }: ReportedEntry): readonly string[] {
   return report.services
     .flatMap(
@@ -62,7 +70,10 @@ function outagesOn({ name, report }: ReportedEntry): readonly string[] {
     .map((outage) => `the master may not serve its clients, since ${outage}`);
 }
 
-/** koi would take over, and so is READY. That commits then wait is what the administrator has asked for. */
+/**
+ * Warns of `strict` services with only two hosts in sync. koi would take over, and so is READY. Commits would then
+ * wait, as the administrator has asked.
+ */
 function strictPairs({ charter }: ViewSource): readonly string[] {
   return (charter?.inSync ?? [])
     .filter(({ commits, members }) => commits === 'strict' && members.length === 2)
@@ -72,7 +83,10 @@ function strictPairs({ charter }: ViewSource): readonly string[] {
     });
 }
 
-/** A passive host does not count for READY, but its clients depend on its proxies. */
+/**
+ * Warns of failed proxies on passive hosts. Such a host does not count for READY, but its clients depend on its
+ * proxies.
+ */
 function failedProxies(source: ViewSource): readonly string[] {
   return heardRunners(source)
     .filter(({ report }) => report.mode === 'passive')
@@ -108,6 +122,7 @@ function disabledEverywhere(active: readonly ReportedEntry[]): readonly string[]
   return [`${cause}: remove it. To retire one service, remove its directory instead`];
 }
 
+/** Returns a warning for each heard runner whose wall clock differs from this elector's by a minute or more. */
 export function clockWarnings(source: ViewSource): readonly string[] {
   const { wall, now, options } = source;
   return heardRunners(source).flatMap(({ name, heardAt, report: { reportTime } }) => {

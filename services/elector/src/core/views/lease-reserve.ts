@@ -7,10 +7,15 @@ import type { ViewSource } from './view-source.ts';
 /** The share of a lease below which its reserve counts as tight. */
 const TIGHT_SHARE = 0.25;
 
+/** Whether less than a quarter of a lease is left. */
 export function isTight(left: Duration, lease: Duration): boolean {
   return left < TIGHT_SHARE * lease;
 }
 
+/**
+ * Returns the closest that any runner has come to losing its lease: the least time that was left, where and when.
+ * Undefined if no runner has reported that.
+ */
 export function leaseReserve({
   roster,
   options,

@@ -6,11 +6,15 @@ import type { ViewSource } from './view-source.ts';
 /** The entry of `runner.differs` by which a host has no listener on purpose. */
 const MEANT = 'http';
 
+/**
+ * Returns warnings about hosts whose HTTP listener has failed, or that have none for load balancers although another
+ * host does.
+ */
 export function listenerWarnings(source: ViewSource): readonly string[] {
   return [...failedListeners(source), ...missingListeners(source)];
 }
 
-/** Of every host, even a witness or a passive one: Prometheus asks them all. */
+/** Returns a warning for each failed listener, even on a witness or a passive host: Prometheus asks them all. */
 function failedListeners({ roster, peers, options, now }: ViewSource): readonly string[] {
   const ofElectors = options.electors.flatMap(({ name }) => {
     const peer = peers.find(name);

@@ -24,19 +24,25 @@ const PREDICATES: Partial<Record<Rejection['rule'], string>> = {
   'not-in-sync': 'is not in sync with the master',
 };
 
+/** Creates a reason against a failover that no administrator has intended. */
 export function unplanned(text: string): MainReason {
   return { text, planned: false };
 }
 
+/** Creates a reason against a failover that an administrator has caused on purpose. */
 export function planned(text: string): MainReason {
   return { text, planned: true };
 }
 
+/** Creates the unplanned reason against a failover that a check fails on a host. */
 export function failedCheckOn(host: string, check: FailedCheck): MainReason {
   return unplanned(describeFailedChecks(host, [check]) ?? '');
 }
 
-/** Why a runner cannot be elected. Undefined if it can, or is not meant to. */
+/**
+ * Returns one short sentence on why a runner cannot be elected. Undefined if it can be, or is not meant to take over: a
+ * passive host or a read replica.
+ */
 export function unelectable(host: string, input: RuleInput): MainReason | undefined {
   const rule = rejectionOf(host, input)?.rule;
   if (rule === undefined || BYSTANDERS.includes(rule)) return undefined;
@@ -53,11 +59,15 @@ export function unelectable(host: string, input: RuleInput): MainReason | undefi
   return unplanned(`${host} ${predicate ?? 'is not ready to take over'}`);
 }
 
+/** Creates the planned reason against a failover that an administrator has stopped a host. */
 export function stoppedHost(host: string): MainReason {
   return planned(`an administrator has stopped ${host}`);
 }
 
-/** A failure matters more than planned work. */
+/**
+ * Returns the first unplanned reason, since a failure matters more than planned work, or else the first reason.
+ * Undefined for an empty list.
+ */
 export function mainOf(reasons: readonly MainReason[]): MainReason | undefined {
   return reasons.find((reason) => !reason.planned) ?? reasons[0];
 }

@@ -11,7 +11,7 @@ import type { ViewSource } from './view-source.ts';
 
 const { patient } = PRESETS;
 
-/** The shorter one first. */
+/** The presets with long leases, the shorter one first. */
 const LONG_PRESETS = ['virtual', 'patient'] as const;
 
 /** Older setbacks say little about the hosts of today. */
@@ -37,13 +37,17 @@ export interface AdviceSource extends Pick<ViewSource, 'roster' | 'options' | 'n
   readonly leaders: readonly WallTime[];
 }
 
+/** An incident that longer leases might have avoided. */
 interface Setback {
   /** When it began. */
   readonly at: WallTime;
   readonly text: string;
 }
 
-/** The newest setback and its remedy. Empty: there is nothing to advise. */
+/**
+ * Returns advice to use a timing preset with longer leases, naming the newest incident that suggests it, such as a
+ * nearly lost lease. Empty if there is nothing to advise.
+ */
 export function timesAdvice(source: AdviceSource): string {
   const { options, wall } = source;
   const { leaderLease, masterLease } = options.times;

@@ -8,7 +8,10 @@ import { lastOf, TOPICS } from '../timeline/protection-events.ts';
 /** The name is empty or absent for the services in no group. */
 type NamedView = ClusterView & { readonly name?: string | undefined };
 
-/** The verdict on one group, or on the services in no group. */
+/**
+ * Returns the health of one group, or of the services in no group, with its reason: `ready` if a failover would work,
+ * `blocked` if not, `down` during an outage, or `unknown` without a leader.
+ */
 export function verdictOf(view: NamedView): Verdict {
   const { leader, master, mainReason, runners } = view;
   if (leader === undefined) return { state: 'unknown', reason: 'nobody leads', outages: [] };
@@ -21,7 +24,7 @@ export function verdictOf(view: NamedView): Verdict {
   return { state: 'ready', reason: `if ${master} ${failure}, another host takes over`, outages };
 }
 
-/** The worst verdict of all services, with the outages of all groups. */
+/** Returns the health of the whole cluster: the worst verdict of any group, with the outages of all groups. */
 export function wholeVerdictOf(view: ClusterView): Verdict {
   const ofGroups = (view.groups ?? []).map((group) => {
     const { state, reason, outages } = verdictOf(group);

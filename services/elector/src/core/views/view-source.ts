@@ -34,6 +34,10 @@ export interface ClusterSnapshot {
   readonly runners: readonly Pick<ReportedEntry, 'name' | 'session' | 'digest' | 'report'>[];
 }
 
+/**
+ * Captures the leader's state for a simulation of failures: the charter, the heard electors, and the heard runners'
+ * reports.
+ */
 export function takeSnapshot(source: ViewSource, charter: Charter): ClusterSnapshot {
   const { options, peers, roster, term, now } = source;
   const others = peers.listed().filter((peer) => peers.heard(peer, now) && peers.agrees(peer));

@@ -31,6 +31,7 @@ import { testNotifications } from './notification-test.ts';
 import { type Freshness, shareAnswer, shareForecasts } from './shared-answers.ts';
 import { clusterToWire, viewToWire } from './wire-view.ts';
 
+/** Creates the gRPC handlers of the admin API. If another elector leads, they relay commands and most reads to it. */
 export function createAdminService(
   options: AdminServiceOptions & Freshness,
 ): Service<typeof AdminService> {
@@ -47,7 +48,7 @@ export function createAdminService(
   const watchEvents = createEventWatch(options);
   const forecastsOf = shareForecasts(options);
 
-  /** Undefined if this elector does not lead. */
+  /** Returns a group's forecasts, or undefined if this elector does not lead. */
   function foretell(group: string | undefined) {
     const snapshot = core.present(clock.now(), group);
     return snapshot && forecastsOf(group, snapshot);
@@ -161,6 +162,7 @@ export function createAdminService(
   };
 }
 
+/** Returns a runner's name from a request. Throws if it is empty or invalid. */
 function named(runner: string): string {
   if (runner !== '') return namePresent(runner, 'runner');
   throw koiError('REQUEST_INVALID', 'the request names no runner');

@@ -8,8 +8,8 @@ import type { TlsReload } from '@koi/lib/tls/tls-reload';
 export type CertificateDates = ReturnType<typeof createCertificateDates>;
 
 /**
- * `own`: this elector's certificate, undefined without TLS. `shown`: the certificates of connected callers, by
- * identity.
+ * Returns functions that look up when certificates expire, and warn of those that expire soon. `own`: this elector's
+ * certificate, undefined without TLS. `shown`: the expiry of connected callers' certificates, by identity.
  */
 export function createCertificateDates(
   own: Pick<TlsReload, 'current'> | undefined,

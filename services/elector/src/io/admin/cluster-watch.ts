@@ -17,6 +17,10 @@ const PAUSE: Duration = 50;
 const COLLECTED_PER_WATCHER: Duration = 10;
 const COLLECTED_MAX: Duration = 500;
 
+/**
+ * Returns the handler of WatchCluster, which yields the present view at once, and a new one after changes. `seen`
+ * builds the view.
+ */
 export function createClusterWatch(
   options: Freshness & { readonly core: Pick<Elector, 'cluster'> },
   seen: () => { readonly cluster: Cluster; readonly elector: string },
@@ -37,7 +41,8 @@ export function createClusterWatch(
       while (clock.now() < due && roles() === sent.roles) await delay(PAUSE);
       sent = { at: clock.now(), roles: roles(), change: changes.count() };
       yield present();
-      // The view of a large cluster is dear even for one watcher, so the rest is at least as long as the work.
+      // The view of a large cluster is expensive even for one watcher, so pause for as long as the work took, up to a
+      // limit.
       const worked = Math.min(clock.now() - sent.at, 2 * PAUSE);
       const rest = Math.max(worked, pause(COLLECTED_PER_WATCHER, PAUSE));
       if (rest > 0) await delay(rest);

@@ -27,12 +27,15 @@ const RELAYED_MAX = 1_000;
 /** Returns the response with the known events after a number. */
 type EventsAfter = (number: number) => WatchEventsResponse;
 
-/** Serves watches across any number of leaders. Each gets the events in the order of their numbers, each once. */
+/**
+ * Returns the handler of WatchEvents, which streams the timeline's events after a number, across any changes of the
+ * leader. A watcher gets each event once, in order.
+ */
 export function createEventWatch(options: AdminServiceOptions) {
   const { self, core } = options;
   const streams = new SharedStreams<EventsAfter>();
 
-  /** Ends when another elector leads. */
+  /** Returns the shared stream of one leader's events. It ends when another elector leads. */
   function eventsOf(leader: string, orderedBy: string | undefined, signal: AbortSignal) {
     const isOwn = leader === self.name || leader === '';
     // The leader is asked in the name of the first watcher. This elector has checked the rights of each.
@@ -126,6 +129,7 @@ async function* readLeader(options: AdminServiceOptions, relayed: Relayed, left:
   }
 }
 
+/** Yields all events received so far after each update. Ends when they exceed `RELAYED_MAX`. */
 async function* accumulate(updates: AsyncIterable<WatchEventsResponse>) {
   let all: WatchEventsResponse['events'] = [];
   for await (const update of updates) {
@@ -147,7 +151,10 @@ async function abortAfter(
   }
 }
 
-/** Keeps the last response, since all watchers that keep up ask for the same one. */
+/**
+ * Returns a function that encodes the events after a number. It caches the last response, since all watchers that keep
+ * up ask for the same one.
+ */
 function shareEvents<Event extends { readonly number: number | bigint }>(
   all: readonly Event[],
   toWire: (events: Event[]) => WatchEventsResponse,
@@ -162,6 +169,7 @@ function shareEvents<Event extends { readonly number: number | bigint }>(
   };
 }
 
+/** Pauses so that further events are sent together. More watchers mean a longer pause. */
 async function collect({ pause }: Audience): Promise<void> {
   const time = pause(COLLECTED_PER_WATCHER, COLLECTED_MAX);
   if (time > 0) await delay(time);

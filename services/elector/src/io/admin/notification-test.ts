@@ -11,6 +11,10 @@ const FAILURES: Readonly<Record<string, string>> = {
   PROTOCOL_MISMATCH: 'it has an earlier release of koi, which lacks this command',
 };
 
+/**
+ * Has every elector send a test notification, and returns the result for each elector and receiver. A relayed call
+ * tests only this elector.
+ */
 export async function testNotifications(options: AdminServiceOptions, context: CallContext) {
   const { self, electors, relay, testReceivers } = options;
   const orderedBy = callAuthorOf(context, options);

@@ -18,7 +18,10 @@ interface Shared {
   users: number;
 }
 
-/** Returns a function that connects to a leader. */
+/**
+ * Returns a function that connects to a leader with `dial`. Calls in quick succession share one connection, which
+ * closes after its last user.
+ */
 export function shareConnections(dial: (leader: string) => Promise<Connection>) {
   const newest = new Map<string, Shared>();
 
@@ -31,7 +34,7 @@ export function shareConnections(dial: (leader: string) => Promise<Connection>) 
     if (newest.get(leader) === shared) newest.delete(leader);
   }
 
-  /** The first user is this function, which keeps the connection open between calls. */
+  /** Dials a new shared connection. This function counts as its first user, to keep it open between calls. */
   function begin(leader: string): Shared {
     const shared = { connection: dial(leader), users: 1 };
     newest.set(leader, shared);

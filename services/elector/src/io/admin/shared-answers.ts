@@ -11,11 +11,13 @@ const SHARED_FOR: Duration = 100;
 /** Forecasts are shared for this many times as long as they took. */
 const FORECASTS_SHARED_FOR = 4;
 
+/** What a cache needs to detect that its answer is outdated. */
 export interface Freshness {
   readonly clock: Pick<Clock, 'now'>;
   readonly changes: Pick<ChangeSignal, 'count' | 'watch'>;
 }
 
+/** Returns a function that caches the result of `build` until the cluster changes, for `SHARED_FOR` at most. */
 export function shareAnswer<Answer>({ clock, changes }: Freshness, build: () => Answer) {
   let kept: { answer: Answer; change: number; until: Instant } | undefined;
   return (): Answer => {
@@ -26,7 +28,10 @@ export function shareAnswer<Answer>({ clock, changes }: Freshness, build: () => 
   };
 }
 
-/** Shares the metrics and the page's data. Other paths send clients to a master, so they must never be old (M12). */
+/**
+ * Wraps an HTTP handler so that the metrics and the status page's data are cached briefly. Other paths send clients to
+ * a master, so they must never be old (M12).
+ */
 export function shareReplies(
   freshness: Freshness,
   answer: HttpOptions['answer'],
@@ -36,7 +41,10 @@ export function shareReplies(
   return (asked) => shared.get(asked.path)?.() ?? answer(asked);
 }
 
-/** Forecasts take seconds of work, so calls that arrive meanwhile share them even after a change. */
+/**
+ * Returns a function that computes a group's failure forecasts, and caches them for a while unless the cluster changes.
+ * Forecasts take seconds of work, so calls that arrive meanwhile share them even after a change.
+ */
 export function shareForecasts({ clock, changes }: Freshness, make = forecasts) {
   type Kept = { made: Promise<readonly Forecast[]>; change: number; until: Instant };
   const byGroup = new Map<string | undefined, Kept>();

@@ -16,8 +16,9 @@ import { verdictOf, wholeVerdictOf } from '../../core/views/verdict.ts';
 import type { CertificateDates } from './certificate-dates.ts';
 
 /**
- * Converts a view field by field. Fields have the same names in both forms, except for moments: `at` and `promotedAt`
- * become `event_time` and `promoted_time`. Other fields of the view are left out.
+ * Converts a view to a protobuf message of this schema, field by field. Fields have the same names in both forms,
+ * except for moments: `at` and `promotedAt` become `event_time` and `promoted_time`. Other fields of the view are left
+ * out.
  */
 export function viewToWire<Schema extends DescMessage>(
   schema: Schema,
@@ -39,7 +40,7 @@ function valueIn(view: object, name: string): unknown {
   return Reflect.get(view, name.replace(/Time$/, 'At')) ?? Reflect.get(view, 'at');
 }
 
-/** `value` is of the field's type, or an element of its list. */
+/** Converts the value of a field, or one element of a list. */
 function valueToWire({ message, enum: enumType, scalar }: DescField, value: unknown): unknown {
   if (value === undefined) return undefined;
   if (message?.typeName === DurationSchema.typeName) return durationToWire(Number(value));
@@ -52,7 +53,10 @@ function valueToWire({ message, enum: enumType, scalar }: DescField, value: unkn
   return scalar === ScalarType.UINT64 ? countToWire(Number(value)) : value;
 }
 
-/** The cluster with the dates of certificates, which the core does not know. */
+/**
+ * Converts the view of the cluster to protobuf. Adds the verdicts, the groups' warnings, and the expiry of
+ * certificates, which the core does not know.
+ */
 export function clusterToWire(
   name: string,
   view: ClusterView,
@@ -89,7 +93,7 @@ export function clusterToWire(
   });
 }
 
-/** In protobuf, a runner and its last report are one message. */
+/** Merges a runner and its last report, which are one message in protobuf. */
 function withReport({ report, ...runner }: RunnerView) {
   const { standstill, failures = [] } = report ?? {};
   return {

@@ -20,7 +20,7 @@ interface Question {
 
 export type HealthQuestion = NonNullable<ReturnType<typeof readHealthPath>>;
 
-/** As in PostgreSQL's settings, and so in Patroni. */
+/** The units of sizes, as in PostgreSQL's settings, and so in Patroni. */
 const UNITS = ['B', 'kB', 'MB', 'GB', 'TB'];
 
 const TAGS = /^tag_/;
@@ -61,9 +61,9 @@ const QUESTIONS: readonly Question[] = [
 ];
 
 /**
- * Returns the question that a path asks, with its host and service group ('' for services in no group). A prefix
- * selects them: `/groups/NAME`, then `/hosts/NAME`.
- * Undefined if there is no such path.
+ * Parses the path of a load balancer's health check, such as `/primary`. Returns the host and group that it asks about,
+ * with the tests that the host must pass, or undefined for an unknown path. The prefixes `/groups/NAME` and then
+ * `/hosts/NAME` select them. The defaults are `self`, and '' for the services in no group.
  */
 export function readHealthPath(path: string, self: string) {
   const asked = /^(?:\/groups\/([^/]+))?(?:\/hosts\/([^/]+))?(?:\/([a-z-]*))?$/.exec(path);
@@ -86,7 +86,10 @@ export function readHealthPath(path: string, self: string) {
   };
 }
 
-/** A load balancer that asks for a maximum lag must not get a host whose lag nobody knows. */
+/**
+ * Returns why a host does not meet the parameter `lag`, or undefined if it does. A load balancer that asks for a
+ * maximum lag must not get a host whose lag is unknown.
+ */
 function objectionToLag({ lag }: HostStanding, limit: string): string | undefined {
   const [, number, unit = 'B'] = /^(\d+(?:\.\d+)?) ?(B|kB|MB|GB|TB)?$/.exec(limit) ?? [];
   if (number === undefined) return 'lag must be a number of bytes, or a size like 16MB';

@@ -41,6 +41,7 @@ export interface HttpAnswersOptions extends MetricsSource {
   readonly feed: (input: Input) => void;
 }
 
+/** Returns the elector's HTTP handler. It serves health checks, `/cluster`, `/metrics` and the status page. */
 export function createHttpAnswers(options: HttpAnswersOptions) {
   const { self, clock, core, certificates, feed } = options;
   const view = () => core.cluster(clock.now());

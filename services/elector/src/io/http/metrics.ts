@@ -24,7 +24,7 @@ export interface MetricsSource {
   readonly notificationsFailed: () => number;
 }
 
-/** Returns the function that writes the present metrics. */
+/** Returns a function that renders the present metrics in Prometheus' text format. */
 export function createMetrics(source: MetricsSource): () => string {
   const view = () => source.core.cluster(source.clock.now());
   /** The changes of the master that are complete: both the old and the new master are known. */

@@ -36,8 +36,9 @@ export class Courier {
   }
 
   /**
-   * `receiver` is asked before each attempt, because a reload may correct it. Undefined ends the attempts. `setting`
-   * tells one receiver from the others.
+   * Queues a notification, and retries it until it is delivered or given up. `receiver` is called before each attempt,
+   * because a reload may correct it. If it returns undefined, the notification is dropped. `setting` identifies the
+   * receiver's queue.
    */
   send(notice: Notice, setting: string, receiver: () => Receiver | undefined): Promise<Outcome> {
     const queue = this.#queues.get(setting) ?? {
@@ -53,7 +54,7 @@ export class Courier {
     return outcome;
   }
 
-  /** One attempt, whose result counts for the warnings. */
+  /** Tries one delivery, and records its result for the warnings. */
   async attempt(notice: Notice, to: Receiver): Promise<Delivery> {
     const delivery = await deliver(notice, to).catch((error) => ({
       failure: messageOf(error),

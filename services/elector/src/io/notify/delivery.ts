@@ -23,12 +23,16 @@ const OUTPUT_MAX = 600;
 const OUTPUT_WAIT: Duration = 100;
 
 export interface Delivery {
-  /** Why it has failed. Everybody may see this. */
+  /** Why the delivery has failed, or undefined if it has succeeded. Everybody may see this. */
   readonly failure: string | undefined;
-  /** What the receiver has said. It is only for the log and for administrators. */
+  /** The receiver's output or response. It is only for the log and for administrators. */
   readonly answer: string;
 }
 
+/**
+ * Makes one attempt to deliver a notification: posts it to a webhook, or runs a program with it as standard input and
+ * as `KOI_*` variables. The result's `failure` is undefined on success.
+ */
 export async function deliver(notice: Notice, to: Receiver): Promise<Delivery> {
   if (to.kind === 'webhook') return await post(notice, to.url);
   const fields = Object.entries(notice).map(([name, value]) => {
@@ -38,7 +42,10 @@ export async function deliver(notice: Notice, to: Receiver): Promise<Delivery> {
   return { failure: end === 0 ? undefined : `${to.file} ${describeEnd(end)}`, answer: output };
 }
 
-/** The URL goes by the standard input, since everybody can read a process's arguments. */
+/**
+ * Posts a notification with koi-post. The URL is passed on standard input, since everybody can read a process's
+ * arguments.
+ */
 async function post(notice: Notice, url: string): Promise<Delivery> {
   const bundle = fileURLToPath(new URL('koi-post.js', import.meta.url));
   const program = existsSync(bundle)
@@ -61,6 +68,10 @@ function describeEnd(end: number | string): string {
   return end === 'late' ? `did not end within ${RECEIVE_MAX / 1_000} s` : `ended with ${end}`;
 }
 
+/**
+ * Runs a command with JSON on its standard input. Returns the tail of its output, and as `end` its exit code, its
+ * signal, or 'late' after a timeout.
+ */
 async function run(command: readonly string[], input: object, fields: NodeJS.ProcessEnv) {
   const inherited = Object.entries(process.env).filter(([name]) => PASSED_ON.test(name));
   // The program must not inherit the real-time priority of this elector.

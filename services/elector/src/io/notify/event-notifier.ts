@@ -29,6 +29,7 @@ export interface EventNotifierOptions {
   readonly onFault: (error: unknown) => void;
 }
 
+/** A notification with its receiver. */
 interface Letter {
   readonly notice: Notice;
   readonly setting: string;
@@ -66,6 +67,7 @@ export class EventNotifier {
     tellOthers(sending.length + sent.length === 0 ? undefined : { sending, sent });
   }
 
+  /** Sends the notifications that no elector has sent or is sending, and stores the progress in the charter. */
   #lead(events: readonly Decision[]): void {
     const { core, clock, keep } = this.#options;
     const { number: newest = 0, term = 0 } = events.at(-1) ?? {};
@@ -98,6 +100,7 @@ export class EventNotifier {
     if ([...sent].some((number) => number <= completed)) keep(completed);
   }
 
+  /** Whether an earlier leader has had its time to report that it sent this event. If not, schedules another review. */
   #isHandedOver(number: number): boolean {
     const { clock, handover } = this.#options;
     const freeAt = this.#freeAt.get(number) ?? clock.now() + handover;

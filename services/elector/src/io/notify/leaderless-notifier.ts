@@ -12,7 +12,7 @@ import type { Courier } from './courier.ts';
 import { notice } from './notice.ts';
 import { leaderReportsReturn, type Verdict } from './protection-judge.ts';
 
-/** It has the number of the last event before the notification. */
+/** The file that stores the number of the last event before the notification. */
 const FILE = 'no-leader-notified';
 
 interface LeaderlessOptions {
@@ -38,6 +38,7 @@ export class LeaderlessNotifier {
     this.#file = join(options.directory, FILE);
   }
 
+  /** Notifies people of the lack of a leader, or of its end, if that is due. */
   async look(view: ClusterView, verdict: Verdict): Promise<void> {
     this.#hasLeader = view.leader !== undefined;
     if (this.#isBusy) return;
@@ -68,7 +69,7 @@ export class LeaderlessNotifier {
       const heard = `hears ${electors.filter((one) => one.heard).length} of ${electors.length} electors`;
       const seen = `${this.#options.self.name} finds no leader, and ${heard}`;
       const sentence = `${seen}: without a leader no host can be master`;
-      // If it cannot be delivered, the next look tries again.
+      // If the delivery fails, the next sample tries again.
       if ((await this.#send('no-leader', sentence, view)) !== 'delivered') return;
       this.#toldAfter = decisions.at(-1)?.number ?? 0;
       await writeFile(this.#file, `${this.#toldAfter}\n`, { mode: 0o600, flush: true });

@@ -35,8 +35,8 @@ interface Change {
 }
 
 /**
- * The notification for the receivers of all decisions. Each decision has one, and so has each change of the master when
- * it is complete. `events`: all remembered events.
+ * Returns an event's notification for the receivers of all decisions. Undefined unless the event is a decision, or
+ * completes a change of the master. `events`: all remembered events.
  */
 export function noticeOf(
   event: Decision,
@@ -52,7 +52,10 @@ export function noticeOf(
   return failoverNotice(change, sentence, event, cluster);
 }
 
-/** The notification for people: a failover that nobody has ordered, and each turn of a topic. */
+/**
+ * Returns an event's notification for `notify.people`. Undefined unless the event completes an unplanned failover, or
+ * changes the state of the protection, an outage or the archive.
+ */
 export function noticeForPeople(
   event: Decision,
   events: readonly Decision[],
@@ -71,6 +74,9 @@ export function noticeForPeople(
   return failoverNotice(change, sentence, event, cluster);
 }
 
+/**
+ * Builds a notification about an event. Its text is the sentence on one line, after the names of the cluster and group.
+ */
 export function notice(
   kind: Notice['kind'],
   sentence: string,
@@ -104,6 +110,7 @@ function failoverNotice(
   };
 }
 
+/** Returns the change of the master that this event completes, or undefined if there is none. */
 function changeEndedBy(
   { rule, number, at, group }: Decision,
   events: readonly Decision[],

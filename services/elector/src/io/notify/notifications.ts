@@ -20,7 +20,7 @@ const LOOK_EVERY: Duration = 2_000;
 const HANDOVER_MIN: Duration = 5_000;
 const HANDOVER_HEARTBEATS = 15;
 
-/** How long a stopping elector waits for its notifications, and how often it looks. */
+/** How long a stopping elector waits for its notifications, and how often it checks them. */
 const FINISH_MAX: Duration = 2_000;
 const FINISH_EVERY: Duration = 20;
 
@@ -35,6 +35,10 @@ interface NotificationOptions extends Pick<EventNotifierOptions, 'tellOthers' | 
   readonly log: Pick<Log, 'warn'>;
 }
 
+/**
+ * Creates the part of the elector that notifies webhooks and programs of events and of lasting trouble. It is idle
+ * until `configure` is called.
+ */
 export function createNotifications(options: NotificationOptions) {
   const { self, core, clock, changes, feed, heartbeat, log, onFault } = options;
   let notify: Notify | undefined;
@@ -56,7 +60,10 @@ export function createNotifications(options: NotificationOptions) {
     for await (const _change of changes.watch(signal)) events.review();
   }
 
-  /** A look counts for the planned time, not for the real one: a daemon that stood still has seen nothing. */
+  /**
+   * Schedules the next sample of the cluster's state. A sample counts for the planned interval, not for the real one: a
+   * daemon that stood still has seen nothing.
+   */
   function lookLater(after: Duration): void {
     const every = Math.min(LOOK_EVERY, after / 4);
     const look = () => {
@@ -103,7 +110,10 @@ export function createNotifications(options: NotificationOptions) {
         }),
       );
     },
-    /** Lets the charter learn what was sent, so that a restart repeats nothing. */
+    /**
+     * Stops notifying. First waits briefly until the charter has recorded what was sent, so that a restart repeats
+     * nothing.
+     */
     async end(): Promise<void> {
       cancelLook();
       const deadline = clock.now() + FINISH_MAX;

@@ -7,6 +7,7 @@ import { recordedStage } from '../../core/facts/last-recorded.ts';
 import { CHANGE, type EventRule } from '../../core/facts/rule-names.ts';
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 
+/** The events that start planned work. */
 const STARTS: readonly EventRule[] = [
   'promote',
   'elect',
@@ -16,6 +17,7 @@ const STARTS: readonly EventRule[] = [
   CHANGE.stopped,
 ];
 
+/** The events that end planned work. */
 const ENDS: readonly EventRule[] = [
   'counted-out',
   CHANGE.failed,
@@ -29,7 +31,7 @@ const CATCHING_UP = ['accepts-clients', 'has-failover-slots', 'keeps-up', 'repla
 export class PlannedWork {
   #isUnderWay = false;
   #protectedFor: Duration = 0;
-  /** The hosts that had shut down at the last look. They excuse no later trouble. */
+  /** The hosts that had shut down at the last sample. They excuse no later trouble. */
   #shutDown: readonly string[] = [];
   /** The number of the last event that was read. */
   #read = 0;
@@ -60,7 +62,10 @@ export class PlannedWork {
     this.#protectedFor = 0;
   }
 
-  /** A rebooted elector may lead before its host is ready, and knows of the work only from the timeline. */
+  /**
+   * Starts or ends the work according to new events. A rebooted elector may lead before its host is ready, and knows of
+   * the work only from the timeline.
+   */
   #readEvents(events: readonly Decision[]): void {
     for (const [index, { number, rule, subject }] of events.entries()) {
       if (number <= this.#read) continue;

@@ -80,7 +80,10 @@ export class ProtectionJudge {
     this.#name = name;
   }
 
-  /** `elapsed`: the time for which this view counts. */
+  /**
+   * Counts one sample of the cluster, and returns what has lasted long enough to be reported. `elapsed`: the time for
+   * which this view counts. `after`: how long a state must last.
+   */
   look(view: ClusterView, elapsed: Duration, after: Duration): Verdict {
     const { leader, electors, maintenance, decisions } = view;
     const speaks = leader === undefined && electors.find(({ heard }) => heard)?.name === this.#name;
@@ -153,7 +156,10 @@ interface Judged {
   readonly last: Decision | undefined;
 }
 
-/** Without an event a group counts as unprotected, as up, and as having no stuck archive. */
+/**
+ * Returns the event to record if the lasting state differs from the recorded one. Without an event a group counts as
+ * unprotected, as up, and as having no stuck archive.
+ */
 function changeOf({ topic, text, lasting, last }: Judged): Wording | undefined {
   const known = last?.rule ?? (topic === TOPICS.protection ? topic.bad : topic.good);
   return lasting === undefined || topic[lasting] === known
@@ -170,6 +176,7 @@ const STILL = {
   [CHANGE.archiveWorks]: undefined,
 };
 
+/** Returns an event that repeats a topic's state, if the timeline would soon forget the last one. */
 function repetitionOf({ topic, last }: Judged, events: readonly Decision[]): Wording | undefined {
   if (last === undefined) return undefined;
   const later = events.filter(({ kind, number }) => kind === 'change' && number > last.number);
@@ -178,7 +185,10 @@ function repetitionOf({ topic, last }: Judged, events: readonly Decision[]): Wor
   return later.length < REPEAT_AFTER || text === undefined ? undefined : { rule, text };
 }
 
-/** Whether a leader reports the return of the protection after this event, or has done so. */
+/**
+ * Whether the leader will send "protected again" itself, or has done so: a group is recorded as unprotected, or its
+ * protection has changed after the event number `since`.
+ */
 export function leaderReportsReturn(
   { decisions, groups = [] }: ClusterView,
   since: number,

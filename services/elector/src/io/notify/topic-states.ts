@@ -9,7 +9,7 @@ import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { verdictOf } from '../../core/views/verdict.ts';
 
 export interface Standing {
-  /** `unknown`: the last word stays. */
+  /** With `unknown`, the state that was last reported remains. */
   readonly state: 'good' | 'planned' | 'bad' | 'unknown';
   /** The message, if this state lasts. */
   readonly text: string;
@@ -41,7 +41,10 @@ function isBlockedByOutage(view: ClusterView): boolean {
   return view.blocked.length > 0 && view.blocked.every((reason) => shared.includes(reason));
 }
 
-/** `isNew`: the group has never been protected. */
+/**
+ * Returns whether a group is protected by an automatic failover now (`good`), with the text for a notification.
+ * `isNew`: the group has never been protected.
+ */
 export function protectionOf(view: ClusterView, isNew: boolean): Standing {
   const { mainReason, successor = 'another host', master, runners } = view;
   if (isBlockedByOutage(view)) return { state: 'unknown', text: '' };
@@ -62,6 +65,10 @@ export function protectionOf(view: ClusterView, isNew: boolean): Standing {
   };
 }
 
+/**
+ * Returns whether a group's services are up (`good`), down (`bad`) or down on purpose (`planned`), with the text for a
+ * notification. In maintenance the state may be `unknown`.
+ */
 export function outageOf(view: ClusterView): Standing {
   const { maintenance, manual, master, waiting, runners } = view;
   const { state, reason } = verdictOf(view);
@@ -80,7 +87,11 @@ export function outageOf(view: ClusterView): Standing {
   };
 }
 
-/** An old primary may still have files to archive. */
+/**
+ * Returns whether a group's archive for backups works (`good`) or lacks data (`bad`), with the text for a notification.
+ * The state is `unknown` in maintenance, or with neither a master nor a fault. All heard hosts count, since an old
+ * primary may still have files to archive.
+ */
 export function archiveOf(view: ClusterView): Standing {
   const [fault] = view.runners.flatMap(({ name, state, report }) =>
     state === 'disconnected'

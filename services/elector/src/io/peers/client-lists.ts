@@ -6,7 +6,7 @@ import type {
 import type { Client } from '@koi/lib/protocol/client-list';
 import { clientsFromWire, clientsToWire } from '@koi/lib/protocol/wire-clients';
 
-/** The newest list may be that of the runner that asks. */
+/** How many epochs' lists are kept. One is too few: the newest may be that of the runner that asks. */
 const EPOCHS_KEPT = 2;
 
 interface Kept {
@@ -14,7 +14,10 @@ interface Kept {
   readonly clients: readonly Client[];
 }
 
-/** No list is kept of a group that the charter lacks, so that the memory is bounded. */
+/**
+ * Creates the gRPC service in which a master stores its clients' connections, and from which its successor fetches them
+ * to wake these clients. The lists are in memory. To bound it, none is kept for a group that the charter lacks.
+ */
 export function createClientLists(hasGroup: (name: string) => boolean) {
   /** By group, the newest first. */
   const lists = new Map<string, readonly Kept[]>();

@@ -44,6 +44,10 @@ export class PeerInputCheck {
     return { ...input, report: { ...input.report, ...this.#claimOf(input.runner, input.report) } };
   }
 
+  /**
+   * Returns the term and maintenance count to accept from a report. They are capped if the runner raises them too
+   * often.
+   */
   #claimOf(runner: string, { highestTerm, maintenanceChange }: Report): Claim {
     const told = { highestTerm, maintenanceChange };
     const known = this.#known();

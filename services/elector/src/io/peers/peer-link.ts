@@ -24,6 +24,10 @@ export interface PeerLinkOptions extends Dialling {
 
 export type PeerLink = ReturnType<typeof createPeerLink>;
 
+/**
+ * Creates our reconnecting stream to another elector. Once started, it feeds that elector's replies and the stream's
+ * state to the core.
+ */
 export function createPeerLink(options: PeerLinkOptions) {
   const { self, feed, log } = options;
   const { name: peer, address } = options.peer;
@@ -56,7 +60,10 @@ export function createPeerLink(options: PeerLinkOptions) {
   });
 }
 
-/** A grant counts as the vote of the elector that was dialled, so no other elector may answer. */
+/**
+ * Throws unless the first reply is a Welcome from the expected elector. A grant counts as the vote of the elector that
+ * was dialled, so no other elector may answer.
+ */
 function checkWelcome({ message }: ConverseResponse, peer: string, self: Identity): void {
   const welcome = message.case === 'welcome' ? message.value.introduction : undefined;
   if (welcome === undefined) {
@@ -75,7 +82,8 @@ const REPLACEABLE: readonly Body['kind'][] = ['heartbeat', 'coordinator', 'store
 
 /**
  * Returns the key under which a newer message replaces an unsent one. A relayed message replaces only those about the
- * same runner. All others, above all grants and resignations, are sent, or their stream ends (PROTOCOL.md, outboxes).
+ * same runner. Undefined for messages that are never replaced, above all grants and resignations: they are sent, or
+ * their stream ends (PROTOCOL.md, outboxes).
  */
 export function outboxKind(body: Body): string | undefined {
   if ('runner' in body) return `${body.kind} ${body.runner} ${body.group ?? ''}`;

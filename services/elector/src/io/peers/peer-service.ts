@@ -41,6 +41,10 @@ type Stream = ServedStream<ResponseInit>;
 
 export type PeerService = ReturnType<typeof createPeerService>;
 
+/**
+ * Creates the gRPC service that accepts other electors' streams and feeds their messages to the core, with functions to
+ * reply and to end the streams.
+ */
 export function createPeerService(options: PeerServiceOptions) {
   const { self, clock, feed, refusals, electors } = options;
   const callers = new Map<string, Stream>();
@@ -122,7 +126,10 @@ export function createPeerService(options: PeerServiceOptions) {
   };
 }
 
-/** P1: of an elector that is not in our list, other messages only show that it is alive. */
+/**
+ * P1: filters a message from an elector that is not in our list. Returns it unchanged if such an elector may send it,
+ * otherwise an empty heartbeat, which only shows that the sender is alive.
+ */
 export function sayableByUnlisted(message: Message): Message {
   const { body } = message;
   const leads = body.kind === 'heartbeat' && body.leading;
@@ -130,7 +137,7 @@ export function sayableByUnlisted(message: Message): Message {
   return { ...message, body: { kind: 'heartbeat', leading: false, term: 0, round: 0 } };
 }
 
-/** Logs why a stream is refused, if `admit` throws. */
+/** Calls `admit`, and returns its result. If it throws, logs why the caller is refused, and rethrows. */
 export function noteRefusal<Result>(
   refusals: Pick<RefusalLog, 'note'>,
   caller: Caller,
@@ -144,7 +151,10 @@ export function noteRefusal<Result>(
   }
 }
 
-/** Refuses a daemon of another cluster or protocol, and names both values. `who`: as in "runner a". */
+/**
+ * Throws if a daemon belongs to another cluster or speaks an unsupported protocol. The error names both values. `who`:
+ * as in "runner a".
+ */
 export function checkOrigin(
   who: string,
   { cluster, protocol }: { readonly cluster: string; readonly protocol: number },

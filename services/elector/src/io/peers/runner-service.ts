@@ -20,13 +20,17 @@ export type HeardReport = Omit<Extract<Effect, { kind: 'heard' }>, 'kind'>;
 
 export type RunnerAttachments = ReturnType<typeof createRunnerService>;
 
-/** A newer assignment, or a newer note that a report arrived, replaces an unsent one. */
+/**
+ * Creates the gRPC service that accepts runners' streams and feeds their reports to the core, with functions to answer
+ * or refuse a runner. A newer assignment or acknowledgement replaces an unsent one.
+ */
 export function createRunnerService({ self, clock, feed, refusals }: StreamServiceOptions) {
   /** Keyed by runner, group and session: two sessions of one runner are two streams until the core refuses one. */
   const attached = new Map<string, ServedStream<Response>>();
   // A space can separate the parts, because none of them contains one.
   const keyOf = (runner: string, session: string, group = '') => `${runner} ${group} ${session}`;
 
+  /** Checks a runner's Hello, registers its stream, and sends the Welcome. */
   function admit({ message }: AttachRequest, stream: ServedStream<Response>, caller: Caller) {
     if (message.case !== 'hello') throw koiError('REQUEST_INVALID', NO_HELLO);
     const hello = message.value;
@@ -74,7 +78,7 @@ export function createRunnerService({ self, clock, feed, refusals }: StreamServi
 
   return {
     implementation: { attach: serve },
-    /** `group`: absent for the services in no group. */
+    /** Sends an assignment, if the runner's session has a stream. `group` is absent for the services in no group. */
     assign(runner: string, assignment: Assignment, group?: string): void {
       const value = assignmentToWire(assignment);
       const stream = attached.get(keyOf(runner, assignment.session, group));

@@ -42,7 +42,7 @@ import { isChoice } from '../../core/timeline/failovers.ts';
 /** How many names each list of a charter may have: also of runners that were forgotten long ago. */
 export const NAMES_MAX = 4_096;
 
-/** How many events: twice as many as this release remembers. */
+/** How many events a decoded charter may have: twice as many as this release remembers. */
 export const EVENTS_MAX = 2 * (DECISIONS_MAX + CHANGES_MAX);
 
 const names = w.listOf(w.name, NAMES_MAX);
@@ -65,7 +65,7 @@ const eventKind: w.Codec<Kind, EventKind> = {
   fromWire: (kind) => (kind === EventKind.CHANGE ? 'change' : 'decision'),
 };
 
-/** A name that this release does not know passes through unchanged. */
+/** Returns the codec for rule names. A name that this release does not know passes through unchanged. */
 function ruleCodec<Known extends string>(): w.Codec<Known | UnknownRule, string> {
   return {
     toWire: w.text.toWire,
@@ -99,7 +99,7 @@ const details = w.message('event', {
   silence: w.maybe(w.duration),
 });
 
-/** An event from an earlier release has its details only in its text. */
+/** Adds the fields that only some events have. For an event from an earlier release they are parsed from its text. */
 function withDetails(found: Decision, wire: Event): Decision {
   const { lostLease, service, choiceReason, silence } = details.fromWire(wire);
   const { rule, text, subject, epoch } = found;
@@ -196,7 +196,7 @@ function groupsFromWire(wire: readonly WireGroup[]): Charter['groups'] {
   return Object.fromEntries(groups.map(({ name, ...own }) => [name, own]));
 }
 
-/** P3: what counts for grants of which an earlier release wrote down no reach. */
+/** P3: the reach that is assumed for grants that an earlier release has stored without one. */
 const REACH_UNTOLD = grantReachOf(PRESETS.default);
 
 const kept = w.message('record', {

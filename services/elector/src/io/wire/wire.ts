@@ -225,7 +225,10 @@ export function isRequest({ kind }: Body): boolean {
   return Object.hasOwn(ConverseRequestSchema.field, caseOf(kind));
 }
 
-/** Requests and responses have the same form. */
+/**
+ * Converts a message for another elector to protobuf. The result serves as a request or a response, which have the same
+ * form.
+ */
 export function messageToWire({ term, hasCharter, body }: Message, self: Identity) {
   const codec: BodyCodec<Body> = bodies[body.kind];
   // TypeScript cannot see that the name and the value belong together.
@@ -233,17 +236,17 @@ export function messageToWire({ term, hasCharter, body }: Message, self: Identit
   return { term: w.count.toWire(term), hasCharter, message };
 }
 
-/** Reads a message that came in on the other elector's stream. */
+/** Converts another elector's request from protobuf. An unknown kind becomes an empty heartbeat. */
 export function requestFromWire(wire: ConverseRequest): Message {
   return messageFromWire(wire, { kind: 'heartbeat', leading: false, term: 0, round: 0 });
 }
 
-/** Reads a message that came in on our own stream. */
+/** Converts another elector's reply from protobuf. An unknown kind becomes an empty acknowledgement. */
 export function responseFromWire(wire: ConverseResponse): Message {
   return messageFromWire(wire, { kind: 'heard', round: 0, fewer: false });
 }
 
-/** `unknown`: the meaning of a message whose content this release does not know. */
+/** Converts a message from protobuf. `unknown` replaces a body that this release does not know. */
 function messageFromWire(wire: ConverseRequest | ConverseResponse, unknown: Body): Message {
   const { case: name = '', value } = wire.message;
   const kind = name.replace(/[A-Z]/, (start) => `-${start.toLowerCase()}`) as Body['kind'];
