@@ -10,12 +10,14 @@ import { describeConfiguration } from './configuration/configuration-commands.ts
 import { DRY_RUN, REACH, STEPS, USER } from './hosts/setup-options.ts';
 import { describeLeaving } from './leaving/leaving-commands.ts';
 
+/** Runs koi-setup with these command-line arguments, and returns its exit code. */
 export function run(args: readonly string[], terminal: Terminal): Promise<number> {
   return runProgram(describeSetup(terminal), args, terminal, async (...asked) =>
     (await import('./pki/certified-names.ts')).namesFor(...asked),
   );
 }
 
+/** Builds koi-setup's command-line parser, with all commands, options and help texts. */
 export function describeSetup(terminal: Terminal): KoiCommand {
   const program = new KoiCommand('koi-setup')
     .description('Sets up and changes the hosts of a koi cluster, over ssh.')
@@ -65,6 +67,7 @@ Exit codes: 0 READY, 1 BLOCKED or DOWN, 3 no host answers or nobody leads.`)
     .runs(() => import('./commands/show-status.ts'));
 }
 
+/** Registers the commands that add and remove hosts. */
 function addHostChanges(program: KoiCommand): void {
   program
     .command('add-host')
@@ -105,6 +108,7 @@ The command says what else you risk, and asks.`)
     .runs(() => import('./commands/continue-without.ts'));
 }
 
+/** Registers the commands for routine work on a running cluster. */
 function addChores(program: KoiCommand): void {
   program
     .command('fetch-services')
@@ -192,7 +196,7 @@ keeps the old data until you type the command with --finish or --go-back.`)
     .runs(() => import('./commands/upgrade-postgresql.ts'));
 }
 
-/** The steps that the other commands let a host take on its own files. */
+/** Registers the hidden commands, which the other commands run on a host to read or change that host's files. */
 function addOwnHost(program: KoiCommand): void {
   const hidden = (name: string) => program.command(name, { hidden: true });
   const config = () => import('./own-host/config-rewrite.ts');

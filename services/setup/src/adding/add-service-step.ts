@@ -26,6 +26,7 @@ import { checkService, placeService } from './service-placing.ts';
 /** The exit code of pg_ctlcluster for a server that does not run. */
 const NOT_RUNNING = 2;
 
+/** Stops one of Debian's PostgreSQL clusters, such as `17/main`, and prevents its start at boot. */
 async function stopCluster(cluster: string): Promise<void> {
   const file = `/etc/postgresql/${cluster}/start.conf`;
   const found = readGuarded(file);
@@ -34,7 +35,7 @@ async function stopCluster(cluster: string): Promise<void> {
   if (!succeeded && code !== NOT_RUNNING) throw refused(errors);
 }
 
-/** Does the work, and returns the answer for the command that has asked. */
+/** Carries out the request on this host. Returns the text to print for the caller, or undefined if there is none. */
 async function serve(session: CommandRun, request: AddingRequest): Promise<string | undefined> {
   const { name, runner } = await readConfig(session);
   const services = runner.servicesDirectory;
@@ -96,9 +97,10 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
   }
 }
 
+/** Runs the hidden command `add-service-step`: carries out one JSON request on this host, and prints its answer. */
 export const run: Run = async (session, [json = '']) => {
   const request = parseMessage(AddingRequest, json, 'the request', misused);
-  // A package manager that is interrupted leaves more work than one that ends.
+  // Continue if the terminal closes: an interrupted package manager leaves more work than one that finishes.
   outlastTerminal();
   const answer = await serve(session, request);
   if (answer !== undefined) session.terminal.out(`${answer}\n`);

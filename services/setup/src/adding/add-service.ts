@@ -22,14 +22,18 @@ export interface AddingOptions extends SurveyOptions, Pick<Wish, 'name' | 'group
   readonly yes?: boolean;
 }
 
-/** Takes steps that change nothing, also after one has failed. */
+/** Runs steps that change nothing. It records each failure in `obstacles`, and continues with the next step. */
 type Trial = (steps: readonly AddingStep[], obstacles: Obstacles) => Promise<void>;
 
+/** Whether the database server is installed on the host. Always true if the service is not a database. */
 function hasServer({ database }: AddingPlan, { name }: { readonly name: string }): boolean {
   return !database?.serverless.some((host) => host.name === name);
 }
 
-/** In maintenance nothing restarts, and people read these sentences first. */
+/**
+ * Checks that the first primary's server would restart with its present configuration files, and records mistakes as
+ * obstacles. In maintenance nothing restarts, so the mistakes only become remarks of the returned plan.
+ */
 async function withOwnTrial(
   executor: AddingExecutor,
   plan: AddingPlan,
@@ -47,7 +51,10 @@ async function withOwnTrial(
   return plan;
 }
 
-/** A standby is compared with the primary when both have a server. It may then need the packages of extensions. */
+/**
+ * Compares each new standby with the primary if both have a server. Returns the plan with additional steps that install
+ * missing packages, such as extensions. Other missing things become obstacles.
+ */
 async function withComparison(
   executor: AddingExecutor,
   plan: AddingPlan,
@@ -67,10 +74,10 @@ async function withComparison(
       ...(obstacles.try(() => installSteps(standby, verdict.packages), standby) ?? []),
     );
     if (verdict.lacking.length > 0) lacks.set(standby, verdict.lacking);
-    // Otherwise the step prints them.
+    // In a real run, the step `configure-standby` prints these notes.
     if (isDryRun && !keepsFiles) remarks.push(...verdict.notes);
   }
-  // After the packages, the next round shows what is left.
+  // If packages are installed first, the next round shows what is still missing.
   const installs = preparation.length > 0 && obstacles.areNone;
   for (const [standby, lacking] of lacks) {
     if (!installs)
@@ -110,6 +117,7 @@ async function planRound(
   );
 }
 
+/** Prints where the new service runs, whether koi is READY, and how clients connect. */
 async function printResult(
   executor: AddingExecutor,
   session: CommandRun,
@@ -142,7 +150,10 @@ async function printResult(
   printAnswer(session, answer, page, 0);
 }
 
-/** Each round's survey would name the cluster again. */
+/**
+ * Returns a session that prints each text on standard error only once. Otherwise each round's survey would name the
+ * cluster again.
+ */
 function withoutRepeatedNotices(session: CommandRun): CommandRun {
   const printed = new Set<string>();
   const err = (text: string) => {
@@ -152,11 +163,18 @@ function withoutRepeatedNotices(session: CommandRun): CommandRun {
   return { ...session, terminal: { ...session.terminal, err } };
 }
 
-/** A database grows between the rounds, and that is no news. */
+/**
+ * Removes sizes and key counts from a remark, so that it is not repeated just because a database has grown between
+ * rounds.
+ */
 function withoutSizes(text: string): string {
   return text.replaceAll(/[\d.]+ (\w?i?B|keys)\b/g, '');
 }
 
+/**
+ * Returns the handler of `add-service` for an executor. It surveys the hosts and installs what is missing, in rounds,
+ * and then configures, checks and starts the service.
+ */
 export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
   return async (session, [agent = '', ...words], options) => {
     const { name, group, priority, keepConfig = false, dryRun } = options;
@@ -178,7 +196,7 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
     };
     const surveying = withoutRepeatedNotices(session);
     const told = new Set<string>();
-    // Each round installs something, and shows more: the server's package, its cluster, the extensions.
+    // Each round installs something, and reveals the next need: the server's package, its cluster, the extensions.
     for (;;) {
       const seen = await surveyForService(executor, surveying, wish, options);
       const plan = await planRound(executor, seen, keepConfig, trial);
@@ -220,5 +238,6 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
   };
 }
 
+/** Runs `koi-setup add-service` over ssh: adds a service to all hosts, and waits until it is protected. */
 export const run: Run<AddingOptions> = (session, args, options) =>
   addServiceOn(sshWith(options))(session, args, options);

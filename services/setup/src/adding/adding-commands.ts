@@ -4,7 +4,7 @@ import type { KoiCommand } from '@koi/lib/terminal/koi-command';
 import { InvalidArgumentError } from 'commander';
 import { STEPS } from '../hosts/setup-options.ts';
 
-/** A leading number would be read as the priority. */
+/** Validates a service name. It must not start like `10-`, which would be read as the priority. */
 function readName(text: string): string {
   if (/^\w[\w@-]{0,63}$/.test(text) && !/^\d{1,2}-/.test(text)) return text;
   throw new InvalidArgumentError('must be letters, digits, - and _, without a priority before it');
@@ -20,6 +20,7 @@ function readPriority(text: string): number {
   throw new InvalidArgumentError('must be a number from 0 to 99');
 }
 
+/** Registers `add-service` and its hidden helper command with the command-line parser. */
 export function describeAdding(program: KoiCommand): void {
   program
     .command('add-service')

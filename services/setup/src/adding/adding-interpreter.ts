@@ -1,4 +1,4 @@
-// Takes the steps of adding-work.ts on an executor: it passes actions on, and has the answers to waits judged.
+// Runs the steps of adding-work.ts on an executor: it executes actions, and polls the cluster for waits.
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -21,9 +21,10 @@ import {
   requestOf,
 } from './adding-work.ts';
 
-/** How long a wait continues while no host works at it. */
+/** How long a wait continues while no host reports progress. */
 const IDLE_MAX: Duration = 300_000;
 
+/** Returns the shell command of an action, as --dry-run prints it. */
 function commandOf(action: AddingAction): string {
   switch (action.kind) {
     case 'request':
@@ -62,7 +63,10 @@ function isWait(work: AddingAction | AddingWait): work is AddingWait {
   return work.kind.startsWith('await-');
 }
 
-/** `idleMax`: from --timeout. */
+/**
+ * Returns the interpreter that runs the steps of `add-service` on the executor. A wait fails after `idleMax` (from
+ * --timeout) without progress.
+ */
 export function addingInterpreter(
   executor: AddingExecutor,
   idleMax = IDLE_MAX,

@@ -38,7 +38,7 @@ import { unitRecipe } from './unit-recipe.ts';
 const COPY_MAX: Duration = 7 * 86_400_000;
 const READY_MAX: Duration = 120_000;
 
-/** Fewer electors cannot replace one of them. */
+/** The number of electors that a failover needs. With fewer, the loss of one leaves no majority. */
 const ELECTORS_MIN = 3;
 
 const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacles) => Recipe>> = {
@@ -50,28 +50,36 @@ const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacl
 
 export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice' | 'losses' | 'database'> {
   readonly remarks: readonly string[];
-  /** After these steps the hosts are asked again, and `steps` may change. */
+  /** Steps that install or create what is missing. Afterwards the hosts are surveyed again, and the plan may change. */
   readonly preparation: readonly AddingStep[];
   /** The hosts whose configuration and packages are compared with the primary's. */
   readonly standbys: readonly (NewStandby & { readonly standby: Target })[];
-  /** The first host's own files, if its server has data. It may run with earlier ones, and has to start again. */
+  /**
+   * The first host, if its server has data. Its configuration files are checked, since they may have changed since the
+   * server's start, and koi has to restart it.
+   */
   readonly restarted: FirstPrimary | undefined;
-  /** The following parts come in this order. The first one and the checks change nothing. */
+  /** This list of steps and the following three run in this order. `portTrial` and `checks` change nothing. */
   readonly portTrial: readonly AddingStep[];
   readonly configuration: readonly AddingStep[];
   readonly checks: readonly { readonly host: Target; readonly step: AddingStep }[];
   readonly start: readonly AddingStep[];
 }
 
+/** The survey, together with the decisions from which the steps are built. */
 interface Work extends AddingSurvey {
   readonly recipe: Recipe;
+  /** The host on which the service starts first. */
   readonly first: Target;
+  /** The hosts that do not have the service yet. */
   readonly newcomers: readonly Target[];
   readonly settings: Written;
   readonly service: NewService;
 }
 
-/** A local agent may have a first host, as koi's databases do. */
+/**
+ * Returns the recipe for an agent that has no special one. A local agent may have a first host, as koi's databases do.
+ */
 function usualRecipe(situation: Situation): Recipe {
   const { draft, targets, promoted, usual } = situation;
   const preparation = newcomersOf(situation).flatMap((host) => installSteps(host));
@@ -81,6 +89,7 @@ function usualRecipe(situation: Situation): Recipe {
   return { preparation, first, found: { 'first-host': first.name } };
 }
 
+/** Returns the recipe for the service's agent. Throws all obstacles if there can be none. */
 function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
   const { name } = situation.draft.agent;
   for (const host of newcomersOf(situation)) {
@@ -88,7 +97,7 @@ function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
     if (obstacle !== undefined) obstacles.add(refused(`on ${host.name}: ${obstacle}`), host);
   }
   const kind = DATABASE_KINDS[name];
-  // Such a host may be the one with the data.
+  // A host with an obstacle may be the one with the data.
   if (kind !== undefined) obstacles.requireNone();
   const recipe = obstacles.try(() =>
     kind === undefined
@@ -99,6 +108,7 @@ function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
   return recipe;
 }
 
+/** Throws if the new service could not be promoted on its first host. */
 function requireStart({ draft, cluster, first, newcomers }: Work): void {
   const group = groupOf(cluster, draft.group);
   if (newcomers.length === 0) return;
@@ -122,6 +132,7 @@ function requireStart({ draft, cluster, first, newcomers }: Work): void {
     throw refused(`${first.name} has to be the first master, but is passive or a read replica`);
 }
 
+/** Returns the steps that copy a local agent to the hosts that lack it. Throws if a host lacks a shipped agent. */
 function agentSteps({ draft: { agent }, targets, newcomers }: Work): readonly AddingStep[] {
   const from = targets.find(({ hasAgent }) => hasAgent);
   return newcomers
@@ -138,7 +149,10 @@ function agentSteps({ draft: { agent }, targets, newcomers }: Work): readonly Ad
     });
 }
 
-/** A password is made only if no host has one, so a command that continues makes no second one. */
+/**
+ * Returns the steps that give all hosts the same password file. A password is generated only if no host has one, so a
+ * repeated command keeps it. Throws if the hosts have different ones.
+ */
 function passwordSteps(file: string, work: Work): readonly AddingStep[] {
   const { draft, targets, newcomers, first, settings } = work;
   if (newcomers.length === 0) return [];
@@ -165,7 +179,10 @@ function passwordSteps(file: string, work: Work): readonly AddingStep[] {
   ];
 }
 
-/** Once a host has the service, a trial could take the port from its server. */
+/**
+ * Returns the step that tests the database's port between the hosts. It is omitted once a host has the service, since
+ * the test could take the port from its server.
+ */
 function portSteps({ recipe: { database }, targets, draft }: Work): readonly AddingStep[] {
   const hosts = targets.filter(({ address }) => address !== '');
   if (database === undefined || draft.existing !== undefined || hosts.length < 2) return [];
@@ -181,6 +198,7 @@ function portSteps({ recipe: { database }, targets, draft }: Work): readonly Add
   ];
 }
 
+/** Returns the new standbys of a database. Those that keep their data also keep their configuration files. */
 function standbysOf(work: Work, keepsFiles: boolean): AddingPlan['standbys'] {
   const { recipe, first, newcomers, draft, service } = work;
   const { keepers } = recipe.database ?? {};
@@ -196,11 +214,13 @@ function standbysOf(work: Work, keepsFiles: boolean): AddingPlan['standbys'] {
     }));
 }
 
+/** Returns the first host if koi will restart its server with existing data, otherwise undefined. */
 function restartedOf({ recipe, first, draft, service }: Work): FirstPrimary | undefined {
   if (!recipe.database?.keepers.includes(first)) return undefined;
   return { primary: first, service: draft.name, serviceText: service.text };
 }
 
+/** Returns the unconfigured hosts of `Recipe.blank`, each with the host whose configuration it gets. */
 function blankHostsOf(
   { recipe, draft, service }: Work,
   keepsFiles: boolean,
@@ -211,11 +231,12 @@ function blankHostsOf(
   return hosts.map((standby) => ({ ...about, standby }));
 }
 
+/** Chooses whether a host's check includes the agent's dry run, and how strictly its result is judged. */
 function dataCheckOn(host: Target, { recipe, draft, maintenance }: Work): DataCheck {
   if (recipe.tried?.includes(host)) return 'accepted';
   if (recipe.database === undefined || DATABASE_KINDS[draft.agent.name]?.startsOnMaster)
     return 'unasked';
-  // People then read the answer before anything starts, and the old manager may still run.
+  // The user then reads the result before anything starts, and the old cluster manager may still run.
   if (maintenance || host.inventory.manager !== undefined) return 'shown';
   if (recipe.database.latecomers.includes(host)) return 'unasked';
   return recipe.database.keepers.includes(host) ? 'kept' : 'accepted';
@@ -231,6 +252,7 @@ function checkStep(host: Target, work: Work): AddingStep {
   return requestStep(host, request, `checks the service on ${host.name}`);
 }
 
+/** Returns the data checks of those standbys that can be checked only once koi runs the first host's server. */
 function lateCheckSteps(work: Work): readonly AddingStep[] {
   const { recipe, first } = work;
   return (recipe.database?.latecomers ?? []).map((host) => {
@@ -239,7 +261,10 @@ function lateCheckSteps(work: Work): readonly AddingStep[] {
   });
 }
 
-/** Otherwise koi would warn that these hosts lack a service. */
+/**
+ * Returns the steps that list the service in `runner.differs` on hosts that do not get it. Otherwise koi would warn
+ * that they lack a service.
+ */
 function sparingSteps({ spared, draft, via }: Work): readonly AddingStep[] {
   return spared.flatMap((host): readonly AddingStep[] => {
     const { name, config } = host;
@@ -252,6 +277,7 @@ function sparingSteps({ spared, draft, via }: Work): readonly AddingStep[] {
   });
 }
 
+/** Returns the steps that install the service on a host, make its runner read it, and clear an earlier failure. */
 function startSteps(host: Target, { service, via, cluster, draft }: Work): readonly AddingStep[] {
   const { name, hasService } = host;
   const { group } = draft;
@@ -265,13 +291,20 @@ function startSteps(host: Target, { service, via, cluster, draft }: Work): reado
   ];
 }
 
-/** Why koi cannot become READY with these hosts. Undefined: it can. */
+/**
+ * Returns why these hosts can never provide a failover (too few electors or possible masters), or undefined if they
+ * can.
+ */
 export function whyNoFailover({ targets, draft, cluster }: AddingSurvey): string | undefined {
   if (cluster.electors.length < ELECTORS_MIN) return 'fewer than three hosts vote';
   const eligible = targets.filter((host) => canBeMaster(host, draft));
   return eligible.length < 2 ? 'no second host can take over' : undefined;
 }
 
+/**
+ * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. In
+ * maintenance they only install it.
+ */
 function liveSteps(work: Work): readonly AddingStep[] {
   const { draft, via, first, targets, newcomers, cluster, promoted, maintenance } = work;
   const { name: service, group } = draft;
@@ -321,6 +354,7 @@ function liveSteps(work: Work): readonly AddingStep[] {
   ];
 }
 
+/** Returns the lines that show the new koi-service.yaml to the user. */
 function fileRemarks({ service, first, draft, newcomers }: Work): readonly string[] {
   if (newcomers.length === 0) return [`all hosts have ${draft.name} already`];
   const file = join(first.config.runner.servicesDirectory, service.path, SERVICE_FILE);
@@ -328,7 +362,10 @@ function fileRemarks({ service, first, draft, newcomers }: Work): readonly strin
   return [`${file} for ${namesOf(newcomers)}:`, ...lines.map((line) => `  ${line}`)];
 }
 
-/** The plan is safe only if it has added no obstacles. Throws if they leave no plan at all. */
+/**
+ * Builds the plan of `add-service` from the survey, and records reasons to refuse in `obstacles`. The plan is safe only
+ * if there are none. Throws if they allow no plan at all. `keepsFiles`: new standbys keep their own configuration.
+ */
 export function planService(
   seen: AddingSurvey,
   keepsFiles: boolean,

@@ -36,7 +36,7 @@ export interface AddingSurvey extends Situation {
   readonly keyDoubts: readonly string[];
 }
 
-/** The hosts that run services. A silent one may have the data, so all have to answer. */
+/** Returns the hosts that run services. Throws if one does not answer, since it may have the data. */
 function runnersOf({ members, absent }: Survey, cluster: Cluster): readonly Member[] {
   const isKnown = (name: string) => cluster.runners.some((one) => one.name === name);
   for (const [name, why] of absent) {
@@ -56,14 +56,17 @@ function runnersOf({ members, absent }: Survey, cluster: Cluster): readonly Memb
   return runners;
 }
 
-/** A host that was added with --without is for applications, and gets only their pooler. */
+/**
+ * Whether a host gets the new service. A host that was added with --without is for applications, and gets only their
+ * pooler.
+ */
 function getsService({ config: { runner } }: Member, { name, agent }: Draft): boolean {
   if (runner.mode !== 'passive') return !runner.differs.includes(name);
   const lacked = runner.differs.filter((entry) => !entry.includes('.'));
   return !lacked.includes(name) && (lacked.length === 0 || agent.name === 'pgbouncer');
 }
 
-/** People may leave out the domain of a host. */
+/** Completes short host names in the SETTING=VALUE words, since users may leave out the domain. */
 function withFullNames(words: readonly string[], names: readonly string[]): readonly string[] {
   return words.map((word) => {
     const [, key, value = ''] = /^(first-host|(?:read|delayed)-replicas?)=(.*)$/.exec(word) ?? [];
@@ -81,10 +84,14 @@ function questionFor({ agent, settings, others }: Draft): InventoryQuestion {
   };
 }
 
+/** Returns the absolute paths of the password files that the service's settings name. */
 export function passwordFilesOf({ agent, settings }: Pick<Draft, 'agent' | 'settings'>) {
   return agent.passwords.map((name) => textIn(settings, name)).filter((one) => one.startsWith('/'));
 }
 
+/**
+ * Whether a host may be the service's master: it is not passive, and not listed as a read replica or a delayed replica.
+ */
 export function canBeMaster(
   { name, config }: Member,
   { settings }: Pick<Draft, 'settings'>,
@@ -93,10 +100,18 @@ export function canBeMaster(
   return config.runner.mode !== 'passive' && !replicas.includes(name);
 }
 
+/**
+ * Returns the cluster's view of the group of services with this name, or undefined if there is none. The empty name
+ * selects the services in no group.
+ */
 export function groupOf(cluster: Cluster, name: string) {
   return groupsIn(cluster).find(({ group }) => group === name);
 }
 
+/**
+ * Returns the default first master (`usual`), and the host on which the service is promoted already, if any. Throws if
+ * no host can be master.
+ */
 function mastersAmong(targets: readonly Target[], cluster: Cluster, draft: Draft) {
   const { master, runners = [] } = groupOf(cluster, draft.group) ?? {};
   const eligible = targets.filter((host) => canBeMaster(host, draft));
@@ -118,13 +133,17 @@ function mastersAmong(targets: readonly Target[], cluster: Cluster, draft: Draft
   return { usual, promoted: isPromoted ? promoted : undefined };
 }
 
+/** Throws if `first-host` of a new service names none of its hosts. */
 function requireFirstHost(hosts: readonly Member[], { settings, existing }: Draft): void {
   const named = textIn(settings, 'first-host');
   if (named === '' || existing !== undefined || hosts.some(({ name }) => name === named)) return;
   throw refused(`first-host: ${named} is none of the hosts for this service: ${namesOf(hosts)}`);
 }
 
-/** A database that cannot be asked is no reason to refuse an address: the check `has-listener` remains. */
+/**
+ * For a virtual address, returns the database servers of its group, and a remark for each that could not be asked. Such
+ * a server is no reason to refuse the address: the check `has-listener` remains.
+ */
 async function listenersFor(executor: AddingExecutor, hosts: readonly Member[], draft: Draft) {
   const listeners: Listener[] = [];
   const unasked: string[] = [];
@@ -153,7 +172,10 @@ async function listenersFor(executor: AddingExecutor, hosts: readonly Member[], 
   return { listeners, unasked };
 }
 
-/** Witnesses count too: a leader of an earlier release does not know that a master may lack a contained service. */
+/**
+ * Returns why hosts may not understand `failed.restarts` and `failed.failover`. Witnesses count too: a leader of an
+ * earlier release does not know that a master may lack a contained service.
+ */
 async function keyDoubtsIn(
   { members, absent }: Survey,
   catalogOn: (host: Member) => Catalog | Promise<Catalog>,
@@ -170,6 +192,10 @@ async function keyDoubtsIn(
   return [...(await Promise.all(doubts)).flat(), ...absent.values()];
 }
 
+/**
+ * Collects what the plan of `add-service` needs: the cluster's state, a draft of the service, and each host's
+ * inventory. Changes no host. Throws if nobody leads, or a host that runs services does not answer.
+ */
 export async function surveyForService(
   executor: AddingExecutor,
   session: CommandRun,

@@ -1,4 +1,4 @@
-// Judges the waits of `add-service` by the leader's view.
+// Decides from the leader's view whether a wait of `add-service` is over.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
@@ -10,22 +10,23 @@ import { whyNotReady } from '../hosts/host-readiness.ts';
 import { groupOf } from './adding-survey.ts';
 import type { AddingWait } from './adding-work.ts';
 
-/** Until then the leader's view may be from before the last step. */
+/** The time after a step for which the leader's view may still be from before that step. */
 const VIEW_AGE_MAX: Duration = 5_000;
 
-/** Until then a check may be about the server from before its restart. */
+/** The time for which a check may still describe the server from before its restart. */
 const CHECK_AGE_MAX: Duration = 15_000;
 
-/** A group has found its master by then, even after an election. */
+/** The time within which a group finds its master, even after an election. */
 const ELECTION_MAX: Duration = 30_000;
 
 const WORKING: readonly ServiceState[] = [ServiceState.STARTING, ServiceState.PROMOTING];
 
 type Group = ReturnType<typeof groupOf>;
 
+/** The reason why a wait continues. */
 export interface Delay {
   readonly missing: string;
-  /** Whether a host works at it, such as by a copy. */
+  /** Whether a host is making progress, for example by copying data. */
   readonly isBusy?: boolean;
 }
 
@@ -34,7 +35,7 @@ function serviceOn(group: Group, host: string, service: string): Service | undef
   return runner?.services.find(({ name }) => name === service);
 }
 
-/** Why a service has failed on a host. Undefined: it has not, or it works again. */
+/** Returns why a service has failed on a host, or undefined if it has not failed or works again. */
 export function failureOn(group: Group, host: string, service: string): string | undefined {
   const found = serviceOn(group, host, service);
   if (found !== undefined && staysDown(found)) return outageOf(found);
@@ -57,7 +58,10 @@ function requireNoFailure(group: Group, { names, service }: AddingWait): void {
   }
 }
 
-/** A server reads its addresses only at its start, so no wait mends this check of a virtual address. */
+/**
+ * Throws if the check `has-listener` of a virtual address fails. Waiting would not help: a server reads its addresses
+ * only at its start.
+ */
 function requireListener(group: Group): void {
   const faults = (group?.runners ?? []).flatMap(({ name: host, services }) =>
     services
@@ -69,6 +73,7 @@ function requireListener(group: Group): void {
     throw refused(faults.join('\n'), 'the service is in place, and koi is READY after that');
 }
 
+/** Returns a line with the progress that the service reports on a host, or no line. */
 function progressOn(group: Group, host: string, service: string): readonly string[] {
   const { progress } = serviceOn(group, host, service) ?? {};
   if (progress === undefined) return [];
@@ -80,7 +85,10 @@ function progressOn(group: Group, host: string, service: string): readonly strin
   return [`${host} ${text}: ${part}`];
 }
 
-/** An agent repeats a copy that has failed, and reports its pauses as progress. */
+/**
+ * Returns the delay for a host whose copy of the data has failed, otherwise undefined. The progress would hide this: an
+ * agent repeats a failed copy, and reports its pauses as progress.
+ */
 function failedCopyOn(group: Group, host: string, service: string): Delay | undefined {
   const check = serviceOn(group, host, service)?.checks.find(
     ({ name, result }) => name === 'repair' && result === CheckResult.FAILED,
@@ -88,6 +96,7 @@ function failedCopyOn(group: Group, host: string, service: string): Delay | unde
   return check && { missing: `${host} has no copy of the data yet: ${check.text}` };
 }
 
+/** Returns why the service has not passed its probation on a host, or undefined if it has. */
 function whyUnproved(group: Group, host: string, service: string): Delay | undefined {
   const found = serviceOn(group, host, service);
   if (found === undefined) return { missing: `${host} has not read ${service} yet` };
@@ -95,6 +104,10 @@ function whyUnproved(group: Group, host: string, service: string): Delay | undef
   return { missing: `${service} starts on ${host}`, isBusy: WORKING.includes(found.state) };
 }
 
+/**
+ * Returns why the service does not work on a master yet, or undefined if it does. Throws if a host without the service
+ * has become master.
+ */
 function whyUnpromoted(group: Group, wait: AddingWait, waited: Duration): Delay | undefined {
   const {
     service,
@@ -112,7 +125,7 @@ function whyUnpromoted(group: Group, wait: AddingWait, waited: Duration): Delay 
     );
   }
   const unproved = whyUnproved(group, first, service);
-  // The leader may wait for people, as after a boot of the master in maintenance.
+  // The leader may wait for an administrator, as after a boot of the master in maintenance.
   if (group?.waiting && !unproved?.isBusy) return { missing: group.waiting };
   return unproved ?? { missing: `${service} is not promoted yet` };
 }
@@ -136,6 +149,7 @@ function whyHostsUnready(cluster: Cluster, { group: name, service, names }: Addi
   return unproved ?? (missing === undefined ? undefined : { missing });
 }
 
+/** Returns why the service is not protected by a failover yet, or undefined if it is. */
 function whyBlocked(group: Group, { service }: AddingWait): Delay | undefined {
   if (!group?.master) return { missing: group?.waiting || 'nobody is master' };
   if (group.blocked.length > 0) return { missing: group.blocked.join('; ') };
@@ -146,7 +160,10 @@ function whyBlocked(group: Group, { service }: AddingWait): Delay | undefined {
   return isAlone ? { missing: `no standby of ${service} is in sync yet` } : undefined;
 }
 
-/** What is still missing, or undefined. Throws if it will not come without people. */
+/**
+ * Returns why a wait of `add-service` has to continue, or undefined if it is over. Throws if only an administrator
+ * could end it. `waited`: the time since its start.
+ */
 export function delayOf(
   wait: AddingWait,
   cluster: Cluster | undefined,

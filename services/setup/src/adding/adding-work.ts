@@ -32,7 +32,7 @@ export type AddingAction =
   | Of<'together', { requests: readonly HostRequest[] }>
   | Of<'configure-standby', { standby: NewStandby }>;
 
-/** They are judged by the leader's view, for which `host` is asked. `names`: the hosts that have the service. */
+/** A wait for a state in the leader's view, which is fetched from `host`. `names`: the hosts that have the service. */
 export type AddingWait = Of<
   'await-promotion' | 'await-hosts' | 'await-ready',
   { host: Host; service: string; group: string; names: Names }
@@ -40,11 +40,15 @@ export type AddingWait = Of<
 
 export type AddingStep = StepOf<AddingAction | AddingWait>;
 
+/** The host that becomes the first primary, with the service that it gets. */
 export type FirstPrimary = Pick<NewStandby, 'primary' | 'service' | 'serviceText'>;
 
 export type AddingExecutor = Requester & Pick<Executor, 'act'>;
 
-/** A package manager that is interrupted leaves more work than one that ends. */
+/**
+ * Builds the call of `add-service-step` for a request, under the host's lock. An installation has no time limit and
+ * ignores Ctrl-C: an interrupted package manager leaves more work than one that finishes.
+ */
 export function requestOf({ host, request: body }: HostRequest): Request {
   return {
     host,
@@ -55,10 +59,12 @@ export function requestOf({ host, request: body }: HostRequest): Request {
   };
 }
 
+/** Asks a host for its agents and its installed services, and for the settings of `agent`. */
 export function askCatalog(executor: Requester, host: Host, agent: string): Promise<Catalog> {
   return answerTo(executor, requestOf({ host, request: { kind: 'catalog', agent } }), Catalog);
 }
 
+/** Asks a host what it has for a new service: servers, data, password files, used ports and missing packages. */
 export function askInventory(
   executor: Requester,
   host: Host,
@@ -67,7 +73,10 @@ export function askInventory(
   return answerTo(executor, requestOf({ host, request }), Inventory);
 }
 
-/** Why its server would not start with its present files. */
+/**
+ * Checks the first primary's configuration files. Returns the reasons why its server would not start with them, or an
+ * empty list.
+ */
 export async function tryPrimary(executor: Requester, first: FirstPrimary): Promise<Names> {
   // As a new standby, the host does not have the service yet.
   const { obstacles } = await compareOn(executor, {
@@ -78,6 +87,7 @@ export async function tryPrimary(executor: Requester, first: FirstPrimary): Prom
   return about(first.primary, obstacles);
 }
 
+/** Returns the step that sends one `add-service-step` request to a host. */
 export function requestStep(host: Host, request: AddingRequest, title: string): AddingStep {
   return { kind: 'request', host, request, title };
 }

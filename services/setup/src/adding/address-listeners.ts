@@ -8,12 +8,14 @@ import { DATABASE_KINDS, type DatabaseKind } from './database-kinds.ts';
 import type { Draft } from './service-draft.ts';
 import { ADDRESS_AGENTS } from './start-order.ts';
 
+/** A database server on one host, which clients may need to reach at a virtual address. */
 export interface Listener {
   readonly host: string;
   readonly kind: DatabaseKind;
   readonly server: FoundServer;
 }
 
+/** Returns the address without its prefix length: `192.0.2.10` for `192.0.2.10/32`. */
 export function withoutPrefix(network: string): string {
   return network.replace(/\/.*/, '');
 }
@@ -23,12 +25,15 @@ function listensOn({ server: { bind = ['*'] } }: Listener, address: string): boo
   return bind.some((one) => fitting.includes(one.replace(/^-/, '')));
 }
 
-/** Such a name may be that of the virtual address. */
+/** Whether the server binds to a host name other than localhost. That name may resolve to the virtual address. */
 function hasHostName({ server: { bind = [] } }: Listener): boolean {
   return bind.some((one) => isIP(one) === 0 && one !== 'localhost' && /[a-z]/i.test(one));
 }
 
-/** A sentence with the edit for each server that misses one of the addresses. */
+/**
+ * Returns a sentence for each server that does not listen on all of the addresses, with the configuration line to
+ * write.
+ */
 export function editsFor(
   listeners: readonly Listener[],
   addresses: readonly string[],
@@ -41,6 +46,9 @@ export function editsFor(
     });
 }
 
+/**
+ * Returns the advice to make these configuration edits and then type `koi-admin restart`. Empty if there are no edits.
+ */
 export function restartAdvice(edits: readonly string[], { group }: Draft): readonly string[] {
   if (edits.length === 0) return [];
   return [

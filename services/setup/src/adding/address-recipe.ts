@@ -31,7 +31,10 @@ function describeInterfaces(host: Target): string {
   return `${host.name} has ${all.join(', ')}`;
 }
 
-/** The interface on which every host is in the network of an address. */
+/**
+ * Returns the interface on which every host is in the network of the address. Throws unless it has the same name on
+ * all.
+ */
 function findInterface(targets: readonly Target[], address: string): string {
   const names = targets.map(
     (host) => interfacesOf(host).find(([, all]) => all.some((one) => contains(one, address)))?.[0],
@@ -57,7 +60,10 @@ function requireUnused(host: Target, addresses: readonly string[]): void {
   );
 }
 
-/** koi-setup would otherwise make up a password, as it does for a database. */
+/**
+ * Throws if the provider's `environment-file` is missing on all hosts. koi-setup would otherwise generate a password
+ * for it, as it does for a database.
+ */
 function requireCredentials({ draft: { settings }, targets }: Situation): void {
   const file = textIn(settings, 'environment-file');
   if (file === '' || targets.some(({ inventory }) => file in inventory.passwords)) return;
@@ -67,13 +73,20 @@ function requireCredentials({ draft: { settings }, targets }: Situation): void {
   );
 }
 
-/** BIRD announces the network of each address on its interface. */
+/**
+ * Throws unless each address is a /32 or /128, because BIRD announces the whole network of each address on its
+ * interface.
+ */
 function requireSingleAddresses(networks: readonly string[]): void {
   const wide = networks.find((one) => !one.endsWith(isIPv4(withoutPrefix(one)) ? '/32' : '/128'));
   if (wide !== undefined)
     throw refused(`${wide} would announce a whole network`, 'write /32, or /128 for IPv6');
 }
 
+/**
+ * Returns the part of the `add-service` plan that is specific to a virtual address: its interface, packages and advice.
+ * Records obstacles, such as an address that a host already has.
+ */
 export function addressRecipe(situation: Situation, obstacles: Obstacles): Recipe {
   const { draft, listeners, unasked } = situation;
   const { agent, settings } = draft;

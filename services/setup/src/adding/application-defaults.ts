@@ -14,6 +14,7 @@ function failedIn(written: Written): Partial<typeof USUAL_KEYS> {
   return Object(written['failed']);
 }
 
+/** Whether the settings have `failed.restarts` or `failed.failover`. */
 function hasKeys(written: Written): boolean {
   return Object.keys(USUAL_KEYS).some((key) => key in failedIn(written));
 }
@@ -24,14 +25,18 @@ function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
   return { own, ...rolesIn([own, ...others.filter((one) => one.group === group)]) };
 }
 
-/** Whether the plan depends on all hosts understanding the keys. */
+/**
+ * Whether the plan depends on all hosts understanding `failed.restarts` and `failed.failover`: the service sets one of
+ * them, or its group has an application next to a database.
+ */
 export function concernsKeys(draft: Draft): boolean {
   return hasKeys(draft.settings) || rolesWith(draft).applications.length > 0;
 }
 
 /**
- * Adds the keys that the user has not typed to a new application. `doubts`: why hosts may not understand them. Then it
- * adds none, and throws for typed ones.
+ * Returns the draft with defaults for `failed.restarts` and `failed.failover` if it is a new application next to a
+ * database. `doubts`: why hosts may not understand these keys. If there are any, it adds no defaults, and throws if the
+ * user has typed such a key.
  */
 export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft {
   const { settings, existing } = draft;
@@ -47,6 +52,7 @@ export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft 
   return { ...draft, settings: { ...settings, failed: { ...USUAL_KEYS, ...failedIn(settings) } } };
 }
 
+/** Returns a sentence on what a failure of the application means for the databases. */
 function describeKeys({ name, written }: GroupMember, databases: string): string {
   const { restarts = '0', failover } = failedIn(written);
   if (truthOf(failover) === false)
@@ -55,6 +61,9 @@ function describeKeys({ name, written }: GroupMember, databases: string): string
   return `if ${name} fails${restarts === '0' ? '' : ` more than ${often}`}, koi fails ${databases} over too`;
 }
 
+/**
+ * Returns advice for the applications in `bare`, which lack the keys, so that their failure takes the databases down.
+ */
 function keyAdvice(bare: readonly GroupMember[], databases: string, doubts: readonly string[]) {
   if (bare.length === 0) return [];
   const when = doubts.length === 0 ? '' : ', once all hosts understand these keys';
@@ -65,6 +74,7 @@ function keyAdvice(bare: readonly GroupMember[], databases: string, doubts: read
   ];
 }
 
+/** Returns advice if the application does not start after all services in `needed`. */
 function orderAdvice(application: GroupMember, needed: readonly GroupMember[]): readonly string[] {
   const { name } = application;
   const late = namesOf(needed.filter((one) => !startsAfter(application, one)));
@@ -73,7 +83,10 @@ function orderAdvice(application: GroupMember, needed: readonly GroupMember[]): 
   return [`${name} does not wait for ${late}. If it connects there at its start, ${remedy}`];
 }
 
-/** What the plan says about the applications that the new service concerns. `doubts`: as above. */
+/**
+ * Returns remarks for the user on the applications that the new service affects: their start order, and whether their
+ * failure takes a database down. `doubts`: why hosts may not understand `failed.restarts` and `failed.failover`.
+ */
 export function applicationRemarks(draft: Draft, doubts: readonly string[]): readonly string[] {
   const { own, databases, addresses, applications } = rolesWith(draft);
   const needed = [...databases, ...addresses];

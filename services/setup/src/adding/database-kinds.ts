@@ -1,10 +1,11 @@
 // What differs between the databases that koi ships: their packages, their passwords, and how clients connect.
 import type { Inventory, UserDatabase } from '@koi/lib/services/host-inventory';
 
+/** The parts of the clients' connection string. */
 export interface Endpoint {
   /** The hosts that can be the primary. */
   readonly hosts: readonly string[];
-  /** The virtual address, or a word in its place. */
+  /** The virtual address, or a placeholder. */
   readonly address: string;
   readonly port: number;
   readonly databases: readonly UserDatabase[];
@@ -13,7 +14,7 @@ export interface Endpoint {
 /** What a host has to install. */
 interface Wanted {
   readonly installer: Inventory['installer'];
-  /** As in `Server`. Empty: any will do. */
+  /** The server's key, as in `FoundServer`. Empty: any server will do. */
   readonly key: string;
   readonly version: string;
   /** Whether the host with the data has the packages of postgresql.org for Red Hat's family. */
@@ -22,10 +23,11 @@ interface Wanted {
 
 export interface DatabaseKind {
   readonly title: string;
+  /** The oldest supported version. */
   readonly oldest: string;
   /** The page that explains how to take over from another manager. */
   readonly guide: string;
-  /** The server's package comes first. `isVersioned`: its name decides the version. */
+  /** Returns the packages to install, the server's first. `isVersioned`: that package's name decides the version. */
   packages(wanted: Wanted): { readonly names: readonly string[]; readonly isVersioned?: boolean };
   /** Further programs that the agent needs. Each has a package of its name. */
   readonly tools?: readonly string[];
@@ -45,20 +47,21 @@ export interface DatabaseKind {
   readonly markEnding?: string;
   /** The usual names of the data, if their directory may have anybody's files. */
   readonly dataNames?: readonly string[];
-  /** The line of a new password file. `random`: so many bytes, in hexadecimal. */
+  /** Returns the line of a new password file. `random` returns so many random bytes, in hexadecimal. */
   newPassword?(random: (bytes: number) => string): string;
-  /** The user who reads that file itself. The other agents get the password from root. */
+  /** The user who reads the password file itself. The other agents get the password from root. */
   readonly passwordOwner?: string;
-  /** Its clients use the password in that file, too. */
+  /** The database's clients use the password in koi's password file, too. */
   readonly sharesPassword?: boolean;
-  /** The line with which it listens on all addresses. */
+  /** The configuration line that makes the server listen on all addresses. */
   readonly allAddresses: string;
-  /** The step that writes this line, if the agent does not open a server on loopback itself. */
+  /** The step that writes `allAddresses`, if the agent does not itself open a loopback-only server to the network. */
   readonly opening?: 'open-redis';
   /** The file that admits clients. */
   readonly accessFile?: string;
   /** Its clients find the primary among the hosts, and need no virtual address. */
   readonly findsPrimary?: boolean;
+  /** Returns the connection string for clients. */
   connection(endpoint: Endpoint): string;
 }
 
@@ -70,7 +73,10 @@ const LIBPQ_SETTINGS = [
   'keepalives_interval=1',
 ].join('&');
 
-/** With several databases, people have to choose. */
+/**
+ * Returns the URL-encoded user and database for an example connection string. Unless there is exactly one database,
+ * they are the placeholders USER and DATABASE.
+ */
 export function loginOf(databases: readonly UserDatabase[]) {
   const [only] = databases.length === 1 ? databases : [];
   return {
@@ -79,16 +85,21 @@ export function loginOf(databases: readonly UserDatabase[]) {
   };
 }
 
+/** Formats `host:port` for a URL. The `usual` port is omitted. */
 function inUrl(host: string, port: number, usual?: number): string {
   return `${host.includes(':') ? `[${host}]` : host}${port === usual ? '' : `:${port}`}`;
 }
 
-/** A virtual address wakes its clients. A `socketTimeout` would only fail their long statements. */
+/**
+ * Returns a function that builds a JDBC URL. It sets no `socketTimeout`, which would only fail long statements: a
+ * virtual address wakes its clients.
+ */
 function jdbc(driver: string): DatabaseKind['connection'] {
   return ({ address, port, databases }) =>
     `jdbc:${driver}://${inUrl(address, port, 3306)}/${loginOf(databases).database}`;
 }
 
+/** The shipped databases, by the names of their agents. */
 export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
   postgresql: {
     title: 'PostgreSQL',

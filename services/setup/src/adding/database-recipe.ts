@@ -57,6 +57,7 @@ function wantedKey(
   return oldestMain(keys) ?? textInForce(agent, settings, 'cluster');
 }
 
+/** Chooses the first host and its server. A host that has the service already keeps that role. */
 function choose(situation: Situation, key: string, kind: DatabaseKind): Choice {
   const { draft, targets, promoted, usual } = situation;
   const all = targets
@@ -71,6 +72,7 @@ function choose(situation: Situation, key: string, kind: DatabaseKind): Choice {
   return { first: holder, model: all.find(({ host }) => host === holder)?.server };
 }
 
+/** Decides which server all hosts should have: its first host, key, version and port. */
 function goalOf(situation: Situation, kind: DatabaseKind): Goal {
   const { draft } = situation;
   const wanted = wantedKey(situation, kind);
@@ -87,6 +89,7 @@ function goalOf(situation: Situation, kind: DatabaseKind): Goal {
   };
 }
 
+/** Throws if the new service would manage the same server as an existing service. */
 function requireOwnServer({ agent, settings, others, existing }: Draft, kind: DatabaseKind): void {
   const [twin] = withAgent(others, agent.name);
   if (!twin || existing || OF_ANOTHER_SERVER.some((name) => name in settings)) return;
@@ -97,6 +100,7 @@ function requireOwnServer({ agent, settings, others, existing }: Draft, kind: Da
   );
 }
 
+/** Throws if the database's version is too old, or if maintenance prevents adding it. */
 function requireUsable({ kind, version, first, draft }: Goal, { maintenance }: Situation): void {
   if (version !== '' && version.localeCompare(kind.oldest, 'en', { numeric: true }) < 0) {
     throw refused(
@@ -112,7 +116,10 @@ function requireUsable({ kind, version, first, draft }: Goal, { maintenance }: S
     );
 }
 
-/** Another manager may run as long as koi starts nothing. Returns a remark then. */
+/**
+ * Throws if another cluster manager runs on a host. In maintenance or a dry run koi starts nothing, so it only returns
+ * a remark.
+ */
 function judgeManagers({ kind }: Goal, situation: Situation): readonly string[] {
   const managed = newcomersOf(situation).filter(({ inventory }) => inventory.manager !== undefined);
   if (managed.length === 0) return [];
@@ -122,6 +129,7 @@ function judgeManagers({ kind }: Goal, situation: Situation): readonly string[] 
   throw refused(cause, remedy);
 }
 
+/** Returns the settings that follow from the first host's server. The default port is omitted. */
 function foundSettings({ draft: { agent }, first, model, port }: Goal): Written {
   const found = { 'first-host': first.name, ...model?.settings, port: `${port}` };
   const isUsual = ([name, value]: [string, string]) =>
@@ -129,6 +137,7 @@ function foundSettings({ draft: { agent }, first, model, port }: Goal): Written 
   return Object.fromEntries(Object.entries(found).filter((entry) => !isUsual(entry)));
 }
 
+/** Returns remarks on what will happen to each host's server and data. */
 function remarksOn(goal: Goal, others: readonly Target[]): readonly string[] {
   const { first, kind, version } = goal;
   const server = serverOn(first, goal);
@@ -154,12 +163,14 @@ function fateOf(host: Target, goal: Goal): string {
     : `${host.name} gets a copy of ${goal.first.name}`;
 }
 
+/** Whether the host has a standby that can compare its data only once koi runs the first host's server. */
 function isLatecomer(host: Target, goal: Goal): boolean {
   const server = serverOn(host, goal);
   if (!goal.kind.asksItsPrimary || server?.data !== 'standby') return false;
   return server.isParked === true || goal.model?.isRunning === false;
 }
 
+/** Returns the steps that make loopback-only servers listen on the network, if their agent does not do that. */
 function openingSteps(goal: Goal, newcomers: readonly Target[], settings: Written): AddingStep[] {
   const { opening } = goal.kind;
   if (opening === undefined) return [];
@@ -173,6 +184,10 @@ function openingSteps(goal: Goal, newcomers: readonly Target[], settings: Writte
     });
 }
 
+/**
+ * Returns a remark if clients will need a password from now on. Throws if a user's password is unknown, or a password
+ * file contradicts the server's.
+ */
 function passwordRemarks(
   { first, model, draft, kind }: Goal,
   { targets }: Situation,
@@ -205,11 +220,13 @@ function listenersAmong(hosts: readonly Target[], goal: Goal): readonly Listener
   });
 }
 
+/** Returns the settings of each virtual address in the service's group. */
 function addressesFor({ others, group }: Draft): readonly Written[] {
   const services = withAgent(others, 'virtual-ip').filter((service) => service.group === group);
   return services.map(({ written }) => written);
 }
 
+/** Returns the connection string and the advice that the command prints at its end. */
 function clientsOf(goal: Goal, { targets }: Situation): Pick<Recipe, 'connection' | 'advice'> {
   const { draft, kind, port, model } = goal;
   const { settings, group } = draft;
@@ -243,6 +260,11 @@ function clientsOf(goal: Goal, { targets }: Situation): Pick<Recipe, 'connection
   };
 }
 
+/**
+ * Returns the part of the `add-service` plan that is specific to a database: the host whose data count, the settings
+ * found there, and what each host has to install. Reasons to refuse are recorded in `obstacles`, or thrown if they
+ * allow no plan.
+ */
 export function databaseRecipe(
   situation: Situation,
   kind: DatabaseKind,

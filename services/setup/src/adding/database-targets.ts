@@ -10,10 +10,10 @@ import type { Obstacles } from './obstacles.ts';
 import type { Draft } from './service-draft.ts';
 import { installSteps, type Target } from './service-recipe.ts';
 
-/** For the log that is written during a copy. */
+/** The bytes that must be free besides the data, for the log that is written during a copy. */
 const ROOM_MARGIN = 64 * 1_024 ** 2;
 
-/** The server that all hosts are to have. `key` and `version` are empty while no host has one. */
+/** The server that all hosts should have. `key` and `version` are empty while no host has one. */
 export interface Goal extends Choice {
   readonly draft: Draft;
   readonly kind: DatabaseKind;
@@ -22,12 +22,19 @@ export interface Goal extends Choice {
   readonly port: number;
 }
 
+/**
+ * Returns the host's database server with the wanted key, preferably one with data of its own. Undefined if there is
+ * none.
+ */
 export function serverOn({ inventory }: Target, { key }: Goal): FoundServer | undefined {
   const fitting = inventory.servers?.filter((server) => server.key === key) ?? [];
   return fitting.find(({ data }) => data === 'own') ?? fitting[0];
 }
 
-/** Only there can a host have several servers, each with a directory of its own for the configuration. */
+/**
+ * Whether the host uses Debian's PostgreSQL clusters. Only then can it have several servers, each with its own
+ * configuration directory.
+ */
 function hasClusters({ inventory }: Target, { kind }: Goal): boolean {
   return kind.hasClusters === true && inventory.installer === 'apt-get';
 }
@@ -45,6 +52,7 @@ function spareClusters(host: Target, goal: Goal): readonly FoundServer[] {
   return servers.filter((one) => isSpare(one) && !one.isMarked && isInTheWay(one));
 }
 
+/** Throws if koi may not take over or replace the server's data. */
 function requireSpareData(host: Target, server: FoundServer, { first, draft, kind }: Goal): void {
   const placed = { host, server };
   if (server.isMarked) {
@@ -76,7 +84,10 @@ function requireFreePort(host: Target, goal: Goal): void {
     throw refused(`on ${host.name} another program listens on port ${port}`, remedy);
 }
 
-/** Only some packages of PostgreSQL can be installed next to another version. */
+/**
+ * Throws if the host has another version of the server. Only some packages of PostgreSQL can be installed next to
+ * another version.
+ */
 function requireSameVersion(host: Target, goal: Goal): void {
   const { kind, key, version, model, first } = goal;
   const { versions = [], servers = [] } = host.inventory;
@@ -90,7 +101,9 @@ function requireSameVersion(host: Target, goal: Goal): void {
   );
 }
 
-/** Returns a remark if there is room for one copy only. */
+/**
+ * Throws if the host lacks the disk space for a copy of the data. Returns a remark if there is room for one copy only.
+ */
 function judgeRoom(host: Target, server: FoundServer, { first, model }: Goal): readonly string[] {
   if (host === first || model?.data !== 'own' || server.data === 'standby') return [];
   const room = `${host.name} has ${writeBytes(server.freeBytes)} free for ${server.directory}`;
@@ -102,12 +115,16 @@ function judgeRoom(host: Target, server: FoundServer, { first, model }: Goal): r
   return isTight ? [`${room}: too little for a second copy, which a repair may need`] : [];
 }
 
+/** Throws if only one of this host and the first host uses Debian's layout of PostgreSQL clusters. */
 export function requireSameFamily(host: Target, goal: Goal): void {
   if (hasClusters(host, goal) !== hasClusters(goal.first, goal))
     throw refused(`${host.name} and ${goal.first.name} need the same family of distributions`);
 }
 
-/** Notes all reasons why the host cannot get the service. Returns remarks. */
+/**
+ * Checks a host's data, server version, port and disk space, and records in `obstacles` why it cannot get the database.
+ * Returns warnings for the user.
+ */
 export function judgeHost(host: Target, goal: Goal, obstacles: Obstacles): readonly string[] {
   const server = serverOn(host, goal);
   obstacles.try(() => server && requireSpareData(host, server, goal), host);
@@ -122,7 +139,10 @@ export function keepsData(host: Target, goal: Goal): boolean {
   return data === 'standby' || (data === 'own' && (host === goal.first || isMarked === true));
 }
 
-/** An account that the first host has, too, comes back with the copy. A copy of Redis replaces none. */
+/**
+ * Returns the host's database accounts that a copy of the first host would discard. An account that the first host has,
+ * too, comes back with the copy. A copy of Redis replaces none.
+ */
 function discardedAccounts(host: Target, goal: Goal): readonly string[] {
   if (host === goal.first || keepsData(host, goal) || goal.kind.sharesPassword) return [];
   const {
@@ -136,7 +156,7 @@ function discardedAccounts(host: Target, goal: Goal): readonly string[] {
   return accounts.filter((one) => !copied.includes(one));
 }
 
-/** The logins on a host that stop working. */
+/** Returns sentences on the database logins that will stop working on a host. The user has to confirm them. */
 export function lossesOn(host: Target, goal: Goal): readonly string[] {
   const { losses = [] } = serverOn(host, goal) ?? {};
   const lost = discardedAccounts(host, goal);
@@ -145,6 +165,7 @@ export function lossesOn(host: Target, goal: Goal): readonly string[] {
   return [...discards, ...losses].map((loss) => `on ${host.name}: ${loss}`);
 }
 
+/** Returns the step that installs the server and the tools that the host lacks, if any. */
 function serverPackages(host: Target, goal: Goal): readonly AddingStep[] {
   const { kind, key, version, model, draft } = goal;
   const { versions = [], installer } = host.inventory;
@@ -158,6 +179,9 @@ function serverPackages(host: Target, goal: Goal): readonly AddingStep[] {
   return installSteps(host, names, isVersioned ? '' : version);
 }
 
+/**
+ * Returns the steps that stop empty Debian clusters that are in the way, and create the wanted one if it is missing.
+ */
 function clusterSteps(host: Target, goal: Goal): readonly AddingStep[] {
   const { key, port, draft } = goal;
   const stops = spareClusters(host, goal).map(({ key: cluster }) =>
@@ -174,7 +198,10 @@ function clusterSteps(host: Target, goal: Goal): readonly AddingStep[] {
   return [...stops, requestStep(host, { kind: 'create-cluster', cluster, port }, title)];
 }
 
-/** What a host needs next. A package may create a cluster, so that is decided after the installation. */
+/**
+ * Returns the steps that a host needs next for its database server: missing packages, or else an empty cluster or
+ * database. Empty if it is ready. A package may create a cluster, so that is decided after the installation.
+ */
 export function prepareHost(host: Target, goal: Goal): readonly AddingStep[] {
   const installation = serverPackages(host, goal);
   if (installation.length > 0) return installation;

@@ -6,6 +6,10 @@ import { withAgent } from './service-draft.ts';
 import { installSteps, newcomersOf, type Recipe, type Situation } from './service-recipe.ts';
 import { missingSetting } from './typed-settings.ts';
 
+/**
+ * Returns the part of the `add-service` plan that is specific to a DNS name. Throws if a setting or the key is missing,
+ * or another service has that name.
+ */
 export function dnsRecipe(situation: Situation): Recipe {
   const { draft, targets, isDryRun } = situation;
   const missing = ['name', 'server'].find((one) => textIn(draft.settings, one) === '');

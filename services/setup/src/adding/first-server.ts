@@ -7,19 +7,22 @@ import { inTurn, words } from '../hosts/shell-host.ts';
 import type { DatabaseKind } from './database-kinds.ts';
 import type { Target } from './service-recipe.ts';
 
+/** A database server and its host. */
 export interface Placed {
   readonly host: Target;
   readonly server: FoundServer;
 }
 
 export interface Choice {
+  /** The host that becomes the first primary. */
   readonly first: Target;
-  /** The server that all hosts are to be like. Undefined: no host has one yet. */
+  /** The server whose version and settings all hosts get. Undefined: no host has one yet. */
   readonly model: FoundServer | undefined;
 }
 
 const CONTENTS_SHOWN = 5;
 
+/** Returns a sentence on a server's data: their host, contents, directory and size, and whether the server runs. */
 export function describeData({ host, server }: Placed): string {
   const { contents, directory, bytes, isRunning, data } = server;
   const more = contents.length - CONTENTS_SHOWN;
@@ -29,7 +32,10 @@ export function describeData({ host, server }: Placed): string {
   return `${host.name} has ${what} in ${directory} (${writeBytes(bytes)}), and its server ${state}`;
 }
 
-/** The directory itself stays: a server needs its owner and its mode, and it may be a mount point or a link. */
+/**
+ * Returns a shell command that moves a server's data to `DIRECTORY.old`. The directory itself stays: a server needs its
+ * owner and its mode, and it may be a mount point or a link.
+ */
 export function movingCommand(server: FoundServer, kind: DatabaseKind): string {
   const { directory, isMarked, dataNames = kind.dataNames } = server;
   const aside = words(`${directory}.old`);
@@ -42,12 +48,12 @@ export function movingCommand(server: FoundServer, kind: DatabaseKind): string {
   );
 }
 
-/** The remedy for data that are not needed. */
+/** Returns a hint for the user, with the command that moves a server's unneeded data aside. */
 export function moveAway({ host, server }: Placed, kind: DatabaseKind): string {
   return `if ${host.name} does not need its data: stop its server, and type there: ${movingCommand(server, kind)}`;
 }
 
-/** Accounts alone may be replaced, if people agree. */
+/** Whether a server has data of its own besides accounts. Accounts alone may be replaced, if the user agrees. */
 export function isFilled({ data, hasOnlyAccounts }: FoundServer): boolean {
   return data === 'own' && !hasOnlyAccounts;
 }
@@ -74,7 +80,10 @@ function newestOf(all: readonly Placed[]): FoundServer | undefined {
   return servers.toSorted(byVersion)[0];
 }
 
-/** `all`: the servers that the settings allow. `named`: by `first-host`. `usual`: if nothing else decides. */
+/**
+ * Chooses the first primary and its server, whose data all hosts get. Throws if the choice is ambiguous or would
+ * discard data. `all`: the servers that the settings allow. `named`: the host in `first-host`. `usual`: the default.
+ */
 export function chooseFirst(
   all: readonly Placed[],
   named: Target | undefined,

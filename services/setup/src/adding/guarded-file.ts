@@ -6,7 +6,9 @@ import { refused } from '@koi/lib/terminal/command-failure';
 
 type Guarded = ReturnType<GuardedPath['read']>;
 
-/** Undefined: there is no such file. */
+/**
+ * Returns a file's bytes and metadata, or undefined if it does not exist. Throws if another user's link leads to it.
+ */
 export function readGuarded(file: string): Guarded | undefined {
   try {
     using place = new GuardedPath(file);
@@ -17,11 +19,18 @@ export function readGuarded(file: string): Guarded | undefined {
   }
 }
 
-/** One character for each byte, so that a rewrite changes no other line. */
+/**
+ * Returns a file's text, or undefined if it does not exist. Throws if another user's link leads to it. It decodes
+ * Latin-1, one character for each byte, so that a rewrite changes no other line.
+ */
 export function guardedText(file: string): string | undefined {
   return readGuarded(file)?.bytes.toString('latin1');
 }
 
+/**
+ * Atomically writes Latin-1 text to a file with this owner and mode (never executable), and creates missing
+ * directories. Throws if another user's link leads to it.
+ */
 export async function writeGuarded(
   file: string,
   text: string,

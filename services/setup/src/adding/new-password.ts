@@ -13,11 +13,15 @@ function newPassword(agent: string): string {
   return DATABASE_KINDS[agent]?.newPassword?.(random) ?? random(24);
 }
 
+/** Whether the file exists and contains a password. */
 export function hasPassword(file: string): boolean {
   return digestOfPassword(guardedText(file)) !== undefined;
 }
 
-/** A file with a password stays. `present`: the password that the server has; empty if it has none. */
+/**
+ * Writes a password file for the agent, unless the file has a password already. `present`: the server's present
+ * password. If it is empty, a random one is generated.
+ */
 export async function makePassword(file: string, agent: string, present = ''): Promise<void> {
   if (hasPassword(file)) return;
   const user = DATABASE_KINDS[agent]?.passwordOwner;

@@ -1,10 +1,11 @@
-// Collects the refusals of all hosts, so that one run of `add-service` names all that people have to mend.
+// Collects the refusals of all hosts, so that one run of `add-service` names everything that the user has to correct.
 import { EXIT, Failure, refused } from '@koi/lib/terminal/command-failure';
 
 type Named = { readonly name: string };
 
+/** A collection of refusals, which are thrown together as one error. */
 export class Obstacles {
-  /** By their messages: each standby's comparison repeats a fault of the primary. */
+  /** The refusals by message, without duplicates: each standby's comparison repeats a fault of the primary. */
   readonly #failures = new Map<string, Failure>();
   readonly #hosts = new Set<string>();
 
@@ -12,18 +13,19 @@ export class Obstacles {
     return this.#failures.size === 0;
   }
 
+  /** Whether a refusal was recorded for this host. */
   areOn({ name }: Named): boolean {
     return this.#hosts.has(name);
   }
 
-  /** Any other error than a refusal is thrown again. */
+  /** Records a refusal. Any other error is rethrown. */
   add(error: unknown, host?: Named): undefined {
     if (!(error instanceof Failure) || error.exitCode !== EXIT.REFUSED) throw error;
     this.#failures.set(error.message, error);
     if (host !== undefined) this.#hosts.add(host.name);
   }
 
-  /** Undefined: `work` has refused. */
+  /** Returns the result of `work`. If it throws a refusal, records that and returns undefined. */
   try<Value>(work: () => Value, host?: Named): Value | undefined {
     try {
       return work();
@@ -32,7 +34,7 @@ export class Obstacles {
     }
   }
 
-  /** Of several obstacles, each has its remedies below it. */
+  /** Returns one error with all refusals. If there are several, each has its remedies below it. */
   failure(...hints: readonly string[]): Failure {
     const all = [...this.#failures.values()];
     const [only] = all.length === 1 ? all : [];
@@ -41,6 +43,7 @@ export class Obstacles {
     return refused(lines.join('\n'), ...hints);
   }
 
+  /** Throws all recorded refusals, if there are any. */
   requireNone(...hints: readonly string[]): void {
     if (!this.areNone) throw this.failure(...hints);
   }

@@ -33,7 +33,10 @@ import { installerHere, unfinishedPackages } from './package-installer.ts';
 import { providerObstacle } from './provider-inventory.ts';
 import { databaseInventory, listeningPorts, poolerInventory } from './server-inventory.ts';
 
-/** A mistake in another service's file is no reason to refuse this one. */
+/**
+ * Parses the text of a koi-service.yaml, with all scalars as strings. Invalid YAML gives an empty object: a mistake in
+ * another service's file is no reason to refuse the new one.
+ */
 export function writtenIn(text: string): Written {
   const document = parseDocument(text, { schema: 'failsafe' });
   return document.errors.length === 0 ? Object(document.toJS()) : {};
@@ -52,6 +55,7 @@ async function agentFactsOf({ name, folder }: AgentPlace): Promise<AgentFacts> {
   };
 }
 
+/** Lists this host's agents and the services in `directory`, and describes the agent `wanted` if the host has it. */
 export async function catalogOf(directory: string, wanted: string): Promise<Catalog> {
   const places = await findAgents(agentFoldersOf(directory));
   const place = places.find(({ name }) => name === wanted);
@@ -72,9 +76,10 @@ export async function catalogOf(directory: string, wanted: string): Promise<Cata
   return { agents: places.map(({ name }) => name), agent, services, knowsFailureKeys: true };
 }
 
+/** Returns this host's network interfaces, and what it lacks for a virtual address. */
 function addressFindings({ settings }: InventoryQuestion): AgentInventory {
   const addresses = networkInterfaces();
-  // That list lacks the interfaces without an address.
+  // `networkInterfaces` omits the interfaces without an address.
   const all = existsSync('/sys/class/net') ? readdirSync('/sys/class/net') : [];
   const names = new Set([...Object.keys(addresses), ...all]);
   const networksOf = (name: string) => addresses[name]?.flatMap(({ cidr }) => cidr ?? []) ?? [];
@@ -94,6 +99,7 @@ function dnsFindings(): AgentInventory {
   return { packages: [installerHere() === 'apt-get' ? 'bind9-dnsutils' : 'bind-utils'] };
 }
 
+/** Returns whether the systemd unit is active and enabled, or why koi cannot manage it. */
 function unitFindings({ settings }: InventoryQuestion): AgentInventory {
   const property = (unit: string, name: string) =>
     call(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
@@ -152,6 +158,7 @@ const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => AgentInv
   ocf: ocfFindings,
 };
 
+/** Returns the names of the services for which the local runner's bulletin has values. */
 function rememberedServices(): readonly string[] {
   // It prints one line for each daemon that answers.
   const lines = call(['koi-admin', 'local', '-o', 'json']).out.split('\n').filter(Boolean);
@@ -168,7 +175,10 @@ async function agentInventoryOf(directory: string, question: InventoryQuestion) 
   return FINDERS[question.agent]?.(question);
 }
 
-/** `directory`: that of the services. */
+/**
+ * Returns what this host has for a new service: its package manager, used ports, digests of its password files, and the
+ * findings for the agent, such as servers. `directory`: the services directory.
+ */
 export async function inventoryOf(
   directory: string,
   question: InventoryQuestion,

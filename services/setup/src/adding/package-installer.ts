@@ -5,7 +5,10 @@ import type { Inventory } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { call, demand, findProgram } from '../own-host/local-programs.ts';
 
-/** It names the packages, and exists until they are installed. Half of an installation looks like a whole one. */
+/**
+ * The file that names the packages while they are being installed. Without it, an interrupted installation would look
+ * complete.
+ */
 const UNFINISHED = '/etc/koi/unfinished-installation';
 
 /** No package may ask a question, or restart another service. */
@@ -13,18 +16,23 @@ const UNATTENDED = { DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1'
 
 const APT = ['apt-get', '-q', '-o', 'DPkg::Lock::Timeout=300'];
 
+/** Returns this host's package manager, `apt-get` or `dnf`, or undefined if it has neither. */
 export function installerHere(): Inventory['installer'] {
   if (existsSync('/etc/debian_version')) return 'apt-get';
   return findProgram('dnf') === undefined ? undefined : 'dnf';
 }
 
+/** Returns the packages whose installation by koi-setup was interrupted on this host. */
 export function unfinishedPackages(): readonly string[] {
   return existsSync(UNFINISHED)
     ? readFileSync(UNFINISHED, 'utf8').split(/\s+/).filter(Boolean)
     : [];
 }
 
-/** Why apt cannot install a package in a version. `policy`: the output of `apt-cache policy`. */
+/**
+ * Returns why apt cannot install a package in `version` (empty: any), or undefined if it can. `policy`: the output of
+ * `apt-cache policy`.
+ */
 export function whyNotOffered(name: string, version: string, policy: string): string | undefined {
   const offered = /^\s*Candidate: (?:\d+:)?(\d\S*)/m.exec(policy)?.[1];
   if (offered === undefined) return `apt has no package ${name}`;
@@ -32,6 +40,7 @@ export function whyNotOffered(name: string, version: string, policy: string): st
   return fits ? undefined : `apt offers ${name} ${offered}, and the other hosts have ${version}`;
 }
 
+/** Updates apt's lists, and throws unless it offers all packages, the first one in `version`. */
 function requireOffers(packages: readonly string[], version: string): void {
   // One source that is down must not stop an installation from the others.
   const update = call([...APT, 'update']);
@@ -46,6 +55,10 @@ function requireOffers(packages: readonly string[], version: string): void {
   }
 }
 
+/**
+ * Installs packages on this host with apt-get or dnf, and throws if that fails. `version`: the required version of the
+ * first package. Empty: any.
+ */
 export async function installPackages(packages: readonly string[], version: string): Promise<void> {
   const odd = packages.find((name) => !/^[A-Za-z0-9][\w.+-]*[\w+]$/.test(name));
   if (odd !== undefined) throw refused(`${odd} is not the name of a package`);
@@ -61,7 +74,7 @@ export async function installPackages(packages: readonly string[], version: stri
   try {
     demand(command, { env: UNATTENDED });
   } finally {
-    // After an error people take over, and may choose other packages.
+    // After an error the user takes over, and may choose other packages.
     rmSync(UNFINISHED);
   }
 }

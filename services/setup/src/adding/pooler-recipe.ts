@@ -14,6 +14,10 @@ import { textInForce } from './typed-settings.ts';
 
 const USUAL_PORT = 6432;
 
+/**
+ * Returns the part of the `add-service` plan that is specific to PgBouncer: it installs the package, writes a
+ * configuration if no host has one, and copies it to the unconfigured hosts.
+ */
 export function poolerRecipe(situation: Situation): Recipe {
   const { draft, targets, usual } = situation;
   const { agent, settings, others } = draft;

@@ -6,7 +6,10 @@ import { GuardedPath } from '@koi/lib/config/guarded-path';
 const OTHERS_WRITE = 0o022;
 const OWNER_RUNS = 0o100;
 
-/** Why the agent would not run this program here. Undefined: it would, or there is none. */
+/**
+ * Returns why the virtual-ip agent would not run this provider program on this host. Undefined if it would, or if
+ * `program` is empty.
+ */
 export function providerObstacle(program: string): string | undefined {
   if (program === '') return undefined;
   try {

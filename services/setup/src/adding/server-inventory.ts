@@ -19,7 +19,10 @@ import { readGuarded } from './guarded-file.ts';
 import { withStart } from './start-inventory.ts';
 import { textInForce } from './typed-settings.ts';
 
-/** A process may end while it is read, and a kernel without IPv6 has no table for it. */
+/**
+ * Returns the text of a file below /proc, or '' if it is missing: a process may end while it is read, and a kernel
+ * without IPv6 has no table for it.
+ */
 function kernelText(path: string): string {
   try {
     return readFileSync(`/proc/${path}`, 'utf8');
@@ -29,12 +32,14 @@ function kernelText(path: string): string {
   }
 }
 
+/** Returns the first of these programs that runs on this host, or undefined. */
 function runningAmong(programs: readonly string[]): string | undefined {
   const ids = readdirSync('/proc').filter((name) => /^\d+$/.test(name));
   const running = ids.map((id) => kernelText(`${id}/comm`).trim());
   return programs.find((program) => running.includes(program));
 }
 
+/** Returns the TCP ports on which any process of this host listens. */
 export function listeningPorts(): readonly number[] {
   const sockets = ['net/tcp', 'net/tcp6']
     .flatMap((table) => kernelText(table).split('\n'))
@@ -42,7 +47,11 @@ export function listeningPorts(): readonly number[] {
   return [...new Set(sockets.filter(({ state }) => state === LISTENS).map(({ port }) => port))];
 }
 
-/** A service that may still lack settings, such as its first host and its cluster: the inventories decide them. */
+/**
+ * Builds the description of a planned service with the agent `name`, from the written settings and the agent's
+ * defaults. It may still lack settings that the inventories decide, such as its first host and its cluster.
+ * `directory`: the services directory.
+ */
 export async function draftedService(
   directory: string,
   name: string,
@@ -60,18 +69,26 @@ export async function draftedService(
   return { name, agent, settings: Object.fromEntries(values) };
 }
 
-/** The PostgreSQL service that a pooler is for. */
+/**
+ * Builds the description of the PostgreSQL service behind a pooler from that service's written settings. If they name
+ * no cluster, it gets this host's default one.
+ */
 export async function pooledDatabase(directory: string, written: Written): Promise<CopiedService> {
   const cluster = leavesClusterOpen(written) ? { cluster: await usualCluster() } : {};
   return await draftedService(directory, 'postgresql', { ...written, ...cluster });
 }
 
+/** Runs an inventory step in the agent's program on this host, as the database's user, and returns its answer. */
 export function askInventory(
   request: Pick<InventoryRequest, 'step' | 'service'> & Partial<InventoryRequest>,
 ) {
   return askProgram('inventory', request, InventoryAnswer);
 }
 
+/**
+ * Has the agent's program write the first configuration of Redis or PgBouncer, and replaces the files that only root
+ * can write. `logins`: PostgreSQL's users, for a pooler.
+ */
 export async function configureServer(
   service: CopiedService,
   logins: InventoryRequest['logins'] = [],
@@ -80,7 +97,7 @@ export async function configureServer(
   for (const change of forRoot) await replaceAsRoot(change, service);
 }
 
-/** A server's package creates its user. */
+/** Whether the server's system user exists. The server's package creates it. */
 function hasOwner(service: CopiedService): boolean {
   try {
     return ownerOf(service) !== undefined;
@@ -90,6 +107,7 @@ function hasOwner(service: CopiedService): boolean {
   }
 }
 
+/** Returns the servers that the agent's program finds. Empty if their system user does not exist. */
 async function foundFor(
   step: 'find' | 'find-own',
   service: CopiedService,
@@ -100,6 +118,10 @@ async function foundFor(
   return (await askInventory({ step, service, password, ports: listeningPorts() })).found;
 }
 
+/**
+ * Returns this host's installed versions and servers of a database, the tools that it lacks, and any other cluster
+ * manager that runs. `directory`: the services directory.
+ */
 export async function databaseInventory(
   directory: string,
   { agent, settings }: InventoryQuestion,
@@ -130,6 +152,10 @@ export async function databaseInventory(
   };
 }
 
+/**
+ * Returns the state of PgBouncer and of the pooled PostgreSQL server on this host, and whether PgBouncer's package or
+ * configuration is missing. `directory`: the services directory.
+ */
 export async function poolerInventory(
   directory: string,
   { agent, settings, database = {} }: InventoryQuestion,

@@ -27,21 +27,23 @@ const NAMED_AFTER: Readonly<Record<string, string>> = {
   ocf: 'resource-agent',
 };
 
-/** The command line. */
+/** The arguments and options of `add-service` that describe the service. */
 export interface Wish {
   readonly agent: string;
+  /** The arguments SETTING=VALUE. */
   readonly words: readonly string[];
   readonly name?: string | undefined;
   readonly group?: string | undefined;
   readonly priority?: number | undefined;
 }
 
+/** The new service, as far as it is decided before the hosts' inventories are known. */
 export interface Draft {
   readonly agent: AgentFacts;
   readonly name: string;
   readonly group: string;
   readonly priority: number | undefined;
-  /** Without those that the hosts' inventories will show. */
+  /** The settings, except for those that the hosts' inventories will supply. */
   readonly settings: Written;
   /** The service as some hosts have it already. */
   readonly existing: InstalledService | undefined;
@@ -49,6 +51,7 @@ export interface Draft {
   readonly others: readonly InstalledService[];
 }
 
+/** Returns the services that use this agent. */
 export function withAgent(services: readonly InstalledService[], agent: string) {
   return services.filter(({ written }) => written['agent'] === agent);
 }
@@ -62,6 +65,7 @@ function agentIn(catalogs: readonly Catalog[], wanted: string): AgentFacts {
   throw misused(`the agent ${notAChoice(wanted, names)}`, ...hints);
 }
 
+/** Returns the service's default name, from its agent or from the unit or program that it runs. */
 function usualName(agent: AgentFacts, typed: Written): string {
   const setting = NAMED_AFTER[agent.name];
   if (setting === undefined) return agent.name === 'virtual-ip' ? 'address' : basename(agent.name);
@@ -72,7 +76,10 @@ function usualName(agent: AgentFacts, typed: Written): string {
     .replaceAll(/[^\w@-]|(?<=^\d{1,2})-/g, '_');
 }
 
-/** The PostgreSQL service that a pooler is for. */
+/**
+ * Returns the PostgreSQL service among `others` that a pooler with these settings serves. Throws unless exactly one
+ * matches.
+ */
 export function pooledService(settings: Written, others: readonly InstalledService[]) {
   const all = withAgent(others, 'postgresql');
   const named = textIn(settings, 'service');
@@ -84,13 +91,14 @@ export function pooledService(settings: Written, others: readonly InstalledServi
   throw refused(`the services with PostgreSQL are ${names}`, 'name one of them with service=NAME');
 }
 
-/** systemd accepts a unit without its suffix. */
+/** Appends `.service` to unit names without a suffix, which systemd accepts too. */
 function withUnitSuffixes(agent: string, typed: Written): Written {
   const units = agent === 'systemd-unit' ? ['unit', 'base-unit'] : [];
   const short = units.filter((name) => /^[^.]+$/.test(textIn(typed, name)));
   return { ...typed, ...Object.fromEntries(short.map((one) => [one, `${typed[one]}.service`])) };
 }
 
+/** Throws if the hosts' existing copies of the service, `all`, differ from each other or from the command line. */
 function requireSame(wish: Wish, agent: AgentFacts, typed: Written, all: InstalledService[]): void {
   const [existing] = all;
   if (existing === undefined) return;
@@ -115,7 +123,7 @@ function requireSame(wish: Wish, agent: AgentFacts, typed: Written, all: Install
     );
 }
 
-/** Each password that the agent needs gets a file that is named after the service. */
+/** Returns a default path, named after the service, for each password file that the agent requires. */
 function usualPasswords({ settings, passwords }: AgentFacts, service: string): Written {
   const needed = settings.filter(({ name, required }) => required && passwords.includes(name));
   const endingOf = (setting: string) => setting.replace(/-?file$/, '');
@@ -124,6 +132,10 @@ function usualPasswords({ settings, passwords }: AgentFacts, service: string): W
   );
 }
 
+/**
+ * Decides a new service's name, group, priority and settings from the command line and the hosts' catalogs. An existing
+ * service of that name is taken as it is. Throws if it contradicts the command line.
+ */
 export function draftService(wish: Wish, catalogs: readonly Catalog[]): Draft {
   const agent = agentIn(catalogs, wish.agent);
   const typed = withUnitSuffixes(agent.name, readTypedSettings(wish.words, agent));
@@ -155,7 +167,10 @@ export function pathOf({ name, group, priority }: Draft): string {
   return group === '' ? entry : `${folderOfGroup(group)}/${entry}`;
 }
 
-/** `settings`: the typed ones, and those that were found. Throws if one is missing. */
+/**
+ * Returns the text of the service's koi-service.yaml. An existing service keeps its text. `settings`: the typed ones,
+ * and those that were found. Throws if a required one is missing.
+ */
 export function serviceTextOf({ agent, existing }: Draft, settings: Written): string {
   if (existing !== undefined) return existing.text;
   const missing = agent.settings.find(({ name, required }) => required && !(name in settings));

@@ -13,10 +13,13 @@ import { claimDirectory, removeClaimed } from '../own-host/claimed-directory.ts'
 import { call } from '../own-host/local-programs.ts';
 import { hasPassword, makePassword } from './new-password.ts';
 
-/** They have no data to ask about, but their dry run refuses a container that koi could not control. */
+/** These agents have no data to check, but their dry run refuses a container that koi could not control. */
 const CONTAINER_AGENTS = ['command', 'systemd-unit'];
 
-/** koi-runner reads only what no other user can change, and a database's user has to enter the directory. */
+/**
+ * Creates a directory and its parents with mode 755: koi-runner reads only what no other user can change, and a
+ * database's user has to enter the directory.
+ */
 function makeDirectory(path: string): void {
   if (existsSync(path)) return;
   makeDirectory(dirname(path));
@@ -28,7 +31,7 @@ function stageOf(services: string): string {
   return `${services}.adding`;
 }
 
-/** Writes the service into a directory of its own, which lasts as long as `use` does. */
+/** Writes the service into a staging directory, calls `use`, and removes that directory. */
 async function withStage(
   session: CommandRun,
   services: string,
@@ -48,6 +51,10 @@ async function withStage(
   }
 }
 
+/**
+ * Checks a staged copy of a new service on this host, by `koi-admin check-config` and, if needed, the agent's dry run.
+ * Prints the findings, and throws if the service is refused. `services`: the services directory.
+ */
 export function checkService(
   session: CommandRun,
   services: string,
@@ -58,7 +65,8 @@ export function checkService(
     call(['koi-admin', ...words, '--config', configFile(session)]);
   const say = (text: string) => text !== '' && session.terminal.out(`${text}\n`);
   const missing = request.passwords.filter((file) => !hasPassword(file));
-  // Next to the service's directory, the check would warn of a stray file.
+  // A temporary password replaces the missing ones. Next to the service's directory, the check would call it a stray
+  // file.
   const standIn = join(stageOf(services), path, 'password');
   const text = missing.reduce((all, file) => all.replaceAll(file, standIn), request.text);
   return withStage(session, services, { path, text }, async (stage) => {
@@ -83,7 +91,10 @@ export function checkService(
   });
 }
 
-/** The service appears at once, together with its group: an empty group would need a master. */
+/**
+ * Atomically adds a new service to the services directory `services`, unless it is there. A new group appears together
+ * with it, since an empty group would need a master.
+ */
 export function placeService(session: CommandRun, services: string, service: NewService) {
   const { path } = service;
   return withStage(session, services, service, async (stage) => {

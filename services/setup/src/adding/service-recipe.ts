@@ -7,7 +7,7 @@ import { type AddingStep, requestStep } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
 import type { Draft } from './service-draft.ts';
 
-/** A host that is to have the service. */
+/** A host that gets the service, or has it already. */
 export interface Target extends Member {
   readonly inventory: Inventory;
   readonly hasAgent: boolean;
@@ -16,10 +16,11 @@ export interface Target extends Member {
   readonly address: string;
 }
 
+/** The input of a recipe: the drafted service and the state of its hosts. */
 export interface Situation {
   readonly draft: Draft;
   readonly targets: readonly Target[];
-  /** The host that starts with the service unless another has a claim: the master, if that is possible. */
+  /** The default host for the service's first start: the present master, if possible. */
   readonly usual: Target;
   /** The host on which the service is promoted already. */
   readonly promoted: Target | undefined;
@@ -30,31 +31,32 @@ export interface Situation {
   readonly isDryRun: boolean;
 }
 
+/** The part of the plan that depends on the agent. */
 export interface Recipe {
   /** The host that has to be the first master. */
   readonly first?: Target | undefined;
-  /** The settings that the hosts have shown. */
+  /** The settings that were found on the hosts. */
   readonly found?: Written;
-  /** What people have to know before anything is changed. */
+  /** What the user has to know before anything is changed. */
   readonly remarks?: readonly string[];
-  /** The logins that stop working. People have to agree. */
+  /** The logins that stop working. The user has to confirm them. */
   readonly losses?: readonly string[];
-  /** After these steps the hosts are asked again. */
+  /** Steps that install or create what is missing. Afterwards the hosts are surveyed again. */
   readonly preparation?: readonly AddingStep[];
-  /** These come before the checks. */
+  /** The steps that run before the checks. */
   readonly configuration?: readonly AddingStep[];
-  /** After those steps, these hosts get the files of `source`. */
+  /** The unconfigured hosts, which get the files of `source` after the steps of `configuration`. */
   readonly blank?: { readonly source: Target; readonly hosts: readonly Target[] };
-  /** These come after the checks. */
+  /** The steps that run after the checks, and before the service starts. */
   readonly takeover?: readonly AddingStep[];
   /** On these hosts the agent's dry run must succeed, although the service has no data. */
   readonly tried?: readonly Target[];
   readonly database?: {
-    /** The hosts reach each other there. */
+    /** The port on which the servers reach each other. */
     readonly port: number;
     /** The hosts that have data of their own, or of a standby. */
     readonly keepers: readonly Target[];
-    /** The hosts whose server is not installed yet, so that nobody can try its files. */
+    /** The hosts whose server is not installed yet, so that its configuration cannot be checked. */
     readonly serverless: readonly Target[];
     /** The standbys that can compare their data with those of the first host only when koi runs its server. */
     readonly latecomers: readonly Target[];
@@ -64,15 +66,20 @@ export interface Recipe {
   readonly advice?: readonly string[];
 }
 
+/** Returns the target hosts that do not have the service yet. */
 export function newcomersOf({ targets }: Situation): readonly Target[] {
   return targets.filter(({ hasService }) => !hasService);
 }
 
+/** Returns the names, separated by commas. */
 export function namesOf(hosts: readonly { readonly name: string }[]): string {
   return hosts.map(({ name }) => name).join(', ');
 }
 
-/** Installs these packages, and those that the host's inventory asks for. `version`: that of the first one. */
+/**
+ * Returns the step that installs the `wanted` packages and those that the host's inventory lists as missing, or no step
+ * if there are none. `version`: that of the first package. Throws if the host has no known package manager.
+ */
 export function installSteps(host: Target, wanted: readonly string[] = [], version = '') {
   const { name, inventory } = host;
   const packages = [

@@ -1,4 +1,5 @@
-// Finds what a server's own start gives it, and which parts of that koi does not carry over. It reports only names.
+// Finds the environment variables and limits with which a server starts without koi, and those that koi does not carry
+// over. It reports only their names.
 import { globSync, readdirSync, readFileSync, readlinkSync, realpathSync } from 'node:fs';
 import type { CopiedService } from '@koi/lib/services/configuration-copy';
 import { type FoundServer, textIn } from '@koi/lib/services/host-inventory';
@@ -10,7 +11,10 @@ import { judgeStart, type RunningStart, type UnitStart } from './start-remarks.t
 
 const SERVER_NAME = /^Name:\s+(postgres|postmaster|mariadbd|mysqld|(redis|valkey)-server)$/m;
 
-/** A remark is no reason to fail: a process may end, or a file may be out of reach. */
+/**
+ * Returns the result of `read`, or undefined if it throws. A process may end, or a file may be unreadable, and a remark
+ * is no reason to fail.
+ */
 function orNothing<Value>(read: () => Value): Value | undefined {
   try {
     return read();
@@ -19,7 +23,7 @@ function orNothing<Value>(read: () => Value): Value | undefined {
   }
 }
 
-/** As in the agents' root steps. */
+/** Returns the possible names of the package's systemd unit for a server, as in the agents' root steps. */
 function usualUnits(service: CopiedService, { key, isPgdg }: FoundServer): readonly string[] {
   if (service.agent === 'mariadb') return ['mariadb'];
   if (service.agent === 'mysql') return ['mysql', 'mysqld'];
@@ -29,6 +33,7 @@ function usualUnits(service: CopiedService, { key, isPgdg }: FoundServer): reado
   return [isPgdg ? `postgresql-${Number(key)}` : 'postgresql'];
 }
 
+/** Returns a unit's text and environment, or undefined if systemd has not loaded it. */
 function unitStart(unit: string): UnitStart | undefined {
   const shown = call(['systemctl', 'show', '--', unit]).out;
   const property = (name: string) => propertiesIn(shown, name)[0] ?? '';
@@ -45,7 +50,10 @@ function unitStart(unit: string): UnitStart | undefined {
   };
 }
 
-/** The directory is the word of the database's user, so only that user's processes count. */
+/**
+ * Returns the unit and the variable names of process `id` if it is the main process of the server in `directory`,
+ * otherwise undefined. The database's user has reported that directory, so only that user's processes count.
+ */
 function runningStart(id: string, directory: string, user: number): RunningStart | undefined {
   const read = (file: string, of = id) => readFileSync(`/proc/${of}/${file}`, 'utf8');
   const status = read('status');
@@ -60,6 +68,10 @@ function runningStart(id: string, directory: string, user: number): RunningStart
   };
 }
 
+/**
+ * Returns the server with the names of the environment variables and limits that it gets from its unit and files, and
+ * with what it would lose when koi starts it.
+ */
 export function withStart(service: CopiedService, server: FoundServer): FoundServer {
   const { uid } = ownerOf(service);
   const ids = server.isRunning && !server.isMarked ? readdirSync('/proc').filter(Number) : [];

@@ -15,7 +15,10 @@ const APPLICATION_AGENTS: readonly string[] = ['systemd-unit', 'command'];
 
 export type GroupMember = Pick<InstalledService, 'name' | 'priority' | 'written'>;
 
-/** Sorts the services of one group by their roles. A group without a database has no applications. */
+/**
+ * Splits the services of one group into databases, addresses and applications. A group without a database has no
+ * applications.
+ */
 export function rolesIn(group: readonly GroupMember[]) {
   const having = (agents: readonly string[]) =>
     group.filter(({ written }) => agents.includes(textIn(written, 'agent')));
@@ -28,11 +31,15 @@ function prioritiesOf(services: readonly GroupMember[]): readonly number[] {
   return services.flatMap(({ priority }) => priority ?? []);
 }
 
+/** Returns a priority one step after all of these and the usual one, but at most 99. */
 function after(priorities: readonly number[]): number {
   return Math.min(PRIORITY_MAX, Math.max(USUAL_PRIORITY, ...priorities) + PRIORITY_STEP);
 }
 
-/** An address comes after the services that clients reach by it, but before the applications that follow a database. */
+/**
+ * Returns an address's priority: after the services that clients reach by it, but before the applications that follow a
+ * database.
+ */
 function addressPriority(neighbours: readonly GroupMember[]): number {
   const { databases, addresses, applications } = rolesIn(neighbours);
   const lastDatabase = Math.max(0, ...prioritiesOf(databases));
@@ -41,7 +48,10 @@ function addressPriority(neighbours: readonly GroupMember[]): number {
   return Math.min(limit - 1, after(listeners.filter((one) => one < limit)));
 }
 
-/** Undefined: a pooler waits for no other service. */
+/**
+ * Returns the default start priority of a new service among the others of its group. Lower numbers start first.
+ * Undefined for a pooler, which waits for no other service.
+ */
 export function usualPriority(
   agent: string,
   neighbours: readonly GroupMember[],
@@ -56,7 +66,10 @@ export function usualPriority(
   return Math.max(0, Math.min(USUAL_PRIORITY, ...before));
 }
 
-/** A service without a priority waits for no other, and no other waits for it. */
+/**
+ * Whether `one` starts after `other` by their priorities. False if either has none: such a service waits for no other,
+ * and no other waits for it.
+ */
 export function startsAfter(one: GroupMember, other: GroupMember): boolean {
   return (
     one.priority !== undefined && other.priority !== undefined && one.priority > other.priority

@@ -1,4 +1,4 @@
-// Decides what `add-service` says about a server's variables and its unit: what it loses, and what a standby lacks.
+// Builds the remarks of `add-service` on a server's variables and its unit: what it loses, and what a standby lacks.
 import type { FoundServer } from '@koi/lib/services/host-inventory';
 import type { Variables } from '@koi/lib/services/unit-variables';
 
@@ -21,10 +21,10 @@ function anyOf(...patterns: readonly string[]): RegExp {
   return new RegExp(`^(${patterns.join('|')})$`);
 }
 
-/** koi takes a server's options only from its configuration. */
+/** The variables that pass options to a server. koi takes options only from the server's configuration. */
 const OPTION_VARIABLES = ['MYSQLD_OPTS', 'MYSQL_HOME', 'MARIADB_HOME', 'MYSQL_GROUP_SUFFIX'];
 
-/** Those that shells, systemd and the packages set by themselves. */
+/** The variables that shells, systemd and the packages set by themselves. */
 const USUAL_VARIABLE = anyOf(
   '_.*|(OLD)?PWD|SHLVL|SHELL|HOME|USER|LOGNAME|MAIL|PATH|TERM|LS_COLORS|LANG|(SSH|SUDO|XDG|DBUS|KOI)_.*',
   'INVOCATION_ID|JOURNAL_STREAM|NOTIFY_SOCKET|PIDFILE|(RUNTIME|STATE|LOGS)_DIRECTORY',
@@ -33,7 +33,7 @@ const USUAL_VARIABLE = anyOf(
   ...OPTION_VARIABLES,
 );
 
-/** Those that koi carries over, and those for supervision, which is koi's own work. */
+/** The unit directives that koi carries over, and those for supervision, which is koi's own work. */
 const COVERED_DIRECTIVE = anyOf(
   '(Unset)?Environment|EnvironmentFile|Limit.*|UMask',
   'Type|User|Group|PIDFile|Restart.*|Timeout.*|Kill.*|SendSIGKILL|ExecReload|TasksMax|Syslog.*',
@@ -50,7 +50,11 @@ function ownDirectives(text: string): readonly string[] {
   return [...new Set(names)];
 }
 
-/** `filed`: the names in Debian's file `environment`. */
+/**
+ * Compares a server's unit and running process with how koi would start it. Returns the names of the custom variables
+ * and limits that koi carries over, and descriptions of what it leaves behind. `filed`: the names in Debian's file
+ * `environment`.
+ */
 export function judgeStart(
   filed: readonly string[],
   unit: UnitStart | undefined,
@@ -83,6 +87,10 @@ interface HostStart {
   readonly server: Start | undefined;
 }
 
+/**
+ * Returns warnings for one host: what its server loses when koi starts it, and which variables and limits of the first
+ * host's server it lacks.
+ */
 export function startRemarks({ name, server }: HostStart, first: HostStart): readonly string[] {
   const { key = '', variables = [], limits = [] } = first.server ?? {};
   const dropIn = "a drop-in of the package's unit";

@@ -18,7 +18,9 @@ function read(rule: Rule, value: unknown): { text: string } | { fault: string } 
   return result.issues ? { fault: result.issues[0]?.message ?? '' } : { text: result.value };
 }
 
-/** One entry of a list can be written in the singular: `address` for `addresses`. */
+/**
+ * Returns the agent's rule for a setting, or throws. A list can be named in the singular: `address` for `addresses`.
+ */
 function ruleFor(key: string, { name: agent, settings }: AgentFacts): Rule {
   const rule =
     settings.find(({ name }) => name === key) ??
@@ -32,6 +34,7 @@ function ruleFor(key: string, { name: agent, settings }: AgentFacts): Rule {
   );
 }
 
+/** Parses a value like `[a, b]` as a list. Any other value is a single entry. */
 function entriesIn(key: string, value: string): readonly unknown[] {
   if (!value.startsWith('[')) return [value];
   const document = parseDocument(value, { schema: 'failsafe' });
@@ -47,7 +50,10 @@ function requireValid(rule: Rule, value: unknown): void {
     throw misused(`${rule.name}: must be an absolute path on the hosts`);
 }
 
-/** Throws for a setting that the agent lacks, and for a wrong value. */
+/**
+ * Parses the arguments SETTING=VALUE into a service's settings. Throws for a setting that the agent lacks, and for a
+ * wrong value.
+ */
 export function readTypedSettings(words: readonly string[], agent: AgentFacts): Written {
   const typed: Record<string, unknown> = {};
   for (const word of words) {
@@ -71,7 +77,10 @@ export function readTypedSettings(words: readonly string[], agent: AgentFacts): 
   return typed;
 }
 
-/** The text that scripts get for a setting, or for its default. */
+/**
+ * Returns the effective value of the setting `name`, as the text that scripts get: the written value, or else the
+ * agent's default. Empty if there is neither.
+ */
 export function textInForce(
   agent: Pick<AgentFacts, 'settings'>,
   written: Written,
@@ -83,7 +92,10 @@ export function textInForce(
   return 'text' in reading ? reading.text : JSON.stringify(written[name]);
 }
 
-/** The typed settings that a service does not have. The others are as the service has them. */
+/**
+ * Returns the names of the typed settings whose values differ from those of the existing service, `present`. Settings
+ * that were not typed are ignored.
+ */
 export function differingSettings(agent: AgentFacts, typed: Written, present: Written) {
   return Object.keys(typed).filter((name) => {
     if (!ACTIONS.some((action) => action === name))
@@ -93,6 +105,7 @@ export function differingSettings(agent: AgentFacts, typed: Written, present: Wr
   });
 }
 
+/** Returns the usage error for a required setting that was not given, with an example. */
 export function missingSetting({ name: agent, settings }: AgentFacts, name: string) {
   const rule = settings.find((one) => one.name === name);
   const [example = 'VALUE'] = [rule?.example ?? []].flat();

@@ -6,6 +6,10 @@ import { requestStep } from './adding-work.ts';
 import { withAgent } from './service-draft.ts';
 import { newcomersOf, type Recipe, type Situation } from './service-recipe.ts';
 
+/**
+ * Returns the part of the `add-service` plan that is specific to a systemd unit. It prefers a first master on which the
+ * unit runs, disables the unit everywhere, and stops it on the other hosts except in maintenance.
+ */
 export function unitRecipe(situation: Situation): Recipe {
   const { draft, targets, promoted, usual, maintenance } = situation;
   const unit = textIn(draft.settings, 'unit');

@@ -81,6 +81,7 @@ interface Addition {
   readonly copy: NewServices | undefined;
 }
 
+/** Surveys the cluster and the new host, and returns the steps of `add-host`. Throws if the addition is not safe. */
 export const prepare: Prepare<AddOptions> = async (executor, session, [written = ''], options) => {
   const node = readHost(written);
   const seen = await survey(session, executor, options, [node.name]);
@@ -110,6 +111,7 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   return steps;
 };
 
+/** Runs `koi-setup add-host` over ssh: makes a host a working member of the cluster. */
 export const run: Run<AddOptions> = (session, args, options) =>
   commandOn(sshWith(options), prepare)(session, args, options);
 
@@ -170,6 +172,10 @@ function planAddition(
   ];
 }
 
+/**
+ * Returns the elector list after the addition. A new elector gets the lowest priority, and a listed one may get a new
+ * address.
+ */
 async function listWith(
   executor: Executor,
   host: Host,
@@ -189,6 +195,7 @@ async function listWith(
   return [...others, { name, address, priority }];
 }
 
+/** Logs in to the host that is added, and returns it with its facts. Throws if the login fails. */
 async function reachHost(
   executor: Executor,
   session: CommandRun,
@@ -214,7 +221,10 @@ async function reachHost(
   throw refused(facts, ...loginHints(host, facts), ...(listed === undefined ? [] : [giveUp]));
 }
 
-/** Throws if the host belongs elsewhere, or would take the name of one that works. */
+/**
+ * Decides the host's roles and what it lacks. Throws if it belongs to another cluster, or would take the name of a
+ * working host.
+ */
 function inspectHost(
   host: ReachedHost,
   wanted: List,
@@ -257,6 +267,7 @@ function inspectHost(
   return { ...host, isBlank, hasOtherTimes, votes: listed !== undefined, runsServices };
 }
 
+/** Whether the certificate has the role of an elector in this cluster. */
 function mayVote(certificate: string, cluster: string): boolean {
   const { identities } = certifiedNames(
     new X509Certificate(certificate).subjectAltName ?? '',
@@ -265,6 +276,10 @@ function mayVote(certificate: string, cluster: string): boolean {
   return identities.some(({ role }) => role === 'elector');
 }
 
+/**
+ * Returns the host with the CA, or undefined if the new host needs no certificate. Throws if it needs one and no host
+ * has the CA.
+ */
 async function findAuthority(
   executor: Executor,
   host: Newcomer,
@@ -310,7 +325,10 @@ function certify(host: Newcomer, { holder, issued }: Authority, cluster: string)
   ];
 }
 
-/** A host that has never run services gets those of a host that does, apart from those named in `without`. */
+/**
+ * Returns the services that a new host gets from another host, apart from those in `without`. Undefined if it needs
+ * none, or runs services already.
+ */
 async function findServices(
   executor: Executor,
   host: Newcomer,
@@ -354,14 +372,18 @@ function copyServices(copy: NewServices, seen: Survey, options: AddOptions): rea
   const write: Step = { kind: 'write-without', host, services, title };
   return [
     ...(services.length === 0 ? [] : [write]),
-    // It fails if a database's package is missing. Without that package's user, the password would belong to root.
+    // This step fails if a database's package is missing. Without that package's user, the password would belong to
+    // root.
     ...configureStandby(copy, seen, options.keepConfig === true),
     ...stageOn(copy),
     ...takeOn(copy, false),
   ];
 }
 
-/** Without a master, the host from which the services come stands for the primary. */
+/**
+ * Returns the steps that give the host the configuration of each database and pooler. It comes from the master or,
+ * without one, from the source of the services.
+ */
 function configureStandby(
   { host, config, source }: ServiceCopy,
   { cluster, members }: Survey,
@@ -387,7 +409,10 @@ function configureStandby(
   });
 }
 
-/** A bundle cannot know a new host's address, and a host that has moved still has its old one. */
+/**
+ * Returns the steps that put the host's own address into its HTTP setting, if needed. A bundle cannot know a new host's
+ * address, and a host that has moved still has its old one.
+ */
 function ownHttp(host: Newcomer, via: Member, hasAddress: boolean): readonly Step[] {
   const { name, facts, isBlank, votes } = host;
   const own = isBlank ? undefined : facts.config?.http;
@@ -400,7 +425,10 @@ function ownHttp(host: Newcomer, via: Member, hasAddress: boolean): readonly Ste
   ];
 }
 
-/** The list of the other hosts stays as it is. */
+/**
+ * Returns the steps that update only this host's elector list and daemons, for an addition that leaves the others' list
+ * unchanged.
+ */
 function join(host: Newcomer, wanted: List): readonly Step[] {
   const { facts, name, votes } = host;
   const hasList = facts.config !== undefined && isSameList(facts.config.electors, wanted);

@@ -44,9 +44,14 @@ interface ContinueOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
+/** Surveys the surviving hosts, has the user confirm the risks, and returns the steps of `continue-without`. */
 export const prepare: Prepare<ContinueOptions> = async (executor, session, names, options) =>
   (await plan(executor, session, names, options)).steps;
 
+/**
+ * Runs `koi-setup continue-without` over ssh: makes the surviving electors the whole cluster, and forgets the lost
+ * hosts.
+ */
 export const run: Run<ContinueOptions> = async (session, names, options) => {
   const { seen, steps } = await plan(sshWith(options), session, names, options);
   await takeSteps(session, interpreterOn(sshWith(options)), steps, options);
@@ -64,7 +69,7 @@ async function plan(
   const seen = await survey(session, executor, options, lost);
   const { via, members } = seen;
   const command = words('koi-setup', 'continue-without', ...lost);
-  // It replaces any other change that was under way.
+  // This command replaces any other change that was under way.
   const continues = members.some(({ facts }) => facts.unfinished.startsWith(`${command}\n`));
   const wanted = via.config.electors.filter(({ name }) => !lost.includes(name));
   const voters = members.filter(({ name }) => wanted.some((one) => one.name === name));
@@ -93,6 +98,10 @@ async function plan(
   return { seen, steps };
 }
 
+/**
+ * Returns the steps that restart the survivors with the shorter elector list, wait for masters, and forget the lost
+ * hosts.
+ */
 function giveUp(
   seen: Survey,
   lost: readonly string[],
@@ -142,6 +151,7 @@ function giveUp(
   ];
 }
 
+/** Throws unless the named hosts are known and silent, and the remaining electors are not a majority. */
 function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
   const { electors } = via.config;
   if (cluster === undefined)
@@ -184,6 +194,7 @@ function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonl
   ];
 }
 
+/** Returns sentences on how much data each host had when it was last heard. */
 async function lastData(executor: Executor, seen: Survey): Promise<readonly string[]> {
   if (seen.cluster === undefined) return [];
   const model = modelHost(seen);

@@ -45,19 +45,26 @@ interface CopyOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
-/** What is known of the services before they are planned. */
+/** The services to copy, with remarks for the user on what changes. */
 interface Offer {
   readonly source: ServiceSource;
-  /** Undefined: the source's host computes it. */
+  /** The digest of the files. Undefined: the source's host computes it. */
   readonly digest?: string;
   readonly notes: readonly string[];
 }
 
+/**
+ * Runs `koi-setup copy-services` over ssh: copies the services of a local directory, or else of a host, to all hosts.
+ */
 export const run: Run<CopyOptions> = (session, [directory], options) =>
   directory === undefined
     ? commandOn(sshWith(options), prepare)(session, [], options)
     : copyDirectory(sshWith(options), session, directory, options);
 
+/**
+ * Surveys the cluster, and returns the steps that copy the services of this host, or of the host of --via, to all
+ * hosts.
+ */
 export const prepare: Prepare<CopyOptions> = async (executor, session, _, options) => {
   const seen = await survey(session, executor, options);
   const { via } = seen;
@@ -89,7 +96,10 @@ export const prepare: Prepare<CopyOptions> = async (executor, session, _, option
   return await planCopy(executor, session, seen, { source, notes }, options);
 };
 
-/** One host gets the files for the time of the command, and is their source. */
+/**
+ * Copies the services in the local directory `written` to all hosts. It uploads them to one host, which is their source
+ * until the command ends.
+ */
 export async function copyDirectory(
   executor: Executor,
   session: CommandRun,
@@ -145,6 +155,9 @@ async function readDirectory(directory: string): Promise<ServiceTree> {
   );
 }
 
+/**
+ * Returns the leader's view. Throws if nobody leads, a working host is unreachable, or a major upgrade is unfinished.
+ */
 function requireCalm(seen: Survey): Cluster {
   const cluster = ledCluster(seen);
   requireReach(seen);
@@ -205,7 +218,7 @@ async function planCopy(
   ];
 }
 
-/** The way back of a major upgrade has the old version's settings on purpose. */
+/** Throws during a major upgrade: the standby that keeps the old data has the old version's settings on purpose. */
 function requireNoUpgrade(cluster: Cluster): void {
   const held = groupsIn(cluster)
     .flatMap(({ runners }) => runners)
@@ -223,20 +236,23 @@ interface Watch {
   readonly host: Host;
   readonly via: Host;
   readonly before: Cluster;
-  /** Of the services and agents that are copied. */
+  /** The digest of the services and agents that are copied. */
   readonly digest: string;
-  /** Of those that an earlier command has brought to the host, and has not seen work. Empty: none. */
+  /** The digest of those that an earlier command has copied to the host, and has not seen work. Empty: none. */
   readonly unwatched: string;
 }
 
-/** The steps by which a host takes the services, with those that see whether they work there. */
+/**
+ * Returns the steps `take`, which install the services on a host, together with those that reload them and watch for
+ * failures.
+ */
 function watching(take: readonly Step[], watch: Watch): readonly Step[] {
   const { host, via, before, digest, unwatched } = watch;
   const { name } = host;
   if (!isHeard(before, name, 'runner')) return take;
   const tell: Step = { kind: 'reconfigure', host: via, name, title: `tells ${name} to read them` };
   const end: Step = { kind: 'end-watch', host, title: `ends the watch on ${name}` };
-  // These files may be the repair, and koi tries them by itself. But they do not repair what they have broken.
+  // New files may repair a failed service, and koi tries them by itself. The files that have broken it cannot.
   const mayRepair = troubleOn(before, name, FILE_CHECKS) !== undefined && unwatched !== digest;
   if (before.maintenance || mayRepair) return [...take, tell, ...(unwatched === '' ? [] : [end])];
   return [

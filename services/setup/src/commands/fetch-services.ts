@@ -34,11 +34,17 @@ interface FetchOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
+/** What a fetch does with one file. `withholds`: it may be secret, and stays on the hosts. */
 type Change = 'adds' | 'replaces' | 'withholds' | 'keeps';
 
+/** Runs `koi-setup fetch-services` over ssh: downloads the cluster's services into a local directory. */
 export const run: Run<FetchOptions> = (session, [directory = ''], options) =>
   fetchServices(SSH, session, directory, options);
 
+/**
+ * Downloads the cluster's services and local agents into the local directory `written`, without secrets. It removes
+ * nothing, and asks before it replaces a file.
+ */
 export async function fetchServices(
   executor: Executor,
   session: CommandRun,
@@ -97,7 +103,10 @@ async function writeTree(
   printAnswer(session, { step, command: null }, [`${step}: ${next}`], 0);
 }
 
-/** Undefined: the file is the same. Throws if the directory has something else in its way. */
+/**
+ * Returns what the fetch does with a file, or undefined if the local one is the same. Throws if something else is in
+ * its way.
+ */
 function changeOf(directory: string, path: string, file: TreeFile): Change | undefined {
   if (file.kind === 'withheld') return 'withholds';
   const look = (one: string) => lstatSync(placeOf(directory, one), { throwIfNoEntry: false });

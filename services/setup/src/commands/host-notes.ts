@@ -11,7 +11,10 @@ import { answerTo, type Requester } from '../hosts/host-request.ts';
 import { ANSWER_MAX } from '../hosts/shell-host.ts';
 import type { HostNotes } from './unfinished-commands.ts';
 
-/** The notes of each host that the cluster hears, or why there are none. A host that is off costs ssh's timeout. */
+/**
+ * Collects what unfinished commands have left on the hosts. Each entry has one host's notes, or the reason why they
+ * could not be read. It skips hosts that the cluster does not hear, since each would cost ssh's timeout.
+ */
 export async function collectNotes(
   executor: Requester,
   session: CommandRun,

@@ -33,9 +33,14 @@ interface Founder extends Host {
   readonly isWitness: boolean;
 }
 
+/** Runs `koi-setup init` over ssh: sets up a new cluster on these hosts. */
 export const run: Run<InitOptions> = (session, hosts, options) =>
   init(SSH, session, hosts, options);
 
+/**
+ * Sets up a cluster on the hosts in `written` and the witnesses: installs koi, makes certificates and koi.yaml, starts
+ * the daemons, and remembers the hosts. Repeating it is safe.
+ */
 export async function init(
   executor: Executor,
   session: CommandRun,
@@ -100,6 +105,7 @@ function requireNoOtherCluster({ name, facts }: Founder, first: Founder): void {
   );
 }
 
+/** Throws if the host is not an elector of the first host's existing cluster, or is a witness that runs koi-runner. */
 function requireFit({ name, facts, isWitness }: Founder, first: Founder): void {
   const { authority, config } = first.facts;
   if (authority !== '' && config?.electors.every((one) => one.name !== name))
@@ -114,7 +120,10 @@ function requireFit({ name, facts, isWitness }: Founder, first: Founder): void {
     );
 }
 
-/** The first host looks the names up, unless its koi.yaml has the addresses already. */
+/**
+ * Returns the host's entry for the elector list. The first host resolves the names, unless its koi.yaml has the
+ * addresses already. A name that it cannot resolve gets the address of the ssh login.
+ */
 async function nodeOf(executor: Executor, host: Founder, first: Founder): Promise<WantedNode> {
   const { name, address } = host;
   if (address !== undefined || first.facts.config !== undefined) return { name, address };
@@ -167,7 +176,10 @@ function stepsFor(
   ];
 }
 
-/** Returns the option that later commands need if this user knows other clusters. */
+/**
+ * Stores the hosts among this user's known clusters. Returns the option by which later commands select the cluster, or
+ * '' if they need none.
+ */
 async function remember(
   executor: Executor,
   session: CommandRun,

@@ -19,6 +19,7 @@ interface ReportOptions extends SurveyOptions {
   readonly to?: string;
 }
 
+/** Runs `koi-setup report`: collects the state and the logs of all hosts into a new .tar.gz file. */
 export const run: Run<ReportOptions> = async (session, _, options) => {
   const name = `koi-report-${new Date(session.terminal.wall()).toISOString().replace(/[-:]|\..*/g, '')}`;
   const file = resolve(options.to ?? `${name}.tar.gz`);

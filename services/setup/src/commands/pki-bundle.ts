@@ -14,6 +14,7 @@ interface BundleOptions {
   readonly to?: string;
 }
 
+/** Runs `koi-setup pki bundle`: writes a tar archive with the key, certificates and koi.yaml of one host or user. */
 export const run = pkiRun<BundleOptions>(async (place, [name = ''], options, { terminal }) => {
   const { to, tlsOnly = false } = options;
   if (to === undefined && terminal.outIsTerminal) {

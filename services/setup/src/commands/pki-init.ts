@@ -47,6 +47,7 @@ interface Plan {
   readonly text: string;
 }
 
+/** Runs `koi-setup pki init`: makes the cluster's CA, the first hosts' certificates, and koi.yaml. */
 export const run = pkiRun<InitOptions>(async (place, words, options, { terminal }) => {
   const { directory, config } = place;
   refuseExisting(place);
@@ -96,6 +97,7 @@ function refuseExisting(place: PkiPlace): void {
   }
 }
 
+/** Returns the plan for a koi.yaml without settings. `before`: that file's present text. */
 async function newCluster(
   file: string,
   before: string,
@@ -145,7 +147,7 @@ function existingCluster(
   return { cluster: config.cluster, nodes, own: ownNameAmong(names, given ?? config.name), text };
 }
 
-/** `kept`: whether koi.yaml has not changed. */
+/** Returns the report for the user: what was made, and what to do next. `kept`: koi.yaml has not changed. */
 function outcomeOf(place: PkiPlace, { nodes, own }: Plan, pki: Pki, kept: boolean): PkiOutcome {
   const { directory, config } = place;
   const names = nodes.map(({ name }) => name);

@@ -14,6 +14,7 @@ const CERTIFIED_ROLES = ['elector', 'runner', 'admin', 'reader'] as const;
 /** The roles on the command line. Without any, the elector list in koi.yaml decides. */
 type WantedRoles = Partial<Record<Role, boolean>>;
 
+/** Runs `koi-setup pki issue`: makes a key and a certificate for a host or user that has none. */
 export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { terminal }) => {
   requireName(name);
   const electors = await electorNames(place.config);

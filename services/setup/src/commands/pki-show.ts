@@ -15,6 +15,7 @@ import {
 } from '../pki/pki-directory.ts';
 import { pkiRun } from '../pki/pki-session.ts';
 
+/** Runs `koi-setup pki show`: prints the CAs and all certificates, with their expiry dates. */
 export const run = pkiRun(async ({ directory }, _args, _options, session) => {
   const pki = readPki(directory);
   const now = session.terminal.wall();

@@ -22,6 +22,10 @@ import { isDispensable, isPaused, replicaStates } from '../hosts/replica-hosts.t
 import { remark } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 
+/**
+ * Surveys the cluster, and returns the steps that reboot the named hosts, or all, one at a time. Throws if that is not
+ * safe.
+ */
 export const prepare: Prepare<SurveyOptions> = async (executor, session, names, options) => {
   const seen = await survey(session, executor, options);
   return planReboots(
@@ -30,6 +34,7 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, names, 
   );
 };
 
+/** Runs `koi-setup reboot` over ssh: reboots one host after the other. */
 export const run: Run<SurveyOptions> = (session, args, options) =>
   commandOn(sshWith(options), prepare)(session, args, options);
 
@@ -50,7 +55,10 @@ function planReboots(whole: Survey, names: readonly string[]): readonly Step[] {
   return [...notes, ...first, ...oneByOne(seen, cluster, due)];
 }
 
-/** It takes two rounds. Otherwise hosts that were not marked yet would pass for hosts that have rebooted. */
+/**
+ * Returns the steps that write a reboot mark on each host. Marking takes two rounds, `planned` and `due`. Otherwise
+ * hosts that were not marked yet would look as if they had rebooted.
+ */
 function markAll(hosts: readonly Member[], mark: RebootMark): readonly Step[] {
   return hosts.map((host) => ({
     kind: 'mark-for-reboot',
@@ -60,7 +68,10 @@ function markAll(hosts: readonly Member[], mark: RebootMark): readonly Step[] {
   }));
 }
 
-/** No takeover depends on a read replica, so the others reboot while it is away. */
+/**
+ * Removes unreachable read replicas from the survey, with a remark for each. No takeover depends on them, so the others
+ * may reboot.
+ */
 function withoutAbsentReplicas(whole: Survey, cluster: Cluster, names: readonly string[]) {
   const away = [...whole.absent.keys()].filter(
     (name) => isDispensable(cluster, name) && !names.includes(name),
@@ -119,7 +130,10 @@ function requireSafe(
   for (const { name } of due) requireRestartable(cluster, name);
 }
 
-/** The hosts that are no master come first, and this machine as late as possible: its reboot ends the command. */
+/**
+ * Returns the reboots with their switchovers and waits. Hosts that are not master come first, and this machine as late
+ * as possible: its reboot ends the command.
+ */
 function oneByOne(seen: Survey, cluster: Cluster, due: readonly Member[]): readonly Step[] {
   const groups = groupsIn(cluster).map((group) => ({
     ...group,

@@ -40,14 +40,16 @@ interface RemoveOptions extends SurveyOptions {
 interface Removal {
   readonly name: string;
   readonly whole: Survey;
-  /** Undefined: it does not answer. */
+  /** The host to remove. Undefined: it does not answer. */
   readonly leaving: Member | undefined;
   readonly unfinished: Unfinished | undefined;
 }
 
+/** Surveys the cluster, and returns the steps that remove a host or its vote. Throws if that is not safe. */
 export const prepare: Prepare<RemoveOptions> = async (executor, session, [name = ''], options) =>
   planRemoval(await surveyRemoval(executor, session, name, options), options.voteOnly === true);
 
+/** Runs `koi-setup remove-host` over ssh: takes a host out of the cluster, or only its vote. */
 export const run: Run<RemoveOptions> = async (session, [name = ''], options) => {
   const removal = await surveyRemoval(sshWith(options), session, name, options);
   await takeSteps(
@@ -130,7 +132,10 @@ function planRemoval(
   ];
 }
 
-/** After an interruption the cluster may not know the host any more. */
+/**
+ * Reaches the leaving host at the address in an interrupted command's note, since the cluster may have forgotten it.
+ * Undefined if that is not possible.
+ */
 async function forgottenHost(
   executor: Executor,
   name: string,
@@ -145,6 +150,10 @@ async function forgottenHost(
     : undefined;
 }
 
+/**
+ * Returns the step that moves the CA to `via` if only the leaving host has it, or a remark if no host that answers has
+ * it.
+ */
 function moveAuthority(
   name: string,
   leaving: Member | undefined,
@@ -183,6 +192,7 @@ function requireSuccessors(cluster: Cluster, name: string): void {
   }
 }
 
+/** Returns the steps that stop the host's services and its runner, and make the cluster forget that runner. */
 function retireRunner(
   name: string,
   leaving: Member | undefined,
@@ -204,11 +214,12 @@ function retireRunner(
   ];
 }
 
+/** Returns the step that stops the host's elector and, unless `voteOnly`, removes its keys. */
 function dismiss(host: Member, voteOnly: boolean): Step {
   const { name, config, facts } = host;
   const record = `${config.elector.stateDirectory}/elector-record`;
   if (voteOnly) return { kind: 'remove-vote', host, record, title: `stops koi-elector on ${name}` };
-  // The CA of another cluster is none of this command's business.
+  // The CA of another cluster must not be removed.
   const withAuthority = shareAuthority(facts.authority, facts.trusted);
   const title = `stops koi-elector on ${name}, and removes its keys`;
   return { kind: 'dismiss', host, record, withAuthority, title };

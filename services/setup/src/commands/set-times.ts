@@ -48,6 +48,10 @@ interface TimesChange {
   readonly note: Unfinished;
 }
 
+/**
+ * Surveys the cluster, checks the new protocol times on each host, and returns the steps of `set-times`. Throws if the
+ * change is not safe.
+ */
 export const prepare: Prepare<SurveyOptions> = async (executor, session, args, options) => {
   const wanted = readTimes(args);
   const seen = await throughLeader(executor, await survey(session, executor, options));
@@ -74,6 +78,7 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, args, o
   return [...describe(change), ...removals.flat(), ...stepsOf(change)];
 };
 
+/** Runs `koi-setup set-times` over ssh: changes the protocol times on all hosts while the services continue. */
 export const run: Run<SurveyOptions> = (session, args, options) =>
   commandOn(sshWith(options), prepare)(session, args, options);
 
@@ -81,7 +86,10 @@ function votersIn({ members, via }: Survey): readonly Member[] {
   return members.filter(({ name }) => via.config.electors.some((one) => one.name === name));
 }
 
-/** An elector with other times than the majority knows no leader, so this asks the others. */
+/**
+ * Returns the survey with a `via` that knows the leader, if there is one. An elector with other times than the majority
+ * knows no leader, so this asks the others.
+ */
 async function throughLeader(executor: Executor, seen: Survey): Promise<Survey> {
   if (seen.cluster === undefined || seen.cluster.leader !== '') return seen;
   for (const via of votersIn(seen)) {
@@ -101,8 +109,8 @@ function haveMixedTimes({ members, via }: Survey): boolean {
 }
 
 /**
- * Whether an interrupted command may have left maintenance on. A majority has its note for as long. So a note that
- * a majority lacks is left over on a host that was down, and says nothing about today's maintenance.
+ * Whether an interrupted `set-times` may have left maintenance on. A majority keeps its note until maintenance ends. So
+ * a note that a majority lacks is left over on a host that was down, and is unrelated to the present maintenance.
  */
 function mayBeOurs(seen: Survey, { maintenance, leader }: Cluster): boolean {
   const without = votersIn(seen).filter(({ facts }) => facts.unfinished === '');
@@ -110,6 +118,7 @@ function mayBeOurs(seen: Survey, { maintenance, leader }: Cluster): boolean {
   return !isLeftOver && (maintenance || leader === '');
 }
 
+/** Throws unless all hosts have the same elector list, and a majority of the electors runs. */
 function requireElectors(seen: Survey): void {
   const { electors } = seen.via.config;
   // The restarts would put an edited list in force.
@@ -128,7 +137,7 @@ function requireElectors(seen: Survey): void {
   );
 }
 
-/** Maintenance would stop these changes halfway. */
+/** Throws during a rolling restart, a switchover or a failover, which maintenance would stop halfway. */
 function requireCalm(cluster: Cluster): void {
   if (cluster.restart !== undefined && cluster.restart.step !== RestartStep.OVER)
     throw refused(
@@ -146,7 +155,10 @@ function requireCalm(cluster: Cluster): void {
   }
 }
 
-/** People raise these two for a slow script or a bad clock, and no preset makes up for that. */
+/**
+ * Throws if the preset would silently lower a raised `demoteGrace` or `drift`. Users raise them for a slow script or a
+ * bad clock, and no preset makes up for that.
+ */
 function requireMargins({ members }: Survey, wanted: WantedTimes): void {
   for (const key of ['demoteGrace', 'drift'] as const) {
     const usual = Math.max(...Object.values(PRESETS).map((preset) => preset[key]));
@@ -173,6 +185,7 @@ async function tryOn(executor: Executor, host: Member, wanted: WantedTimes) {
       ];
 }
 
+/** Returns remarks with the times before and after the change. */
 function describe({ seen: { members }, wanted, times }: TimesChange): readonly Step[] {
   const spell = ({ config }: Member) =>
     `${wordsOf(spellTimes(config.timing)).join(' ')}, with a failover in ${failoverTime(config.timing)}`;
@@ -184,7 +197,10 @@ function describe({ seen: { members }, wanted, times }: TimesChange): readonly S
   ];
 }
 
-/** No step is left out for a host whose file is right already: its daemons may have started before it was. */
+/**
+ * Returns all steps of the change. A host whose file is right already gets them too: its daemons may have started with
+ * the old file.
+ */
 function stepsOf(change: TimesChange): readonly Step[] {
   const { seen, cluster, note } = change;
   const { members, via } = seen;
@@ -221,6 +237,7 @@ function stepsOf(change: TimesChange): readonly Step[] {
   ];
 }
 
+/** Returns the steps within maintenance: they write the times, restart the daemons, and wait for them. */
 function replaceTimes({ seen, cluster, wanted, times }: TimesChange): readonly Step[] {
   const { members, via } = seen;
   const running = (daemon: Daemon) =>
@@ -255,7 +272,10 @@ function replaceTimes({ seen, cluster, wanted, times }: TimesChange): readonly S
   ];
 }
 
-/** A daemon that somebody has stopped stays so. One that has started since the survey has the old times. */
+/**
+ * Returns the step that restarts a daemon only if it runs by then. A daemon that somebody has stopped stays so, and one
+ * that has started since the survey has the old times.
+ */
 function restartIfRunning(host: Member, daemon: Daemon): Step {
   const services = daemon === 'runner' ? ', whose services go on' : '';
   const title = `restarts koi-${daemon} on ${host.name}${runs(host.facts, daemon) ? services : ' if it runs'}`;

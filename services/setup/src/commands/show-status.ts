@@ -31,14 +31,20 @@ import {
 
 const VERDICTS = [EXIT.DONE, EXIT.REFUSED, EXIT.UNREACHABLE];
 
+/** One host's output and exit code of `koi-admin get-cluster --check`. */
 interface View {
   readonly member: Member;
   readonly said: Said;
   readonly verdict: ExitCode;
 }
 
+/** Runs `koi-setup status` over ssh: prints the cluster, and returns its verdict as the exit code. */
 export const run: Run<ReachOptions> = (session, _, options) => showStatus(SSH, session, options);
 
+/**
+ * Prints the cluster's state, and warns of unfinished commands. Returns the exit code: 0 for READY, 1 for BLOCKED or
+ * DOWN, 3 if nobody leads. Throws if no host answers.
+ */
 export async function showStatus(
   executor: Executor,
   session: CommandRun,
@@ -75,7 +81,10 @@ export async function showStatus(
   return outage !== undefined && view.verdict === EXIT.DONE ? EXIT.REFUSED : view.verdict;
 }
 
-/** The reason for the verdict DOWN. The page of an earlier release may lack it, and its runners report no hand-back. */
+/**
+ * Returns why the verdict is DOWN, or undefined if it is not. The output of an earlier release may lack that reason,
+ * and its runners report no hand-back.
+ */
 function outageOf(hosts: readonly HostNotes[], cluster: Cluster | undefined) {
   const verdict = cluster && wholeVerdictIn(cluster);
   if (verdict?.state === VerdictState.DOWN) return verdict.reason;
@@ -111,6 +120,7 @@ async function askHosts(executor: Executor, session: CommandRun, options: ReachO
   return { asked: [...asked.values()], isRemembered };
 }
 
+/** Returns a host's view of the cluster, or why it has none. */
 async function viewOf(
   executor: Executor,
   { options }: CommandRun,

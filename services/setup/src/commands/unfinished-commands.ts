@@ -9,12 +9,14 @@ import type { Facts } from '../hosts/host-facts.ts';
 import { words } from '../hosts/shell-host.ts';
 import { commandOf, furthestOf, hostsBefore } from '../upgrade/upgrade-course.ts';
 
+/** The traces that commands of koi-setup have left on one host. */
 export interface HostNotes extends Pick<Facts, 'unfinished' | 'rebootDue'> {
   readonly name: string;
-  /** The services in which it differs on purpose. */
+  /** The services in which the host differs on purpose. */
   readonly differs: readonly string[];
+  /** Whether `copy-services` has installed services there, and has not seen them work. */
   readonly isUnwatched: boolean;
-  /** Empty if no hand-back has ever begun there. */
+  /** The host's services with their hand-back notes. Empty if no hand-back has ever begun there. */
   readonly services: readonly HostService[];
   readonly upgrade: Upgrade | undefined;
 }
@@ -30,7 +32,7 @@ export interface UnfinishedCommand {
 type Hosts = readonly HostNotes[];
 type Found = readonly UnfinishedCommand[];
 
-/** The other stages continue without an option. */
+/** The option that continues an upgrade from each stage. The other stages need none. */
 const UPGRADE_OPTIONS: Partial<Record<Stage, string>> = {
   'going-back': '--go-back',
   returning: '--go-back',
@@ -39,9 +41,13 @@ const UPGRADE_OPTIONS: Partial<Record<Stage, string>> = {
   finished: '--finish',
 };
 
+/**
+ * Returns the commands of koi-setup that were interrupted or still run, judging by the hosts' notes. Each has advice on
+ * what to type.
+ */
 export function unfinishedCommands(hosts: Hosts, cluster: Cluster | undefined): Found {
   const noted = [changes, handBacks, upgrades, reboots, copies].flatMap((find) => find(hosts));
-  // Those commands explain a missing service better.
+  // A command that has left a note explains a missing service better than `add-service` does.
   return noted.length > 0 || cluster === undefined ? noted : additions(hosts, cluster);
 }
 
@@ -53,7 +59,7 @@ function namesOf(all: readonly { readonly name: string }[]): readonly string[] {
   return [...new Set(all.map(({ name }) => name))];
 }
 
-/** add-host, remove-host, continue-without and set-times. */
+/** Finds unfinished runs of add-host, remove-host, continue-without and set-times. */
 function changes(hosts: Hosts): Found {
   const commands = new Set(hosts.flatMap((host) => host.unfinished.split('\n')[0] || []));
   return [...commands].map((command) =>
@@ -78,6 +84,7 @@ function handBacks(hosts: Hosts): Found {
   });
 }
 
+/** Whether a hand-back has removed the service from the services directory, and has not given it to systemd yet. */
 function isWithdrawn({ isInstalled, note }: HostService): boolean {
   return !isInstalled && note?.stage === 'noted';
 }
@@ -125,7 +132,9 @@ function copies(hosts: Hosts): Found {
   return [unfinished('koi-setup copy-services', state, 'again, with the same arguments')];
 }
 
-/** add-service leaves no note. It shows only by a service that some hosts lack. */
+/**
+ * Finds possibly unfinished runs of add-service. It leaves no note, so the only sign is a service that some hosts lack.
+ */
 function additions(hosts: Hosts, cluster: Cluster): Found {
   return groupsIn(cluster).flatMap(({ runners }) => {
     const working = runners.filter(

@@ -63,6 +63,9 @@ interface Job {
   readonly version: number;
 }
 
+/**
+ * Runs `koi-setup upgrade-postgresql` over ssh: upgrades PostgreSQL on all hosts to the major version in the argument.
+ */
 export const run: Run<UpgradeOptions> = async (session, [written = ''], options) => {
   if (!/^\d{2,3}$/.test(written)) throw misused(`${written} is not a major version, such as 18`);
   if (!/^\/[\w/.+-]*$/.test(options.programs ?? '/'))
@@ -70,6 +73,10 @@ export const run: Run<UpgradeOptions> = async (session, [written = ''], options)
   return await upgradePostgresql(session, sshWith(options), Number(written), options);
 };
 
+/**
+ * Starts, continues, finishes or reverts the upgrade of all hosts to a major version of PostgreSQL, depending on the
+ * options and on the stage that the hosts have stored.
+ */
 export async function upgradePostgresql(
   session: CommandRun,
   executor: Requester,
@@ -88,6 +95,7 @@ export async function upgradePostgresql(
   }
 }
 
+/** Reads the hosts' stored upgrade state, and decides what the command does next. */
 async function findCourse({ hosts, version }: Job, wish: Wish): Promise<Course> {
   await hosts.look();
   const upgrade = furthestOf(hosts.stored);
@@ -133,7 +141,7 @@ async function announce(job: Job, title: string, notes: readonly string[]): Prom
   printNotes(job.session, notes);
 }
 
-/** Prints sentences, and then asks. */
+/** Prints sentences, and asks the user to type `word`, except with --yes or --dry-run. */
 async function confirm(
   job: Job,
   word: string,
@@ -160,6 +168,7 @@ async function checkHosts(
   );
 }
 
+/** Checks all hosts, has the user confirm the plan, and runs a new upgrade. */
 async function begin(job: Job, number: number): Promise<undefined> {
   const { session, options, hosts, version } = job;
   const cluster = ledCluster(job.seen);
@@ -221,12 +230,16 @@ async function begin(job: Job, number: number): Promise<undefined> {
   return await tend(job, conversion.withFindings(upgrade));
 }
 
+/** Runs the remaining steps after the upgraded primary has opened for clients. */
 function tend(job: Job, upgrade: Upgrade): Promise<undefined> {
   job.hosts.endPulses();
   return take(job, tendSteps(job.hosts, upgrade));
 }
 
-/** Does at once what the command would do if it were typed again. Throws unless that is to continue. */
+/**
+ * Prints the error, and does at once what a repeated command would do. Returns if the upgrade could continue. Otherwise
+ * it reverts the upgrade if necessary, and throws.
+ */
 async function recover(job: Job, error: unknown): Promise<void> {
   const { session, hosts, version } = job;
   session.terminal.err(
@@ -241,6 +254,7 @@ async function recover(job: Job, error: unknown): Promise<void> {
   );
 }
 
+/** Returns the cluster to the old version. Asks first if writes to the new version would be lost. */
 async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
   const { stage, wayBack, openedAt, moves, end } = upgrade;
   const steps = backSteps(job.hosts, upgrade);
@@ -255,6 +269,7 @@ async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
   await take(job, steps);
 }
 
+/** Runs --finish: removes the old version's data. */
 async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
   const steps = finishSteps(job.hosts, upgrade);
   const { moves, end, stage } = upgrade;
@@ -268,6 +283,7 @@ async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
   return await take(job, steps);
 }
 
+/** Runs --adopt: makes the host whose data the user has converted the primary. */
 async function adopt(job: Job, primary: string): Promise<undefined> {
   const { hosts, version } = job;
   const cluster = ledCluster(job.seen);
@@ -299,7 +315,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   return await take(job, adoptionSteps(database, { primary, moves, version }, identity));
 }
 
-/** Throws unless the primary has the new version already, as after an adoption that was interrupted at its end. */
+/** Completes an adoption that was interrupted at its end. Throws unless the hosts have the new version already. */
 async function endAdoption(job: Job, { names, group }: Database): Promise<undefined> {
   const { version } = job;
   const moves = movesIn(await checkHosts(job, 'check-converted', names, undefined));

@@ -12,13 +12,21 @@ import { replaceKeepingFormer } from '@koi/lib/services/former-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { askProgram, ownerOf } from '../own-host/agent-program.ts';
 
+/**
+ * Runs a configuration step (pack, compare, take or reload) in the agent's program on this host, as the database's
+ * user, and returns its answer.
+ */
 export function askAgent(
   request: Pick<CopyRequest, 'step' | 'service'> & Partial<CopyRequest>,
 ): Promise<CopyAnswer> {
   return askProgram('configuration', request, CopyAnswer);
 }
 
-/** A file of the database's user stays that user's. Any other must be one that this user has had no say in. */
+/**
+ * Replaces a configuration file as root, and keeps the former version next to it. A file of the database's user keeps
+ * its owner. Any other file must be one that this user could not influence. Throws if it is not, or if the file has
+ * changed meanwhile.
+ */
 export async function replaceAsRoot(change: RootChange, service: CopiedService): Promise<void> {
   const { path, before, after, mode, isRoots, hasRootsGroup } = change;
   const user = ownerOf(service);

@@ -2,6 +2,7 @@
 import type { KoiCommand } from '@koi/lib/terminal/koi-command';
 import { STEPS } from '../hosts/setup-options.ts';
 
+/** Registers `copy-config` and its hidden helper commands with the command-line parser. */
 export function describeConfiguration(program: KoiCommand): void {
   program
     .command('copy-config')
@@ -16,7 +17,7 @@ program checks the files first. The command says what needs koi-admin restart.`)
     .examples('copy-config', 'copy-config postgresql --dry-run')
     .runs(() => import('./copy-config.ts'));
 
-  // What a host does to its own files when a step asks it to.
+  // The hidden commands, which a step runs on a host to read or change that host's files.
   const hidden = (name: string) => program.command(name, { hidden: true });
   const steps = () => import('./own-configuration.ts');
   hidden('list-config').runs(async () => ({ run: (await steps()).list }));

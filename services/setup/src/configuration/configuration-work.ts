@@ -3,18 +3,21 @@ import { Findings } from '@koi/lib/services/configuration-copy';
 import { answerFrom, type Request, type Requester } from '../hosts/host-request.ts';
 import type { Host } from '../hosts/shell-host.ts';
 
-/** The primary's files on their way to a host. */
+/** A transfer of a service's configuration files from the primary to one host. */
 export interface Transfer {
   readonly primary: Host;
   readonly host: Host;
   readonly service: string;
   /** The text of koi-service.yaml, if the primary does not have the service yet. */
   readonly serviceText?: string | undefined;
-  /** Of the command that receives the files. */
+  /** The options of the command that receives the files. */
   readonly options?: readonly string[];
 }
 
-/** Both ends of the pipe. A comparison changes nothing, so several run at once. */
+/**
+ * Returns the two requests of a pipe: the primary packs its configuration, and the host runs `command` on it. A
+ * comparison changes nothing and takes no lock, so several can run at once.
+ */
 export function endsOf(
   command: 'compare-config' | 'take-config',
   transfer: Transfer,
@@ -26,6 +29,9 @@ export function endsOf(
   ];
 }
 
+/**
+ * Compares a host's configuration files with the primary's, and returns the differences and obstacles. Changes nothing.
+ */
 export async function compareOn(executor: Requester, transfer: Transfer): Promise<Findings> {
   const { primary, host } = transfer;
   const said = await executor.pipe(...endsOf('compare-config', transfer));
@@ -36,7 +42,7 @@ export async function compareOn(executor: Requester, transfer: Transfer): Promis
   );
 }
 
-/** Each sentence with the host that it is about. */
+/** Prefixes each sentence with the host's name. */
 export function about({ name }: Host, sentences: readonly string[]): readonly string[] {
   return sentences.map((sentence) => `${name}: ${sentence}`);
 }
@@ -58,7 +64,10 @@ function transferOf({ primary, standby, service, serviceText, keepsFiles }: NewS
   return { primary, host: standby, service, serviceText, options };
 }
 
-/** Changes nothing. `lacking`: why the step would fail, each with its remedy. `packages`: those to install. */
+/**
+ * Checks whether a new standby could take the primary's configuration, and changes nothing. `lacking`: why it could
+ * not, each with its remedy. `packages`: those to install. `notes`: remarks for the user.
+ */
 export async function checkNewStandby(
   executor: Requester,
   one: NewStandby,
@@ -71,7 +80,10 @@ export async function checkNewStandby(
   };
 }
 
-/** The pipe of the step. It checks again, can be repeated, and prints sentences for people. */
+/**
+ * Returns the sending and the receiving request of the pipe that gives a new standby the primary's configuration. The
+ * receiver checks again, can be repeated, and prints sentences for the user.
+ */
 export function newStandbyEnds(one: NewStandby): readonly [Request, Request] {
   return endsOf('take-config', transferOf(one));
 }

@@ -16,6 +16,7 @@ import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from '../own-host/service-entries.ts';
 
+/** Returns a service with its typed settings, or undefined if koi copies no configuration for its agent. */
 async function copiedService(
   name: string,
   file: string,
@@ -27,7 +28,7 @@ async function copiedService(
   return { name, agent, settings: await typedSettings(service.agent, service.variables) };
 }
 
-/** `folder`: that of the agent. */
+/** Converts a service's environment variables to its settings, with the types that the agent in `folder` declares. */
 export async function typedSettings(
   folder: string,
   variables: ServiceSettings['variables'],
@@ -37,7 +38,10 @@ export async function typedSettings(
   return Object.fromEntries(values);
 }
 
-/** Empty if the service has none. Throws if another user's link leads to its file. */
+/**
+ * Returns the first line of the service's password file, or '' if it names no file. Throws if another user's link leads
+ * to the file.
+ */
 export function passwordOf({ settings: { passwordFile } }: CopiedService): string {
   if (typeof passwordFile !== 'string') return '';
   using file = new GuardedPath(passwordFile);
@@ -48,7 +52,10 @@ async function servicesDirectoryOf(session: CommandRun): Promise<string> {
   return (await readConfig(session)).runner.servicesDirectory;
 }
 
-/** `only`: the name of the one that is wanted. A mistake in the file of another service then does no harm. */
+/**
+ * Returns this host's services whose configuration files koi copies: databases and PgBouncer. With `only`, it reads
+ * just the service of that name, so a mistake in another service's file does no harm.
+ */
 export async function installedServices(
   session: CommandRun,
   only?: string,
@@ -68,7 +75,10 @@ export async function installedServices(
   return found;
 }
 
-/** A service that is not installed yet. `text`: that of its koi-service.yaml. */
+/**
+ * Parses the koi-service.yaml `text` of a service that is not installed yet. Returns undefined if koi copies no
+ * configuration for its agent.
+ */
 export async function plannedService(
   session: CommandRun,
   name: string,

@@ -80,7 +80,10 @@ async function chooseServices(
   );
 }
 
-/** The primary comes last. */
+/**
+ * Returns a transfer for each host with the service, the primary last. Throws if there is no primary, or during a major
+ * upgrade.
+ */
 function transfersOf(service: string, { members }: Survey, cluster: Cluster): readonly Transfer[] {
   const { master, runners } = placesOf(service, cluster);
   const hosts = members.filter(({ name }) => runners.some((one) => one.name === name));
@@ -144,7 +147,10 @@ function stepsOf({ findings, ...transfer }: Compared): readonly StepOf<Configura
   return findings.differences.length === 0 ? [reload] : [take, reload];
 }
 
-/** The question may have waited for hours. A host that is the primary by now must not get another's files. */
+/**
+ * Returns the interpreter for the steps of `copy-config`. It checks the primary again before each copy: the
+ * confirmation may have taken hours, and a new primary must not get another host's files.
+ */
 function interpreterOn(executor: Requester, via: Host): Interpreter<ConfigurationWork> {
   return {
     clock: executor.clock,
@@ -162,6 +168,10 @@ function interpreterOn(executor: Requester, via: Host): Interpreter<Configuratio
   };
 }
 
+/**
+ * Returns the handler of `copy-config` for an executor. It shows how each host's configuration differs from the
+ * primary's, asks, copies the files, and reloads the servers.
+ */
 export function copyConfigOn(executor: Requester): Run<CopyOptions> {
   return async (session, [wanted], options) => {
     const seen = await survey(session, executor, options);
@@ -206,5 +216,6 @@ export function copyConfigOn(executor: Requester): Run<CopyOptions> {
   };
 }
 
+/** Runs `koi-setup copy-config` over ssh: copies the primary's configuration files to the other hosts, and reloads. */
 export const run: Run<CopyOptions> = (session, args, options) =>
   copyConfigOn(sshWith(options))(session, args, options);

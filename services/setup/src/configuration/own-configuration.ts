@@ -29,7 +29,10 @@ async function serviceNamed(session: CommandRun, name: string): Promise<CopiedSe
   throw refused(`this host has no database service ${name}`, '`koi-setup copy-services` brings it');
 }
 
-/** Undefined if the service has no files. A new standby has no settings of its own yet. */
+/**
+ * Reads the primary's parcel from standard input, and returns the request for the agent's program, or undefined if the
+ * service has no files. A new standby has no settings of its own yet, and uses the primary's.
+ */
 async function requestFrom(session: CommandRun, options: TakeOptions) {
   const parcel = parseMessage(Parcel, await pipedLine(), "the primary's configuration");
   const isNew = options.new === true;
@@ -40,12 +43,16 @@ async function requestFrom(session: CommandRun, options: TakeOptions) {
   return { service, source: parcel.source, isNew, keepsFiles: options.keep === true };
 }
 
+/** Runs `list-config`: prints, as JSON, the names of this host's services whose configuration koi copies. */
 export const list: Run = async (session) =>
   printJson(
     session,
     (await installedServices(session)).map(({ name }) => name),
   );
 
+/**
+ * Runs `pack-config`: prints a service's settings and configuration files as JSON, or null if there is no such service.
+ */
 export const pack: Run = async (session, [name = '', serviceText]) => {
   const service = serviceText
     ? await plannedService(session, name, serviceText)
@@ -55,12 +62,20 @@ export const pack: Run = async (session, [name = '', serviceText]) => {
   return printJson(session, { service, source } satisfies Parcel);
 };
 
+/**
+ * Runs `compare-config`: compares the primary's configuration on standard input with this host's, and prints the
+ * findings as JSON.
+ */
 export const compare: Run<TakeOptions> = async (session, _, options) => {
   const request = await requestFrom(session, options);
   const answer = request && (await askAgent({ ...request, step: 'compare' }));
   return printJson(session, answer?.findings ?? {});
 };
 
+/**
+ * Runs `take-config`: installs the primary's configuration from standard input on this host, and prints which files
+ * have changed. Throws if the host cannot use it.
+ */
 export const take: Run<TakeOptions> = async (session, _, options) => {
   const request = await requestFrom(session, options);
   if (request === undefined) return undefined;
@@ -80,6 +95,9 @@ export const take: Run<TakeOptions> = async (session, _, options) => {
   return printLines(session, request.isNew ? [...written, ...notes] : written);
 };
 
+/**
+ * Runs `reload-config`: makes a service's server on this host reload its configuration, and prints the agent's notes.
+ */
 export const reload: Run = async (session, [name = '']) => {
   const service = await serviceNamed(session, name);
   const { findings } = await askAgent({ step: 'reload', service, password: passwordOf(service) });

@@ -8,7 +8,7 @@ export const ALL_HOSTS = 'all hosts';
 
 /** What a command has noted when it began a change. */
 export interface Unfinished {
-  /** The hosts that it is about. */
+  /** The names of the hosts that are added or removed, or `ALL_HOSTS`. */
   readonly hosts: string;
   /** Where ssh finds that host. The cluster may have forgotten it by now. */
   readonly destination: string;
@@ -16,7 +16,10 @@ export interface Unfinished {
   readonly command: string;
 }
 
-/** The change that was interrupted, if any. Throws if it is about other hosts. */
+/**
+ * Returns the note of an interrupted change of the cluster, or undefined if no host has one. Throws if that change
+ * concerns other hosts than `hosts`.
+ */
 export function unfinishedChange({ members }: Survey, hosts: string): Unfinished | undefined {
   const holder = members.find(({ facts }) => facts.unfinished !== '');
   if (holder === undefined) return undefined;
@@ -33,6 +36,7 @@ export function unfinishedChange({ members }: Survey, hosts: string): Unfinished
   );
 }
 
+/** Returns the lines of the file in which a host stores the note of an unfinished change. */
 export function linesOfNote(note: Unfinished): readonly string[] {
   return [note.command, note.hosts, note.wasInMaintenance ? 'on' : 'off', note.destination];
 }

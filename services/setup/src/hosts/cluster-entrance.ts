@@ -28,20 +28,25 @@ export interface Member extends Host {
   readonly config: Config;
 }
 
+/** The hosts through which a command can reach its cluster. */
 export interface Entrance {
   /** Undefined: this user has not reached the cluster before. */
   readonly known: KnownCluster | undefined;
   /** Whether the hosts come from `known`, and not from the command line or this machine. */
   readonly isRemembered: boolean;
-  /** The hosts that may stand for the cluster. Each is being asked, and gives a member or the reason why it is none. */
+  /** The pending logins, by host name. Each yields a member, or the reason why the host cannot be used. */
   readonly asked: ReadonlyMap<string, Promise<Member | string>>;
 }
 
+/** Returns the name and the CA fingerprints that identify a member's cluster. */
 export function identityOf({ config, facts }: Pick<Member, 'config' | 'facts'>): ClusterIdentity {
   return { name: config.cluster, authorities: [...authoritiesIn(facts.trusted)] };
 }
 
-/** `except`: remembered hosts that are not asked. */
+/**
+ * Finds the hosts through which a command can reach its cluster: the host of --via, this machine, or the remembered
+ * hosts. Throws if no cluster or several match. `except`: remembered hosts that are not asked.
+ */
 export async function findEntrance(
   session: CommandRun,
   access: HostAccess,
@@ -67,7 +72,10 @@ export async function findEntrance(
   return { known, isRemembered: true, asked };
 }
 
-/** The lines of a failure if no remembered host is a member. */
+/**
+ * Returns the error message and the hints for the case that no remembered host can be used. `reasons`: one for each
+ * host.
+ */
 export function whyNoEntrance(
   session: CommandRun,
   reasons: readonly string[],
@@ -78,12 +86,12 @@ export function whyNoEntrance(
   ];
 }
 
-/** Tells the person which cluster was chosen for them. */
+/** Prints on standard error which cluster and login were chosen for the user. */
 export function announce({ terminal }: CommandRun, { config, user, destination }: Member): void {
   terminal.err(`cluster ${config.cluster}, through ${user}@${destination}\n`);
 }
 
-/** Undefined: the command is about a remembered cluster. */
+/** Returns this machine as a member of the wanted cluster, or undefined if a remembered cluster has to be used. */
 async function thisMember(
   access: HostAccess,
   clusters: readonly KnownCluster[],
@@ -102,6 +110,7 @@ async function thisMember(
   return { ...host, name: config.name, facts, config };
 }
 
+/** Logs in to the host of --via. Throws unless it is a member of the wanted cluster. */
 async function namedMember(
   session: CommandRun,
   access: HostAccess,
@@ -145,7 +154,10 @@ function chooseCluster(
   );
 }
 
-/** The option that selects a cluster among the known ones. */
+/**
+ * Returns the command-line option that selects a cluster among the known ones: `--cluster NAME`, or `--via HOST` if the
+ * name is ambiguous.
+ */
 export function optionFor({ name, hosts }: KnownCluster, all: readonly KnownCluster[]): string {
   const [host] = hosts;
   if (host === undefined || all.filter((one) => one.name === name).length === 1)
@@ -153,6 +165,7 @@ export function optionFor({ name, hosts }: KnownCluster, all: readonly KnownClus
   return `--via ${host.name}${host.destination === host.name ? '' : `=${host.destination}`}`;
 }
 
+/** Logs in to a remembered host. Returns it as a member, or why it is unreachable or no longer a member. */
 async function askKnown(
   access: HostAccess,
   cluster: KnownCluster,

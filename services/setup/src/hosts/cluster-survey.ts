@@ -26,19 +26,20 @@ export type { Member };
 
 export interface SurveyOptions extends StepOptions, ReachOptions {}
 
+/** The state of a cluster and its hosts before a command changes anything. */
 export interface Survey {
-  /** The host whose configuration and services count, and on which koi-admin is typed. */
+  /** The host whose configuration and services count, and on which koi-admin runs. */
   readonly via: Member;
   /** Undefined: no elector answers. */
   readonly cluster: Cluster | undefined;
   readonly members: readonly Member[];
   /** The other hosts, each with the reason why nothing can be done there. */
   readonly absent: ReadonlyMap<string, string>;
-  /** Who probably can log in to a further host. Each member has its own user. */
+  /** The likely ssh user for a further host. Each member has its own user. */
   readonly user: string;
 }
 
-/** The questions of a survey. */
+/** The part of the executor that a survey needs. */
 export interface Surveyor extends HostAccess {
   /** How a host is reached. `address`: empty if unknown. */
   hostAt(name: string, address: string, user: string): Promise<Host>;
@@ -46,7 +47,11 @@ export interface Surveyor extends HostAccess {
   cluster(host: Host): Promise<Cluster | undefined>;
 }
 
-/** `except`: hosts that are not asked. `leaving`: a host that should not stand for the cluster. */
+/**
+ * Finds the cluster and logs in to its hosts. Returns the cluster's state, the members that answer, and why the others
+ * do not. It changes no host, but may update this user's remembered hosts. `except`: hosts that are not asked.
+ * `leaving`: a host to avoid as `via`.
+ */
 export async function survey(
   session: CommandRun,
   surveyor: Surveyor,
@@ -95,7 +100,7 @@ export async function survey(
     await rememberHosts(session, identityOf(via), (known) => [...known.filter(stays), ...members]);
   return {
     via,
-    // Waiting for a dead host takes long, and the cluster may have missed it only meanwhile.
+    // Ask again: waiting for a dead host takes long, and the cluster may have noticed its death only meanwhile.
     cluster: absent.size === 0 ? cluster : await surveyor.cluster(via),
     members: members.toSorted((one, other) => (one.name < other.name ? -1 : 1)),
     absent,
@@ -103,7 +108,10 @@ export async function survey(
   };
 }
 
-/** The best host has an elector that knows the leader, and all services. So a witness is chosen only in need. */
+/**
+ * Chooses the host through which the command works, and returns it with its view. The best host has an elector that
+ * knows the leader, and all services. So a witness is chosen only if necessary.
+ */
 async function chooseVia(
   session: CommandRun,
   surveyor: Surveyor,
@@ -130,13 +138,18 @@ async function chooseVia(
   return best;
 }
 
-/** A passive host may lack services. */
+/**
+ * Ranks a host as a source of services: 2 if it is active, 1 if it is passive and so may lack some, 0 without a runner.
+ */
 function serviceRank({ facts, config }: Member): number {
   if (!runs(facts, 'runner')) return 0;
   return config.runner.mode === 'active' ? 2 : 1;
 }
 
-/** The host whose services stand for the cluster's: `via`, unless another is better. Undefined: none runs services. */
+/**
+ * Returns the host from which to read the cluster's services: an active runner before a passive one, and `via` among
+ * equals. Undefined if no member runs services.
+ */
 export function modelHost({ via, members }: Survey): Member | undefined {
   return [via, ...members]
     .filter((one) => serviceRank(one) > 0)
@@ -148,6 +161,7 @@ export function hostNamed({ members, absent }: Survey, written: string): string 
   return fullName(written, [...members.map(({ name }) => name), ...absent.keys()]);
 }
 
+/** Returns the host from which to read the cluster's services. Throws if no host that answers runs koi-runner. */
 export function requireModel(seen: Survey): Member {
   const model = modelHost(seen);
   if (model !== undefined) return model;
@@ -165,6 +179,7 @@ export async function forgetHosts(
   );
 }
 
+/** Returns the host of a login as a member of the cluster of `via`, or why it is not one. */
 function memberIn({ host, facts }: Attempt, via: Member): Member | string {
   if (typeof facts === 'string') return facts;
   const { config } = facts;
@@ -174,7 +189,10 @@ function memberIn({ host, facts }: Attempt, via: Member): Member | string {
   return `${host.destination} is ${config.name} of cluster ${config.cluster}, and not ${host.name}`;
 }
 
-/** The services in no group, and each group. `group` is empty for the former. `option` names it to koi-admin. */
+/**
+ * Returns the cluster's view of each group of services. The first entry has the services in no group, and an empty
+ * `group`. `option`: the arguments that select the group for koi-admin.
+ */
 export function groupsIn(cluster: Cluster) {
   return [
     { ...cluster, group: '', option: [] as readonly string[] },
@@ -186,7 +204,7 @@ export function groupsIn(cluster: Cluster) {
   ];
 }
 
-/** Whether the cluster hears a daemon of this host. */
+/** Whether the cluster is in contact with this daemon of the host `name`. Without `daemon`, either one counts. */
 export function isHeard(
   cluster: Cluster | undefined,
   name: string,
@@ -201,12 +219,13 @@ export function isHeard(
 
 export type List = readonly ElectorEntry[];
 
+/** Whether two elector lists have the same entries, in any order. */
 export function isSameList(one: List, other: List): boolean {
   const sorted = (list: List) => list.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return deepEqual(sorted(one), sorted(other));
 }
 
-/** Throws if this host has missed a change of the elector list, and so cannot speak for the cluster. */
+/** Throws if `via` has missed a change of the elector list, and so cannot represent the cluster. */
 function requirePresentList({ via, members }: Survey): void {
   const sharing = ({ config }: Member) =>
     members.filter((one) => isSameList(one.config.electors, config.electors));
@@ -220,7 +239,10 @@ function requirePresentList({ via, members }: Survey): void {
   );
 }
 
-/** Throws unless somebody leads, and this host has the list of the others. */
+/**
+ * Returns the leader's view of the cluster. Throws if nobody leads, or if `via` has another elector list than most
+ * hosts.
+ */
 export function ledCluster(seen: Survey): Cluster {
   requirePresentList(seen);
   const { cluster, via } = seen;
@@ -252,7 +274,7 @@ function leaderlessHints({ via, members, absent }: Survey): readonly string[] {
   ];
 }
 
-/** Throws if a host that works would be left out, or could not take its steps. */
+/** Throws if a host that the cluster hears cannot be used over ssh, or if a member lacks koi-setup. */
 export function requireReach({ absent, members, cluster }: Survey): void {
   for (const [name, why] of absent) {
     if (isHeard(cluster, name))

@@ -1,4 +1,4 @@
-// Judges the waits of a plan by the leader's view.
+// Decides from the leader's view whether a wait of a plan is over.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
@@ -10,16 +10,22 @@ import { requireRestartable, troubleOn, whyNotReady, whyNoVote } from './host-re
 import type { ClusterWait } from './host-work.ts';
 import { isDispensable } from './replica-hosts.ts';
 
-/** Long enough for a start and the probation of a service that fails at once. */
+/** The time for which a host is watched: enough for the start and the probation of a service that fails at once. */
 const WATCHED_FOR: Duration = 4_000;
 
-/** koi starts a pooler every few seconds, and on a busy host one may be silent for a moment. */
+/**
+ * The time for which a pooler may fail to answer. koi tries to start it every few seconds, and on a busy host it may be
+ * silent for a moment.
+ */
 const POOLER_STARTS_IN: Duration = 15_000;
 
 /** The checks that fail because of a service's files. Others fail for a moment while a database starts. */
 export const FILE_CHECKS = [PROBATION_CHECK, RUNNING_CHECK, 'addresses'];
 
-/** What is still missing, or undefined. Throws if it will never come. */
+/**
+ * Returns why a wait has to continue, or undefined if it is over. Throws if it can never succeed. `waited`: the time
+ * since its start.
+ */
 export function whyStillWaiting(
   wait: ClusterWait,
   cluster: Cluster | undefined,
@@ -75,7 +81,10 @@ function whyNotInMaintenance(cluster: Cluster, names: readonly string[]): string
   return late && `${late.name} has not confirmed maintenance`;
 }
 
-/** M8: a master that has died in maintenance is never counted out by the clock. */
+/**
+ * Returns advice if a group's master is not heard, otherwise undefined. M8: a master that has died in maintenance is
+ * never counted out by the clock.
+ */
 function whyNoHolder(cluster: Cluster): string | undefined {
   const group = groupsIn(cluster).find(
     ({ master }) => master && !isHeard(cluster, master, 'runner'),
@@ -85,6 +94,7 @@ function whyNoHolder(cluster: Cluster): string | undefined {
   return `the master ${group.master} is not heard, and no host takes over: if it is off, type \`${command}\``;
 }
 
+/** Returns why a new host is not ready yet, or undefined if it is. Throws if one of its services has failed. */
 function whyNotServing(cluster: Cluster, name: string): string | undefined {
   if (!isHeard(cluster, name, 'runner')) return `the runner of ${name} is not heard`;
   const trouble = troubleOn(cluster, name, [PROBATION_CHECK, RUNNING_CHECK]);
@@ -109,6 +119,10 @@ function whyStillNeeded(cluster: Cluster, name: string): string | undefined {
   return undefined;
 }
 
+/**
+ * Returns why a pooler on these hosts is not known to work, or undefined. Throws if one still fails after
+ * `POOLER_STARTS_IN`.
+ */
 function whyNoPooler(cluster: Cluster, names: readonly string[], waited: Duration) {
   const poolers = groupsIn(cluster)
     .flatMap(({ runners }) => runners)

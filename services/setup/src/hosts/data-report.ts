@@ -1,4 +1,4 @@
-// Tells how much data each host had when an elector last heard it, as the difference to the host with the most.
+// Reports how much data each host had when an elector last heard it, as the difference to the host with the most.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { compareServiceData, isServiceData } from '@koi/lib/protocol/service-data';
 import { groupsIn } from './cluster-survey.ts';
@@ -10,7 +10,10 @@ const UNITS: Readonly<Record<string, string>> = {
   mysql: 'transactions',
 };
 
-/** `agents`: the agent of each service, as far as it is known. Hosts that were never heard are missing. */
+/**
+ * Returns a sentence for each service and host on how far its last reported data were behind the most advanced host's.
+ * Hosts that were never heard are missing. `agents`: the agent of each service, if known, for the units.
+ */
 export function describeData(
   cluster: Cluster,
   agents: ReadonlyMap<string, string>,

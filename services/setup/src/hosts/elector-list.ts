@@ -12,35 +12,45 @@ import type { Daemon, Step } from './host-work.ts';
 import { remark } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 
-/** There is no failover during this wait, and a host that works needs a second. */
+/**
+ * The time for a new elector to receive the charter. There is no failover during this wait, and a working host needs a
+ * second.
+ */
 const JOINS_WITHIN: Duration = 60_000;
 
 const NO_FAILOVER = 'maintenance is on until this change is complete, so there is no failover';
 
+/**
+ * Returns the step that writes the note of an unfinished change on a host, so that an interrupted command can continue.
+ */
 export function noteChange(host: Host, note: Unfinished): Step {
   return { kind: 'write-note', host, note, title: `notes the change in ${UNFINISHED}` };
 }
 
+/** Returns the steps that remove the note of an unfinished change from `via` and from each member that has one. */
 export function dropNotes({ members, via }: Survey): readonly Step[] {
   return members
     .filter((member) => member === via || member.facts.unfinished !== '')
     .map((host) => ({ kind: 'remove-note', host, title: `removes the note on ${host.name}` }));
 }
 
+/** Returns the step that writes the elector list into a host's koi.yaml. */
 export function writeList(host: Host, list: List): Step {
   return { kind: 'write-electors', host, list, title: `writes the elector list on ${host.name}` };
 }
 
+/** Returns the step that writes the protocol times into a host's koi.yaml. */
 export function writeTimes(host: Host, wanted: WantedTimes): Step {
   return { kind: 'write-times', host, wanted, title: `writes the times on ${host.name}` };
 }
 
+/** Returns the step that restarts koi-elector or koi-runner on a host. */
 export function restart(host: Host, daemon: Daemon): Step {
   const title = `restarts koi-${daemon} on ${host.name}${daemon === 'runner' ? ', whose services go on' : ''}`;
   return { kind: 'restart', host, daemon, title };
 }
 
-/** A remark for each host that does not answer. */
+/** Returns a remark step for each unreachable host, with the warning that it keeps the old elector list. */
 export function leftOut({ absent }: Survey): readonly Step[] {
   return [...absent].map(([name, why]) =>
     remark(
@@ -56,7 +66,10 @@ interface ListChange {
   readonly subject?: { readonly host: Host; readonly runsServices: boolean } | undefined;
 }
 
-/** The steps from the start of maintenance to its end. Throws if the change would not be safe. */
+/**
+ * Returns the steps that change the elector list: they note the change, turn maintenance on, write the list, and
+ * restart the daemons. The caller ends maintenance. Throws if the change would not be safe.
+ */
 export function changeList(seen: Survey, { wanted, note, subject }: ListChange): readonly Step[] {
   const { via, members, cluster } = seen;
   const votes = ({ name }: Host) => wanted.some((one) => one.name === name);
@@ -93,17 +106,22 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
   ];
 }
 
+/** Returns the step that turns maintenance off, or only a remark if it was on before the change. */
 export function endMaintenance({ via }: Survey, { wasInMaintenance }: Unfinished): Step {
   if (wasInMaintenance)
     return remark('leaves maintenance on, as it was: `koi-admin maintenance off` ends it');
   return turnMaintenance(via, false);
 }
 
+/** Returns the step that turns the cluster's maintenance on or off, by koi-admin on `host`. */
 export function turnMaintenance(host: Host, isOn: boolean): Step {
   return { kind: 'maintenance', host, isOn, title: `turns maintenance ${isOn ? 'on' : 'off'}` };
 }
 
-/** It comes before any other restart, so that the new majority has the charter. */
+/**
+ * Returns the steps that start a joining elector and wait for its charter. They precede all other restarts, so that the
+ * new majority has the charter.
+ */
 function startElector(host: Host): readonly Step[] {
   return [
     { kind: 'enable-and-restart-elector', host, title: `starts koi-elector on ${host.name}` },
@@ -116,7 +134,10 @@ function startElector(host: Host): readonly Step[] {
   ];
 }
 
-/** The restarts would put an edited file in force, and electors with other times do not vote for each other. */
+/**
+ * Throws if the protocol times in a member's koi.yaml differ from those of `via`. Restarts would put an edited file in
+ * force, and electors with different times do not vote for each other.
+ */
 export function requireSameTimes(
   { via, members }: Pick<Survey, 'via' | 'members'>,
   remedy = 'make it the same on all hosts first, with `koi-setup set-times`',
@@ -128,6 +149,10 @@ export function requireSameTimes(
   }
 }
 
+/**
+ * Throws if a host's list would change by more than one elector, or if the `reached` electors are not a majority of the
+ * new list.
+ */
 function requireSafe(members: readonly Member[], wanted: List, reached: number): void {
   for (const { name, config } of members) {
     const names = [config.electors, wanted].map((list) => list.map((one) => one.name));
@@ -145,7 +170,9 @@ function requireSafe(members: readonly Member[], wanted: List, reached: number):
   );
 }
 
-/** A remark if a list is a poor choice. */
+/**
+ * Returns a remark step if the list has an even number of electors, which is a poor choice. Otherwise returns no step.
+ */
 export function adviceOn({ length }: readonly unknown[]): readonly Step[] {
   if (length === 2)
     return [

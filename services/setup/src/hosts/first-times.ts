@@ -23,6 +23,10 @@ const OFFER =
 
 const PRICE = `a Redis master that is cut off then loses up to ${PRESETS.virtual.masterLease / 1_000} s of writes`;
 
+/**
+ * Returns the preset of protocol times that `init` should write, if any: that of --times, or `virtual` if the user
+ * accepts it for virtual machines. If it cannot ask, it returns advice instead.
+ */
 export async function chooseTimes(
   executor: Executor,
   session: CommandRun,
@@ -53,7 +57,7 @@ export async function chooseTimes(
   );
 }
 
-/** Daemons that run would not read a changed file. */
+/** Throws if a host has other times than the preset. Running daemons would not read a changed file. */
 function requireTimes(hosts: readonly Founder[], preset: PresetName): void {
   const other = hosts.find(
     ({ facts: { config } }) => config && differingKeys(config.timing, PRESETS[preset]).length > 0,
@@ -65,7 +69,7 @@ function requireTimes(hosts: readonly Founder[], preset: PresetName): void {
   );
 }
 
-/** From the death of the master's host to the next promotion, as in "2.7 s". */
+/** Returns the time from the death of the master's host to the next promotion, as a text like "2.7 s". */
 export function failoverTime(times: ProtocolTimes): string {
   // The number of electors matters only if the leader dies too.
   return `${(failover(times, 1).masterDies / 1_000).toFixed(1)} s`;

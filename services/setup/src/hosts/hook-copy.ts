@@ -7,7 +7,10 @@ import type { Newcomer } from './new-host.ts';
 import { remark } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 
-/** Any elector may lead, and then runs the programs of `notify`. Those outside /etc/koi may belong to a package. */
+/**
+ * Returns the steps that copy the programs of `notify` to a new elector, since any elector may lead and run them.
+ * Programs outside /etc/koi are skipped: they may belong to a package.
+ */
 export function copyReceivers(host: Newcomer, { via, members }: Survey): readonly Step[] {
   const from = [via, ...members].find(({ facts }) => runs(facts, 'elector'));
   if (!host.votes || from === undefined) return [];
@@ -24,7 +27,10 @@ export function copyReceivers(host: Newcomer, { via, members }: Survey): readonl
   }));
 }
 
-/** A new koi.yaml is a copy of the one next to the CA, so it names that host's self-fence hook. */
+/**
+ * Returns the step that copies the self-fence hook to a new runner, a remark if the user has to provide it, or no step
+ * if none is needed. A new koi.yaml is a copy of the one on `caHost`, so it names that host's hook.
+ */
 export function copyFence(host: Newcomer, seen: Survey, caHost: Host | undefined): readonly Step[] {
   const from = modelHost(seen);
   if (!host.runsServices || runs(host.facts, 'runner') || from === undefined) return [];

@@ -1,4 +1,4 @@
-// Asks a host, in one call, what it has of koi.
+// Asks a host, in one call, for its koi files and the state of its daemons.
 import { createHash } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
@@ -25,6 +25,7 @@ export const UNWATCHED = '/etc/koi/unwatched-services';
 /** Exists until a host's next boot. It has a RebootMark. */
 export const REBOOT_DUE = '/run/koi-reboot-due';
 
+/** The shell command that prints each fact. */
 const QUESTIONS = {
   hostname: 'uname -n',
   setup: 'command -v koi-setup',
@@ -39,7 +40,7 @@ const QUESTIONS = {
   enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };
 
-/** No file has this byte. */
+/** Separates the answers. None of the files has this byte. */
 const SEPARATOR = '\0';
 
 /** The first login asks no questions, and gives up soon on a host that is off. */
@@ -48,12 +49,16 @@ const FIRST_LOGIN = ['-o', 'BatchMode=yes', '-o', 'ConnectTimeout=10'];
 /** What a host has printed for each question. */
 export type Answers = Readonly<Record<keyof typeof QUESTIONS, string>>;
 
+/** A host's koi files and the state of its daemons, with koi.yaml parsed. */
 export type Facts = Omit<Answers, 'config'> & {
   /** Undefined: it has no settings yet. */
   readonly config: Config | undefined;
 };
 
-/** The facts, or why there are none. */
+/**
+ * Logs in to a host, and reads its koi.yaml, certificates, notes and the state of its daemons. Returns an error message
+ * instead if the login fails or koi.yaml is invalid.
+ */
 export async function factsOf(host: Host): Promise<Facts | string> {
   // A workstation is not asked, because that needs sudo.
   if (host.name === THIS_HOST && !mayBeMember()) return factsIn(host.name, answersIn([]));
@@ -78,6 +83,7 @@ function answersIn(answers: readonly string[]): Answers {
   return Object.fromEntries(entries);
 }
 
+/** Whether this machine has a koi.yaml that has settings or is unreadable. */
 function mayBeMember(): boolean {
   try {
     return parseDocument(readFileSync(CONFIG_FILE, 'utf8')).contents !== null;
@@ -86,7 +92,7 @@ function mayBeMember(): boolean {
   }
 }
 
-/** The facts, or what is wrong with the host's koi.yaml. */
+/** Returns a host's answers with its koi.yaml parsed, or an error message if that file is invalid. */
 export function factsIn(name: string, found: Answers): Facts | string {
   try {
     const isEmpty = parseDocument(found.config).contents === null;
@@ -101,7 +107,10 @@ export function factsIn(name: string, found: Answers): Facts | string {
   }
 }
 
-/** People may write koi.yaml before `init`, which then adds the section tls. */
+/**
+ * Whether koi.yaml would be valid with a section tls. Users may write the file before `init`, which then adds that
+ * section.
+ */
 function onlyLacksTls({ config, hostname }: Answers): boolean {
   try {
     parseConfig(`${config}\ntls: insecure\n`, CONFIG_FILE, hostname);
@@ -112,6 +121,7 @@ function onlyLacksTls({ config, hostname }: Answers): boolean {
   }
 }
 
+/** Whether the daemon's systemd unit was active when the host's facts were read. */
 export function runs({ units }: Facts, daemon: 'elector' | 'runner'): boolean {
   return units.split('\n').includes(daemon);
 }

@@ -1,4 +1,4 @@
-// Takes the steps of host-work.ts on an executor: it passes actions on, and has the answers to waits judged.
+// Runs the steps of host-work.ts on an executor: it executes actions, and polls the hosts for waits.
 import type { Duration } from '@koi/lib/base/time';
 import { describeProblem } from '@koi/lib/config/config-error';
 import { EXIT } from '@koi/lib/terminal/command-failure';
@@ -24,7 +24,7 @@ import {
 import type { Said } from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
 
-/** The actions whose output is for people. */
+/** The actions whose output is shown to the user. */
 const SHOWN: readonly Action['kind'][] = [
   'show-cluster',
   'write-listen',
@@ -37,7 +37,7 @@ const SHOWN: readonly Action['kind'][] = [
 const NO_FIRST_LEADER =
   "check the hosts' firewalls and clocks: `journalctl -u koi-elector` shows why they do not connect";
 
-/** Of `koi-admin check-config -o json`. */
+/** The output of `koi-admin check-config -o json`. */
 const Checked = v.object({
   problems: v.array(
     v.object({
@@ -59,6 +59,7 @@ export type Prepare<Options> = (
   options: Options,
 ) => Promise<readonly Step[]>;
 
+/** Returns a command's handler, which plans with `prepare` and then runs the steps on the executor. */
 export function commandOn<Options extends StepOptions>(
   executor: Executor,
   prepare: Prepare<Options>,
@@ -69,6 +70,7 @@ export function commandOn<Options extends StepOptions>(
   };
 }
 
+/** Returns the interpreter that runs the common actions, waits and port tests on the executor. */
 export function interpreterOn(executor: Executor): Interpreter<Work> {
   return {
     clock: executor.clock,
@@ -84,6 +86,9 @@ function isWait(work: Work): work is Wait {
   return work.kind.startsWith('await-');
 }
 
+/**
+ * Runs one action on its host, and returns whether it is done or has failed. It retries for a while if nobody leads.
+ */
 export async function act(
   executor: Requester & Pick<Executor, 'act'>,
   action: Action,
@@ -109,6 +114,7 @@ function outcomeOfCheck(said: Said): Outcome {
   return { kind: 'failed', said: { ...said, errors } };
 }
 
+/** Checks once whether a wait is over. */
 async function look(executor: Executor, wait: Wait, waited: Duration): Promise<Outcome> {
   const { host } = wait;
   switch (wait.kind) {

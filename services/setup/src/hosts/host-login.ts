@@ -6,11 +6,11 @@ import { readNode, type WantedNode } from '../pki/node-address.ts';
 import type { Facts } from './host-facts.ts';
 import { type Host, overSsh, requireUser, USER_PATTERN } from './shell-host.ts';
 
-/** The questions that are needed to log in. */
+/** The part of the executor that a login needs. */
 export interface HostAccess {
-  /** The user whom ssh would choose: that of its configuration, or the one who types. */
+  /** Returns the user whom ssh would choose: that of its configuration, or the local user. */
   sshUser(destination: string): Promise<string>;
-  /** The facts, or why there are none. */
+  /** Logs in, and returns the host's facts or an error message. */
   facts(host: Host): Promise<Facts | string>;
 }
 
@@ -40,6 +40,7 @@ export interface Login {
   readonly likely?: string | undefined;
 }
 
+/** The result of a login. */
 export interface Attempt {
   readonly host: Host;
   /** The facts, or why there are none. */
@@ -53,7 +54,10 @@ const NO_SUDO = /\bsudo/;
 const NO_TERMINAL = /must have a tty/;
 const NO_ROUTE = /connect to host|timed out|no answer in time/;
 
-/** If every user fails, the attempt that came furthest counts. */
+/**
+ * Logs in to a host over ssh, and returns it with its facts or the reason for the failure. Without `user`, it tries
+ * `likely`, ssh's choice, root and SUDO_USER. If all fail, it returns the attempt that came furthest.
+ */
 export async function logIn(
   { terminal }: CommandRun,
   access: HostAccess,
@@ -77,6 +81,7 @@ export async function logIn(
   return best;
 }
 
+/** Whether a login has failed in a way that another user might avoid. */
 function dependsOnUser(facts: Facts | string): boolean {
   if (typeof facts !== 'string' || !facts.startsWith('cannot log in')) return false;
   return !UNREACHABLE.test(facts) && !UNKNOWN_KEY.test(facts);
@@ -86,11 +91,12 @@ function lacksSudo(facts: Facts | string): boolean {
   return typeof facts === 'string' && NO_SUDO.test(facts);
 }
 
+/** Whether the login has failed because ssh could not verify the host's key. */
 export function hasUnknownKey({ facts }: Attempt): boolean {
   return typeof facts === 'string' && UNKNOWN_KEY.test(facts);
 }
 
-/** The remedies for a failed login. */
+/** Returns advice for the user on a login that has failed with the message `why`. */
 export function loginHints({ name, user, destination }: Host, why: string): readonly string[] {
   const ssh = `ssh ${user}@${destination}`;
   if (destination === '')
@@ -117,7 +123,10 @@ export function loginHints({ name, user, destination }: Host, why: string): read
   ];
 }
 
-/** People take the port in `NAME=ADDRESS:PORT` for that of ssh. */
+/**
+ * Returns the hint on how to use another ssh port or a jump host. Users mistake the port in `NAME=ADDRESS:PORT` for
+ * that of ssh.
+ */
 function otherRoute(name: string): string {
   return `for another ssh port or a jump host, set Port or ProxyJump under \`Host ${name}\` in ~/.ssh/config`;
 }

@@ -1,4 +1,4 @@
-// Judges from the leader's view whether a host is back, or has come to harm.
+// Decides from the leader's view whether a host is ready, or has a failure.
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
@@ -14,7 +14,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from './cluster-survey.ts';
 import { replicaStates } from './replica-hosts.ts';
 
-/** Why a listed elector does not vote. Undefined if it does. */
+/** Returns why the elector `name` cannot vote. Undefined if it can, or if the host is not in the elector list. */
 export function whyNoVote({ electors }: Cluster, name: string): string | undefined {
   const elector = electors.find((one) => one.name === name);
   if (elector === undefined) return undefined;
@@ -24,10 +24,13 @@ export function whyNoVote({ electors }: Cluster, name: string): string | undefin
     : `${name}: ${elector.problem || 'it has no charter yet'}`;
 }
 
-/** MariaDB and MySQL keep no more hosts in sync. */
+/** The largest number of hosts that MariaDB and MySQL keep in sync. */
 const FULL_SET = 3;
 
-/** In bytes. A primary with room proposes a standby long before it is so near. */
+/**
+ * The lag in bytes below which a standby keeps up. A primary with room in its set proposes a standby long before it is
+ * so near.
+ */
 const NEAR = 1_000_000n;
 
 /** Whether a standby keeps up, although the primary does not propose it for the hosts in sync. */
@@ -36,7 +39,10 @@ function followsOutside(primary: Service | undefined, name: string): boolean {
   return isNear && primary?.replication?.replicas.includes(name) === false;
 }
 
-/** Why a host does not do its part yet, with all data. Undefined if it does. */
+/**
+ * Returns why a host is not fully working yet, or undefined if it is: it votes if it is an elector, and its services
+ * are ready and in sync as far as its role requires.
+ */
 export function whyNotReady(cluster: Cluster, name: string): string | undefined {
   const reasons = groupsIn(cluster).map(({ runners, replicated, master }) => {
     const runner = runners.find((one) => one.name === name);
@@ -69,7 +75,10 @@ export function whyNotReady(cluster: Cluster, name: string): string | undefined 
   return [whyNoVote(cluster, name), ...reasons].find(Boolean);
 }
 
-/** The first failure or mistake among a host's services. Undefined if there is none. */
+/**
+ * Describes the first service on a host that has failed, or that fails one of the checks in `checkNames`. Undefined if
+ * there is none.
+ */
 export function troubleOn(
   cluster: Cluster,
   name: string,

@@ -16,9 +16,12 @@ export interface Request {
   readonly command: readonly string[];
   /** A last argument, as JSON. Every user of the host can read it. */
   readonly body?: unknown;
-  /** It waits for the host's lock. A step outlives its ssh, and the next command must not see its work half done. */
+  /**
+   * Whether it waits for the host's lock. A step outlives its ssh, and the next command must not see its work half
+   * done.
+   */
   readonly locks?: boolean;
-  /** Absent: the usual one. --timeout replaces a duration. */
+  /** The time limit. Absent: the default. --timeout overrides it if it is a duration. */
   readonly limit?: Limit;
 }
 
@@ -36,32 +39,44 @@ export interface Requester extends Surveyor {
   outlastTerminal(): void;
 }
 
+/** Returns the shell command that runs a hidden command of koi-setup on the request's host, as root. */
 export function requestLine({ host, command, body, locks }: Request): string {
   const json = body === undefined ? [] : [JSON.stringify(body)];
   return on(host, words(...(locks ? ONE_AT_A_TIME : []), 'koi-setup', ...command, ...json));
 }
 
-/** The sender takes no lock: the receiver may be on the same host, and several may read at once. */
+/**
+ * Returns the shell pipeline that feeds the output of one request into another. The sender takes no lock: the receiver
+ * may be on the same host, and several may read at once.
+ */
 export function pipeLine(from: Request, to: Request): string {
   return `${requestLine({ ...from, locks: false })} | ${requestLine(to)}`;
 }
 
+/** Returns the shell command that runs koi-admin with this order on a host, as root. */
 export function orderLine(host: Host, order: Order): string {
   return on(host, words(...orderWords(order)));
 }
 
+/**
+ * Returns the error for a command that has failed on the host `name`: its messages and hints, or that the host's koi is
+ * too old.
+ */
 export function failureOn(name: string, said: Said): Failure {
   if (isEarlierRelease(said)) return refused(`${name} ${EARLIER_RELEASE}`);
   return refused(`on ${name}: ${said.errors || 'the step was interrupted'}`, ...(said.hints ?? []));
 }
 
-/** Throws the host's failure. */
+/** Returns the standard output of a command that has run on the host `name`. Throws if the command has failed. */
 export function outputFrom(name: string, said: Said): string {
   if (!said.succeeded) throw failureOn(name, said);
   return said.out;
 }
 
-/** Throws the host's failure, or what is wrong with its answer. */
+/**
+ * Parses and validates the JSON output of a command that has run on the host `name`. Throws if the command has failed,
+ * or its output does not match the schema.
+ */
 export function answerFrom<Schema extends v.GenericSchema>(
   name: string,
   said: Said,
@@ -70,6 +85,10 @@ export function answerFrom<Schema extends v.GenericSchema>(
   return parseMessage(schema, outputFrom(name, said), `the answer of ${name}`);
 }
 
+/**
+ * Runs a request on its host, and returns the validated JSON answer. Throws if the request fails, or the answer does
+ * not match the schema.
+ */
 export async function answerTo<Schema extends v.GenericSchema>(
   executor: Requester,
   request: Request,

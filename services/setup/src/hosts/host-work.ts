@@ -90,7 +90,7 @@ type ReportAction =
   | On<'collect', { folder: string; since: string }>
   | Readonly<{ kind: 'write-archive'; file: string; folder: string; name: string }>;
 
-/** Each is a line of shell-lines.ts. */
+/** The actions that shell-lines.ts turns into shell commands. */
 export type ShellAction =
   | InstallAction
   | CertificateAction
@@ -101,19 +101,19 @@ export type ShellAction =
 
 export type Action = ShellAction | (Order & { readonly host: Host });
 
-/** Waits that are judged by the leader's view, for which `host` is asked. */
+/** Waits for a state in the leader's view, which is fetched from `host`. */
 export type ClusterWait =
   | On<'await-list', { list: List; voters: Names }>
   | On<'await-votes', { voters: Names }>
-  /** These runners are heard. If the cluster is in maintenance, they know it in all groups. */
+  /** Waits until these runners are heard and, if the cluster is in maintenance, have confirmed that in all groups. */
   | On<'await-maintenance', { runners: Names }>
-  /** The master of each group that has one is heard. */
+  /** Waits until the master of each group that has one is heard. */
   | On<'await-holders'>
   | On<'await-newcomer', { name: string; runsServices: boolean }>
   | On<'await-unneeded', { name: string }>
   /** Fails if a check then forbids the restart of the host `rebooting`. */
   | On<'await-all-ready', { names: Names; rebooting?: string | undefined }>
-  /** Fails if a service of that host does. */
+  /** Watches the host `name` for a moment, and fails if one of its services fails. */
   | On<'await-calm', { name: string }>
   /** Fails if a pooler does not run on one of these hosts. Its service never fails for that. */
   | On<'await-poolers', { names: Names }>;
@@ -122,14 +122,15 @@ export type Wait =
   | ClusterWait
   | On<'await-charter'>
   | On<'await-boot'>
-  /** Gives orders if a group waits for the lost hosts. `runners`: those that are left. */
+  /** Waits for masters, and gives orders if a group waits for the lost hosts. `runners`: the surviving ones. */
   | On<'await-masters', { lost: Names; runners: Names }>;
 
+/** A test of the electors' ports between the new hosts and all others. */
 export interface PortsWork {
   readonly kind: 'try-ports';
   readonly newcomers: readonly (Host & { readonly facts: Facts })[];
   readonly members: readonly Member[];
-  /** Absent: the list that the first newcomer has got by then. */
+  /** The elector list. Absent: the list that the first newcomer has by then. */
   readonly list?: List;
 }
 
@@ -139,6 +140,7 @@ export type Step = StepOf<Work>;
 
 /** The only way from a command to the hosts. */
 export interface Executor extends Requester {
+  /** Runs the shell command of an action. */
   act(action: ShellAction): Promise<Said>;
   /** Gives each node an address. */
   resolve(nodes: readonly WantedNode[]): Promise<readonly ResolvedNode[]>;
@@ -146,7 +148,10 @@ export interface Executor extends Requester {
   knowsName(host: Host, name: string): Promise<boolean>;
   /** `login`: the address on which the host receives ssh. Empty: unknown. `own`: all of its addresses. */
   addresses(host: Host): Promise<{ readonly login: string; readonly own: Names }>;
-  /** `hasTiming`: its koi.yaml has that key, even if the file is not complete yet. */
+  /**
+   * Returns whether the host is a virtual machine, and whether its koi.yaml has the key `timing`, even if the file is
+   * not complete yet.
+   */
   machine(host: Host): Promise<{ readonly isVirtual: boolean; readonly hasTiming: boolean }>;
   /** The cluster for people or as JSON, with the exit code of `koi-admin get-cluster --check`. */
   status(host: Host, format: GeneralOptions['output']): Promise<Said>;
@@ -160,9 +165,9 @@ export interface Executor extends Requester {
   passwords(host: Host, directory: string, skipped: Names): Promise<Names>;
   /** The directories of the local agents that those services name. */
   agents(host: Host, directory: string, skipped: Names): Promise<Names>;
-  /** Changes with any file in these directories. */
+  /** Returns a digest that changes with any file in these directories. */
   digest(host: Host, directories: Names): Promise<string>;
-  /** The digest of a watch that has not ended on a host. Empty: there is none. */
+  /** Returns the digest of the copied services that have not been seen to work on a host yet. Empty: there are none. */
   unwatched(host: Host): Promise<string>;
   /** The certificate that the CA on a host has made for `name`. Empty: there is none. */
   issued(host: Host, name: string): Promise<string>;

@@ -6,13 +6,16 @@ import type { Host } from './shell-host.ts';
 
 const FORMATS: readonly PackageFormat[] = ['.deb', '.rpm', '.tar.gz'];
 
+/** Returns a package file's format, by the end of its name. Throws a usage error if it is not .deb, .rpm or .tar.gz. */
 export function formatOf(file: string): PackageFormat {
   const format = FORMATS.find((ending) => file.endsWith(ending));
   if (format !== undefined) return format;
   throw misused(`--package ${file}: must be a .deb, .rpm or .tar.gz file`);
 }
 
-/** Installs a package. Without one, it checks that the host has koi. */
+/**
+ * Returns the step that installs koi's package `file` on a host. Without a file, the step checks that koi is installed.
+ */
 export function installation(host: Host, file: string | undefined): Step {
   if (file === undefined)
     return { kind: 'require-koi', host, title: `checks that koi is installed on ${host.name}` };

@@ -5,13 +5,16 @@ import type { Terminal } from '@koi/lib/terminal/terminal';
 interface Interruption {
   /** The last step that has begun. */
   step?: { readonly title: string; readonly leaves?: string };
-  /** Takes the first signal, for a command that has to put things in order before it ends. */
+  /** Handles the first signal instead of exiting, for a command that has to clean up before it ends. */
   cancel?: () => void;
 }
 
 const interruptions = new WeakMap<Terminal, Interruption>();
 
-/** From the first call on, a signal prints how to continue before it ends the command. */
+/**
+ * Returns the terminal's interruption state, in which callers record the current step. The first call installs a
+ * handler for Ctrl-C and SIGTERM, which prints how to continue and ends the command.
+ */
 export function interruptionOf(terminal: Terminal): Interruption {
   const known = interruptions.get(terminal);
   if (known !== undefined) return known;

@@ -32,14 +32,19 @@ export type KnownHost = v.InferOutput<typeof KnownHost>;
 export type KnownCluster = v.InferOutput<typeof KnownCluster>;
 export type ClusterIdentity = Pick<KnownCluster, 'name' | 'authorities'>;
 
-/** Undefined: this user has no home. */
+/**
+ * Returns the path of the file with this user's remembered clusters, or undefined if the user has no home directory.
+ */
 export function clustersFile({ terminal }: CommandRun): string | undefined {
   const { XDG_CONFIG_HOME = '', HOME = '' } = terminal.env;
   const directory = [XDG_CONFIG_HOME, HOME && join(HOME, '.config')].find(isAbsolute);
   return directory && join(directory, 'koi/clusters.json');
 }
 
-/** A damaged file only causes a warning, so that --via still works in an emergency. */
+/**
+ * Returns this user's remembered clusters. A damaged file gives a warning and an empty list, so that --via still works
+ * in an emergency.
+ */
 export function knownClusters(session: CommandRun): readonly KnownCluster[] {
   const file = clustersFile(session);
   try {
@@ -50,13 +55,14 @@ export function knownClusters(session: CommandRun): readonly KnownCluster[] {
   }
 }
 
+/** Whether two clusters have the same name, and either share a CA or both have none. */
 export function isSameCluster(one: ClusterIdentity, other: ClusterIdentity): boolean {
   if (one.name !== other.name) return false;
   if (one.authorities.length + other.authorities.length === 0) return true;
   return one.authorities.some((print) => other.authorities.includes(print));
 }
 
-/** The clusters after `cluster` has been seen. Its hosts belong to no other cluster. */
+/** Returns the list with `cluster` added or replaced, and with its hosts removed from all other clusters. */
 function withCluster(
   clusters: readonly KnownCluster[],
   cluster: KnownCluster,

@@ -7,6 +7,7 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { writeDuration } from '@koi/lib/config/config-duration';
 
+/** The exit status and the output of a shell command. */
 export interface Said {
   readonly succeeded: boolean;
   /** Null: a signal or the time limit has ended it. */
@@ -16,7 +17,10 @@ export interface Said {
   readonly hints?: readonly string[];
 }
 
-/** A host ends its own processes at the limit. Those of this machine remain after that if it is dead or cut off. */
+/**
+ * The time after the limit at which the local processes are killed. A host ends its own processes at the limit, but the
+ * local ones remain if it is dead or cut off.
+ */
 const GRACE: Duration = 2_000;
 
 /** Node's timers fire at once for a longer time. */
@@ -35,12 +39,19 @@ ssh() {
   { command ssh "\${@:1:$#-1}" "$marks; \${!#}" 2>&1 >&3 3>&- | after_login >&2; } 3>&1 | after_login
 }`;
 
-/** The arguments of bash. A pipeline fails if any of its parts does. */
+/**
+ * Returns the arguments with which bash runs a command line. A pipeline fails if any of its parts does, and ssh's login
+ * banners are dropped.
+ */
 export function bashWords(line: string): readonly string[] {
   // If its input is a socket, bash takes itself for a remote shell, and reads .bashrc.
   return ['--norc', '-o', 'pipefail', '-c', `${PRELUDE}\n${line}`];
 }
 
+/**
+ * Runs a command line with bash on this machine, and returns its exit status and output. A command that exceeds `limit`
+ * is killed and reported as failed. `input`: its standard input.
+ */
 export async function runLine(line: string, limit?: Duration, input = ''): Promise<Said> {
   const start = performance.now();
   const shell = spawn('bash', bashWords(line));
@@ -73,7 +84,7 @@ export async function runLine(line: string, limit?: Duration, input = ''): Promi
   };
 }
 
-/** With SIGTERM, an ssh that is asking a question restores the terminal. */
+/** Sends SIGTERM to a process and its descendants. With that signal, an ssh that is prompting restores the terminal. */
 function endTree(top: number): void {
   const all = existsSync('/proc') ? readdirSync('/proc').map(Number).filter(Boolean) : [];
   const children = Map.groupBy(all, (id) => ifPossible(() => parentOf(id)));
@@ -88,7 +99,7 @@ function parentOf(id: number): number {
   return Number(/^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${id}/status`, 'utf8'))?.[1]);
 }
 
-/** A process may have ended meanwhile, or belong to root. */
+/** Returns the result of `work` on a process, or undefined if that process has ended meanwhile or belongs to root. */
 function ifPossible<Result>(work: () => Result): Result | undefined {
   try {
     return work();

@@ -13,7 +13,11 @@ import type { Said } from './shell-host.ts';
 
 type Group = ReturnType<typeof groupsIn>[number];
 
-/** One attempt. It is done when each group that can have a master has one. */
+/**
+ * Makes one attempt to get masters after hosts were lost for good. If a group lacks one, it tells the leader to accept
+ * the loss of data, or confirms that the old master is down. The outcome is `done` when each group that can have a
+ * master has one.
+ */
 export async function attemptMasters(
   executor: Executor,
   { host, lost, runners }: Wait & { kind: 'await-masters' },
@@ -50,7 +54,10 @@ function lacksMaster({ runners, master, manual }: Group): boolean {
   return !manual && heard.length > 0 && !isServed;
 }
 
-/** Even after an accepted order the wait goes on, until the new master's services are promoted. */
+/**
+ * Converts the result of an order to an outcome. Even after an accepted order the wait continues, until the new
+ * master's services are promoted.
+ */
 function outcomeOf(said: Said): Outcome {
   if (said.code === EXIT.REFUSED || said.code === EXIT.USAGE) return { kind: 'failed', said };
   const line = said.succeeded ? said.out.trim().split('\n').at(-1) : said.errors.split('\n')[0];

@@ -23,7 +23,10 @@ export interface Newcomer extends ReachedHost {
   readonly runsServices: boolean;
 }
 
-/** At a terminal, ssh may ask whether the host's key is right. `address`: host:port from the command line. */
+/**
+ * Logs in to a new host, and returns its facts or the reason for the failure. At a terminal, ssh may ask whether the
+ * host's key is right. If the login by address fails, it tries the name. `address`: host:port from the command line.
+ */
 export async function meetHost(
   session: CommandRun,
   executor: Executor,
@@ -39,6 +42,7 @@ export async function meetHost(
   return own.includes(hostOf(address) || login.destination) ? named : attempt;
 }
 
+/** Logs in. If the host's key is unknown and there is a terminal, it lets ssh ask the user, and tries again. */
 async function logInAsking(session: CommandRun, executor: Executor, login: Login) {
   const attempt = await logIn(session, executor, login);
   if (!hasUnknownKey(attempt) || session.terminal.ask === undefined) return attempt;
@@ -46,7 +50,10 @@ async function logInAsking(session: CommandRun, executor: Executor, login: Login
   return await logIn(session, executor, login);
 }
 
-/** For a name that only ssh's configuration knows: the address on which the host has received the login. */
+/**
+ * Returns an entry for the elector list with the address on which the host receives ssh logins, for a name that only
+ * ssh's configuration knows. Throws if that address is unknown or loopback.
+ */
 export async function nodeByLogin(executor: Executor, host: Host): Promise<WantedNode> {
   const { name } = host;
   const { login } = await executor.addresses(host);

@@ -14,12 +14,13 @@ import type { Said } from './shell-host.ts';
 
 const TRIAL_MAX: Duration = 6_000;
 
-/** For so long all hosts must have tried together. */
+/** The shortest time for which the tests of all hosts must overlap. */
 const OVERLAP_MIN: Duration = 1_000;
 
 /** The shell's exit code on a host whose release has no koi-setup. */
 const NOT_FOUND = 127;
 
+/** Returns the step that tests whether the hosts reach the electors' ports. */
 export function portTrial(work: Omit<PortsWork, 'kind'>): Step {
   return { kind: 'try-ports', ...work, title: "checks that the hosts reach the electors' port" };
 }
@@ -30,7 +31,10 @@ function placeOf(address: string) {
   return { address: read.host, port: read.port };
 }
 
-/** Only connections from or to a newcomer are tried. A newcomer that will vote listens in its elector's place. */
+/**
+ * Returns for each host where it listens and connects in the test. Only connections from or to a newcomer are tried. A
+ * newcomer that will vote listens in its elector's place.
+ */
 function trialsOf({ newcomers, members }: PortsWork, list: List) {
   const hosts = [...newcomers, ...members];
   const addressOf = (name: string) => list.find((one) => one.name === name)?.address;
@@ -63,6 +67,10 @@ function lacksCommand(said: Said): boolean {
   return isEarlierRelease(said) || said.code === NOT_FOUND;
 }
 
+/**
+ * Tests the connections to the electors' ports from and to the new hosts, on all hosts at once. The outcome is `failed`
+ * if one is blocked. Hosts whose koi lacks this test are skipped.
+ */
 export async function tryPorts(executor: Requester, work: PortsWork): Promise<Outcome> {
   const trials = trialsOf(work, await listOf(executor, work));
   const attempt = async (limit: Duration): Promise<Outcome> => {

@@ -22,7 +22,7 @@ function onlyFollows(cluster: Cluster, host: string): boolean {
   return parts.length > 0 && parts.every(Boolean);
 }
 
-/** A server forgets in a restart that its replay was paused. */
+/** Whether the host is a read replica whose replay is paused. A restart of its server would resume the replay. */
 export function isPaused(cluster: Cluster, host: string): boolean {
   return groupsIn(cluster).some(({ runners }) =>
     runners.some(
@@ -31,7 +31,10 @@ export function isPaused(cluster: Cluster, host: string): boolean {
   );
 }
 
-/** Whether the others can reboot without a host. If it votes, they must be a majority even while one is away. */
+/**
+ * Whether the host is only a read replica, without which the others can reboot. If it votes, the other electors must be
+ * a majority even while one of them is away.
+ */
 export function isDispensable(cluster: Cluster, host: string): boolean {
   const { electors } = cluster;
   if (!onlyFollows(cluster, host)) return false;

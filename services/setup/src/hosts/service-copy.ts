@@ -1,5 +1,5 @@
-// Plans the way of services and their local agents to a host: they are put next to its directories, checked there, and
-// then moved in.
+// Plans the copy of services and their local agents to a host: they are staged next to its directories, checked there,
+// and then moved in.
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Config } from '@koi/lib/config/config';
@@ -10,6 +10,7 @@ import type { Executor, Step } from './host-work.ts';
 import { remark } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 
+/** A directory of services on a host, from which they are copied. */
 export interface ServiceSource {
   readonly host: Member;
   readonly directory: string;
@@ -18,7 +19,7 @@ export interface ServiceSource {
   readonly origin?: string;
 }
 
-/** The way of services to one host. */
+/** A planned copy of services to one host. */
 export interface ServiceCopy {
   readonly host: Host;
   readonly config: Config;
@@ -28,6 +29,10 @@ export interface ServiceCopy {
   readonly agents: readonly string[];
 }
 
+/**
+ * Lists the services in a host's directory, and returns them as the source of a copy. Throws if the directory is within
+ * koi's staging directory.
+ */
 export async function sourceAt(
   executor: Executor,
   host: Member,
@@ -39,6 +44,10 @@ export async function sourceAt(
   return { host, directory, services: await executor.services(host, directory) };
 }
 
+/**
+ * Asks the source which password files and local agents `host` needs with the services, and returns the planned copy.
+ * `config`: that of `host`.
+ */
 export async function surveyCopy(
   executor: Executor,
   host: Host,
@@ -77,7 +86,10 @@ function skippedOn(
   return [...new Set(entries.map((entry) => entry.replace(/\..*/, '')))];
 }
 
-/** These steps change nothing that runs. */
+/**
+ * Returns the steps that copy services and agents into a host's staging directories, copy missing passwords, and check
+ * the result. They change nothing that runs.
+ */
 export function stageOn(copy: ServiceCopy): readonly Step[] {
   const { host, config, source, passwords, agents } = copy;
   const { host: from, directory, origin } = source;
@@ -126,7 +138,10 @@ export function stageOn(copy: ServiceCopy): readonly Step[] {
   ];
 }
 
-/** The agents come first: a new service would not be started without its agent. */
+/**
+ * Returns the steps that move the staged agents and services into place on a host. The agents come first: a new service
+ * would not start without its agent. `deletes`: also remove the services that the source lacks.
+ */
 export function takeOn(copy: ServiceCopy, deletes: boolean): readonly Step[] {
   const { host, config, source, agents } = copy;
   const skipped = skippedOn(host.name, config, source);

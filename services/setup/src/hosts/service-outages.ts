@@ -11,12 +11,15 @@ function outagesOn({ name, state, services }: Runner): readonly string[] {
   return services.filter(outageOf).map((one) => `${one.name} on ${name}: ${outageOf(one)}`);
 }
 
-/** One sentence for each such service on a group's master. */
+/** Returns a sentence for each service that is down on a group's master although that host continues (F4). */
 export function outagesOfMaster({ runners, master }: Pick<Cluster, 'runners' | 'master'>) {
   return runners.filter(({ name }) => name === master).flatMap(outagesOn);
 }
 
-/** The outcome of a look. If nothing is `missing`, it warns of each such service on any host. */
+/**
+ * Returns the outcome of a wait: `waiting` if something is `missing`, otherwise `done`, with a warning for each service
+ * that is down although its host continues.
+ */
 export function namingOutages(cluster: Cluster | undefined, missing?: string): Outcome {
   if (cluster === undefined || missing !== undefined) return lacking(missing);
   const outages = groupsIn(cluster).flatMap(({ runners }) => runners.flatMap(outagesOn));

@@ -14,6 +14,7 @@ export const USER = new Option(
   'the ssh user: root, or one with sudo without a password',
 );
 
+/** The options that select the cluster and the login. */
 export const REACH = [
   new Option('--via <host>', 'a host of the cluster, if this machine is none; it is remembered'),
   new Option('--cluster <name>', 'one of several remembered clusters'),

@@ -13,7 +13,10 @@ import type { Said } from './shell-host.ts';
 const WAIT_MAX: Duration = 600_000;
 const LOOK_EVERY: Duration = 300;
 
-/** After electors have restarted, the one with the highest priority takes over again, and nobody leads for a moment. */
+/**
+ * The time for which a command is retried while nobody leads. After electors have restarted, the one with the highest
+ * priority takes over again, and nobody leads for a moment.
+ */
 const ELECTION_MAX: Duration = 20_000;
 
 const AGAIN = 'correct the cause, and type the same command again: it continues';
@@ -22,16 +25,20 @@ interface Kinded {
   readonly kind: string;
 }
 
-/** A step is data. `Work` is the union of the kinds that a family of plans has, besides remarks. */
+/**
+ * One step of a plan, as data. The type parameter is the union of the kinds of steps that such plans have, besides
+ * remarks.
+ */
 export type StepOf<Work extends Kinded> = (Work | { readonly kind: 'remark' }) & {
   /** What it does, such as "starts koi on a". */
   readonly title: string;
-  /** What people have to know about the cluster if this step fails. */
+  /** The state in which a failure of this step leaves the cluster, as a hint for the user. */
   readonly leaves?: string;
   /** How long it may wait, unless --timeout is given. */
   readonly limit?: Duration;
 };
 
+/** Returns a step that only prints its title. */
 export function remark(title: string): StepOf<never> {
   return { kind: 'remark', title };
 }
@@ -44,19 +51,23 @@ export type Outcome =
   | { readonly kind: 'waiting'; readonly missing: string }
   | { readonly kind: 'failed'; readonly said: Said };
 
-/** The outcome of a look. `missing`: what the step still waits for. */
+/** Returns the outcome of a wait: `waiting` with the reason `missing`, or `done` if that is undefined. */
 export function lacking(missing: string | undefined): Outcome {
   return missing === undefined ? { kind: 'done' } : { kind: 'waiting', missing };
 }
 
-/** The outcome of a command. `isShown`: its output is for people. */
+/**
+ * Converts a command's result to a step's outcome, `done` or `failed`. `isShown`: its output is printed for the user.
+ */
 export function outcomeOf(said: Said, isShown = false): Outcome {
   return said.succeeded
     ? { kind: 'done', output: isShown ? said.out : '' }
     : { kind: 'failed', said };
 }
 
-/** The outcome of commands that have run at the same time, with the errors of all. */
+/**
+ * Combines the results of parallel commands: `done` if all have succeeded, otherwise `failed` with the errors of all.
+ */
 export function outcomeOfAll(all: readonly Said[]): Outcome {
   const failed = all.filter(({ succeeded }) => !succeeded);
   if (failed[0] === undefined) return { kind: 'done' };
@@ -74,14 +85,17 @@ export interface Clock {
 export const REAL_CLOCK: Clock = { now: () => performance.now(), sleep: (time) => sleep(time) };
 
 /**
- * Gives the kinds of a family their meaning, in terms of an executor: ssh, or hosts in memory. It is the same code for
- * both, so the tests judge waits as the product does.
+ * Runs the steps of a plan on an executor: ssh, or hosts in memory. It is the same code for both, so the tests evaluate
+ * waits as the product does.
  */
 export interface Interpreter<Work> {
   readonly clock: Clock;
   /** The shell command that --dry-run shows. Undefined: the step has none. */
   commandOf(work: Work): string | undefined;
-  /** `waited`: the time since the first attempt. Throws if what the step waits for will never come. */
+  /**
+   * Attempts a step once. `waited`: the time since the first attempt. Throws if what the step waits for will never
+   * come.
+   */
   attempt(work: Work, waited: Duration): Promise<Outcome>;
 }
 
@@ -90,6 +104,10 @@ export interface StepOptions {
   readonly timeout?: Duration;
 }
 
+/**
+ * Prints and runs the steps in order, and repeats each wait until it is over. Throws at the first failure or timeout.
+ * With --dry-run it only prints the steps and their shell commands.
+ */
 export async function takeSteps<Work extends Kinded>(
   session: CommandRun,
   interpreter: Interpreter<Work>,
@@ -130,6 +148,7 @@ export async function takeSteps<Work extends Kinded>(
   }
 }
 
+/** Prints each note as an indented line, or as JSON. */
 export function printNotes(session: CommandRun, notes: readonly string[]): void {
   for (const note of notes) printAnswer(session, { note }, [`  ${note}`], 0);
 }
@@ -140,7 +159,10 @@ function printOutput(session: CommandRun, output: string): void {
   printAnswer(session, { output }, page, 0);
 }
 
-/** Repeats a command while koi-admin says that nobody leads. It has changed nothing then. */
+/**
+ * Runs a command, and repeats it for up to 20 seconds while koi-admin reports that nobody leads: it has changed nothing
+ * then. Returns the last result.
+ */
 export async function patiently(clock: Clock, command: () => Promise<Said>): Promise<Said> {
   const deadline = clock.now() + ELECTION_MAX;
   let said = await command();
@@ -151,6 +173,7 @@ export async function patiently(clock: Clock, command: () => Promise<Said>): Pro
   return said;
 }
 
+/** Repeats a step while it is waiting, for at most `limit`, and shows what it waits for. Returns the last outcome. */
 async function attemptUntil<Work>(
   session: CommandRun,
   interpreter: Interpreter<Work>,
@@ -166,7 +189,7 @@ async function attemptUntil<Work>(
       live.show(`  ${outcome.missing}`);
       await clock.sleep(LOOK_EVERY);
       outcome = await interpreter.attempt(work, clock.now() - start);
-      // Without a terminal the lines stay, and the last one must not name a lack.
+      // Without a terminal the lines stay, and the last one must not claim that something is missing.
       if (outcome.kind === 'done') live.show('  done');
     }
     return outcome;

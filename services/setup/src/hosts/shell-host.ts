@@ -13,6 +13,7 @@ export const ANSWER_MAX: Duration = 30_000;
 
 export const USER_PATTERN = /^\w[\w.-]*$/;
 
+/** A host and how to log in to it. */
 export interface Host {
   readonly name: string;
   /** Where ssh finds it. Empty: it is this machine. */
@@ -30,7 +31,7 @@ export interface Host {
  */
 export type Limit = Duration | 'none' | 'uncut';
 
-/** Joins words to a command in which the shell changes none of them. */
+/** Quotes each word for the shell, and joins them to a command line. */
 export function words(...all: readonly string[]): string {
   return all.map(quotePath).join(' ');
 }
@@ -40,11 +41,13 @@ export function inTurn(...lines: readonly string[]): string {
   return lines.join(' && ');
 }
 
+/** Returns the ssh user's name, by default root. Throws a usage error if it is not a valid name. */
 export function requireUser(user = 'root'): string {
   if (USER_PATTERN.test(user)) return user;
   throw misused(`--user ${user}: must be a user name`);
 }
 
+/** Describes a host that is reached by ssh as `user@destination`. It does not connect. */
 export function overSsh(
   name: string,
   destination: string,
@@ -54,6 +57,7 @@ export function overSsh(
   return { name, destination, user, sshOptions };
 }
 
+/** Describes this machine as a host, whose commands run without ssh. */
 export function thisHost(name: string): Host {
   return { name, destination: '', user: '', sshOptions: [] };
 }
@@ -67,14 +71,15 @@ export function on(host: Host, command: string): string {
   return asUser(host, user === 'root' ? line : withSudo(line));
 }
 
-/** The same without sudo, for a host that is reached by ssh. */
+/** Returns the ssh command that runs `line` on a host as the login user, without sudo. */
 export function asUser({ destination, user, sshOptions }: Host, line: string): string {
   return words('ssh', ...sshOptions, `${user}@${destination}`, line);
 }
 
 /**
- * The end of ssh ends nothing on a host, so the host keeps the limit itself. `timeout` starts a process group, and
- * kills all of it: a process that outlived SIGTERM would work on without the lock.
+ * Returns a copy of the host whose commands run under a time limit, prefixed by the words in `more`. The end of ssh
+ * ends nothing on a host, so the host enforces the limit itself. `timeout` starts a process group, and kills all of it:
+ * a process that outlived SIGTERM would continue without the lock.
  */
 export function limited(host: Host, limit: Limit, ...more: readonly string[]): Host {
   const keeper =
@@ -88,7 +93,10 @@ function withSudo(line: string): string {
   return words('sudo', '-n', 'sh', '-c', line);
 }
 
-/** People know their hosts' keys by name, so ssh gets that if it leads to the address. `address`: empty if unknown. */
+/**
+ * Returns how to reach a host: directly if this machine has the address, otherwise by ssh. ssh gets the name if it
+ * resolves to the address, since users know their hosts' keys by name. `address`: empty if unknown.
+ */
 export async function hostAt(name: string, address: string, user: string): Promise<Host> {
   const own = Object.values(networkInterfaces()).flatMap((all = []) =>
     all.filter(({ internal }) => !internal),
@@ -99,13 +107,16 @@ export async function hostAt(name: string, address: string, user: string): Promi
   return overSsh(name, address === '' || found.includes(address) ? name : address, user);
 }
 
-/** What ssh's configuration says about a destination. It contacts no host. Empty: ssh does not tell. */
+/**
+ * Returns the host name or user that ssh's configuration has for a destination, or '' if `ssh -G` prints none. It
+ * contacts no host.
+ */
 export async function sshSetting(destination: string, key: 'hostname' | 'user'): Promise<string> {
   const { out } = await runLine(`exec ${words('ssh', '-G', destination)}`, ANSWER_MAX);
   return new RegExp(`^${key} (.+)$`, 'm').exec(out)?.[1] ?? '';
 }
 
-/** For a question that the shell answers at once. */
+/** Runs a quick shell command on a host as root, with a limit of 30 seconds, and returns its exit status and output. */
 export function ask(host: Host, line: string): Promise<Said> {
   return runLine(on(limited(host, ANSWER_MAX), line), ANSWER_MAX);
 }

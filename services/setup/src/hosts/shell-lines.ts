@@ -22,7 +22,10 @@ const INSTALLERS: Readonly<Record<PackageFormat, string>> = {
 
 const CERTIFICATE = '/etc/koi/tls/host.pem';
 
-/** It is emptied before each copy, so it has a name that no administrator would choose. */
+/**
+ * The staging directory for a CA that moves. It is emptied before each copy, so it has a name that no administrator
+ * would choose.
+ */
 const ARRIVING_PKI = `${PKI}.koi-copy`;
 
 /** tar and the shell leave their files in the cache, and after a power cut such files are empty. */
@@ -100,7 +103,8 @@ const LINES: Lines = {
       `mkdir -m 700 ${ARRIVING_PKI}`,
       `tar -x -p -C ${ARRIVING_PKI}`,
     );
-    // tar does not notice if its input ends between two files. Only the pipeline tells that all have arrived.
+    // tar does not notice if its input ends between two files. Only the pipeline's exit code shows that all have
+    // arrived.
     return inTurn(
       `${on(from, `tar -c -C ${PKI} .`)} | ${on(host, unpack)}`,
       on(host, inTurn(SYNC, `mv -T ${ARRIVING_PKI} ${PKI}`, SYNC)),
@@ -207,6 +211,7 @@ const LINES: Lines = {
     `umask 077 && ${words('tar', '-c', '-z', '-f', file, '-C', folder, name)}`,
 };
 
+/** Returns the shell command that carries out an action when it is run on this machine, including ssh and sudo. */
 export function lineOf(action: Action): string {
   if (isOrder(action)) return orderLine(action.host, action);
   // TypeScript cannot see that the function and the action are of the same kind.
@@ -217,7 +222,10 @@ function setup(host: Host, ...command: readonly string[]): string {
   return requestLine({ host, command });
 }
 
-/** koi runs only files of root. If the directory belongs to the user who has typed sudo, its files become root's. */
+/**
+ * Returns the tar command that packs `members`. If the directory belongs to the user who has typed sudo, its files
+ * become root's, since koi runs only files of root.
+ */
 function packing(directory: string, members: readonly string[]): string {
   const isOfUser = `[ "\${SUDO_UID:-0}" != 0 ] && [ "$(${words('stat', '-Lc', '%u', directory)})" = "$SUDO_UID" ]`;
   return `tar -c $(${isOfUser} && echo --owner=0 --group=0 --mode=go-w) ${words(...members)}`;

@@ -34,10 +34,10 @@ import {
 } from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
 
-/** The default limit of a step. koi-admin gives up its own waits before, and says why. */
+/** The default limit of a step. koi-admin gives up its own waits earlier, and prints why. */
 const STEP_MAX: Duration = 900_000;
 
-/** A shorter --timeout is meant for waits, and would cut healthy steps. */
+/** The lowest limit of a step. A shorter --timeout is meant for waits, and would cut healthy steps. */
 const STEP_MIN: Duration = 60_000;
 
 const PULSE_EVERY: Duration = 3_000;
@@ -76,6 +76,7 @@ function act(action: ShellAction, limit: Duration): Promise<Said> {
   );
 }
 
+/** Returns the executor's methods that run steps, with `timeout` in place of their default limits. */
 function stepsWithin(timeout?: Duration): Pick<Executor, 'request' | 'pipe' | 'order' | 'act'> {
   const limit = timeout ?? STEP_MAX;
   const limitOf = ({ limit: own = limit }: Request) =>
@@ -91,11 +92,12 @@ function stepsWithin(timeout?: Duration): Pick<Executor, 'request' | 'pipe' | 'o
   };
 }
 
-/** The executor of a command that has the option --timeout. */
+/** Returns the ssh executor with --timeout, if given, as the limit of each step, but at least a minute. */
 export function sshWith({ timeout }: StepOptions): Executor {
   return { ...SSH, ...stepsWithin(timeout && Math.max(timeout, STEP_MIN)) };
 }
 
+/** The executor for real hosts, with the default time limits. */
 export const SSH: Executor = {
   hostAt,
   sshUser: (destination) => sshSetting(destination, 'user'),
@@ -181,6 +183,7 @@ export const SSH: Executor = {
   },
 };
 
+/** Runs a shell command on a host as root, and returns its output. Throws if it fails. */
 async function answerOf(host: Host, line: string, limit = ANSWER_MAX, input = ''): Promise<string> {
   return outputFrom(host.name, await run(limit, (at) => on(at(host), line), input));
 }

@@ -11,11 +11,11 @@ interface Part {
   /** Such as `services/shop.group/20-web`. */
   readonly path: string;
   readonly isAgent: boolean;
-  /** By their paths within the part. A service that is one executable has only the empty path. */
+  /** The files, by their paths within the part. A service that is one executable has only the empty path. */
   readonly files: ServiceTree;
 }
 
-/** By the names that people know: `web`, or `the agent counter`. */
+/** Splits a tree into its services and agents, by the names that users know: `web`, or `the agent counter`. */
 function partsOf(tree: ServiceTree): ReadonlyMap<string, Part> {
   const parts = new Map<string, Part>();
   for (const [whole, file] of Object.entries(tree)) {
@@ -30,7 +30,7 @@ function partsOf(tree: ServiceTree): ReadonlyMap<string, Part> {
   return parts;
 }
 
-/** The agent of each service that has one. */
+/** Maps the name of each service in the tree that has an agent to that agent's name. */
 export function agentsIn(tree: ServiceTree): ReadonlyMap<string, string> {
   return new Map(
     [...partsOf(tree)].flatMap(([name, { files }]) => {
@@ -78,7 +78,10 @@ function changesIn({ path, files, isAgent }: Part, before: Part): readonly strin
   ];
 }
 
-/** In a checkout, such a file may be a tool for people, and no service. */
+/**
+ * Returns the file names of the new services that consist of a single executable. In a checkout, such a file may be a
+ * tool rather than a service.
+ */
 export function newExecutables(wanted: ServiceTree, live: ServiceTree): readonly string[] {
   const present = partsOf(live);
   return [...partsOf(wanted)]
@@ -86,7 +89,10 @@ export function newExecutables(wanted: ServiceTree, live: ServiceTree): readonly
     .map(([, { path }]) => basename(path));
 }
 
-/** A new relative link to something that is not copied. It works only in the user's directory. */
+/**
+ * Returns the path of the first new relative link whose target is not copied, or undefined if there is none. Such a
+ * link works only in the user's directory.
+ */
 export function strayLink(wanted: ServiceTree, live: ServiceTree): string | undefined {
   const paths = new Set(Object.keys(wanted).flatMap((path) => [...parentsOf(path), path]));
   return Object.entries(wanted).find(

@@ -1,4 +1,4 @@
-// Gives a database or a pooler to systemd. The agent's program deals with the server, and this with its unit.
+// Gives a database or a pooler to systemd. The agent's program deals with the server, and this file with its unit.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
@@ -26,10 +26,10 @@ import {
 
 type Agent = CopiedService['agent'];
 
-/** A recovery after a crash takes as long as the data need. */
+/** The time that a server has to start. A recovery after a crash takes as long as the data need. */
 const START_MAX: Duration = 3_600_000;
 
-/** Each look starts the agent's program. */
+/** The pause between two polls, each of which starts the agent's program. */
 const LOOK_EVERY: Duration = 500;
 
 /** These agents have a check of whether the server would start with its present files. */
@@ -44,7 +44,10 @@ function requireNoUpgrade({ name }: CopiedService): void {
   );
 }
 
-/** The running server has not read what people have changed since its start. copy-config has the same check. */
+/**
+ * Throws if the server may not restart with its configuration files, which may have changed since its start.
+ * copy-config has the same check.
+ */
 async function tryFiles(service: CopiedService): Promise<void> {
   const { source } = await askAgent({ step: 'pack', service });
   const { obstacles } = (await askAgent({ step: 'compare', service, source })).findings;
@@ -54,13 +57,19 @@ async function tryFiles(service: CopiedService): Promise<void> {
     );
 }
 
-/** A1: the database's user must not make root start any other unit. */
+/**
+ * Whether the unit is named after the service's agent or user. A1: the database's user must not make root start any
+ * other unit.
+ */
 function isUnitOf(service: CopiedService, unit: string): boolean {
   const [, name] = /^(.*?)(d|-server|-\d+|@[\w.-]+)?(\.service)?$/.exec(unit) ?? [];
   return name === service.agent || name === ownerOf(service).name;
 }
 
-/** Undefined: the agent's program tries with its own rights if it needs the password, and reports the error. */
+/**
+ * Returns the service's password, or undefined if its file is missing or behind another user's link. The agent's
+ * program then tries with its own rights if it needs the password, and reports the error.
+ */
 function guardedPassword(service: CopiedService): string | undefined {
   try {
     return passwordOf(service);
@@ -70,6 +79,7 @@ function guardedPassword(service: CopiedService): string | undefined {
   }
 }
 
+/** Hands a database or a pooler on this host back to systemd. */
 export class DatabaseRelease implements Release {
   readonly #agent: Agent;
 
@@ -85,7 +95,7 @@ export class DatabaseRelease implements Release {
     const { places, settings, namedFile, ...answer } = await this.#ask('inspect', leaver);
     const units = answer.units.filter((unit) => isUnitOf(service, unit));
     const fitting = units.filter((unit) => namedFile === undefined || namesFile(unit, namedFile));
-    // Redis has no mark that would show this.
+    // Redis has no mark that would show whether koi has taken the server over.
     if (
       this.#agent === 'redis' &&
       fitting.some((one) => propertyOf(one, 'ActiveState') === 'active')
@@ -134,12 +144,15 @@ export class DatabaseRelease implements Release {
     return (await this.#ask('follows', leaver, findings)).missing;
   }
 
-  /** From the note, since the service may have left the services directory. */
+  /** Builds the service from the variables in its note, since it may have left the services directory. */
   async #serviceOf({ service: name, variables }: Leaver): Promise<CopiedService> {
     const agent = this.#agent;
     return { name, agent, settings: await typedSettings(join(shippedAgents(), agent), variables) };
   }
 
+  /**
+   * Runs a step in the agent's program, and makes the file changes that need root. For `inspect` it only checks them.
+   */
   async #ask(
     step: ReleaseRequest['step'],
     leaver: Leaver,

@@ -27,17 +27,17 @@ export type LeavingAgent = (typeof AGENTS)[number];
 
 const DATABASES: readonly string[] = ['postgresql', 'mariadb', 'mysql', 'redis'];
 
-/** With one of these, a restart of Redis could lose its data. */
+/** If one of these checks does not pass, a restart of Redis could lose its data. */
 const DISK_CHECKS = ['saves', 'finds-its-files'];
 
-/** With one of these, a server that has been stopped would not start again. */
+/** If one of these checks does not pass, a stopped server would not start again. */
 const START_CHECKS = ['configuration-starts', 'configuration-loads'];
 
 export interface Situation {
   readonly cluster: Cluster;
-  /** By the name of each host that runs services. */
+  /** The services of each host, by the host's name. */
   readonly hosts: ReadonlyMap<string, readonly HostService[]>;
-  /** Empty: all services. */
+  /** The services to hand back. Empty: all. */
   readonly names: readonly string[];
   readonly keepsStandbys: boolean;
 }
@@ -46,11 +46,14 @@ export interface Situation {
 export interface Departure {
   readonly agent: LeavingAgent;
   readonly handover: Handover;
-  /** The primary has left its services directory, and so no other host can become the primary any more. */
+  /**
+   * Whether the service has left the primary's services directory, so that no other host can become the primary any
+   * more.
+   */
   readonly isDecided: boolean;
   /** The hosts that have the service in their services directory. */
   readonly installed: readonly string[];
-  /** The hosts on which systemd does not have it yet. These include the former. */
+  /** The hosts on which systemd does not have the service yet, including those in `installed`. */
   readonly unreleased: readonly string[];
 }
 
@@ -63,17 +66,21 @@ export interface Choice {
   readonly hasMaintenance: boolean;
 }
 
+/** A service as one host has it. */
 type Copy = HostService & { readonly host: string };
 
 export function isDatabase(agent: string): boolean {
   return DATABASES.includes(agent);
 }
 
+/** Returns the agent's name if its services can be handed back to systemd, otherwise undefined. */
 export function leavingAgentOf(agent: string): LeavingAgent | undefined {
   return AGENTS.find((one) => one === agent);
 }
 
-/** The group in which a host reports the service, or that keeps its hosts in sync. */
+/**
+ * Returns the group in which a host reports the service, or that keeps its hosts in sync. Undefined if there is none.
+ */
 export function groupOf(service: string, cluster: Cluster) {
   return groupsIn(cluster).find(
     ({ runners, replicated }) =>
@@ -82,13 +89,17 @@ export function groupOf(service: string, cluster: Cluster) {
   );
 }
 
+/** Returns the service as a host's runner has last reported it, or undefined if the report lacks it. */
 export function reportedOn(host: string, service: string, cluster: Cluster): Service | undefined {
   return groupsIn(cluster)
     .flatMap(({ runners }) => runners.find(({ name }) => name === host)?.services ?? [])
     .find(({ name }) => name === service);
 }
 
-/** Throws if the hand-back would not be safe. */
+/**
+ * Sorts the services into those still to hand back to systemd (each with its primary and remaining hosts), those
+ * already handed back, and those that stay with koi. Throws if the hand-back would not be safe.
+ */
 export function chooseDepartures(situation: Situation): Choice {
   const { cluster, hosts, names } = situation;
   const all = [...hosts].flatMap(([host, services]) => services.map((one) => ({ ...one, host })));
@@ -111,6 +122,7 @@ export function chooseDepartures(situation: Situation): Choice {
   return { departures, finished, staying, hasMaintenance: cluster.maintenance && isBegun };
 }
 
+/** Throws if a named service does not exist, or cannot be handed back. */
 function requireKnown(names: readonly string[], byName: ReadonlyMap<string, readonly Copy[]>) {
   for (const name of names) {
     const [copy] = byName.get(name) ?? [];
@@ -132,12 +144,14 @@ function isFinished(copies: readonly Copy[]): boolean {
   return !isOpen && decidingCopy(copies)?.note?.stage !== 'released';
 }
 
+/** Returns the primary's copy of the service once it has left the services directory, otherwise undefined. */
 function decidingCopy(copies: readonly Copy[]): Copy | undefined {
   return copies.find(
     ({ host, isInstalled, note }) => !isInstalled && note?.handover.primary === host,
   );
 }
 
+/** Throws during a rolling restart, and in maintenance unless a hand-back has begun. */
 function requireCalm({ maintenance, restart }: Cluster, copies: readonly Copy[]): void {
   if (maintenance && copies.every(({ note }) => note === undefined))
     throw refused(
@@ -151,7 +165,10 @@ function requireCalm({ maintenance, restart }: Cluster, copies: readonly Copy[])
     );
 }
 
-/** A pooler learns of the primary from koi, so neither works without the other. */
+/**
+ * Throws if only one of a pooler and its database would leave. A pooler learns of the primary from koi, so neither
+ * works without the other.
+ */
 function requirePoolersTogether(leaving: readonly Copy[], staying: readonly HostService[]): void {
   const pairs = [
     ...staying.filter(({ pooled }) => leaving.some(({ name }) => name === pooled)),
@@ -190,6 +207,7 @@ function departureOf(copies: readonly Copy[], situation: Situation): Departure {
   return departure;
 }
 
+/** Whether two handovers have the same primary, epoch and --keep-standbys. */
 export function isSameHandover(one: Handover, other: Handover): boolean {
   return (['primary', 'epoch', 'keepsStandbys'] as const).every((key) => one[key] === other[key]);
 }
@@ -203,7 +221,10 @@ function commonAgent(copies: readonly Copy[]): LeavingAgent {
   );
 }
 
-/** The host that was promoted in the present epoch has every confirmed commit, even if it has booted since. */
+/**
+ * Chooses the primary of a new hand-back: the host that was promoted in the present epoch. It has every confirmed
+ * commit, even if it has booted since. Throws if there is none.
+ */
 function newHandover(copies: readonly Copy[], { cluster, keepsStandbys }: Situation): Handover {
   const service = copies[0]?.name ?? '';
   const group = groupOf(service, cluster);
@@ -229,14 +250,20 @@ function isServing(service: Service | undefined): boolean {
   return service?.state === ServiceState.PROMOTED;
 }
 
-/** A host that has left was only prepared for one of the two ways. */
+/**
+ * Throws if --keep-standbys differs from the hand-back that has begun. A host that has left was prepared for only one
+ * of the two ways.
+ */
 function requireSameWish(begun: Handover | undefined, { keepsStandbys }: Situation): void {
   if (begun === undefined || begun.keepsStandbys === keepsStandbys) return;
   const how = `${begun.keepsStandbys ? 'with' : 'without'} --keep-standbys`;
   throw refused(`the hand-back of ${begun.service} has started ${how}`, `type the command ${how}`);
 }
 
-/** A host that was given up may have come back with the service. */
+/**
+ * Throws if koi has promoted the service on another host than the chosen primary. A host that was given up may have
+ * come back with the service.
+ */
 function requireNoRival({ handover, installed }: Departure, cluster: Cluster): void {
   const { service, primary } = handover;
   const rival = installed.find((host) => isServing(reportedOn(host, service, cluster)));
@@ -248,7 +275,10 @@ function requireNoRival({ handover, installed }: Departure, cluster: Cluster): v
   );
 }
 
-/** After the hand-back nobody would ask the provider or the name server again. */
+/**
+ * Throws if an address or a DNS name may not lead to the primary. After the hand-back nobody would ask the provider or
+ * the name server again.
+ */
 function requireReachable({ service, primary }: Handover, cluster: Cluster): void {
   const checks = reportedOn(primary, service, cluster)?.checks ?? [];
   const wait = 'wait until `koi-admin why` shows no such check';
@@ -258,12 +288,13 @@ function requireReachable({ service, primary }: Handover, cluster: Cluster): voi
         `the provider may not route ${service} to ${primary}: ${text}`,
         `${wait}, or remove the setting provider`,
       );
-    // Its warning is only about the key's file.
+    // A warning of this check is only about the key's file.
     if (name === 'dns-name' && result === CheckResult.FAILED)
       throw refused(`the name of ${service} may not point to ${primary}: ${text}`, wait);
   }
 }
 
+/** Throws if the host's database could not safely restart under systemd in its planned role. */
 function requireFit(host: string, handover: Handover, cluster: Cluster): void {
   const { service, primary, keepsStandbys } = handover;
   const reported = reportedOn(host, service, cluster);
@@ -292,6 +323,7 @@ function requireFit(host: string, handover: Handover, cluster: Cluster): void {
     );
 }
 
+/** Whether a standby or read replica follows its primary well enough to be kept. */
 function follows(service: Service | undefined): boolean {
   const replica = service?.replication?.readReplica;
   const isReplica = replica === ReadReplicaState.SERVING || replica === ReadReplicaState.DELAYED;

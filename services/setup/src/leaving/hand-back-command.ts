@@ -23,12 +23,17 @@ export interface HandBackOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
+/** Runs `koi-setup hand-back` over ssh: gives services to systemd. It continues if the terminal is closed. */
 export const run: Run<HandBackOptions> = (session, names, options) => {
   // The terminal's connection may go through an address that moves. Its end must not leave a server stopped.
   outlastTerminal();
   return handBack(session, sshWith(options), names, options);
 };
 
+/**
+ * Hands the named services, or all, from koi back to systemd: checks the hosts, shows the plan, asks for confirmation,
+ * and runs the steps.
+ */
 export async function handBack(
   session: CommandRun,
   executor: Requester,
@@ -72,6 +77,7 @@ export async function handBack(
   );
 }
 
+/** Lists each host's services, and decides which leave koi. Throws unless all hosts and their runners answer. */
 async function choose(
   seen: Survey,
   interpreter: HandBackInterpreter,
@@ -99,6 +105,7 @@ async function choose(
   return chooseDepartures({ cluster, hosts: new Map(lists), names, keepsStandbys });
 }
 
+/** Returns the error for a host that the hand-back needs and cannot reach. */
 function missed(name: string, { absent }: Survey): Failure {
   return refused(
     absent.get(name) ?? `the runner of ${name} is not heard`,

@@ -32,6 +32,7 @@ function maintenance(isOn: boolean): Order {
   return { kind: 'maintenance', isOn, returnsAtOnce: !isOn };
 }
 
+/** Runs the steps of a hand-back on the surveyed hosts. */
 export class HandBackInterpreter implements Interpreter<Work> {
   readonly clock: Clock;
   readonly #executor: Requester;
@@ -43,7 +44,7 @@ export class HandBackInterpreter implements Interpreter<Work> {
     this.#seen = seen;
   }
 
-  /** For a request that changes nothing. Throws the host's refusal. */
+  /** Sends a host a request that changes nothing, and returns its answer. Throws the host's refusal. */
   async ask(host: string, request: HandBackRequest): Promise<HandBackAnswer> {
     return await answerTo(this.#executor, this.#addressed(host, request), HandBackAnswer);
   }
@@ -79,6 +80,7 @@ export class HandBackInterpreter implements Interpreter<Work> {
     return await this.#request(host, { step: kind, services: servicesOf(work) });
   }
 
+  /** Turns maintenance off and throws if the plan is outdated. */
   async #requireCurrent(departures: readonly Departure[], cluster: Cluster): Promise<void> {
     const outdated = departures.map((one) => whyOutdated(one, cluster)).find(Boolean);
     if (outdated === undefined) return;
@@ -104,6 +106,7 @@ export class HandBackInterpreter implements Interpreter<Work> {
     );
   }
 
+  /** Builds the call of `hand-back-step` on the host `name`. Throws if the survey has not reached that host. */
   #addressed(name: string, body: HandBackRequest): Request {
     const host = this.#seen.members.find((one) => one.name === name);
     if (host === undefined)

@@ -11,9 +11,12 @@ export type Work =
   /** It is repeated while the host answers that something is missing. */
   | { readonly kind: 'request'; readonly host: string; readonly request: HandBackRequest }
   | { readonly kind: 'maintenance'; readonly isOn: boolean }
-  /** Fails if another host has been elected since the plan was made. */
+  /**
+   * Moves the services out of the host's services directory. Fails if another host has been elected since the plan was
+   * made.
+   */
   | ({ readonly kind: 'withdraw' } & Share)
-  /** Waits until koi has stopped the services on that host. */
+  /** Waits until koi has stopped the services on the host, and gives them to systemd. */
   | ({ readonly kind: 'release' } & Share)
   | { readonly kind: 'forget'; readonly service: string };
 
@@ -37,6 +40,7 @@ function primaryAmong(hosts: readonly string[], { handover }: Departure): readon
   return hosts.filter((host) => host === handover.primary);
 }
 
+/** Returns the names of the services that one host hands back in one step. */
 export function servicesOf({ departures }: Share): string[] {
   return departures.map(({ handover }) => handover.service);
 }
@@ -45,7 +49,10 @@ function listOf(share: Share): string {
   return servicesOf(share).join(', ');
 }
 
-/** The hosts come in the order in which `hostsOf` first names them. */
+/**
+ * Groups the departing services by host. `hostsOf` selects the hosts of each service, and the hosts come in the order
+ * in which it first names them.
+ */
 export function sharesOf(
   departures: readonly Departure[],
   hostsOf: (departure: Departure) => readonly string[],
@@ -56,6 +63,10 @@ export function sharesOf(
   }));
 }
 
+/**
+ * Returns the remaining steps of a hand-back. They withdraw the services from koi in maintenance, the primary last, and
+ * then give them to systemd, the primary first.
+ */
 export function stepsOf({ departures, hasMaintenance }: Choice): readonly Step[] {
   const needsMaintenance = departures.some(({ installed }) => installed.length > 0);
   const shares = (hostsOf: (departure: Departure) => readonly string[]) =>
@@ -67,7 +78,7 @@ export function stepsOf({ departures, hasMaintenance }: Choice): readonly Step[]
     ...shares((one) => standbysAmong(one.installed, one)).map(withdrawing),
     ...shares((one) => primaryAmong(one.installed, one)).map(withdrawing),
     ...(needsMaintenance || hasMaintenance ? [maintenance(false)] : []),
-    // Clients wait for these.
+    // Primaries and poolers come first, since clients wait for them.
     ...shares((one) => (isPooler(one) ? one.unreleased : primaryAmong(one.unreleased, one))).map(
       releasing,
     ),
@@ -107,6 +118,7 @@ function releasing(share: Share): Step {
   return { kind: 'release', ...share, title, leaves: `${listOf(share)} may be down on ${host}` };
 }
 
+/** Whether systemd starts anything for the service on this host. */
 function runsOn(host: string, { agent, handover }: Departure): boolean {
   if (agent === 'dns') return false;
   if (host === handover.primary || agent === 'pgbouncer') return true;
@@ -145,6 +157,7 @@ function awaitingFollower(share: Share): Step {
   };
 }
 
+/** Returns sentences for the user on what the hand-back does to one service on its primary and its standbys. */
 export function describeDeparture(departure: Departure): readonly string[] {
   const { agent, handover } = departure;
   const { service, primary, hosts, keepsStandbys } = handover;
@@ -173,6 +186,7 @@ export function describeDeparture(departure: Departure): readonly string[] {
   ];
 }
 
+/** Returns a warning for the user about a service that is not handed back, and stays with koi. */
 export function describeStaying({ name, agent }: HostService): string {
   if (agent === 'virtual-ip' || agent === 'dns')
     return `risk: ${name} stays with koi, and moves with its master, even away from a server that has left koi`;

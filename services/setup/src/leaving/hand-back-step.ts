@@ -41,6 +41,9 @@ const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
 type Settings = Pick<HandBackNote, 'agent' | 'variables'>;
 type Answer = Partial<HandBackAnswer>;
 
+/**
+ * Runs the hidden command `hand-back-step`: carries out one JSON request on this host, and prints its answer as JSON.
+ */
 export const run: Run = async (session, [text = '']) => {
   const config = await readConfig(session);
   // Other users have to read the files and directories that this writes, whatever the mask of sudo is.
@@ -77,7 +80,10 @@ async function take(request: HandBackRequest, config: Config): Promise<Answer> {
   }
 }
 
-/** One service that fails must not keep the others down. Throws at the end, with all errors. */
+/**
+ * Runs `work` for each item, and collects the notes. It throws only at the end, with all errors: one service that fails
+ * must not keep the others down.
+ */
 async function forEach<Item>(
   items: readonly Item[],
   work: (item: Item) => Promise<readonly string[]>,
@@ -141,7 +147,10 @@ async function settingsIn(entry: string, { runner }: Config): Promise<Settings> 
   return { agent: agentNameOf(settings), variables: { ...settings.variables } };
 }
 
-/** If the service is installed although it was released, koi has taken it again, and the note is about the past. */
+/**
+ * Returns the service's note, or undefined if it is missing or outdated. It is outdated if koi has taken a released
+ * service again.
+ */
 function presentNote(service: string, isInstalled: boolean): HandBackNote | undefined {
   const note = readNote(service);
   return isInstalled && note?.stage !== 'noted' ? undefined : note;
@@ -191,7 +200,11 @@ function leaverOf(
   };
 }
 
-/** After a boot in maintenance no server could be asked. So the findings for the same plan stay. */
+/**
+ * Checks that systemd can take a service on this host, and returns remarks. With `writes`, it also prepares the primary
+ * and stores the note. Stored findings for the same plan are reused: after a boot in maintenance no server could be
+ * asked.
+ */
 async function inspect(
   handover: Handover,
   config: Config,
@@ -213,6 +226,9 @@ async function inspect(
   return [`${handover.service}: its unit is ${units.join(', then ')}`];
 }
 
+/**
+ * Moves the services out of the services directory, ends the primaries' waits for standbys, and notifies the runner.
+ */
 async function withdraw(notes: readonly HandBackNote[], config: Config): Promise<Answer> {
   const services = notes.map(({ handover }) => handover.service);
   for (const [service, entry] of entriesOf(config)) {
@@ -232,7 +248,10 @@ async function withdraw(notes: readonly HandBackNote[], config: Config): Promise
   return { notes: causes.map((cause) => `this may take longer: ${cause.split('\n')[0]}`) };
 }
 
-/** Clients wait for each start, so all other work comes after the last one. */
+/**
+ * Gives the services to systemd, and notes them as released. Clients wait for each start, so all other work comes after
+ * the last one.
+ */
 async function releaseAll(notes: readonly HandBackNote[], config: Config): Promise<Answer> {
   const starts = new Map<HandBackNote, Promise<readonly string[]>>();
   for (const note of notes) {
@@ -254,7 +273,8 @@ async function release(note: HandBackNote, config: Config): Promise<readonly str
   const leaver = leaverOf(note, config);
   if (entriesOf(config).has(leaver.service))
     throw refused(`${leaver.service} is in the services directory again`);
-  // An agent that takes the service again would believe that it has started the server.
+  // Remove the agent's records. Otherwise an agent that takes the service again would believe that it has started the
+  // server.
   const record = basename(leaver.record);
   const records = readdirSync('/run').filter(
     (name) => name === record || name.startsWith(`${record}.`),

@@ -3,7 +3,10 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { isHeard } from '../hosts/cluster-survey.ts';
 import { type Departure, groupOf, reportedOn } from './departure-choice.ts';
 
-/** Why the plan no longer holds. Undefined: its primary still has every confirmed commit, and nobody is elected. */
+/**
+ * Returns why the plan of a hand-back no longer holds. Undefined if it does: its primary still has every confirmed
+ * commit, and maintenance prevents elections.
+ */
 export function whyOutdated(
   { handover, isDecided }: Departure,
   cluster: Cluster,
@@ -15,7 +18,10 @@ export function whyOutdated(
     : 'a master was elected since the checks';
 }
 
-/** The primary leaves last: until a runner has read its directory, it could still promote the service. */
+/**
+ * Returns why `host` has to wait before it withdraws the service, or undefined if it need not. Only the primary waits,
+ * for all other runners: until a runner has read its directory, it could still promote the service.
+ */
 export function whyNotLast(
   host: string,
   { handover }: Departure,
@@ -29,7 +35,10 @@ export function whyNotLast(
   return rival && `${rival.name} still has ${service}`;
 }
 
-/** koi-runner reports a removed service until it is down. */
+/**
+ * Returns why the service is not known to be stopped on `host`, or undefined once it is. koi-runner reports a removed
+ * service until it is down.
+ */
 export function whyNotDown(
   host: string,
   { handover: { service } }: Departure,

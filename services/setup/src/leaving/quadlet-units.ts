@@ -19,7 +19,10 @@ function startsAtBoot(unit: string): boolean {
   return ['WantedBy', 'RequiredBy'].some((name) => /\.target\b/.test(propertyOf(unit, name)));
 }
 
-/** On a host that must not run the unit after the hand-back. */
+/**
+ * Throws if Quadlet generates the unit and it starts at boot. It is for hosts that must not run the unit after the
+ * hand-back.
+ */
 export function requireNoBootStart(unit: string): void {
   const file = quadletFileOf(unit);
   if (file === undefined || !startsAtBoot(unit)) return;
@@ -29,7 +32,10 @@ export function requireNoBootStart(unit: string): void {
   );
 }
 
-/** Returns sentences for people. */
+/**
+ * Makes a Quadlet unit start at boot, by a drop-in for its source `file`. Returns advice for the user if that has no
+ * effect, otherwise an empty list.
+ */
 export async function enableQuadlet(unit: string, file: string): Promise<readonly string[]> {
   if (startsAtBoot(unit)) return [];
   const directory = join(QUADLETS, `${basename(file)}.d`);

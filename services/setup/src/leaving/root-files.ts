@@ -23,7 +23,7 @@ function mainFilesOf(service: CopiedService): readonly string[] {
   return [`/etc/${name}/${file}`, `/etc/${file}`];
 }
 
-/** Whether root itself has written this directory into a file. */
+/** Whether a file that only root controls names this directory in an `!includedir` line. */
 function namesDirectory(file: string, directory: string): boolean {
   if (lstatSync(file, { throwIfNoEntry: false }) === undefined) return false;
   using place = new GuardedPath(file);
@@ -34,11 +34,14 @@ function namesDirectory(file: string, directory: string): boolean {
   );
 }
 
-/** The agent's `root-step` has put these into pg_hba.conf. */
+/** Removes the lines that the agent's `root-step` has added to pg_hba.conf. */
 function withoutKoisLines(text: string): string {
   return text.replaceAll(/^host(ssl)? \S*replication koi .*\n?/gm, '');
 }
 
+/**
+ * Whether root may make this change: remove koi's mark, write a main file or one of `ADDED`, or remove koi's own lines.
+ */
 function isAllowed(
   { path, text }: FileForRoot,
   place: GuardedPath,
@@ -57,7 +60,10 @@ function isAllowed(
   return text !== before && addsNothing && withoutKoisLines(text) === withoutKoisLines(before);
 }
 
-/** With `isTrial`, it only rejects if it would refuse. A file that exists keeps its owner and its mode. */
+/**
+ * Writes a server's file as root, or removes it if there is no text. An existing file keeps its owner and its mode.
+ * Throws if another user could have chosen the path. With `isTrial`, it only checks.
+ */
 export async function changeAsRoot(
   file: FileForRoot,
   service: CopiedService,

@@ -6,7 +6,7 @@ import type { LeavingRole } from '@koi/lib/services/server-release';
 export interface Leaver extends Handover {
   readonly host: string;
   readonly role: LeavingRole;
-  /** Where its agent remembers things until the boot, as in agents/command/basics. */
+  /** The path at which the agent keeps its state until the next boot, as in agents/command/basics. */
   readonly record: string;
   /** The units of the other services that leave koi on this host, except for addresses. */
   readonly otherUnits: readonly string[];
@@ -15,8 +15,12 @@ export interface Leaver extends Handover {
   setting(name: string): string;
 }
 
+/** The operations that hand one kind of service back to systemd on this host. */
 export interface Release {
-  /** Runs while koi has the service, and changes nothing. Throws if systemd could not take its place. */
+  /**
+   * Returns the units and settings that the later steps need. Runs while koi has the service, and changes nothing.
+   * Throws if systemd could not take koi's place.
+   */
   inspect(leaver: Leaver): Findings | Promise<Findings>;
   /** The last work on the primary before koi stops the service. It does no harm if koi keeps the service after all. */
   prepare?(leaver: Leaver): Promise<void>;
@@ -26,12 +30,12 @@ export interface Release {
    */
   endWaiting?(leaver: Leaver, findings: Findings): Promise<void>;
   /**
-   * Runs when koi has stopped the service for good. The files come first, so that no boot starts a server in the wrong
-   * role. Resolves with sentences for people.
+   * Gives the service to systemd, once koi has stopped it for good. The files come first, so that no boot starts a
+   * server in the wrong role. Resolves with sentences for the user.
    */
   release(leaver: Leaver, findings: Findings): Promise<readonly string[]>;
-  /** The rest, for which no client waits. It runs when all services of this host have started. */
+  /** Does the remaining work, for which no client waits. It runs when all services of this host have started. */
   finish?(leaver: Leaver, findings: Findings): Promise<readonly string[]>;
-  /** Undefined if a follower is connected to its primary. */
+  /** Returns why a kept standby is not connected to its primary, or undefined if it is. */
   whyNotFollowing?(leaver: Leaver, findings: Findings): Promise<string | undefined>;
 }

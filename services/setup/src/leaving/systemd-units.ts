@@ -8,11 +8,15 @@ import { call, demand } from '../own-host/local-programs.ts';
 
 export const UNITS = '/etc/systemd/system';
 
+/** Returns a property of a systemd unit, as `systemctl show` prints it. */
 export function propertyOf(unit: string, name: string): string {
   return demand(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]);
 }
 
-/** The first of these units that the host has, by its own name. Throws if there is none that systemd would start. */
+/**
+ * Returns the canonical name of the first of these units that exists. Throws if none exists, or if systemd cannot start
+ * it. `server`: the name for the error message.
+ */
 export function usableUnit(units: readonly string[], server: string): string {
   const unit = units.find((one) => propertyOf(one, 'LoadState') !== 'not-found');
   if (unit === undefined)
@@ -25,12 +29,12 @@ export function usableUnit(units: readonly string[], server: string): string {
   throw refused(`systemd cannot start ${unit}: it is ${state}`, `see \`systemctl status ${unit}\``);
 }
 
-/** Whether the command line of a unit has this file. */
+/** Whether the unit's ExecStart has this file as an argument. */
 export function namesFile(unit: string, file: string): boolean {
   return propertyOf(unit, 'ExecStart').split(/[ =]/).includes(file);
 }
 
-/** `name`: below the directory of the administrator's units. */
+/** Writes a unit or a drop-in, with a comment that names koi. `name`: its path below /etc/systemd/system. */
 export async function writeUnitFile(name: string, lines: readonly string[]): Promise<void> {
   const file = join(UNITS, name);
   mkdirSync(dirname(file), { recursive: true });
@@ -39,16 +43,18 @@ export async function writeUnitFile(name: string, lines: readonly string[]): Pro
   });
 }
 
+/** Makes a systemd unit start at boot, even if it has no [Install] section. It does not start the unit. */
 export function enableUnit(unit: string): void {
-  // The guards of a removed service go in the background, which may not have happened yet.
+  // The guards of a removed service are lifted in the background, which may not have happened yet.
   demand([join(shippedAgents(), 'resident/unit-guards'), 'apply']);
   demand(['systemctl', 'enable', '--', unit]);
-  // For a unit without an [Install] section, that has done nothing.
+  // For a unit without an [Install] section, `systemctl enable` has done nothing.
   if (propertyOf(unit, 'UnitFileState') === 'static')
     demand(['systemctl', 'add-wants', 'multi-user.target', '--', unit]);
   demand(['sync', '-f', UNITS]);
 }
 
+/** Throws unless the systemd unit is active. `cause` goes into the error message. */
 export function requireActive(unit: string, cause: string): void {
   if (propertyOf(unit, 'ActiveState') === 'active') return;
   throw refused(
@@ -57,6 +63,7 @@ export function requireActive(unit: string, cause: string): void {
   );
 }
 
+/** Clears a systemd unit's failed state and starts it. Throws unless it is active afterwards. */
 export function startUnit(unit: string): void {
   if (propertyOf(unit, 'ActiveState') === 'failed')
     demand(['systemctl', 'reset-failed', '--', unit]);

@@ -43,7 +43,10 @@ export const SYSTEMD_UNIT: Release = {
   },
 };
 
-/** The servers may listen on these addresses, and so start later. */
+/**
+ * Returns the lines of a systemd unit that adds a service's virtual addresses. It starts before `otherUnits`, whose
+ * servers may listen on these addresses.
+ */
 export function addressUnit({
   service,
   setting,
@@ -75,12 +78,16 @@ export function addressUnit({
   ];
 }
 
+/** Whether a hand-back has written the unit's file. */
 function isOfKoi(unit: string): boolean {
   const file = join(UNITS, unit);
   return existsSync(file) && readFileSync(file, 'utf8').includes('koi-setup hand-back');
 }
 
-/** Up to a00140ec each name has had the first form. Such a unit is used again, so that no address has two. */
+/**
+ * Returns the name of the unit for an address service. Releases up to a00140ec always wrote `address-NAME.service`.
+ * Such a unit is used again, so that no address has two.
+ */
 function addressUnitOf(service: string): string {
   const usual = `address-${service}.service`;
   return service.startsWith('address') && !isOfKoi(usual) ? `virtual-${service}.service` : usual;
