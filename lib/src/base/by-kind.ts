@@ -9,6 +9,7 @@ export type ByKind<Facts extends Fact, Rest extends readonly unknown[] = []> = {
   readonly [Kind in Facts['kind']]: (fact: Extract<Facts, { kind: Kind }>, ...rest: Rest) => void;
 };
 
+/** Calls the table's function for `fact.kind`, with the fact and the remaining arguments. */
 export function actByKind<Facts extends Fact, Rest extends readonly unknown[]>(
   table: ByKind<Facts, Rest>,
   fact: Facts,

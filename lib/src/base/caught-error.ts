@@ -1,14 +1,16 @@
 // Reads a caught value, which may be anything: as an error, its message, its code, and whether a retry may succeed.
 
+/** Returns the caught value if it is an `Error`, and otherwise a new `Error` with the value as its message. */
 export function asError(caught: unknown): Error {
   return caught instanceof Error ? caught : new Error(String(caught));
 }
 
+/** Returns the message of a caught `Error`, or any other caught value as a string. */
 export function messageOf(caught: unknown): string {
   return caught instanceof Error ? caught.message : String(caught);
 }
 
-/** Whether it is a system error with this code, such as `ENOENT`. */
+/** Whether the caught value is a system error with this code, such as `ENOENT`. */
 export function hasCode(caught: unknown, code: string): boolean {
   return caught instanceof Error && 'code' in caught && caught.code === code;
 }

@@ -1,6 +1,7 @@
 // Wakes all watchers when something has changed. Changes while a watcher is busy count as one.
 
 export interface ChangeSignal {
+  /** Counts a change, and wakes all watchers. */
   raise(): void;
   /** The number of changes so far. */
   count(): number;
@@ -8,6 +9,7 @@ export interface ChangeSignal {
   watch(signal: AbortSignal): AsyncGenerator<void, void, undefined>;
 }
 
+/** Creates a signal that wakes all its watchers at each `raise`. Changes while a watcher is busy wake it only once. */
 export function createChangeSignal(): ChangeSignal {
   const waiting = new Set<() => void>();
   let count = 0;

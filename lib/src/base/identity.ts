@@ -22,12 +22,12 @@ export function identityUri(cluster: string, { role, name }: Identity): string {
   return `spiffe://${cluster}/${role}/${name}`;
 }
 
-/** The identity as people read it: `elector/a`. */
+/** Formats an identity for people: `elector/a`. */
 export function writeIdentity({ role, name }: Identity): string {
   return `${role}/${name}`;
 }
 
-/** The inverse of `writeIdentity`; undefined: the text is not an identity. */
+/** Parses a text such as `elector/a`. Returns undefined if it is not an identity. */
 export function readIdentity(text: string): Identity | undefined {
   const [written = '', name = '', ...rest] = text.split('/');
   const role = ROLES.find((one) => one === written);
@@ -36,9 +36,9 @@ export function readIdentity(text: string): Identity | undefined {
 }
 
 /**
- * Reads a certificate's alternative names as Node formats them: entries separated by commas, in quotes if they
- * contain a comma. Entries that are not exactly a URI of koi are skipped. `strangers` are the other clusters that the
- * certificate names.
+ * Returns the identities of this cluster in a certificate's alternative names, and as `strangers` the other clusters
+ * that the certificate names. The input is as Node formats it: entries separated by commas, in quotes if they contain a
+ * comma. Entries that are not exactly a URI of koi are skipped.
  */
 export function certifiedNames(alternativeNames: string, cluster: string) {
   const identities: Identity[] = [];
@@ -53,7 +53,7 @@ export function certifiedNames(alternativeNames: string, cluster: string) {
   return { identities, strangers: [...strangers] };
 }
 
-/** The name of a CA that koi-setup has made is this, and then the cluster's name. */
+/** The start of the name of a CA that koi-setup has made. The cluster's name follows. */
 export const AUTHORITY_NAME = 'koi CA of ';
 
 /** The names in a certificate, as Node formats them. */
@@ -64,8 +64,9 @@ interface CertificateNames {
 }
 
 /**
- * Reads the identities of a certificate. One from the cluster's own CA with nothing but its owner's name is a
- * reader's: earlier releases of koi-setup do not know that role, and leave out its URI when they renew.
+ * Returns a certificate's identities in this cluster, and the other clusters that it names. A certificate from the
+ * cluster's own CA with nothing but its owner's name is a reader's: earlier releases of koi-setup do not know that
+ * role, and leave out its URI when they renew.
  */
 export function identitiesOf(
   { issuer, subject, subjectAltName = '' }: CertificateNames,

@@ -12,8 +12,8 @@ export const SERVICE_NAME_BYTES_MAX = 255;
 const NO_TEXT = '\ufffd';
 
 /**
- * Why a service cannot have this name, as a clause; empty: it can. It is a file name, so nearly anything is allowed,
- * except characters that would control a terminal or break a log or a script's environment.
+ * Returns why a service cannot have this name, as a clause, or '' if it can. The name is a file name, so nearly
+ * anything is allowed, except characters that would control a terminal or break a log or a script's environment.
  */
 export function objectionToServiceName(name: string): string {
   if (name === '') return 'its name is empty';

@@ -7,27 +7,37 @@ import { syncPath } from './sync-path.ts';
 
 type Content = string | Uint8Array;
 
+/** The options for creating a file. */
 export interface NewFile {
   /** Absent: 644, less the umask. */
   readonly mode?: number | undefined;
   readonly owner?: { readonly uid: number; readonly gid: number } | undefined;
-  /** A power cut may lose the file, so nothing is synced. */
+  /** Skips fsync, for a file that need not survive a power cut. */
   readonly isVolatile?: boolean;
 }
 
 interface Replacement extends NewFile {
-  /** A fixed path, for a file with a single writer. Crashes then leave one draft at most, which koi recognises. */
+  /**
+   * A fixed path for the temporary file, if there is a single writer. Crashes then leave one draft at most, which koi
+   * recognises.
+   */
   readonly draft?: string;
-  /** Asked at the last moment, since people may edit the file meanwhile. */
+  /** Called just before the rename, since people may edit the file meanwhile. False cancels the replacement. */
   isUnchanged?(): boolean | Promise<boolean>;
 }
 
-/** A new name next to a path. It starts with a dot, so servers skip it when they read the directory. */
+/**
+ * Returns a random path for a temporary file next to `path`. Its name starts with a dot, so servers skip it when they
+ * read the directory.
+ */
 export function draftOf(path: string): string {
   return join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
 }
 
-/** Rejects with EEXIST if anything has this path, even a link. */
+/**
+ * Creates a file with this content, mode and owner, and syncs it unless it is volatile. Rejects with EEXIST if anything
+ * has this path, even a link.
+ */
 export async function createFile(path: string, content: Content, options: NewFile): Promise<void> {
   const { mode, owner, isVolatile } = options;
   await using file = await open(path, 'wx', mode === undefined ? 0o644 : 0o600);
@@ -37,13 +47,17 @@ export async function createFile(path: string, content: Content, options: NewFil
   if (!isVolatile) await file.sync();
 }
 
-/** No power cut takes this back. */
+/** Renames a file and syncs the target's directory, so that the rename survives a power cut. */
 export async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncPath(dirname(to));
 }
 
-/** A power cut leaves the old content or the new one, and afterwards the new one. False: `isUnchanged` has said no. */
+/**
+ * Replaces or creates a file atomically, by renaming a temporary file. Unless the file is volatile, a power cut leaves
+ * the old content or the new one, and after the call the new one. Returns false, and changes nothing, if
+ * `options.isUnchanged` returns false.
+ */
 export async function replaceFile(
   path: string,
   content: Content,
@@ -63,7 +77,7 @@ export async function replaceFile(
   }
 }
 
-/** The form that blocks, for a small file in one of koi's own directories in /run. Nothing is synced. */
+/** Replaces a small file in one of koi's own directories in /run atomically. The call blocks, and does no fsync. */
 export function replaceRunFile(path: string, content: Content, mode = 0o666): void {
   writeFileSync(`${path}.new`, content, { mode });
   renameSync(`${path}.new`, path);

@@ -32,6 +32,7 @@ export const EXIT_CODES = {
   declined: 94,
 } as const;
 
+/** The name of a script's exit code. */
 export type Ending = keyof typeof EXIT_CODES;
 
 /** A promotion or a demotion may wait for the end of these scripts, so they get almost no time when interrupted. */

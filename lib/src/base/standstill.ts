@@ -12,6 +12,7 @@ export interface StandstillReport {
   readonly since: Duration;
 }
 
+/** Remembers the longest recent stall of a daemon's event loop. */
 export class Standstill {
   readonly #least: Duration;
   #longest: Duration = 0;
@@ -22,7 +23,7 @@ export class Standstill {
     this.#least = least;
   }
 
-  /** Notes that the loop stood still until now. Returns whether that is worth reporting. */
+  /** Records that the loop stood still for `away`, until now. Returns whether that is long enough to report. */
   note(away: Duration, now: Instant): boolean {
     if (away < this.#least) return false;
     const forgotten = now >= this.#endedAt + STANDSTILL_REMEMBERED;
@@ -34,7 +35,7 @@ export class Standstill {
     return true;
   }
 
-  /** The standstill to report; undefined: there was none recently. */
+  /** Returns the standstill to report, or undefined if there was none recently. */
   told(now: Instant): StandstillReport | undefined {
     const since = now - this.#endedAt;
     return since < STANDSTILL_REMEMBERED ? { longest: this.#longest, since } : undefined;

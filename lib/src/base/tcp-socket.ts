@@ -1,6 +1,7 @@
 // Parses a row of the kernel's tables of TCP sockets, /proc/net/tcp and tcp6.
 import { endianness } from 'node:os';
 
+/** The kernel's codes for the state of a socket. */
 export const ESTABLISHED = '01';
 export const LISTENS = '0A';
 
@@ -14,6 +15,7 @@ export interface TcpSocket {
   readonly retransmissions: number;
 }
 
+/** Parses one row of /proc/net/tcp or /proc/net/tcp6. */
 export function socketIn(row: string): TcpSocket {
   const [, local = '', remote = '', state = '', , , retransmissions = ''] = row.trim().split(/\s+/);
   const [address = '', port = ''] = local.split(':');
@@ -28,7 +30,10 @@ export function socketIn(row: string): TcpSocket {
   };
 }
 
-/** The kernel prints an address as words of four bytes, in the processor's order. */
+/**
+ * Converts a hexadecimal address from /proc/net/tcp or tcp6 to dotted IPv4 or unabbreviated IPv6. The kernel prints an
+ * address as words of four bytes, in the processor's byte order.
+ */
 export function addressIn(hex: string): string {
   const bytes = Buffer.from(hex, 'hex');
   if (endianness() === 'LE') bytes.swap32();

@@ -38,7 +38,7 @@ export interface Clock {
   at(instant: Instant, callback: () => void, idle?: 'idle'): () => void;
 }
 
-/** A duration as people write it: "2.7 s", "350 ms", "12 min". */
+/** Formats a duration for people, rounded: "2.7 s", "350 ms", "12 min". */
 export function describeDuration(duration: Duration): string {
   if (!Number.isFinite(duration)) return 'for ever';
   if (duration < 1_000) return `${Math.round(duration)} ms`;
@@ -47,13 +47,13 @@ export function describeDuration(duration: Duration): string {
   return `${(duration / 3_600_000).toFixed(1)} h`;
 }
 
-/** A lower bound: "at least 2.7 s". Minutes and hours are rounded down. */
+/** Formats a duration as a lower bound: "at least 2.7 s". Minutes and hours are rounded down. */
 export function describeLowerBound(duration: Duration): string {
   const step = duration < 7_200_000 ? 60_000 : 360_000;
   return `at least ${describeDuration(duration < 120_000 ? duration : duration - (duration % step))}`;
 }
 
-/** An estimate, without the digits that nobody can know: "about 3 s", "about 12 min". */
+/** Formats a duration as an estimate, without fractions of a second: "about 3 s", "about 12 min". */
 export function describeEstimate(duration: Duration): string {
   const seconds = Math.max(1, Math.round(duration / 1_000));
   return `about ${seconds < 120 ? `${seconds} s` : describeDuration(seconds * 1_000)}`;

@@ -26,7 +26,7 @@ export class TokenBucket {
     return true;
   }
 
-  /** Takes so many tokens even if there are fewer. The caller then waits until the missing ones have arrived. */
+  /** Takes `count` tokens even if there are fewer. The caller then waits until the missing ones have arrived. */
   charge(count: number, now: Instant): void {
     this.#fill(now);
     this.#tokens -= count;

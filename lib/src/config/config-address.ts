@@ -9,7 +9,7 @@ export interface Address {
 
 const PORT_MAX = 65_535;
 
-/** Reads an address. Otherwise returns a sentence that refuses it. */
+/** Parses host:port. Returns an error message if the text is not a valid address. */
 export function readAddress(text: string): Address | string {
   const [, bracketed, plain, digits] = /^(?:\[([^\]]*)\]|([^:]*)):(\d{1,5})$/.exec(text) ?? [];
   const host = bracketed ?? plain ?? '';
@@ -24,7 +24,7 @@ export function readAddress(text: string): Address | string {
   return `"${shown}" must be host:port, like 10.0.0.1:42012 or [fd00::1]:42012`;
 }
 
-/** The host of an address, without brackets and port; empty: it is not an address. */
+/** Returns the host of host:port, without brackets, or '' if the text is not a valid address. */
 export function hostOf(address = ''): string {
   const read = readAddress(address);
   return typeof read === 'string' ? '' : read.host;
@@ -40,12 +40,12 @@ export function isLoopbackHost(host: string): boolean {
   return ['localhost', '::1', '0:0:0:0:0:0:0:1'].includes(host.toLowerCase());
 }
 
-/** An IP address in the form that `ip` prints. A name stays as it is. */
+/** Normalises an IPv6 address to the form that `ip` prints. Returns names and IPv4 addresses unchanged. */
 export function printedHost(host: string): string {
   return isIP(host) === 6 ? new SocketAddress({ address: host, family: 'ipv6' }).address : host;
 }
 
-/** The host of each elector, without its port. */
+/** Returns the name of each elector, with the normalised host part of its address. */
 export function electorHosts(electors: readonly Readonly<Record<'name' | 'address', string>>[]) {
   return electors.map(({ name, address }) => ({ name, host: printedHost(hostOf(address)) }));
 }

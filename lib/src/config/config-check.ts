@@ -7,8 +7,9 @@ import type { ConfigSource, KeyPath } from './config-source.ts';
 import { checkTimes } from './timing-rules.ts';
 
 /**
- * Demands no name or address twice, safe times, only loopback without TLS, and this host in the elector list. `listed`
- * are the electors in the order of the file; `config` has them sorted. Only an elector must find itself in the list.
+ * Returns the problems that involve several keys: a name or address used twice, unsafe times, an address other than
+ * loopback without TLS, or, for koi-elector only, this host missing from the elector list. `listed` are the electors in
+ * the order of the file; `config` has them sorted.
  */
 export function checkConfig(
   config: Config,
@@ -57,7 +58,7 @@ function checkDuplicates(listed: readonly ElectorEntry[], source: ConfigSource):
   });
 }
 
-/** Two spellings of one address: host names ignore case, and ports ignore leading zeros. */
+/** Returns a key that is equal for two spellings of one address: host names ignore case, and ports leading zeros. */
 function canonical(address: string): string {
   const read = readAddress(address);
   return typeof read === 'string' ? address : `${read.host.toLowerCase()} ${read.port}`;

@@ -4,7 +4,7 @@ import { createHash } from 'node:crypto';
 import type { ElectorEntry } from './config.ts';
 import type { ProtocolTimes } from './lost-lease-times.ts';
 
-/** The digest of the elector list, in any order, and of the protocol times. */
+/** Returns a SHA-256 digest of the elector list, whatever its order, and of the protocol times. */
 export function clusterDigest(electors: readonly ElectorEntry[], times: ProtocolTimes): string {
   const list = electors
     .toSorted((one, other) => (one.name < other.name ? -1 : 1))
@@ -12,7 +12,7 @@ export function clusterDigest(electors: readonly ElectorEntry[], times: Protocol
   return sha256({ electors: list, times: ordered(times) });
 }
 
-/** The digest of the protocol times alone, for runners: they need no elector list. */
+/** Returns a SHA-256 digest of the protocol times alone, for runners: they need no elector list. */
 export function timesDigest(times: ProtocolTimes): string {
   return sha256({ times: ordered(times) });
 }

@@ -11,7 +11,10 @@ const UNITS: ReadonlyMap<string, Duration> = new Map([
   ['h', 3_600_000],
 ]);
 
-/** Reads a duration with its unit; undefined: it is not a duration. Zero is allowed, negative numbers are not. */
+/**
+ * Parses a duration such as `1.6s` into milliseconds, or returns undefined if the text is not a duration. Zero is
+ * allowed, negative numbers are not.
+ */
 export function readDuration(text: string): Duration | undefined {
   const match = /^(\d+(?:\.\d+)?) ?(ms|s|m|h)$/.exec(text.trim());
   const unit = UNITS.get(match?.[2] ?? '');
@@ -20,7 +23,7 @@ export function readDuration(text: string): Duration | undefined {
   return Math.round(Number(match?.[1]) * unit * 1_000) / 1_000;
 }
 
-/** Writes a duration to the millisecond, so that `readDuration` can read it: "607 ms", "1.407 s", "30 m". */
+/** Formats a duration to the millisecond, so that `readDuration` can parse it: "607 ms", "1.407 s", "30 m". */
 export function writeDuration(duration: Duration): string {
   if (duration >= 3_600_000 && duration % 3_600_000 === 0) return `${duration / 3_600_000} h`;
   if (duration >= 60_000 && duration % 60_000 === 0) return `${duration / 60_000} m`;

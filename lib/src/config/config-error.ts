@@ -11,12 +11,12 @@ export interface ConfigProblem {
   readonly text: string;
 }
 
-/** A problem with a whole file, or with a file that it names. */
+/** Creates a problem without line and column: it concerns a whole configuration file, or a file that `key` names. */
 export function problemWith(file: string, text: string, key = ''): ConfigProblem {
   return { file, line: 0, column: 0, key, text };
 }
 
-/** A problem as people read it: `koi.yaml:12:7: timing.heartbeat: …`. */
+/** Formats a problem for people: `koi.yaml:12:7: timing.heartbeat: …`. */
 export function describeProblem({ file, line, column, key, text }: ConfigProblem): string {
   const place = line > 0 ? `:${line}:${column}` : '';
   return `${file}${place}: ${key === '' ? '' : `${key}: `}${text}`;

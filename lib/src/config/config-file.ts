@@ -26,7 +26,10 @@ export async function loadConfig(file: string, options: LoadOptions = {}): Promi
   return parseConfig(await readConfigText(file, options), file, hostname(), options);
 }
 
-/** The same for a text. `hostName` is the default of `name`. */
+/**
+ * Parses and checks the text of a koi.yaml, and adds the defaults. Throws a `ConfigError` that lists the problems.
+ * `hostName` is the default of `name`.
+ */
 export function parseConfig(
   text: string,
   file: string,
@@ -41,7 +44,10 @@ export function parseConfig(
   return config;
 }
 
-/** The text of a file in UTF-8, or in UTF-16 with a byte-order mark. Rejects with a `ConfigError`. */
+/**
+ * Reads a file in UTF-8, or in UTF-16 with a byte-order mark. Rejects with a `ConfigError` if it is unreadable or too
+ * large. The option restricts it to regular files, as in `LoadOptions`.
+ */
 export async function readConfigText(file: string, { lasting = false } = {}): Promise<string> {
   try {
     const found = await stat(file);
@@ -66,7 +72,10 @@ function reasonOf(error: unknown): string {
   return code === 'EISDIR' ? 'it is a directory' : message;
 }
 
-/** Checks the content of a file. Throws a `ConfigError` with every problem. `hint` follows an unknown key. */
+/**
+ * Validates a parsed YAML file against a schema, and returns the schema's output. Throws a `ConfigError` with every
+ * problem. `hint` is added to the message about an unknown top-level key.
+ */
 export function checkedContent<Output>(
   source: ConfigSource,
   schema: v.GenericSchema<unknown, Output>,

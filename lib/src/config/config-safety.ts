@@ -23,7 +23,7 @@ interface Named {
   readonly question?: PathQuestion;
   /** Only its owner may be able to open it. */
   readonly secret?: true;
-  /** It is a program, and this happens if it cannot be run. */
+  /** Set for a program: the consequence that the warning names if the program cannot be run. */
   readonly without?: string;
 }
 
@@ -35,7 +35,10 @@ export async function loadSafeConfig(file: string, options: LoadOptions & { daem
   return config;
 }
 
-/** The problems for which a daemon refuses to start or to reload. Without `daemon`: those of both daemons. */
+/**
+ * Returns a problem for the configuration file, and for each file that it names, if other users could change that file
+ * or read the private key. A daemon then refuses to start or to reload. Without `daemon`, checks for both daemons.
+ */
 export async function unsafeParts(config: Config, daemon?: Daemon): Promise<ConfigProblem[]> {
   const seenPaths: SeenPaths = new Map();
   const problems: ConfigProblem[] = [];
@@ -72,6 +75,7 @@ export function configWarnings(config: Config, daemon?: Daemon): readonly string
   ];
 }
 
+/** Lists the files to check for a daemon: the configuration file and those that it names. */
 function namedBy(config: Config, daemon: Daemon | undefined): readonly Named[] {
   const { elector, notify, runner, tls } = config;
   const named: Named[] = [{ key: '', path: resolve(config.file) }];

@@ -41,7 +41,7 @@ export const YAML_TOKENS_MAX = 6_000;
 /** Aliases in a YAML file. */
 export const YAML_ALIASES_MAX = 32;
 
-/** Why a text would take too long to parse. This stops at the limit. */
+/** Returns why a text would take too long to parse, or undefined if it is within the limits. Stops at the limit. */
 function excessIn(text: string): string | undefined {
   let [tokens, aliases] = [0, 0];
   for (const token of new Lexer().lex(text)) {
@@ -97,6 +97,7 @@ export class ConfigSource {
     return this.#problem(((whole ? value : key) ?? value)?.range?.[0], path, text);
   }
 
+  /** A problem with the key at a path, rather than with its value. */
   atKey(path: KeyPath, text: string): ConfigProblem {
     const { key, value } = this.#find(path);
     return this.#problem((key ?? value)?.range?.[0], path, text);
@@ -138,7 +139,7 @@ export class ConfigSource {
     return this.#problem(offset, [key], 'is given twice: keep one of them');
   }
 
-  /** The first part of the file that means something else than it seems to. */
+  /** Returns a problem for the first alias that contains itself, or misleading character in unquoted text. */
   #trapIn(text: string): ConfigProblem | undefined {
     let found: ConfigProblem | undefined;
     visit(this.#document, {

@@ -10,7 +10,7 @@ import { NAME_PATTERN } from '../base/name-pattern.ts';
 import { readAddress } from './config-address.ts';
 import { DURATION_MAX, readDuration, writeDuration } from './config-duration.ts';
 
-/** A value as messages show it. */
+/** Formats a configuration value for an error message: as JSON cut to 60 characters, or "nothing" if it is missing. */
 export function shown(value: unknown): string {
   if (value === null || value === undefined) return 'nothing';
   const isNumber = typeof value === 'string' && /^-?\d+(\.\d+)?$/.test(value);
@@ -18,7 +18,7 @@ export function shown(value: unknown): string {
   return written.length <= 60 ? written : `${written.slice(0, 59)}…`;
 }
 
-/** The known word nearest to a written one; undefined: none is similar enough. */
+/** Returns the known word that `written` is most likely a misspelling of, or undefined if none is similar enough. */
 export function nearest(written: string, known: readonly string[]): string | undefined {
   const distances = known.map((word) => editDistance(written.toLowerCase(), word.toLowerCase()));
   const least = Math.min(...distances);
@@ -41,15 +41,18 @@ function editDistance(from: string, to: string): number {
   return row[to.length] ?? 0;
 }
 
-/** A message with the expected value and the actual one. */
+/** Returns a function that makes a schema's error message: "must be WHAT, not INPUT". */
 export function wanted(what: string): (issue: { readonly input: unknown }) => string {
   return ({ input }) => `must be ${what}, not ${shown(input)}`;
 }
 
-/** The value that a text stands for, or a sentence that refuses the text. */
+/** A parsed value, or an error message. */
 export type Reading<Output> = { readonly value: Output } | string;
 
-/** A schema made from a function. Its input is a text, unless the file has a list, a section or nothing there. */
+/**
+ * Returns a schema that parses its input with `read`, which returns the value or an error message. The input is a text,
+ * unless the file has a list, a section or nothing there.
+ */
 export function readBy<Output>(read: (input: unknown) => Reading<Output>) {
   return v.pipe(
     v.unknown(),
@@ -88,6 +91,7 @@ function text<Output>(what: string, read: (text: string) => Output | undefined, 
   });
 }
 
+/** Returns a schema that parses a duration such as `1.6s` into milliseconds, from `min` to `max`. */
 export function duration(min: number, max = DURATION_MAX) {
   const range = `from ${writeDuration(min)} to ${writeDuration(max)}`;
   return text(`a duration ${range}, like 200ms, 1.6s, 6m or 1h`, (written) => {
@@ -96,12 +100,14 @@ export function duration(min: number, max = DURATION_MAX) {
   });
 }
 
+/** A schema that parses `3%` into 0.03. */
 export const percentage = text('a percentage of at most 50%, like 3%', (written) => {
   const [, number] = /^(\d+(?:\.\d+)?) ?%$/.exec(written.trim()) ?? [];
   const share = Number(number) / 100;
   return share <= 0.5 ? share : undefined;
 });
 
+/** Returns a schema for a number from `min` to `max` that passes `isKind`. Messages call such a number `kind`. */
 export function number(min: number, max: number, kind = 'number', isKind = Number.isFinite) {
   return text(`a ${kind} from ${min} to ${max}`, (written) => {
     const value = /\d/.test(written) ? Number(written) : Number.NaN;
@@ -109,11 +115,15 @@ export function number(min: number, max: number, kind = 'number', isKind = Numbe
   });
 }
 
+/** Returns a schema for a whole number from `min` to `max`. */
 export function integer(min: number, max: number) {
   return number(min, max, 'whole number', Number.isInteger);
 }
 
-/** Also accepts the words that older versions of YAML, and many people, use for true and false. */
+/**
+ * Parses a boolean, or returns undefined if the input is not one. Also accepts yes, no, on and off, which older
+ * versions of YAML and many people use.
+ */
 export function truthOf(input: unknown): boolean | undefined {
   if (/^(yes|on|true)$/i.test(String(input))) return true;
   return /^(no|off|false)$/i.test(String(input)) ? false : undefined;
@@ -121,6 +131,7 @@ export function truthOf(input: unknown): boolean | undefined {
 
 export const flag = text('true or false', truthOf);
 
+/** Returns a schema that accepts exactly one of these words. */
 export function word<const Word extends string>(...words: readonly Word[]) {
   const what = words.map((one) => `"${one}"`).join(' or ');
   return text(what, (written) => words.find((one) => one === written));
@@ -135,10 +146,10 @@ export const address = text('an address like 10.0.0.1:42012 or "[fd00::1]:42012"
   typeof readAddress(written) === 'string' ? undefined : written,
 );
 
-/** The URL of a webhook often contains a secret. */
+/** A schema for the URL of a webhook. Messages do not show the URL, since it often contains a secret. */
 export const webhook = text('an address that begins with https:// or http://', httpUrl, true);
 
-/** The same for a key that also takes a path, which another schema reads. */
+/** Like `webhook`, for a key that also takes a path, which another schema reads. */
 export const webhookOrPath = text(
   'an address that begins with https:// or http://, or the full path of a program',
   httpUrl,
@@ -153,7 +164,10 @@ function httpUrl(written: string): string | undefined {
 /** The longest path that the kernel accepts. */
 const PATH_BYTES_MAX = 4_095;
 
-/** A path, or the path of a credential. Relative paths start at `folder`. */
+/**
+ * Returns a schema that yields an absolute path. Relative paths start at `folder`, and `credential:NAME` yields the
+ * path of that systemd credential.
+ */
 export function pathIn(folder: string) {
   return readBy<string>((input) => {
     const credential = credentialName(input);
@@ -169,13 +183,16 @@ function isSection(input: unknown): boolean {
   return typeof input === 'object' && input !== null && !Array.isArray(input);
 }
 
-/** A section of keys. The issue of an unknown key lists the known ones, for `checkedContent`. */
+/**
+ * Returns a schema for a YAML mapping with these keys and no others. The issue of an unknown key lists the known ones,
+ * for `checkedContent`.
+ */
 export function section<const Entries extends v.ObjectEntries>(
   entries: Entries,
   what = 'a section of keys',
 ) {
   const known = v.never(Object.keys(entries).join(', '));
-  // Its type has a rest of keys, which cannot be there.
+  // The inferred type allows additional keys, which `v.never` rejects.
   const object = v.objectWithRest(entries, known, 'is missing') as unknown;
   return v.pipe(
     v.custom<object>(isSection, wanted(what)),
@@ -183,7 +200,7 @@ export function section<const Entries extends v.ObjectEntries>(
   );
 }
 
-/** A section of entries with names of their own. */
+/** Returns a schema for a YAML mapping whose keys the user chooses: `name` checks each key, `entry` each value. */
 export function sectionOf<Entry extends v.GenericSchema>(
   name: v.GenericSchema<string, string>,
   entry: Entry,
@@ -192,12 +209,12 @@ export function sectionOf<Entry extends v.GenericSchema>(
   return v.pipe(v.custom<object>(isSection, wanted(what)), v.record(name, entry));
 }
 
-/** A section that may be missing or empty. */
+/** Returns a schema for a YAML mapping with these keys. If the mapping is missing or empty, their defaults apply. */
 export function optionalSection<const Keys extends v.ObjectEntries>(entries: Keys, what?: string) {
   return v.nullish(section(entries, what), {});
 }
 
-/** In `credential:NAME`. A key for a path gets the path of that credential, any other key its content. */
+/** The prefix of `credential:NAME`. A key for a path gets the path of that credential, any other key its content. */
 const PREFIX = 'credential:';
 
 /** The longest value in a configuration, in bytes. */
@@ -237,11 +254,12 @@ function readCredential(name: string): Reading<string> {
   }
 }
 
-/** Whether a path is that of a credential. systemd alone decides who may open it. */
+/** Whether a path is in a directory of systemd credentials. systemd alone decides who may open such a file. */
 export function isCredential(path: string): boolean {
   return directories().some((directory) => path.startsWith(directory + sep));
 }
 
+/** Returns the directories in which systemd credentials are looked up. */
 function directories(): readonly string[] {
   const { CREDENTIALS_DIRECTORY: own } = process.env;
   if (own?.startsWith('/')) return [own];

@@ -97,6 +97,7 @@ const httpOn = value.mapped(httpSection, ({ listen }) => listen);
 const httpOff = value.mapped(v.unknown(), () => undefined);
 const http = v.lazy((input) => (value.truthOf(input) === false ? httpOff : httpOn));
 
+/** A destination of notifications. */
 export type Receiver =
   | { readonly kind: 'program'; readonly file: string }
   | { readonly kind: 'webhook'; readonly url: string };
@@ -104,7 +105,7 @@ export type Receiver =
 export interface Notify {
   /** Gets failovers, and the loss and the return of the protection. */
   readonly people: Receiver | undefined;
-  /** How long a loss or a return must last. */
+  /** How long the loss or the return of the protection must last before `people` is notified. */
   readonly after: Duration;
   /** These get every decision and every change of the master. */
   readonly decisions: readonly Receiver[];
@@ -133,7 +134,9 @@ function notifySchema(path: ReturnType<typeof value.pathIn>) {
   return v.lazy((input) => (typeof input === 'string' ? short : section));
 }
 
-/** The schema of the file. Relative paths start at `folder`, because a daemon's working directory is arbitrary. */
+/**
+ * Returns the schema of koi.yaml. Relative paths start at `folder`, because a daemon's working directory is arbitrary.
+ */
 export function configSchema(folder: string) {
   const path = value.pathIn(folder);
   /** `ca` has the trusted CAs: one certificate, or several while a CA is being replaced. */
@@ -211,7 +214,7 @@ export type ElectorEntry = Readonly<Config['electors'][number]>;
 /** The files of a daemon's certificate. */
 export type TlsFiles = Readonly<Exclude<Config['tls'], string>>;
 
-/** Adds the defaults that depend on this host or on other keys. */
+/** Returns the configuration with the defaults that depend on this host or on other keys, and sorted electors. */
 export function completeConfig(content: Content, file: string, hostName: string) {
   const { name = hostName, elector, runner } = content;
   const own = content.electors.find((one) => one.name === name);
@@ -235,7 +238,10 @@ export function completeConfig(content: Content, file: string, hostName: string)
   };
 }
 
-/** How long each script may run, and the limits that the file sets: a script cannot extend those. */
+/**
+ * Returns the timeout of each script, with defaults. `setTimeouts` lists the scripts whose timeout koi.yaml sets
+ * explicitly: a script cannot extend those.
+ */
 export function scriptTimeouts({ services: limits }: Pick<Config, 'services'>) {
   return {
     timeouts: {
@@ -278,7 +284,7 @@ export const RELOADED: Readonly<Record<Daemon, readonly string[]>> = {
   ],
 };
 
-/** koi-elector answers HTTP on a host that votes, and koi-runner on any other. */
+/** Whether this host is in the elector list. koi-elector answers HTTP on such a host, and koi-runner on any other. */
 export function hasVote({ name, electors }: Pick<Config, 'name' | 'electors'>): boolean {
   return electors.some((elector) => elector.name === name);
 }

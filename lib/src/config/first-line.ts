@@ -3,7 +3,7 @@
 import { basename } from 'node:path';
 import { quotePath } from './path-safety.ts';
 
-/** How many bytes of a file the kernel reads for this. */
+/** How many bytes of a file the kernel reads to find its interpreter. */
 export const HEAD_BYTES = 256;
 
 /** The interpreter of a file, or the reason why it has none. */
@@ -19,6 +19,10 @@ const UTF8_MARK = '\xef\xbb\xbf';
 /** Interpreters that treat a carriage return as a part of their argument. Perl and Ruby ignore it. */
 const STRICT = /^(?:env|(?:a|ba|da|k|z)?sh|python[\d.]*)$/;
 
+/**
+ * Classifies an executable by its first bytes, `head`: an ELF binary, a script with the interpreter and argument of its
+ * #! line, or a file that cannot be run, with the reason.
+ */
 export function firstLineOf(file: string, head: Buffer): FirstLine {
   const text = head.toString('latin1');
   const typed = quotePath(file);
@@ -52,7 +56,10 @@ export function firstLineOf(file: string, head: Buffer): FirstLine {
   return { kind: 'script', program, argument };
 }
 
-/** The program that `env` will look for; undefined: that is not easy to tell. */
+/**
+ * Returns the program that a line like `#!/usr/bin/env python3` looks up in PATH. Undefined if `program` is not `env`,
+ * or if options or assignments in the argument make it hard to tell.
+ */
 export function soughtByEnv(program: string, argument: string): string | undefined {
   if (basename(program) !== 'env' || argument === '') return undefined;
   const words = argument.split(/[ \t]+/);
@@ -62,6 +69,7 @@ export function soughtByEnv(program: string, argument: string): string | undefin
   return words[1]?.startsWith('-') === true ? undefined : words[1];
 }
 
+/** Whether the argument ends with a carriage return that this interpreter would not ignore. */
 function isSpoilt(program: string, argument: string): boolean {
   if (!argument.endsWith('\r') || !STRICT.test(basename(program))) return false;
   return !argument.startsWith('-S');

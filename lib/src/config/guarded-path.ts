@@ -21,6 +21,7 @@ const BYTES_MAX = 1_048_576;
 const OTHERS_WRITE = 0o022;
 const STICKY = 0o1000;
 
+/** Thrown for a symbolic link that a user other than root could have made. */
 export class ForeignLinkError extends Error {
   constructor(link: string) {
     super(
@@ -30,6 +31,7 @@ export class ForeignLinkError extends Error {
   }
 }
 
+/** A path whose directory is held open, and was reached without following other users' links. */
 export class GuardedPath implements Disposable {
   /** The first directory on the way in which another user can replace files. Undefined: there is none. */
   shared: string | undefined;
@@ -90,7 +92,7 @@ export class GuardedPath implements Disposable {
     }
   }
 
-  /** The parts of a link's target. */
+  /** Returns the parts of a link's target, and restarts at / if it is absolute. Throws if the link is not trusted. */
   #follow(name: string, { uid }: Stats): readonly string[] {
     if (this.shared !== undefined || !this.#trusted.includes(uid))
       throw new ForeignLinkError(join(this.#realDirectory, name));
@@ -111,7 +113,7 @@ export class GuardedPath implements Disposable {
     if (isOpen || !this.#trusted.includes(uid)) this.shared ??= this.#realDirectory;
   }
 
-  /** Node has no openat(2). The kernel's names for open files serve the same purpose. */
+  /** Returns a path to `name` in the open directory, through /proc/self/fd, since Node has no openat(2). */
   #inside(name: string): string {
     return `/proc/self/fd/${this.#directory}/${name}`;
   }

@@ -18,16 +18,16 @@ export const DEMOTE_START_MAX: Duration = 50;
 /** After this share of demoteGrace, services that are still promoted get SIGKILL. */
 export const KILL_SHARE = 0.7;
 
-/** koi-deadman gives koi-runner this share of demoteGrace to start the demotion, */
+/** The share of demoteGrace that koi-deadman gives koi-runner to start the demotion. */
 const DEADMAN_MARGIN_SHARE = 0.15;
 
-/** but at most this long. */
+/** The longest time that koi-deadman gives koi-runner to start the demotion. */
 const DEADMAN_MARGIN_MAX: Duration = 40;
 
-/** If koi-runner hangs during the demotion, koi-deadman kills it after this share of demoteGrace, */
+/** If koi-runner hangs during the demotion, koi-deadman kills it after this share of demoteGrace. */
 const TAKEOVER_SHARE = 0.88;
 
-/** or earlier, to keep this many milliseconds: a shell measures time in steps, and scripts need some. */
+/** koi-deadman takes over earlier to keep this much time: a shell measures time in steps, and scripts need some. */
 const TAKEOVER_LEFT: Duration = 35;
 
 /** After this share koi-runner has sent all SIGKILLs, unless it hangs. */
@@ -37,9 +37,9 @@ const KILLED_SHARE = KILL_SHARE + 0.02;
 export const FENCE_TIMEOUT: Duration = 10_000;
 
 /**
- * M4: moments after the end of a lost lease. The lease starts when its report is sent. The leader waits (masterLease
- * + demoteGrace) × (1 + drift) from the receipt of that report. So the wait ends later than the lease, by demoteGrace
- * and the drift of both times.
+ * M4: returns how long after the end of a lost lease each step happens: demotion, SIGKILL, fencing, and promotion
+ * elsewhere. The lease starts when its report is sent. The leader waits (masterLease + demoteGrace) × (1 + drift) from
+ * the receipt of that report. So the wait ends later than the lease, by demoteGrace and the drift of both times.
  */
 export function lostLeaseTimes({
   masterLease,
@@ -57,16 +57,16 @@ export function lostLeaseTimes({
     takeover: takeoverAt(demoteGrace),
     /** If a service is still promoted, the self-fence hook runs. */
     fence: demoteGrace,
-    /** The earliest promotion on another host, if both clocks run alike, */
+    /** The earliest promotion on another host, if both clocks run at the same rate. */
     promotion: demoteGrace + drift * (masterLease + demoteGrace),
-    /** and if the old master's clock is slow by the whole drift. */
+    /** The earliest promotion on another host, if the old master's clock is slow by the whole drift. */
     promotionAtDrift: demoteGrace,
   };
 }
 
 /**
- * The times for koi-deadman, in whole milliseconds, since a shell has no fractions. They belong to leases granted
- * under `times`.
+ * Returns the deadlines and intervals by which koi-deadman demotes after a lost lease, in whole milliseconds, since a
+ * shell has no fractions. They apply to leases granted under the given protocol times.
  */
 export function deadmanTimes({
   demoteGrace,
@@ -82,17 +82,17 @@ export function deadmanTimes({
     fence: share(1),
     /** If koi-runner was silent since this moment, it has not sent the SIGKILLs. */
     killed: share(KILLED_SHARE),
-    /** This moment leaves just enough time for koi-deadman to do it in its place. */
+    /** This moment leaves just enough time for koi-deadman to send the SIGKILLs in koi-runner's place. */
     takeover: wholeShare(1, takeoverAt(demoteGrace)),
     /** While koi-runner or koi-deadman demotes, it reports at least this often. */
     atWork: Math.max(10, share(0.025)),
-    /** A koi-runner that is silent for this long during a demotion hangs, while there is still time to lose. */
+    /** A koi-runner that is silent for this long during a demotion counts as hung, if the deadline can still be met. */
     patience: share(0.3),
-    /** The same when it is too late anyway. */
+    /** The silence after which koi-runner counts as hung if the deadline is missed anyway. */
     latePatience: Math.max(1_000, share(2)),
     /** How often koi-deadman reads the clock while a service is promoted: a wait does not count a suspend. */
     look: share(0.1),
-    /** The same while koi-runner reports, which wakes koi-deadman as well. */
+    /** How often koi-deadman reads the clock while koi-runner reports, which wakes koi-deadman as well. */
     calmLook: Math.max(Math.ceil(1.25 * heartbeat), share(0.1)),
     /** How long processes that must end before a demotion have between SIGTERM and SIGKILL. */
     term: share(0.1),
@@ -107,15 +107,18 @@ export function deadmanTimes({
 
 export type DeadmanTimes = Readonly<ReturnType<typeof deadmanTimes>>;
 
+/** Returns how long after the end of a lease koi-deadman replaces a hung koi-runner. */
 function takeoverAt(demoteGrace: Duration): Duration {
   const inTime = Math.min(TAKEOVER_SHARE * demoteGrace, demoteGrace - TAKEOVER_LEFT);
   return Math.max((KILLED_SHARE + 0.02) * demoteGrace, inTime);
 }
 
+/** Returns how long koi-deadman gives koi-runner to start the demotion. */
 function deadmanMargin(demoteGrace: Duration): Duration {
   return Math.min(DEADMAN_MARGIN_MAX, wholeShare(DEADMAN_MARGIN_SHARE, demoteGrace));
 }
 
+/** Returns a share of demoteGrace, rounded down to whole milliseconds. */
 function wholeShare(part: number, demoteGrace: Duration): Duration {
   return Math.floor(part * demoteGrace + 1e-9);
 }

@@ -7,6 +7,7 @@ import { lstat, readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '../base/caught-error.ts';
 
+/** The result of lstat and readlink for a path. */
 export interface Look {
   readonly owner: number;
   readonly mode: number;
@@ -15,7 +16,7 @@ export interface Look {
   readonly target: string;
 }
 
-/** Results for paths, for as long as the caller trusts them. */
+/** A cache of lstat results by path, kept for as long as the caller trusts them. */
 export type SeenPaths = Map<string, Promise<Look | undefined>>;
 
 /** Which parts of a path are checked. */
@@ -32,7 +33,10 @@ const GROUP_WRITES = 0o020;
 const OTHERS_WRITE = 0o002;
 const STICKY = 0o1000;
 
-/** Looks at a path without blocking. Undefined: it does not exist, or this user may not see it. */
+/**
+ * Returns a path's owner, mode, kind and link target, by lstat, and caches them in `seen`. Undefined if the path does
+ * not exist, or this user may not see it.
+ */
 export function lookAt(path: string, seen: SeenPaths): Promise<Look | undefined> {
   const known = seen.get(path) ?? lookOnce(path);
   seen.set(path, known);
@@ -40,9 +44,9 @@ export function lookAt(path: string, seen: SeenPaths): Promise<Look | undefined>
 }
 
 /**
- * All problems with a path, from the root down, in the order in which the kernel follows it. Each ends with the command
- * that repairs it: `/etc/koi may be written by its group (mode 0775): chmod g-w /etc/koi`. Empty: only root and this
- * user can change the file.
+ * Returns the ways in which other users could change the file at a path, from the root down, in the order in which the
+ * kernel follows it. Each ends with the command that repairs it: `/etc/koi may be written by its group (mode 0775):
+ * chmod g-w /etc/koi`. Empty if only root and this user can change the file.
  */
 export async function objectionsToPath(
   path: string,
@@ -99,20 +103,24 @@ export async function objectionsToPath(
   return [...new Set(found)];
 }
 
-/** The problem with a file that only its owner may read; undefined: there is none. */
+/** Returns a message with the remedy if a secret file's mode gives its group or others any access, else undefined. */
 export function exposure(path: string, { mode }: Pick<Look, 'mode'>): string | undefined {
   if ((mode & 0o077) === 0) return undefined;
   const text = `${path} may be opened by others than its owner (mode ${octal(mode)})`;
   return `${text}: chmod 0600 ${quotePath(path)}`;
 }
 
+/** Returns the message about a file or link that belongs to an untrusted user. */
 function foreign(path: string, owner: number, link = false): string {
   const what = link ? `the link ${path}` : path;
   const text = `${what} belongs to user ${owner}, who is neither root nor the user of this process`;
   return `${text}: chown ${link ? '-h ' : ''}root ${quotePath(path)}`;
 }
 
-/** A group's write permission counts even for the owner's own group: others may join it unnoticed. */
+/**
+ * Returns a message if the group or everybody may write to the path, else undefined. A group's write permission counts
+ * even for the owner's own group: others may join it unnoticed.
+ */
 function writable(path: string, mode: number): string | undefined {
   const group = (mode & GROUP_WRITES) !== 0;
   const others = (mode & OTHERS_WRITE) !== 0;
@@ -121,12 +129,12 @@ function writable(path: string, mode: number): string | undefined {
   return `${text}: chmod ${group ? 'g' : ''}${others ? 'o' : ''}-w ${quotePath(path)}`;
 }
 
-/** The permissions as chmod takes them. */
+/** Formats the permissions of a mode as chmod takes them: `0644`. */
 export function octal(mode: number): string {
   return (mode & 0o7777).toString(8).padStart(4, '0');
 }
 
-/** Quotes a path, or any other word, for a command line. */
+/** Quotes a path, or any other word, for a shell, unless it needs no quotes. */
 export function quotePath(path: string): string {
   return /^[A-Za-z0-9_./+:@%=,-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
@@ -142,7 +150,10 @@ async function lookOnce(path: string): Promise<Look | undefined> {
   }
 }
 
-/** The rest of a sentence that starts with the file, including the remedy; empty: it can be executed. */
+/**
+ * Returns why this user cannot execute the file, or '' if it can. The text continues a sentence that starts with the
+ * file's name, and may include the remedy.
+ */
 export function whyNotExecutable(file: string): string {
   try {
     const found = statSync(file);

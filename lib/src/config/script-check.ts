@@ -13,8 +13,9 @@ export const SCRIPT_PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/s
 const heads = new Map<string, { readonly version: string; readonly head: Buffer }>();
 
 /**
- * A sentence with the file, the cause and the remedy; empty: the script can be run, or does not exist. `interpreters`
- * keeps results for as long as the caller trusts them: most scripts have the same interpreter.
+ * Returns why a script or its interpreter cannot be run, as a sentence with the file, the cause and the remedy. Returns
+ * '' if the script can be run, or does not exist. `interpreters` caches results for as long as the caller trusts them:
+ * most scripts have the same interpreter.
  */
 export async function scriptFlaw(
   file: string,
@@ -22,7 +23,7 @@ export async function scriptFlaw(
   interpreters = new Map<string, Promise<string>>(),
 ): Promise<string> {
   const version = await executableVersion(file);
-  // Only the file of a flaw is looked at again, because that blocks the loop.
+  // whyNotExecutable blocks the loop, so it is called only for a file that failed the first check.
   const why = version === '' ? whyNotExecutable(file) : '';
   if (why !== '') return why === 'does not exist' ? '' : `${file} ${why}`;
   const known = heads.get(file);
@@ -41,7 +42,10 @@ export async function scriptFlaw(
   return `${program}, the interpreter of ${file}, does not find "${sought}" in ${SCRIPT_PATH}`;
 }
 
-/** A quick form of that check, for a script that is run next. False: it is gone, or has a flaw. */
+/**
+ * Whether a script exists, and it and its interpreter are executable. A quick, blocking form of `scriptFlaw`, for a
+ * script that is about to run.
+ */
 export function canStart(file: string): boolean {
   if (whyNotExecutable(file) !== '') return false;
   const head = Buffer.alloc(HEAD_BYTES);

@@ -27,7 +27,7 @@ export const PRESETS: Readonly<Record<PresetName, ProtocolTimes>> = {
     demoteGrace: 1_000,
     drift: 0.03,
   },
-  // The same with a slower heartbeat, which needs less CPU time and leaves a woken host longer to connect again.
+  // Like `virtual`, with a slower heartbeat, which needs less CPU time and leaves a woken host longer to reconnect.
   patient: {
     heartbeat: 500,
     leaderLease: 8_000,
@@ -57,14 +57,14 @@ const ELECTION_HEARTBEATS = 2.5;
 
 /**
  * What a pause costs a lease, in heartbeats, beyond its own length and the time in which the woken host notices its
- * dead streams. The last renewal may be one old, and two are left to connect again and renew.
+ * dead streams. The last renewal may be one heartbeat old, and two are left to reconnect and renew.
  */
 const WAKING_HEARTBEATS = 3;
 
 /** The silence that a stream of a throttled host may have, although it works. */
 const SLOW_ANSWER: Duration = 1_500;
 
-/** A master's lease that is longer than this many of the leader's was raised alone. */
+/** If masterLease exceeds leaderLease by more than this factor, koi warns that only one of them was raised. */
 const LEASES_RATIO_MAX = 5;
 
 /** The two leases are measured by two clocks, each off by at most this much. */
@@ -113,7 +113,10 @@ export function pauseHeld(times: ProtocolTimes): Duration {
   return Math.max(0, times.leaderLease - waking);
 }
 
-/** Times that are safe, but do not do what people expect of them. */
+/**
+ * Returns a warning if masterLease is far longer than leaderLease. Such times are safe, but do not keep a busy master
+ * in place, as people expect.
+ */
 export function timesWarnings({ leaderLease, masterLease }: ProtocolTimes): readonly string[] {
   if (masterLease <= LEASES_RATIO_MAX * leaderLease) return [];
   const [long, short] = [masterLease, leaderLease].map(writeDuration);
@@ -123,7 +126,7 @@ export function timesWarnings({ leaderLease, masterLease }: ProtocolTimes): read
   return [`${cause}: ${effect}. \`timing: virtual\` raises both: \`koi-setup set-times virtual\``];
 }
 
-/** All rules that these times break. */
+/** Returns a problem for each protocol time that is below its safe minimum. Empty if the times are safe. */
 export function checkTimes(times: ProtocolTimes, electors: number): TimingProblem[] {
   const problems: TimingProblem[] = [];
   const refuse = (key: keyof ProtocolTimes, value: string, bound: string) =>
@@ -213,6 +216,7 @@ export function tolerated(electors: number): number {
   return electors - majorityOf(electors);
 }
 
+/** Formats a fraction as a percentage: 0.03 is "3 %". */
 export function percent(share: number): string {
   return `${Number((share * 100).toFixed(3))} %`;
 }

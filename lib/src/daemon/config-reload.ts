@@ -91,6 +91,7 @@ export class ConfigReload {
     }
   }
 
+  /** Applies the changed keys that can be reloaded. Returns them, and those that need a restart. */
   #take(config: Config): ReloadOutcome {
     const { clock, config: first, daemon } = this.#options;
     this.#readAt = clock.wall();

@@ -70,7 +70,11 @@ export interface DaemonOptions {
   readonly start: (context: DaemonContext) => Promise<() => void>;
 }
 
-/** Runs a daemon until it exits the process itself. */
+/**
+ * The main function of a daemon: reads its arguments and configuration, opens the log, the state directory and the
+ * certificates, handles signals, and calls `options.start`. Resolves after the start; the daemon runs until it exits
+ * the process itself. A failed start also exits the process.
+ */
 export async function runDaemon(options: DaemonOptions): Promise<void> {
   const { daemon, program } = options;
   tolerateClosedOutput();
@@ -97,7 +101,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   try {
     const clock = createClock();
     const wait = new StartWait({ clock, log, notifier });
-    // A signal during the start waits for its end, so that the daemon always ends cleanly.
+    // A signal during the start is handled after the start, so that the daemon always ends cleanly.
     let early = 0;
     let stop = () => {
       early += 1;
@@ -158,7 +162,10 @@ async function openState(config: Config, daemon: Daemon): Promise<void> {
   }
 }
 
-/** koi-runner's state does not outlast a boot, so it also reads what its host's elector knows. */
+/**
+ * Loads the cached addresses of hosts, and saves later changes in the state directory. koi-runner's state does not
+ * outlast a boot, so it also reads the cache of its host's elector.
+ */
 async function rememberAddresses(config: Config, daemon: Daemon, log: Log): Promise<void> {
   const fileOf = (one: Daemon) => join(config[one].stateDirectory, 'addresses');
   for (const one of new Set<Daemon>(['elector', daemon])) await addressBook.learnFrom(fileOf(one));
@@ -186,13 +193,14 @@ async function openTls(config: Config, daemon: Daemon, clock: Clock, log: Log) {
   }
 }
 
-/** Passes on every error except a `ConfigError`, which was logged already. */
+/** Returns an error handler that calls `then` for every error except a `ConfigError`, which was logged already. */
 export function unlessConfigError(then: (error: unknown) => void): (error: unknown) => void {
   return (error) => {
     if (!(error instanceof ConfigError)) then(error);
   };
 }
 
+/** Returns the path of the configuration file. Exits for --help, --version and wrong arguments. */
 function readArguments(options: DaemonOptions): string {
   const { program } = options;
   try {
@@ -219,11 +227,13 @@ function usage({ program, purpose, signals }: DaemonOptions): string {
   ].join('\n');
 }
 
+/** Prints a text, and exits with success. */
 function print(text: string): never {
   process.stdout.write(`${text}\n`);
   process.exit(EXIT_STOPPED);
 }
 
+/** Prints an error, and exits with the code for a wrong configuration. */
 function refuse(program: string, text: string): never {
   // The message quotes the mistake, and somebody may read it on a terminal.
   const lines = text.split('\n').map((line) => `${program}: ${escapeControlCharacters(line)}\n`);

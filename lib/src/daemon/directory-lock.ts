@@ -21,15 +21,16 @@ const HANDOVER_MAX: Duration = 10_000;
 export class DirectoryInUse extends Error {}
 
 /**
- * Creates the directory if it is missing, and locks it for as long as the process lives. Another process may give it
- * up for this; if one keeps it, this fails. `asked` has the same meaning as for `giveUp`, but applies from the start.
+ * Creates the directory if it is missing, and locks it until `release` or the end of the process. A present holder is
+ * asked to hand it over; if it does not, this rejects with `DirectoryInUse`. `asked` is called when another process
+ * wants the lock, like the callback of `giveUp`, but from the start.
  */
 export async function lockDirectory(directory: string, asked?: () => void) {
   await mkdir(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
   const id = randomBytes(6).toString('hex');
   const name = `lock.${id}`;
   const path = join(directory, name);
-  // It has another name until it listens: before that, the socket would look dead.
+  // The socket has another name until it listens: before that, it would look dead.
   const hidden = join(directory, `new.${id}`);
   if (Buffer.byteLength(hidden) > SOCKET_PATH_BYTES_MAX) {
     const max = SOCKET_PATH_BYTES_MAX - Buffer.byteLength(`/${name}`);

@@ -24,7 +24,10 @@ export interface LocalOptions {
   readonly refusals: Pick<RefusalLog, 'counts'>;
 }
 
-/** Makes the service. `own`: the fields that only this daemon has. */
+/**
+ * Returns the handlers of koi.local.v1: `getLocal` reports this daemon's state, and `reload` rereads its configuration.
+ * `own` supplies the fields that only this daemon has.
+ */
 export function createLocalApi<Own extends object>(
   program: string,
   options: LocalOptions,

@@ -12,13 +12,19 @@ interface Surroundings {
   readonly log: Pick<Log, 'info' | 'warn' | 'error'>;
 }
 
-/** Listens on a socket file, now or later. Rejects if an administrator must repair something. */
+/**
+ * Serves gRPC for koi-admin on a Unix socket. After a temporary error it retries in the background; any other error
+ * rejects. Returns a handle that stops the listener.
+ */
 export function openLocalSocket(server: Server, path: string, surroundings: Surroundings) {
   const open = () => listen(server, `unix:${path}`);
   return openWhenPossible(`socket ${path} for koi-admin`, open, surroundings);
 }
 
-/** Opens a listener, now or later. Rejects if an administrator must repair something. */
+/**
+ * Opens a listener with `open`. After a temporary error it logs a warning, resolves, and retries in the background; any
+ * other error rejects. Returns a handle that stops the retries and the listener. `what` is for the log.
+ */
 export async function openWhenPossible(
   what: string,
   open: () => Promise<Pick<Listener, 'stop'>>,

@@ -13,7 +13,11 @@ export interface OwnAddress {
   readonly reachable: boolean;
 }
 
-/** Finds the address for this host's elector. Rejects if its name is not known yet. */
+/**
+ * Returns the address on which this host's elector listens: usually `listen` itself. If that name resolves to loopback
+ * although other hosts need it, the result has a remark, and with TLS the wildcard address. Rejects if the name cannot
+ * be resolved yet.
+ */
 export async function findOwnAddress(
   config: Pick<Config, 'name' | 'electors' | 'tls'>,
   listen: string,
@@ -40,6 +44,7 @@ export async function findOwnAddress(
   return { address: listen, remark: `${remark}: ${remedy}`, reachable: false };
 }
 
+/** Whether a host is a loopback address, or resolves to one. */
 async function isHere(host: string, find: typeof addressBook.find): Promise<boolean> {
   if (isIP(host) !== 0 || isLoopbackHost(host)) return isLoopbackHost(host);
   const [first = ''] = await find(host).catch(() => []);

@@ -4,8 +4,8 @@
 import { readFileSync } from 'node:fs';
 
 /**
- * The parent of a process, and whether it runs before every process with an ordinary priority (SCHED_FIFO, SCHED_RR).
- * Undefined: the process does not exist any more.
+ * Returns the ID of a process's parent, and whether the process has a real-time policy (SCHED_FIFO, SCHED_RR).
+ * Undefined if the process no longer exists.
  */
 export function readScheduling(processId: number) {
   let text: string;
@@ -19,7 +19,7 @@ export function readScheduling(processId: number) {
   return { parent: Number(fields[1]), realTime: ['1', '2'].includes(fields[38] ?? '') };
 }
 
-/** Why this process may be late on a busy host, as a sentence; empty: it will not be. */
+/** Returns a warning if this process has no real-time priority, and so may be late on a busy host. Otherwise ''. */
 export function priorityObjection(): string {
   if (readScheduling(process.pid)?.realTime !== false) return '';
   const effect = 'on a busy host it may lose its lease, and demote its services too late';

@@ -17,7 +17,10 @@ const LAST_WORDS = 100;
  */
 export const LIFE_MIN: Duration = 7_000;
 
-/** Delays the end of a young process until it is `LIFE_MIN` old. Meanwhile it looks dead to others. */
+/**
+ * Blocks the thread until the process is `LIFE_MIN` old, so that its exit does not use up systemd's limit on restarts.
+ * Meanwhile the process looks dead to others.
+ */
 export function standStill(): void {
   const left = LIFE_MIN - process.uptime() * 1_000;
   if (left > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, left);
@@ -44,7 +47,7 @@ export function exitOnFault(report: (error: unknown) => void): (error: unknown) 
   return end;
 }
 
-/** If nobody reads stdout or stderr any more, the output is lost, but the daemon continues. */
+/** Ignores EPIPE on stdout and stderr: if nobody reads them any more, the output is lost, but the daemon continues. */
 export function tolerateClosedOutput(): void {
   for (const stream of [process.stdout, process.stderr]) {
     stream.on('error', (error) => {

@@ -27,6 +27,7 @@ export interface StartWaitOptions {
   readonly notifier: Notifier | undefined;
 }
 
+/** Retries steps of a daemon's start after temporary errors, and reports the wait to the log and to systemd. */
 export class StartWait {
   readonly #clock: Clock;
   readonly #log: SentenceLog;

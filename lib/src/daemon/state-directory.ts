@@ -11,7 +11,10 @@ export const STATE_FILE_MODE = 0o600;
 /** How much free space a daemon needs in its directory when it starts. */
 const ROOM_MIN = 131_072;
 
-/** Throws if the file system is full: a daemon could start to work there, but not continue. */
+/**
+ * Writes and removes a test file in the directory, and throws if that fails. On a full file system a daemon could start
+ * to work, but not continue.
+ */
 export function proveRoom(directory: string): void {
   const path = join(directory, 'room');
   try {

@@ -13,12 +13,15 @@ type Environment = Record<string, string | undefined>;
 /** Sends a message to systemd. Throws if that is not possible now. */
 export type Notify = (text: string) => void;
 
-/** Connects to the systemd that has started this process; undefined: it expects no messages. */
+/** Returns a `Notifier` that reports to systemd, or undefined if the launcher has passed no socket for that. */
 export function connectNotifier(env: Environment = process.env, notify = notifyBy(env)) {
   return notify && new Notifier(notify, feedInterval(env));
 }
 
-/** Why systemd will wait in vain for messages of this process; empty: it will not. */
+/**
+ * Returns a warning if systemd expects notifications that this process cannot send, because its launcher has not
+ * started it. Otherwise ''.
+ */
 export function muteReason(env: Environment = process.env): string {
   if (env['NOTIFY_SOCKET'] === undefined || notifyBy(env) !== undefined) return '';
   return (
@@ -27,6 +30,7 @@ export function muteReason(env: Environment = process.env): string {
   );
 }
 
+/** Returns a function that writes to the socket that the launcher has passed, or undefined if there is none. */
 function notifyBy(env: Environment): Notify | undefined {
   const descriptor = env['KOI_NOTIFY_DESCRIPTOR'] ?? '';
   return /^\d+$/.test(descriptor) ? (text) => writeSync(Number(descriptor), text) : undefined;
@@ -56,7 +60,7 @@ export class Notifier {
     this.#feedInterval = interval;
   }
 
-  /** The daemon has started, or has finished reloading its configuration. */
+  /** Reports that the daemon has started, or has finished reloading its configuration. */
   ready(): void {
     this.#unsent.delete('RELOADING');
     this.#unsent.delete('MONOTONIC_USEC');
@@ -74,14 +78,17 @@ export class Notifier {
     this.#say('STOPPING', '1');
   }
 
-  /** The state of the daemon as one line for `systemctl status`. */
+  /** Reports the state of the daemon as one line for `systemctl status`. */
   status(text: string): void {
     if (text === this.#status) return;
     this.#status = text;
     this.#say('STATUS', text.replaceAll('\n', ' '));
   }
 
-  /** Called at each deadline of the daemon's loop, which is often enough for the watchdog. */
+  /**
+   * Feeds systemd's watchdog if that is due, and retries unsent messages. Called at each deadline of the daemon's loop,
+   * which is often enough for the watchdog.
+   */
   alive(now: Instant): void {
     if (this.#feedInterval !== undefined && now - this.#fedAt >= this.#feedInterval) {
       this.#fedAt = now;

@@ -22,7 +22,7 @@ process.on('uncaughtException', (error: unknown) => {
   }
 });
 
-/** The error, its place, and how to report it. */
+/** Formats an uncaught error as two lines for stderr: its message with its source position, and how to report it. */
 export function describeFault(program: string, error: unknown): string {
   const { name, message, stack = '' } = asError(error);
   const [first = ''] = message.split('\n');

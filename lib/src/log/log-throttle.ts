@@ -30,7 +30,7 @@ export class LogThrottle {
     this.#clock = clock;
   }
 
-  /** Whether a message would be left out now. */
+  /** Whether a message was logged recently, so that it would only be counted now. */
   knows(sentence: string): boolean {
     return this.#recent.has(keyOf(sentence));
   }
@@ -52,6 +52,7 @@ export class LogThrottle {
     tell(sentence);
   }
 
+  /** Logs the count of repetitions after each minute, and forgets the message after a minute without any. */
   #wait(key: string, message: Repeated): void {
     const end = () => {
       if (message.left === 0) this.#recent.delete(key);
@@ -90,10 +91,10 @@ type Level = 'info' | 'warn' | 'error';
 
 export type SentenceLog = Readonly<Record<Level, (sentence: string, fields?: Fields) => void>>;
 
-/** The log behind it. The fields come first, as in pino. */
+/** The underlying log. The fields come first, as in pino. */
 export type LogSink = Readonly<Record<Level, (fields: Fields, sentence: string) => void>>;
 
-/** A log that repeats messages of the `sparing` levels only once a minute. */
+/** Wraps a log so that a repeated message of the given levels is logged only once a minute, with its count. */
 export function throttledLog(
   sink: LogSink,
   clock: Pick<Clock, 'now' | 'at'>,

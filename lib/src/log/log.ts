@@ -61,8 +61,8 @@ export function createLog(program: string, name: string): Log {
 }
 
 /**
- * Resolves when every line is written, in order, but after `LAST_WORDS_MAX` in any case. Nothing is logged after it.
- * A process that exits without it may lose or swap its last lines.
+ * Flushes and closes a log. Resolves when every line is written, in order, but after `LAST_WORDS_MAX` in any case.
+ * Later messages are dropped. A process that exits without this call may lose or swap its last lines.
  */
 export function endLog(log: Log): Promise<void> {
   const destination = destinations.get(log);
@@ -78,13 +78,14 @@ export function endLog(log: Log): Promise<void> {
 /** How many characters of a line of a stack are kept: it may quote the source of a bundle. */
 const STACK_LINE_MAX = 300;
 
+/** Serialises an error for the log, with its message and stack truncated. */
 function shortError(error: Error): object {
   const { message, stack, ...rest } = pino.stdSerializers.err(error);
   const lines = stack.split('\n').map((line) => line.slice(0, STACK_LINE_MAX));
   return { ...rest, message: cutText(message), stack: cutText(lines.join('\n')) };
 }
 
-/** A text of at most `LOG_TEXT_MAX` characters, with a note if it was cut. */
+/** Truncates a text to `LOG_TEXT_MAX` characters, and appends how many were cut off, if any. */
 export function cutText(text: string): string {
   if (text.length <= LOG_TEXT_MAX) return text;
   return `${text.slice(0, LOG_TEXT_MAX)} … (${text.length - LOG_TEXT_MAX} more characters)`;

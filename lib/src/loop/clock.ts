@@ -33,7 +33,7 @@ const HOST: ClockSource = {
   wall: () => Date.now(),
 };
 
-/** Makes the clock of this process. */
+/** Creates a monotonic clock with timers that, unlike Node's, counts the time during which the host was suspended. */
 export function createClock(source: ClockSource = HOST): Clock {
   let ahead = source.uptime() - source.monotonic();
   let moved: Duration = 0;
@@ -51,6 +51,7 @@ export function createClock(source: ClockSource = HOST): Clock {
     return monotonic + moved;
   }
 
+  /** Reads the uptime, and moves this clock forward by the time that the host was suspended. */
   function follow(): void {
     const wall = source.wall();
     // Also before the monotonic clock: a process that is held up between the two readings was not suspended.

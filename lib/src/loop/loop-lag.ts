@@ -16,7 +16,7 @@ export class LagWindow {
     this.#late = [...this.#recent(now).filter((one) => one.lag > lag), { lag, at: now }];
   }
 
-  /** 0 if nothing was noted. */
+  /** Returns the greatest lateness within the last minute, or 0 if nothing was noted. */
   worst(now: Instant): Duration {
     return this.#recent(now)[0]?.lag ?? 0;
   }
@@ -36,11 +36,11 @@ export interface LagWatchOptions {
   /** The lease that a late loop can cost, by its key in the configuration. */
   readonly lease: { readonly key: string; readonly duration: Duration };
   readonly heartbeat: Duration;
-  /** It limits how often a warning is repeated. */
+  /** The log must itself limit how often a warning is repeated. */
   readonly log: { warn(text: string): void };
 }
 
-/** Makes a function that warns about a late loop. */
+/** Returns a function that takes the event loop's lateness, and logs a warning if it endangers the lease. */
 export function createLagWatch({ lease, heartbeat, log }: LagWatchOptions): LagWatch {
   // A lease is renewed with each heartbeat, so at least this much of it is left at any time.
   const spare = lease.duration - heartbeat;

@@ -51,6 +51,10 @@ export const WALL_STEP_MIN: Duration = 100;
 /** How many inputs may wait while effects are carried out. More of them mean a bug in koi. */
 export const QUEUE_MAX = 10_000;
 
+/**
+ * Creates the loop that drives a core: it passes on inputs one at a time, carries out the returned effects in order,
+ * and wakes the core at its deadline. Nothing runs before `start`.
+ */
 export function createLoop<Input, Effect extends { readonly kind: string }>(
   options: LoopOptions<Input, Effect>,
 ): Loop<Input> {
@@ -111,6 +115,7 @@ export function createLoop<Input, Effect extends { readonly kind: string }>(
     }
   }
 
+  /** Sets the timer to the core's deadline. */
   function arm(): void {
     if (stopped) return;
     const deadline = core.deadline;

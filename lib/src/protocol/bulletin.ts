@@ -10,7 +10,10 @@ export interface Member {
   readonly address: string;
   /** Only for a master with a failed check: this runner could take over, and none of its checks has failed. */
   readonly healthyStandby?: boolean | undefined;
-  /** The same for a runner that shares some of the master's troubles: the services in which it does better. */
+  /**
+   * Like `healthyStandby`, for a runner that shares some of the master's troubles: the services in which it does
+   * better.
+   */
   readonly healthyIn?: readonly string[] | undefined;
 }
 
@@ -36,7 +39,10 @@ export const VALUE_BYTES_MAX = 1_024;
 /** The maximum number of services that store a value. */
 export const VALUES_MAX = 32;
 
-/** Creates a bulletin. Its number is never 0, which means "no bulletin". */
+/**
+ * Creates a bulletin, the data that the leader sends to every runner for its services. Its number is a hash of the
+ * content, and never 0, which means "no bulletin".
+ */
 export function bulletinOf(
   members: readonly Member[],
   values: readonly KeptValue[],

@@ -17,7 +17,7 @@ export interface Client {
 
 /** Collects connections, each one once. Those beyond the limits are left out. */
 export class ClientList {
-  /** Whether some were left out. */
+  /** Whether connections were left out. */
   isCut = false;
   readonly #clients = new Map<string, Omit<Client, 'ports'> & { readonly ports: Set<number> }>();
   #connections = 0;

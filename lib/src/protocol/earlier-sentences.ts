@@ -12,7 +12,10 @@ const EPOCH_DIGITS_MAX = 15;
 
 const MARGIN = /([\d.]+) (\w+) (before anybody|after somebody) else could be promoted/;
 
-/** From "epoch 4: down 310 ms after the lease ended, 690 ms before anybody else could be promoted". */
+/**
+ * Parses the epoch and the safety margin of a lost lease from a sentence like "epoch 4: down 310 ms after the lease
+ * ended, 690 ms before anybody else could be promoted". A missing epoch is 0, and a missing margin undefined.
+ */
 export function lostLeaseIn(text: string): LostLease {
   const [, digits = '0', summary = text] = /epoch (\d+): (.*)$/s.exec(text) ?? [];
   const [, number, unit = '', side] = MARGIN.exec(summary) ?? [];
@@ -25,27 +28,33 @@ export function lostLeaseIn(text: string): LostLease {
   };
 }
 
-/** From "db: b keeps up with a". */
+/** Returns the service's name before the colon of a sentence like "db: b keeps up with a", or '' if there is none. */
 export function serviceIn(text: string): string {
   const end = text.indexOf(': ');
   return end < 0 ? '' : text.slice(0, end);
 }
 
-/** From "a has stepped down; b is promoted (epoch 4): it has the highest priority (2)". */
+/**
+ * Returns why a master was chosen: the part after the colon of a sentence like "a has stepped down; b is promoted
+ * (epoch 4): it has the highest priority (2)". Returns the whole text if it has another form.
+ */
 export function choiceReasonIn(text: string, chosen: string, epoch: number): string {
   const opening = `${chosen} is promoted (epoch ${epoch}): `;
   const at = text.indexOf(opening);
   return at < 0 ? text : text.slice(at + opening.length);
 }
 
-/** Users' scripts may rely on these names too. */
+/** What a check prevents, by its name. Users' scripts may rely on these names too. */
 const PREVENTED_BY_NAME: ReadonlyMap<string, Prevented> = new Map([
   ['disk-takes-writes', 'serving'],
   ['serves-same-clients', 'some-clients'],
   ['configuration-starts', 'restart'],
 ]);
 
-/** Adds what a check's name and text mean, unless its fields say so. One that has passed needs neither. */
+/**
+ * Returns the check with `prevents` and `untried` inferred from its name and text if they are not set, as in earlier
+ * releases. A check that has passed gets neither field.
+ */
 export function withMeaning({ untried, prevents, ...check }: Check): Check {
   if (check.result === 'passed') return check;
   const prevented = prevents ?? PREVENTED_BY_NAME.get(check.name);

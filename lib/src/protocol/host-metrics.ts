@@ -64,6 +64,7 @@ const HEALTH_GAUGES: readonly HealthGauge[] = [
   },
 ];
 
+/** Adds one host's Prometheus metrics: koi's version, the leases, and the services' states, health and script times. */
 export function addHostMetrics(add: AddMetric, groups: readonly HostGroup[]): void {
   add('build_info', [[1, { version: VERSION }]]);
   const leases = groups.flatMap(({ labels, leaseLeft }): Sample[] =>

@@ -11,11 +11,17 @@ const HostRole = v.object({
 
 export type HostRole = v.InferOutput<typeof HostRole>;
 
-/** The socket is next to the state directory, which only koi-runner's user may enter. */
+/**
+ * Returns the path of the socket on which koi-runner reports to any user whether the host is master. The socket is next
+ * to the state directory, which only koi-runner's user may enter.
+ */
 export function roleSocketOf(stateDirectory: string): string {
   return `${stateDirectory}.role`;
 }
 
+/**
+ * Parses the JSON from koi-runner's role socket: whether this host is master, for each group. Throws if it is invalid.
+ */
 export function parseRoles(text: string): readonly HostRole[] {
   return v.parse(v.array(HostRole), JSON.parse(text));
 }

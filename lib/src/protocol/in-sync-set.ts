@@ -63,12 +63,18 @@ export interface ReplicationReport {
 /** How many services may have a set. */
 export const IN_SYNC_SETS_MAX = 32;
 
-/** What a failure may lose, for sentences: with `off`, replicas confirm nothing. */
+/**
+ * Returns the words for what a failure may lose, for messages: "confirmed commits", or "writes" under the policy `off`,
+ * with which replicas confirm nothing.
+ */
 export function losableIn({ commits }: InSyncSet): string {
   return commits === 'off' ? 'writes' : 'confirmed commits';
 }
 
-/** D4: how many members have to seal before a master is chosen: then one of them has every confirmed commit. */
+/**
+ * D4: returns how many members have to seal (stop following the old primary, and report their position) before a master
+ * is chosen: then one of them has every confirmed commit. It is 1 if commits do not wait for replicas.
+ */
 export function sealsNeeded({ members, commits }: InSyncSet): number {
   return commits === 'off' ? 1 : members.length - Math.floor(members.length / 2);
 }

@@ -1,11 +1,11 @@
 // Describes the metrics, for Prometheus and for docs/reference/metrics.md.
 
-/** `labels` are those besides cluster, host and group. */
+/** Describes one metric. `labels` are those besides cluster, host and group. */
 function metric(type: 'gauge' | 'counter' | 'histogram', help: string, ...labels: string[]) {
   return { type, help, labels };
 }
 
-/** By their names after `koi_`. */
+/** All metrics, by their names without the prefix `koi_`. */
 export const METRICS = {
   master: metric('gauge', 'Whether this host is the master.'),
   leader: metric('gauge', 'Whether the elector of this host is the leader.'),

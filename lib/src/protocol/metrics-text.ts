@@ -10,6 +10,10 @@ export type Sample = readonly [value: Value, labels?: Labels, suffix?: string];
 /** Adds a metric with one value, or with samples. Without samples it is left out. */
 export type AddMetric = (metric: MetricName, value: Value | readonly Sample[]) => void;
 
+/**
+ * Returns a builder for Prometheus' text format: `add` appends a metric, labelled with this cluster and host, and
+ * `text` returns the whole page.
+ */
 export function createMetricsText(cluster: string, host: string) {
   const lines: string[] = [];
   const add: AddMetric = (metric, value) => {

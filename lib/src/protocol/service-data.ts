@@ -3,12 +3,15 @@
 
 const DATA = /^\d{1,19}(?:\.\d{1,19}){0,7}$/;
 
-/** Whether a text has this format. */
+/** Whether a text is a valid position in a service's data: one to eight whole numbers with dots between them. */
 export function isServiceData(text: string): boolean {
   return DATA.test(text);
 }
 
-/** Positive: the first service has more. A service that reports nothing has the least. */
+/**
+ * Compares two data positions such as `3.1200`, number by number. Returns 1 if the first has more data, -1 if the
+ * second has, and 0 if they are equal. A service that reports nothing ('') has the least.
+ */
 export function compareServiceData(one: string, other: string): number {
   const mine = numbersOf(one);
   const its = numbersOf(other);

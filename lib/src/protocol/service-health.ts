@@ -11,14 +11,14 @@ export type CheckResult = (typeof CHECK_RESULTS)[number];
 export const PREVENTED = ['serving', 'some-clients', 'move', 'restart', 'restore'] as const;
 export type Prevented = (typeof PREVENTED)[number];
 
-/** Also for rules. koi_is_name in koi-service.sh accepts the same names. */
+/** The valid names of checks and of rules. koi_is_name in koi-service.sh accepts the same names. */
 export const CHECK_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/;
 
 /** The most checks and lags that are kept of one service. */
 export const CHECKS_MAX = 32;
 export const LAGS_MAX = 64;
 
-/** A status that is older shows nothing about the present. A service may rest for a minute between two. */
+/** The age after which a status shows nothing about the present. A service may rest for a minute between two. */
 export const READINGS_AGE_MAX: Duration = 90_000;
 
 export interface Check {
@@ -28,7 +28,7 @@ export interface Check {
   readonly text: string;
   /** How long ago it was tried. Absent in the service of a report, whose readings have it. */
   readonly age?: Duration | undefined;
-  /** It has not passed only for lack of a recent result. */
+  /** Whether the check has not passed only for lack of a recent result. */
   readonly untried?: boolean | undefined;
   readonly prevents?: Prevented | undefined;
 }
@@ -76,17 +76,20 @@ export interface Readings extends Health {
   readonly service: string;
   /** How long ago that status ended. */
   readonly statusAge: Duration;
-  /** Those of its last status and of its last other script. Absent: it has named none. */
+  /** The deciding rules of the service's last status and of its last other script. Absent: it has named none. */
   readonly rules?: readonly ScriptRule[] | undefined;
 }
 
-/** As in "check disk has failed: it is full". */
+/** Formats a check's result for people: "check disk has failed: it is full". */
 export function describeCheck({ name, result, text, untried }: Check): string {
   const verb = { failed: 'has failed', warning: 'warns', passed: 'has passed' }[result];
   return `check ${name} ${untried ? 'is awaited' : verb}${text === '' ? '' : `: ${text}`}`;
 }
 
-/** Why a check that prevents a restart does so. Only one of them means that the service would stay down. */
+/**
+ * Formats why a check prevents a restart, to follow a service's name: "must not restart now: TEXT". Only
+ * `configuration-starts` means that the service would stay down, and gives "would not start again: TEXT".
+ */
 export function describeRestartHarm({ name, text }: Pick<Check, 'name' | 'text'>): string {
   const harm = name === 'configuration-starts' ? 'would not start again' : 'must not restart now';
   return `${harm}: ${text}`;

@@ -14,7 +14,11 @@ interface Circumstances {
   readonly isHeard: boolean;
 }
 
-/** A check that has not passed stays however old it is, and shows its age. */
+/**
+ * Merges a service's report with its entry in `all` (checks, lags, progress), for display. The readings are left out if
+ * they are too old, the runner is not heard, or the service has failed. A check that has not passed stays however old
+ * it is, and shows its age.
+ */
 export function viewService(
   service: ServiceReport,
   all: readonly Readings[],

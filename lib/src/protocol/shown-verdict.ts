@@ -11,7 +11,10 @@ export type ShownVerdict = Pick<Verdict, 'state' | 'reason' | 'outages'>;
 
 const NO_LEADER = 'nobody leads';
 
-/** The verdict on all services. */
+/**
+ * Returns the verdict (READY, BLOCKED, DOWN or UNKNOWN, with its reason) on the whole cluster. If the elector has sent
+ * none, it is the worst verdict of all groups.
+ */
 export function wholeVerdictIn(cluster: Cluster): ShownVerdict {
   if (cluster.verdict !== undefined) return cluster.verdict;
   const main = verdictIn(cluster, '');
@@ -22,7 +25,10 @@ export function wholeVerdictIn(cluster: Cluster): ShownVerdict {
   return worse === undefined ? main : { ...worse, reason: `group ${worse.name}: ${worse.reason}` };
 }
 
-/** The verdict on one group. An empty name means the services in no group. */
+/**
+ * Returns the verdict (READY, BLOCKED, DOWN or UNKNOWN, with its reason) on one group of services, and derives it if
+ * the elector has sent none. An empty name means the services in no group.
+ */
 export function verdictIn(cluster: Cluster, name: string): ShownVerdict {
   const group = cluster.groups.find((one) => one.name === name);
   const sent = group === undefined ? cluster.ungroupedVerdict : group.verdict;
@@ -34,7 +40,10 @@ export function verdictIn(cluster: Cluster, name: string): ShownVerdict {
   return earlierVerdict(master, cluster.leader === '' ? [NO_LEADER] : blocked, services);
 }
 
-/** `services`: those of the master. */
+/**
+ * Derives the verdict for an elector of an earlier release, which sends none: UNKNOWN without a leader, DOWN if one of
+ * the master's `services` has an outage, BLOCKED without a master or if `blocked` has a reason, else READY.
+ */
 export function earlierVerdict(
   master: string,
   blocked: readonly string[],
@@ -48,6 +57,7 @@ export function earlierVerdict(
   return { state: reason === '' ? VerdictState.READY : VerdictState.BLOCKED, reason, outages };
 }
 
+/** Describes the failed check that keeps a service from serving clients. Undefined if there is none. */
 function outageOf(service: Service, host: string): string | undefined {
   const check = service.checks
     .filter(({ result }) => result === CheckResult.FAILED)

@@ -5,6 +5,10 @@ import { type Client, ClientList } from './client-list.ts';
 
 const isPort = (port: number) => port > 0 && port <= 0xffff;
 
+/**
+ * Validates a received list of client connections, and returns it without duplicates and cut to the limits. Throws
+ * REQUEST_INVALID for a wrong address or port.
+ */
 export function clientsFromWire(wire: readonly Client[]): readonly Client[] {
   const list = new ClientList();
   for (const { serverAddress, serverPort, address, ports } of wire) {
@@ -17,6 +21,7 @@ export function clientsFromWire(wire: readonly Client[]): readonly Client[] {
   return list.clients;
 }
 
+/** Copies a list of client connections into the form of its protobuf message. */
 export function clientsToWire(clients: readonly Client[]) {
   return clients.map((client) => ({ ...client, ports: [...client.ports] }));
 }

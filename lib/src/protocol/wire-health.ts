@@ -22,7 +22,7 @@ export const checkResult = enumCodec<CheckResult, WireCheckResult>(WireCheckResu
 
 const prevented = enumCodec<Prevented, WirePrevents>(WirePrevents);
 
-/** A value of a later release counts as none. */
+/** The codec for what a check prevents. A value of a later release counts as none. */
 export const prevents = {
   toWire: (value: Prevented | undefined) =>
     value ? prevented.toWire(value) : WirePrevents.UNSPECIFIED,
@@ -64,7 +64,7 @@ export const takeover = w.maybe(
   }),
 );
 
-/** This release sends two. */
+/** The most rules accepted for one service. This release sends two. */
 const RULES_MAX = 16;
 
 export const rules = w.listOf(w.message('rule', { action: w.word, rule: w.text }), RULES_MAX);
@@ -79,6 +79,7 @@ const serviceReadings = w.message('readings', {
   rules: w.orMissing(rules, []),
 });
 
+/** Returns the protobuf codec for a list of the health readings of at most `max` services. */
 export function readingsUpTo(max: number) {
   type Init = ReturnType<typeof serviceReadings.toWire>;
   return w.listOf<Readings, WireReadings, Init>(serviceReadings, max);

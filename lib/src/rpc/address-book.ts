@@ -13,11 +13,12 @@ const LOOKUP_PATIENCE: Duration = 30;
 
 type Addresses = readonly string[];
 
-/** Looks up a name: first in /etc/hosts, then at name servers. Rejects if there are none. */
+/** Resolves a host name to all its IP addresses, by /etc/hosts and name servers. Rejects if it has none. */
 export async function findAddresses(name: string): Promise<Addresses> {
   return (await lookup(name, { all: true })).map(({ address }) => address);
 }
 
+/** A cache of name lookups that answers when the resolver is slow or fails. */
 export class AddressBook {
   readonly #ask: typeof findAddresses;
   readonly #known = new Map<string, Addresses>();
@@ -29,7 +30,10 @@ export class AddressBook {
     this.#ask = ask;
   }
 
-  /** The resolver's answer if it is quick, or else its last one. Rejects only if there has never been any. */
+  /**
+   * Resolves a name: returns the resolver's answer if it is quick, or else the cached one. Rejects only if the lookup
+   * fails and nothing is cached.
+   */
   readonly find = async (name: string): Promise<Addresses> => {
     const fresh = this.#lookups.get(name) ?? this.#lookUp(name);
     const known = this.#known.get(name);
@@ -37,7 +41,7 @@ export class AddressBook {
     return await Promise.race([fresh.catch(() => known), sleep(LOOKUP_PATIENCE, known)]);
   };
 
-  /** Takes in a file that `keepIn` has written. A missing or damaged one only means that nothing is known. */
+  /** Loads a file that `keepIn` has written. A missing or damaged one only means that nothing is known. */
   async learnFrom(file: string): Promise<void> {
     const text = await readConfigText(file, { lasting: true }).catch(() => '');
     for (const [name = '', ...addresses] of text.split('\n').map((line) => line.split(' '))) {
@@ -76,5 +80,5 @@ export class AddressBook {
   }
 }
 
-/** All connections of a process share it. */
+/** The cache that all connections of a process share. */
 export const addressBook = new AddressBook();

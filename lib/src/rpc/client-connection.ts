@@ -19,7 +19,7 @@ import { MESSAGE_BYTES_MAX } from './limits.ts';
 import { type GrpcDefinition, grpcDefinition } from './rpc-definition.ts';
 import { SocketDial } from './socket-dial.ts';
 
-/** Its errors are those of client-factory.ts. */
+/** A typed gRPC client of a service. It throws the errors that client-factory.ts describes. */
 export type RpcClient<Service extends DescService> = Client<GrpcDefinition<Service>>;
 
 export interface DialOptions {
@@ -133,7 +133,7 @@ async function greet(socket: Socket, keepalive: Duration | undefined): Promise<C
   throw new Error(describeNoGreeting(socket.bytesRead));
 }
 
-/** Lets a channel connect. Resolves when its first attempt has succeeded or failed. */
+/** Lets a channel connect. Resolves to whether its first attempt has succeeded. */
 async function becomesReady(channel: Channel): Promise<boolean> {
   const { IDLE, CONNECTING, READY } = connectivityState;
   let state = channel.getConnectivityState(true);

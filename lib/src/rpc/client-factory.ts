@@ -34,6 +34,7 @@ const explainFailures: ClientMiddleware = async function* (call, options) {
 
 export const clientFactory = createClientFactory().use(explainFailures);
 
+/** Turns a failed call's error into the `KoiError` in its trailer, or else classifies it. */
 function explain(error: ClientError, header?: Metadata, trailer?: Metadata): Error {
   const details = trailer?.get(DETAILS_KEY);
   const reason = details === undefined ? undefined : decodeDetails(details);
@@ -44,6 +45,7 @@ function explain(error: ClientError, header?: Metadata, trailer?: Metadata): Err
   return failure;
 }
 
+/** Classifies an error without a reason of koi: an answer that is not gRPC, a broken connection, or a plain status. */
 function withoutReason(error: ClientError, header?: Metadata, trailer?: Metadata): ClientError {
   // A refusal without any message has its headers and its status in one block, which counts as the trailer.
   const isRefusal = trailer?.has('content-type') === true;

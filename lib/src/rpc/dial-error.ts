@@ -6,7 +6,10 @@ import type { Address } from '../config/config-address.ts';
 /** How far an attempt has come: started, the name was found, or the connection is open. */
 export type DialProgress = 'begun' | 'found' | 'connected';
 
-/** Nobody answered in time: the host may be slow, down or unreachable. `to`: the address; undefined: a socket file. */
+/**
+ * Returns the message for a connection attempt that timed out, by the stage that it had reached. The host may be slow,
+ * down or unreachable. `to` is undefined for a socket file.
+ */
 export function describeTimeout(
   within: Duration,
   to: Address | undefined,
@@ -39,7 +42,7 @@ const SOCKET_CAUSES: Readonly<Record<string, string>> = {
   EACCES: 'this user may not use it',
 };
 
-/** `to`: the address; undefined: a socket file. */
+/** Explains the system's error from a failed connection attempt for people. `to` is undefined for a socket file. */
 export function describeConnectError(error: Error, to: Address | undefined): string {
   const code = 'code' in error ? String(error.code) : '';
   if (to !== undefined && 'syscall' in error && error.syscall === 'getaddrinfo') {
@@ -51,7 +54,7 @@ export function describeConnectError(error: Error, to: Address | undefined): str
   return known ?? `the connection failed (${code === '' ? error.message : code})`;
 }
 
-/** Why a connection ended before the server had spoken HTTP/2. `received`: how many bytes it has sent. */
+/** Returns the message for a connection that ended before the server spoke HTTP/2, after `received` bytes from it. */
 export function describeNoGreeting(received: number): string {
   if (received > 0) return 'the server there is not a koi daemon: is the port right?';
   return 'it closed the connection without an answer';

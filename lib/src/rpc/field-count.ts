@@ -7,7 +7,7 @@ import { FIELDS_MAX } from './limits.ts';
 /** The message is valid, but too large. */
 export class TooManyFields extends Error {}
 
-/** Throws a sentence if a message has more than `FIELDS_MAX` fields, nested ones included. */
+/** Throws `TooManyFields` if an encoded protobuf message has more than `FIELDS_MAX` fields, nested ones included. */
 export function checkFields(desc: DescMessage, bytes: Uint8Array): void {
   // Each field has at least two bytes.
   if (bytes.length <= 2 * FIELDS_MAX) return;

@@ -58,7 +58,10 @@ export function channelOver(openSocket: OpenSocket, options: ChannelOptions): Ch
   });
 }
 
-/** The HTTP status of an answer that is not gRPC, which grpc-js reports only in its text. */
+/**
+ * Returns the HTTP status of an answer that is not gRPC, which grpc-js reports only in the error's text. Undefined for
+ * any other error.
+ */
 export function httpStatusOf({ details }: ClientError): number | undefined {
   const found = /^Received HTTP status code (\d+)/.exec(details);
   return found === null ? undefined : Number(found[1]);
@@ -148,7 +151,7 @@ export function injectScreened(
   injector.injectConnection(socket);
   let isToldAlready = false;
   return () => {
-    // Each further time would add a listener, and Node would warn of a leak.
+    // Each further `destroy` would add a listener, and Node would warn of a leak.
     if (!isToldAlready) injector.destroy();
     isToldAlready = true;
   };
@@ -188,7 +191,10 @@ const UNKNOWN_ENCODING: Trailers = {
 const TIMEOUT_MAX = 2 ** 31 - 1;
 const TIMEOUT_UNITS: Readonly<Record<string, number>> = { H: 3_600_000, M: 60_000, S: 1_000 };
 
-/** A deadline of more than 24 days overflows in grpc-js, which ends the call at once. The client still keeps it. */
+/**
+ * Removes a deadline of more than 24 days from a request: it overflows in grpc-js, which would end the call at once.
+ * The client still enforces it.
+ */
 function dropDistantDeadline(headers: IncomingHttpHeaders): void {
   const timeout = String(headers['grpc-timeout']);
   const unit = TIMEOUT_UNITS[timeout.slice(-1)] ?? 0;

@@ -10,7 +10,7 @@ import type { Link } from './link.ts';
 /** After a CA was removed, this is how long one stream may take to reopen before the next one is closed. */
 const RETIRED_WAIT_MAX: Duration = 5_000;
 
-/** Renews the links after each change. */
+/** Registers a listener that reconnects the links, one after the other, whenever the certificates change. */
 export function renewOnChange(
   tls: Pick<TlsReload, 'current' | 'onChange'> | undefined,
   links: readonly Pick<Link, 'renew'>[],

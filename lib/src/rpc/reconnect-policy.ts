@@ -12,7 +12,7 @@ const WAIT_MAX: Duration = 500;
 /** A throttled host may need this long when all others connect after its pause. Only a long lease has that time. */
 const SLOW_HANDSHAKE: Duration = 3_000;
 
-/** The waits for a cluster's times. */
+/** Derives the timeouts and retry delays of connections between daemons from the cluster's protocol times. */
 export function reconnectPolicyOf({
   heartbeat,
   leaderLease,
@@ -24,7 +24,7 @@ export function reconnectPolicyOf({
     nameHeldFor: 3 * heartbeat,
     /** How long one attempt to connect may take. At default times that is less than a lost SYN's first retry. */
     attemptMax: 2.5 * heartbeat,
-    /** The same if the other host has accepted the connection. */
+    /** How long one attempt to connect may take if the other host has accepted the connection. */
     handshakeMax: Math.max(2.5 * heartbeat, Math.min(leaderLease / 2, SLOW_HANDSHAKE)),
     /** The shortest and the longest wait before the next attempt. It doubles from one to the other. */
     waitMin: 0.25 * heartbeat,

@@ -29,6 +29,7 @@ export type GrpcDefinition<Service extends DescService> = {
   [Name in keyof Service['method']]: GrpcMethod<Service['method'][Name]>;
 };
 
+/** Converts a generated protobuf service descriptor into the service definition that nice-grpc needs. */
 export function grpcDefinition<Service extends DescService>(
   service: Service,
 ): GrpcDefinition<Service> {
@@ -42,7 +43,9 @@ export function grpcDefinition<Service extends DescService>(
 
 const encoded = new WeakMap<object, Uint8Array>();
 
-/** Makes a message that is not encoded again, however often it is sent. It must not be changed afterwards. */
+/**
+ * Creates a protobuf message and caches its encoding, for a message that is sent often. Do not change it afterwards.
+ */
 export function encodedOnce<Desc extends DescMessage>(
   desc: Desc,
   init: MessageInitShape<Desc>,

@@ -38,7 +38,7 @@ export const text = { toWire: boundedText, fromWire: (wire: string) => boundedTe
 export const count = { toWire: countToWire, fromWire: countFromWire };
 export const duration = { toWire: durationToWire, fromWire: durationFromWire };
 
-/** A text that is refused unless it has a certain form. `problem` completes the error message. */
+/** Returns the codec for a text that is refused on decoding unless `isValid`. `problem` completes the error message. */
 export function checked(
   isValid: (text: string) => boolean,
   problem: string,
@@ -64,12 +64,13 @@ export const rareFlag = {
   fromWire: (wire: boolean): boolean | undefined => wire || undefined,
 };
 
+/** An optional name: undefined in the core is '' in protobuf. */
 export const maybeName = {
   toWire: (value: string | undefined) => value ?? '',
   fromWire: optionalName,
 };
 
-/** A value that may be missing. The message then has no such field. */
+/** Wraps a codec for an optional field: undefined stays undefined in both directions. */
 export function maybe<Value, Wire, Init>({ toWire, fromWire }: Codec<Value, Wire, Init>) {
   return {
     toWire: (value: Value | undefined) => optional(value, toWire),
@@ -78,7 +79,7 @@ export function maybe<Value, Wire, Init>({ toWire, fromWire }: Codec<Value, Wire
   };
 }
 
-/** A value that must exist, although protobuf allows it to be absent. */
+/** Wraps a codec for a required field that protobuf allows to be absent: decoding throws if it is. */
 export function needed<Value, Wire, Init>({ toWire, fromWire }: Codec<Value, Wire, Init>) {
   return {
     toWire,
@@ -86,6 +87,7 @@ export function needed<Value, Wire, Init>({ toWire, fromWire }: Codec<Value, Wir
   };
 }
 
+/** Returns the codec for a repeated field. Decoding throws if it has more than `max` entries. */
 export function listOf<Value, Wire, Init>(item: Codec<Value, Wire, Init>, max: number) {
   return {
     toWire: (values: readonly Value[]) => values.map(item.toWire),
@@ -105,7 +107,10 @@ type Wires<Table extends Fields> = {
 };
 type Inits<Table extends Fields> = { [Key in keyof Table]: ReturnType<Table[Key]['toWire']> };
 
-/** A message whose fields have the same names in the core. Error messages start with `title`, as in "charter.epoch". */
+/**
+ * Returns the codec for a protobuf message, from a table with the codec of each field. The fields have the same names
+ * in the core. Error messages start with `title`, as in "charter.epoch".
+ */
 export function message<Table extends Fields>(title: string, table: Table) {
   // TypeScript cannot see that a value and its codec belong to the same field.
   const codecs = Object.entries(table as unknown as Record<string, Codec<unknown, unknown>>);
@@ -127,7 +132,9 @@ export function message<Table extends Fields>(title: string, table: Table) {
   };
 }
 
-/** A text or list that may be missing. In protobuf it is then empty. */
+/**
+ * Wraps the codec of a text or list so that undefined is sent as `empty`, and an empty field is decoded as undefined.
+ */
 export function orMissing<Value, Wire extends { readonly length: number }, Init>(
   { toWire, fromWire }: Codec<Value, Wire, Init>,
   empty: Init,

@@ -32,6 +32,7 @@ export function durationFromWire(wire: SecondsAndNanos | undefined, field: strin
   return Math.min(duration, DURATION_MAX);
 }
 
+/** Converts milliseconds since 1970 to a google.protobuf.Timestamp. */
 export function wallToWire(wall: WallTime): Pick<WireTimestamp, 'seconds' | 'nanos'> {
   return split(wall);
 }
@@ -53,6 +54,7 @@ function join({ seconds, nanos }: SecondsAndNanos): number {
   return Number(seconds) * 1_000 + nanos / 1e6;
 }
 
+/** Converts a count to protobuf's uint64. Throws unless it is a whole number of at least 0. */
 export function countToWire(count: number): bigint {
   // Without this check the transport would fail to serialize it, and break the stream without a clear reason.
   assert(Number.isSafeInteger(count) && count >= 0, `${count} is no count`);
@@ -65,14 +67,14 @@ export function countToWire(count: number): bigint {
  */
 export const COUNT_MAX = 2 ** 52;
 
-/** The inverse of `countToWire`. */
+/** Converts a received uint64 to a number. Throws REQUEST_INVALID, naming `field`, if it is above `COUNT_MAX`. */
 export function countFromWire(wire: bigint, field: string): number {
   const count = Number(wire);
   if (count <= COUNT_MAX) return count;
   throw koiError('REQUEST_INVALID', `${field} is ${wire}: more than this daemon can count`);
 }
 
-/** A value that may be missing. The message then has no such field. */
+/** Returns `translate(value)`, or undefined if the value is undefined. */
 export function optional<Value, Wire>(
   value: Value | undefined,
   translate: (value: Value) => Wire,
@@ -80,12 +82,16 @@ export function optional<Value, Wire>(
   return value === undefined ? undefined : translate(value);
 }
 
+/** Returns a required field of a received message. Throws REQUEST_INVALID, naming `field`, if it is missing. */
 export function present<Message>(wire: Message | undefined, field: string): Message {
   if (wire === undefined) throw koiError('REQUEST_INVALID', `${field} is missing`);
   return wire;
 }
 
-/** A required name: of a host, a cluster, or the random name of a process. */
+/**
+ * Validates and returns a received name: of a host, a cluster, or the random name of a process. Throws REQUEST_INVALID
+ * if it is empty or malformed.
+ */
 export function namePresent(name: string, field: string): string {
   if (NAME_PATTERN.test(name)) return name;
   if (name === '') throw koiError('REQUEST_INVALID', `${field} is empty`);
@@ -96,19 +102,22 @@ export function namePresent(name: string, field: string): string {
   );
 }
 
-/** An optional name. If it is missing, it is empty in protobuf. */
+/** Validates and returns a received name, or undefined if it is empty. Throws REQUEST_INVALID if it is malformed. */
 export function optionalName(name: string, field: string): string | undefined {
   return name === '' ? undefined : namePresent(name, field);
 }
 
-/** The name of a service, which may contain nearly any character. */
+/** Returns a received service name, which may contain nearly any character. Throws REQUEST_INVALID if it is invalid. */
 export function serviceNamePresent(name: string, field: string): string {
   const objection = objectionToServiceName(name);
   if (objection === '') return name;
   throw koiError('REQUEST_INVALID', `${field} is ${quoted(name)}: ${objection}`);
 }
 
-/** A word for programs, such as an action or a rule. It may be missing. */
+/**
+ * Validates and returns a received lower-case identifier, such as an action or a rule. It may be empty. Throws
+ * REQUEST_INVALID if it is malformed.
+ */
 export function wordFromWire(word: string, field: string): string {
   if (word === '' || /^[a-z][a-z0-9-]{0,63}$/.test(word)) return word;
   throw koiError(
@@ -117,19 +126,19 @@ export function wordFromWire(word: string, field: string): string {
   );
 }
 
-/** A digest of some values. It is compared and shown. */
+/** Returns a received digest, which koi compares and shows. Throws REQUEST_INVALID if it is malformed or too long. */
 export function digestFromWire(digest: string, field: string): string {
   if (/^[A-Za-z0-9+/=_.:-]{0,128}$/.test(digest)) return digest;
   throw koiError('REQUEST_INVALID', `${field} is ${quoted(digest)}, which is not a digest`);
 }
 
-/** A text for people, from any sender. It is cut after `TEXT_MAX` characters, and has no halves of surrogate pairs. */
+/** Returns a text from any sender cut to `TEXT_MAX` characters, and with halves of surrogate pairs replaced. */
 export function boundedText(text: string): string {
   const cut = text.length <= TEXT_MAX ? text : `${text.slice(0, TEXT_MAX - 1)}…`;
   return cut.toWellFormed();
 }
 
-/** A list with at most `max` entries. */
+/** Returns a received list unchanged. Throws REQUEST_INVALID, naming `field`, if it has more than `max` entries. */
 export function boundedList<Item>(
   list: readonly Item[],
   max: number,
@@ -148,8 +157,8 @@ type ValueName<Word extends string> = Word extends `${infer First}-${infer Rest}
   : Uppercase<Word>;
 
 /**
- * Converts an enum both ways: the words in a core are the names of the values in lower case, with hyphens. Other
- * values are refused, above all UNSPECIFIED.
+ * Returns the codec between a protobuf enum and a core's words, which are the names of the values in lower case, with
+ * hyphens. Other values are refused, above all UNSPECIFIED.
  */
 export function enumCodec<Word extends string, Value extends number>(
   values: Readonly<Record<ValueName<Word> | 'UNSPECIFIED', Value>>,
@@ -160,13 +169,13 @@ export function enumCodec<Word extends string, Value extends number>(
   return {
     toWire: (word: Word): Value =>
       values[word.toUpperCase().replaceAll('-', '_') as ValueName<Word>],
-    /** The same for a word that may be anything. */
+    /** Like `toWire`, for an unchecked text. Throws if it is not one of the words. */
     fromWord(text: string, field: string): Value {
       const [value] = [...words].find(([, word]) => word === text) ?? [];
       if (value !== undefined) return value;
       throw koiError('REQUEST_INVALID', `${field} is ${quoted(text)}, which koi does not know`);
     },
-    /** Undefined: there is no such word. */
+    /** Like `fromWire`, but returns undefined for an unknown value. */
     find: (value: Value): Word | undefined => words.get(value),
     fromWire(value: Value, field: string): Word {
       const word = words.get(value);

@@ -41,7 +41,7 @@ export class CallQueue {
     return true;
   }
 
-  /** A call has ended, or its caller has cancelled it. */
+  /** Removes a call that has ended, or that its caller has cancelled. */
   remove(call: QueuedCall): void {
     if (this.#waiting.delete(call)) this.#waste.take(this.#clock.now());
     else if (this.#running.delete(call)) this.#startDue();

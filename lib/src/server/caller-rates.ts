@@ -1,5 +1,5 @@
-// Limits the calls and messages of each certificate, so that a program that has gone mad does not disturb the others.
-// Without certificates, callers cannot be told apart and may do everything, so only their watches are limited.
+// Limits the calls and messages of each certificate, so that a misbehaving program does not disturb the others. Without
+// certificates, callers cannot be told apart and may do everything, so only their watches are limited.
 import { setImmediate } from 'node:timers/promises';
 import type { Clock } from '../base/time.ts';
 import { TokenBucket } from '../base/token-bucket.ts';
@@ -14,7 +14,7 @@ const UNIT_BYTES = 4_096;
 /** The service between electors. */
 const ELECTION = '/koi.election.v1.ElectionService/';
 
-/** Tells callers apart as well as their listener can. */
+/** Returns the key by which limits tell callers apart: the identities in the certificate, or else the address. */
 export function nameOrAddressOf(caller: Caller): string {
   return namesOf(caller) || caller.address;
 }
@@ -79,7 +79,7 @@ export class CallerRates {
 
   /**
    * Returns a function that counts each message of a call, and resolves when it may be read. Until then, the next ones
-   * wait at the sender. Each method has its own limit, so that a mad elector does not delay its host's runner.
+   * wait at the sender. Each method has its own limit, so that a flooding elector does not delay its host's runner.
    */
   messageCounter(caller: Caller, path: string): (bytes: number) => Promise<void> {
     if (caller.trust !== 'certificates') return async () => {};

@@ -32,7 +32,7 @@ export type Service<Of extends DescService> = ServiceImplementation<
   CallContext
 >;
 
-/** The identities in a caller's certificate: `elector/b+runner/b`. */
+/** Returns the identities in a caller's certificate as one text, `elector/b+runner/b`, or '' without a certificate. */
 export function namesOf({ identities }: Caller): string {
   return identities.map(writeIdentity).join('+');
 }
@@ -43,7 +43,10 @@ export function describeCaller(caller: Caller): string {
   return caller.trust === 'open' ? caller.address : `${namesOf(caller)} at ${caller.address}`;
 }
 
-/** Whether a caller may use a role and a name, by its certificate, or because there are no certificates. */
+/**
+ * Whether a caller may act in a role, and under `name` if one is given. With TLS its certificate decides. A caller on
+ * the socket file is `root` only, and on a listener without TLS everything is allowed.
+ */
 export function mayBe(caller: Caller, role: IdentityRole, name?: string): boolean {
   if (caller.trust === 'open') return true;
   if (caller.trust === 'socket') return role === 'root';
@@ -52,7 +55,7 @@ export function mayBe(caller: Caller, role: IdentityRole, name?: string): boolea
   );
 }
 
-/** Throws if a caller uses a name that its certificate does not contain. */
+/** Throws PERMISSION_DENIED unless the caller's certificate has this role and name. Without TLS any name passes. */
 export function requireName(caller: Caller, role: IdentityRole, name: string): void {
   if (mayBe(caller, role, name)) return;
   throw koiError(

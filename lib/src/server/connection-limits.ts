@@ -65,7 +65,7 @@ export class ConnectionLimits {
     return () => void clients.set(names, (clients.get(names) ?? 1) - 1);
   }
 
-  /** A caller at this address has shown a valid certificate. */
+  /** Exempts an address from the limit on strangers, as after a caller there has shown a valid certificate. */
   prove(from: string): void {
     this.#address(from).known = true;
   }

@@ -50,7 +50,10 @@ export interface HttpOptions {
 
 const METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
 
-/** Resolves when the port is open. */
+/**
+ * Starts a read-only HTTP server with rate limits, whose replies come from `answer`. Resolves, when the port is open,
+ * to a handle that stops it.
+ */
 export async function listenHttp({ address, clock, refusals, answer }: HttpOptions) {
   const limits = new ConnectionLimits(clock);
   const rates = new Map<string, TokenBucket>();
@@ -72,7 +75,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
     });
   }
 
-  /** False: there is no room to wait. */
+  /** Waits until the limits allow a request from this address. Returns false if there is no room to wait. */
   async function waitForTurn(from: string): Promise<boolean> {
     const now = clock.now();
     const rate = rates.get(from) ?? new TokenBucket(REQUESTS_PER_ADDRESS, now);

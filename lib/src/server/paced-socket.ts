@@ -3,7 +3,10 @@
 import { Duplex } from 'node:stream';
 import { CLIENT_BYTES_IN_ROW_MAX as PIECE } from '../rpc/limits.ts';
 
-/** Returns the stream to use instead of the socket. Each piece waits for `turn`, except those of a first short call. */
+/**
+ * Wraps a socket in a stream that delivers incoming bytes in small pieces, so that a client cannot hog the event loop.
+ * Each piece waits for `turn`, except those of a first short call.
+ */
 export function paceSocket(socket: Duplex, turn: () => Promise<unknown>): Duplex {
   let wake = () => {};
   let passed = 0;
@@ -27,7 +30,7 @@ export function paceSocket(socket: Duplex, turn: () => Promise<unknown>): Duplex
       passed += piece.length;
       if (passed > PIECE) await turn();
       if (socket.destroyed) return;
-      // HTTP/2 stops reading while its client does.
+      // HTTP/2 stops reading while its client does not read.
       await new Promise<void>((resolve) => {
         wake = resolve;
         if (paced.push(piece)) resolve();

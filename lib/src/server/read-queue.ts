@@ -15,7 +15,7 @@ export class ReadQueue {
   readonly #waiting = new Map<string, Set<() => void>>();
   #length = 0;
   #isRunning = false;
-  /** Since the last rest. */
+  /** The CPU time used since the last rest. */
   #worked: Duration = 0;
 
   /** Starts a read now or later. False: there is no room for it to wait. A caller's first read always has room. */

@@ -43,7 +43,10 @@ export interface Serving {
 /** For each open stream of a connection, the function that ends it with a reason. */
 export type OpenStreams = Set<(reason: KoiError) => void>;
 
-/** It also decodes the requests: grpc-js would do that before they are counted, and give no reason if it fails. */
+/**
+ * Returns a grpc-js interceptor that checks the caller's role, and limits its open streams and its rate of messages. It
+ * also decodes the requests: grpc-js would do that before they are counted, and give no reason if it fails.
+ */
 export function guardCalls(
   caller: Caller,
   streams: OpenStreams,
@@ -54,7 +57,9 @@ export function guardCalls(
     const countMessage = rates.messageCounter(caller, path);
     let leave = (): void => {};
 
-    /** Returns why the call is refused. */
+    /**
+     * Checks the caller's role and counts a stream. Returns why the call is refused, or undefined if it is admitted.
+     */
     function admit(): KoiError | undefined {
       try {
         requireRole(caller, path, rolesFor?.(path));
@@ -113,13 +118,18 @@ export function guardCalls(
   };
 }
 
+/** Converts a `KoiError` to a gRPC status, with its reason in the trailer. */
 export function statusOf(error: KoiError): StatusObject {
   const metadata = new Metadata();
   metadata.set(DETAILS_KEY, Buffer.from(encodeDetails(error)));
   return { code: Number(error.status), details: error.message, metadata };
 }
 
-/** nice-grpc logs all other errors, and does not send their text, since it may contain anything. */
+/**
+ * Returns a nice-grpc middleware that adds the caller to each call's context, and sends a thrown `KoiError` to the
+ * client with its reason. nice-grpc logs unexpected errors, and does not send their text, since it may contain
+ * anything.
+ */
 export function tellCallerAndReasons(
   caller: Caller,
   { refusals }: Serving,

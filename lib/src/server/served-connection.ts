@@ -33,7 +33,10 @@ export interface ServedConnection {
   endStreams(reason: KoiError): void;
 }
 
-/** A `KoiError` as the caller is the reason for refusing the connection. */
+/**
+ * Serves gRPC on one accepted connection, and returns a handle for shutting it down. If `caller` is a `KoiError`, the
+ * first calls are answered with that error, and the connection is closed.
+ */
 export function serveConnection(
   socket: Duplex,
   caller: Caller | KoiError,

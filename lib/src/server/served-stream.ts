@@ -8,7 +8,7 @@ import { Outbox } from '../rpc/outbox.ts';
 /** The stream of a caller that sends nothing for this time is ended. */
 export const CALLER_SILENCE_MAX: Duration = 30_000;
 
-/** A conversation without its transport. */
+/** The handlers of a bidirectional stream, independent of its transport. */
 export interface ConversationOptions<Request, Response> {
   readonly clock: Clock;
   readonly capacity?: number;
@@ -32,7 +32,10 @@ export interface ServedStream<Response> {
   refuse(error: Error): void;
 }
 
-/** Starts a conversation with the caller that has opened a stream. Returns what its transport needs. */
+/**
+ * Creates the server's side of a bidirectional stream, without a transport. The transport passes each message of the
+ * caller to `receive`, sends those in `outbox`, and calls `finish` at the end. A long silence also ends the stream.
+ */
 export function converse<Request, Response>(options: ConversationOptions<Request, Response>) {
   const { clock, capacity } = options;
   const outbox = new Outbox<Response>({
@@ -69,7 +72,7 @@ export function converse<Request, Response>(options: ConversationOptions<Request
     });
   }
 
-  /** Returns whether the conversation continues. */
+  /** Passes a message of the caller to its handler. Returns whether the conversation continues. */
   function receive(message: Request): boolean {
     if (over) return false;
     lastHeard = clock.now();
@@ -87,7 +90,7 @@ export function converse<Request, Response>(options: ConversationOptions<Request
   return { outbox, receive, finish };
 }
 
-/** Serves one stream. Returns the messages for the caller. */
+/** Serves one bidirectional gRPC stream: passes each request to the handlers, and returns the responses to send. */
 export function serveStream<Request, Response>(
   options: ConversationOptions<Request, Response> & {
     readonly requests: AsyncIterable<Request>;

@@ -3,7 +3,7 @@ import { setImmediate } from 'node:timers/promises';
 import { asError } from '../base/caught-error.ts';
 import type { Duration } from '../base/time.ts';
 
-/** So few watchers cost little, and get each step of a command. */
+/** Up to this many watchers cost little, so they get each step of a command without a pause. */
 const FEW = 3;
 
 /** The watchers that are woken in a row. Then heartbeats get their turn. */

@@ -12,7 +12,10 @@ export const SOCKET_PATH_BYTES_MAX = 107;
 const SOCKET_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
-/** Prepares a socket file at `path`. Fails if a living process serves it, or if the path is not a socket. */
+/**
+ * Prepares a Unix socket at `path`: listen on the returned `temporaryPath`, then `publish` renames it to `path`, and
+ * `release` removes it. Rejects if a living process serves the path, or if another kind of file is there.
+ */
 export async function claimSocket(path: string, mode = SOCKET_MODE) {
   const temporaryPath = `${path}.${process.pid}`;
   if (Buffer.byteLength(temporaryPath) > SOCKET_PATH_BYTES_MAX) {

@@ -1,4 +1,5 @@
-// What `koi-setup add-service-step` does on its own host. Each request can be repeated, and be of another release.
+// The requests that `koi-setup add-service-step` carries out on its own host. Each request can be repeated, and may
+// come from another release.
 import * as v from 'valibot';
 import { listOf, Names, Written } from './host-inventory.ts';
 
@@ -9,14 +10,14 @@ function request<const Kind extends string, Fields extends v.ObjectEntries>(
   return v.object({ kind: v.literal(kind), ...fields });
 }
 
-/** `path`: the service's directory, relative to the services directory. `text`: its koi-service.yaml. */
+/** A service to add. `path`: its directory, relative to the services directory. `text`: its koi-service.yaml. */
 const NewService = v.object({ path: v.string(), text: v.string() });
 
 export type NewService = v.InferOutput<typeof NewService>;
 
 /**
- * What the agent's dry run must say about a host's data. `unasked`: it has none. `shown`: anything. `accepted`: that it
- * can manage them. `kept`: also that it leaves them as they are.
+ * What the agent's dry run must report about a host's data. `unasked`: the host has none. `shown`: anything.
+ * `accepted`: that the agent can manage them. `kept`: also that it leaves them as they are.
  */
 const DataCheck = v.picklist(['unasked', 'shown', 'accepted', 'kept']);
 
@@ -24,7 +25,10 @@ export type DataCheck = v.InferOutput<typeof DataCheck>;
 
 const Peer = v.object({ name: v.string(), address: v.string() });
 
-/** Root makes a path of this name, and the database's user may have chosen it (A1). */
+/**
+ * A PostgreSQL cluster such as `17/main`. The form is checked, since root makes a path of this name, and the database's
+ * user may have chosen it (A1).
+ */
 const DebianCluster = v.pipe(v.string(), v.regex(/^\d+\/\w[\w.-]*$/));
 
 const InventoryQuestion = request('inventory', {

@@ -1,5 +1,5 @@
-// The copy of a database's configuration, as koi-setup and the agent tell it to each other. koi-setup runs as root, and
-// the agent as the database's user (A1).
+// The messages between koi-setup and the agent for copying a database's configuration. koi-setup runs as root, and the
+// agent as the database's user (A1).
 import * as v from 'valibot';
 
 const Sentences = v.array(v.string());
@@ -18,7 +18,7 @@ export const CopiedService = v.object({
 
 export type CopiedService = v.InferOutput<typeof CopiedService>;
 
-/** What the primary sends to another host. It has passwords. Null: the service has no such files. */
+/** The configuration that the primary sends to another host, with passwords. Null: the service has no such files. */
 export const Parcel = v.nullable(v.object({ service: CopiedService, source: v.unknown() }));
 
 export type Parcel = v.InferOutput<typeof Parcel>;
@@ -26,7 +26,7 @@ export type Parcel = v.InferOutput<typeof Parcel>;
 export const CopyRequest = v.object({
   step: v.picklist(['pack', 'compare', 'take', 'reload']),
   service: CopiedService,
-  /** That of `password-file`, with which the agent asks the running server. */
+  /** The content of `password-file`, with which the agent queries the running server. */
   password: v.optional(v.string(), ''),
   source: v.optional(v.unknown()),
   /** The host is not a standby yet. It keeps files that somebody has changed. */
@@ -45,14 +45,14 @@ const RootChange = v.object({
   before: v.optional(v.string()),
   after: v.optional(v.string()),
   mode: v.number(),
-  /** Only root can have chosen its path and its text, on both hosts. */
+  /** Whether only root can have chosen the file's path and text, on both hosts. */
   isRoots: v.boolean(),
   hasRootsGroup: v.boolean(),
 });
 
 export type RootChange = v.InferOutput<typeof RootChange>;
 
-/** It has no password. Each sentence is about the host that answers. */
+/** The result of comparing configurations. It contains no password. Each sentence is about the host that answers. */
 export const Findings = v.object({
   differences: v.optional(v.array(v.object({ path: v.string(), lines: Sentences })), []),
   digest: v.optional(v.string(), ''),
@@ -60,7 +60,7 @@ export const Findings = v.object({
   obstacles: v.optional(Sentences, []),
   /** What clients would miss after a takeover by this host. */
   lacking: v.optional(Sentences, []),
-  /** The primary's packages that would mend some of both. */
+  /** The primary's packages that would resolve some of `obstacles` and `lacking`. */
   packages: v.optional(v.array(v.pipe(v.string(), v.regex(/^\w[\w.+-]*$/))), []),
   notes: v.optional(Sentences, []),
 });

@@ -20,7 +20,11 @@ function textOf(path: string): Promise<string | undefined> {
   );
 }
 
-/** After a power cut the file has the old text or the new one. False, and nothing is replaced: it has a third one. */
+/**
+ * Changes a file's text from `before` to `after` atomically, or removes the file if `after` is undefined. Saves
+ * `before` next to it as `.NAME.koi-former`. After a power cut the file has the old text or the new one. Returns false,
+ * and leaves the file alone, if its text is no longer `before`.
+ */
 export async function replaceKeepingFormer(
   path: string,
   { before, after, mode, owner }: Replacement,

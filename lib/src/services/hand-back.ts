@@ -1,13 +1,13 @@
-// What `koi-setup hand-back` tells a host, what the host answers, and what it stores in between.
+// The requests of `koi-setup hand-back` to a host, the host's answers, and the notes that it stores in between.
 import * as v from 'valibot';
 
-/** The services that have left koi are below it, each with its note. koi-runner reads the stages, too. */
+/** The directory of the services that have left koi, each with its note. koi-runner reads the stages, too. */
 export const HANDED_BACK = '/etc/koi/handed-back';
 
 const Name = v.pipe(v.string(), v.regex(/^[^/.][^/]*$/));
 const Texts = v.record(v.string(), v.string());
 
-/** The same on all hosts of one service. */
+/** The plan for handing back one service. It is the same on all hosts of that service. */
 export const Handover = v.object({
   service: Name,
   /** The host on which the service stays active, its address, and the epoch in which it was last seen promoted. */

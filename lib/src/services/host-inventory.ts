@@ -1,8 +1,9 @@
-// What a host tells `add-service` about itself. It has no secrets. The host may have another release than the command,
-// so each new key is optional.
+// The facts that a host reports to `add-service` about itself. They contain no secrets. The host may have another
+// release than the command, so each new key is optional.
 import * as v from 'valibot';
 import { SETTING_TYPES } from '../settings/setting.ts';
 
+/** Returns the schema of a read-only array of such entries. */
 export function listOf<Entry extends v.GenericSchema>(entry: Entry) {
   return v.pipe(v.array(entry), v.readonly());
 }
@@ -65,7 +66,7 @@ export const Catalog = v.object({
 
 export type Catalog = v.InferOutput<typeof Catalog>;
 
-/** An empty `owner` is unknown. */
+/** A database that a user has created. An empty `owner` is unknown. */
 export const UserDatabase = v.object({ name: v.string(), owner: v.string() });
 
 export type UserDatabase = v.InferOutput<typeof UserDatabase>;
@@ -87,7 +88,7 @@ const FoundServer = v.object({
   databases: listOf(UserDatabase),
   /** The accounts that users have made, for people: "the role clerk". Absent: they are unknown. */
   accounts: v.optional(Names),
-  /** Why they are unknown. */
+  /** Why the accounts are unknown. */
   accountsError: v.optional(v.string()),
   hasOnlyAccounts: v.optional(v.boolean()),
   /** Sentences about each login that would stop working under koi. */
@@ -167,13 +168,13 @@ export const Inventory = v.object({
 
 export type Inventory = v.InferOutput<typeof Inventory>;
 
-/** The value of a setting that is no list. Empty: it is not set. */
+/** Returns a setting's value in a parsed koi-service.yaml, or '' if it is not set or is not a single text. */
 export function textIn(written: Written, name: string): string {
   const value = written[name];
   return typeof value === 'string' ? value : '';
 }
 
-/** The values of a setting that may be a list. */
+/** Returns a setting in a parsed koi-service.yaml as a list: one entry for a single value, none if it is not set. */
 export function listIn(written: Written, name: string): readonly string[] {
   return [written[name] ?? []].flat().map(String);
 }

@@ -26,7 +26,7 @@ export const InventoryRequest = v.object({
 
 export type InventoryRequest = v.InferOutput<typeof InventoryRequest>;
 
-/** It has no packages: the database's user must not choose what root installs. */
+/** The agent's answer. It names no packages: the database's user must not choose what root installs. */
 export const InventoryAnswer = v.object({
   found: v.optional(v.pick(AgentInventory, ['servers', 'versions', 'obstacle', 'pooler']), {}),
   logins: v.optional(Logins, []),
@@ -37,7 +37,10 @@ export const InventoryAnswer = v.object({
 
 export type InventoryAnswer = Partial<v.InferOutput<typeof InventoryAnswer>>;
 
-/** By this, hosts compare a password. Undefined: the text has none. */
+/**
+ * Returns the SHA-256 of a password without its trailing line ends, by which hosts compare passwords. Undefined if the
+ * text is missing or blank.
+ */
 export function digestOfPassword(text = ''): string | undefined {
   return text.trim() === '' ? undefined : hash('sha256', text.replace(/[\r\n]+$/, ''));
 }

@@ -20,7 +20,10 @@ export interface SettingsInForce {
   readonly isAgentWrong?: boolean;
   /** The fingerprint of the file when it was read. */
   readonly print: string;
-  /** The same with the files of its last agent. They are taken before the reading, so no change gets lost. */
+  /**
+   * The fingerprints of the file and of its last agent's files. They are taken before the files are read, so no change
+   * gets lost.
+   */
   readonly prints: string;
 }
 
@@ -73,6 +76,7 @@ export class KnownSettings {
   }
 }
 
+/** Appends the fingerprints of the other files on which the settings depend to that of the koi-service.yaml. */
 async function printsWith(print: string, settings: ServiceSettings): Promise<string> {
   const files = (await filesReadFor(settings)).map((file) => join(settings.agent, file));
   // PostgreSQL may be installed after its service.

@@ -1,8 +1,11 @@
-// A major upgrade of PostgreSQL, as koi-setup and the agent tell it to each other. koi-setup runs as root and the agent
+// The messages between koi-setup and the agent for a major upgrade of PostgreSQL. koi-setup runs as root and the agent
 // as postgres, so each side validates what it gets. docs/development/MAJOR-UPGRADE.md explains why the steps are safe.
 import * as v from 'valibot';
 
-/** The same letters as the agent allows. They need no quotes in the options that pg_upgrade passes to a shell. */
+/**
+ * An absolute path, of the characters that the agent allows. They need no quotes in the options that pg_upgrade passes
+ * to a shell.
+ */
 const Path = v.pipe(v.string(), v.regex(/^\/[\w/.+-]*$/));
 const Version = v.pipe(v.number(), v.integer());
 const Notes = v.array(v.string());
@@ -41,8 +44,8 @@ const VersionChange = v.object({
 export type VersionChange = v.InferOutput<typeof VersionChange>;
 
 /**
- * In their order. After `upgraded`, an upgrade takes either the next three or the last two. Only a host that has given
- * its old data back to koi during the conversion has the stage `released`.
+ * The stages of an upgrade, in order. After `upgraded`, an upgrade takes either the next three or the last two. Only a
+ * host that has given its old data back to koi during the conversion has the stage `released`.
  */
 export const STAGES = [
   'begun',
@@ -129,7 +132,7 @@ export type UpgradeRequest = v.InferOutput<typeof UpgradeRequest>;
 
 const Watch = v.object({
   cluster: v.pipe(v.string(), v.regex(/^[\w.-]+$/)),
-  /** That of the upgrade. */
+  /** The number of the upgrade. */
   number: v.number(),
   /** The database's group, and its epoch before the pause. */
   group: v.string(),
@@ -151,14 +154,17 @@ export const StepRequest = v.variant('step', [
 
 export type StepRequest = v.InferOutput<typeof StepRequest>;
 
-/** The command touches this file while it can reach the host. Its text is the token of the newest watcher. */
+/**
+ * Returns the path of a host's heartbeat file in a major upgrade of PostgreSQL. The command touches the file while it
+ * can reach the host. Its text is the token of the newest watcher.
+ */
 export function pulseFileOf({ cluster }: Watch, host: string): string {
   return `/run/koi-upgrade.${cluster}.${host}`;
 }
 
 /**
- * A step goes on when its command is killed. With these words before it, the next one waits for it. All commands of
- * koi-setup use this lock, since the watchers of earlier releases know no other.
+ * The prefix for a step's command line that makes the next step wait for it: a step continues when its command is
+ * killed. All commands of koi-setup use this lock, since the watchers of earlier releases know no other.
  */
 export const ONE_AT_A_TIME = ['flock', '--close', '/run/koi-upgrade.lock'];
 
@@ -187,7 +193,7 @@ export const UpgradeAnswer = v.object({
 
 export type UpgradeAnswer = v.InferOutput<typeof UpgradeAnswer>;
 
-/** What a host tells of itself before a command decides anything. */
+/** The facts that a host reports about itself before a command decides anything. */
 export const UpgradeFacts = v.object({
   /** The name of its service with the agent `postgresql`. */
   service: v.optional(v.string()),
@@ -198,9 +204,16 @@ export const UpgradeFacts = v.object({
 
 export type UpgradeFacts = v.InferOutput<typeof UpgradeFacts>;
 
-/** On every host. It stays after the end, since a host that was away has to learn how the upgrade has ended. */
+/**
+ * The file in which every host stores the upgrade. It stays after the end, since a host that was away has to learn how
+ * the upgrade has ended.
+ */
 export const UPGRADE_FILE = '/etc/koi/postgresql-upgrade.json';
 
+/**
+ * Returns an upgrade's number and stage as one text, such as "2 open", or '' without an upgrade. A host compares it
+ * with the text that a command expects, to detect a second command.
+ */
 export function standingOf(upgrade: Upgrade | undefined): string {
   return upgrade === undefined ? '' : `${upgrade.number} ${upgrade.stage}`;
 }

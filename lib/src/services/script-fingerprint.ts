@@ -6,7 +6,7 @@ import { stat } from 'node:fs/promises';
 /** The fingerprint of a missing file. */
 export const ABSENT = '-';
 
-/** The fingerprint of a file from its status; undefined: it does not exist. */
+/** Returns the fingerprint of a file from its status, or `ABSENT` if there is no status. */
 function fingerprintOf(
   found: Pick<Stats, 'mtimeMs' | 'size' | 'mode' | 'ino' | 'uid'> | undefined,
 ): string {
@@ -16,17 +16,22 @@ function fingerprintOf(
   return `${mtimeMs}/${size}/${mode}/${ino}${owner}`;
 }
 
-/** The current fingerprint of a path. */
+/**
+ * Returns a file's fingerprint, made of its modification time, size, mode, inode and owner, without reading the file.
+ * Returns `ABSENT` if the file is missing or inaccessible.
+ */
 export async function printOf(path: string): Promise<string> {
   return fingerprintOf(await stat(path).catch(() => undefined));
 }
 
-/** Fingerprints without the modes. */
+/** Removes the file modes from fingerprints separated by spaces, so that a chmod does not count as a change. */
 export function contentsOf(prints: string): string {
   return prints.replace(/\/\d+(\/\d+(?:\/u\d+)?)(?= |$)/g, '$1');
 }
 
-/** Whether a script still has its fingerprint. This is synchronous, since the script is run next. */
+/**
+ * Whether a script still has this fingerprint, ignoring its mode. This is synchronous, since the script is run next.
+ */
 export function isUnchanged(file: string, print: string): boolean {
   const found = statSync(file, { throwIfNoEntry: false });
   return contentsOf(fingerprintOf(found)) === contentsOf(print);

@@ -5,7 +5,10 @@ import type { FolderEntry } from './service-place.ts';
 const DATABASES = ['postgresql', 'mariadb', 'mysql', 'redis'];
 const WITHOUT_CLIENTS = ['virtual-ip', 'dns'];
 
-/** The ports of its databases. Empty if it has another service too, which may be the one that clients want there. */
+/**
+ * Returns the configured ports of the databases among a group's services. Empty if the group has any service besides
+ * databases, virtual-ip and dns, since that may be the one that clients want at the virtual address.
+ */
 export function serverPortsOf(entries: readonly Pick<FolderEntry, 'place'>[]): readonly string[] {
   const ports: string[] = [];
   for (const { place } of entries) {

@@ -1,5 +1,5 @@
-// The hand-back of one server, as koi-setup and the agent tell it to each other. koi-setup runs as root, and the agent
-// as the database's user (A1).
+// The messages between koi-setup and the agent for handing back one server. koi-setup runs as root, and the agent as
+// the database's user (A1).
 import * as v from 'valibot';
 import { CopiedService } from './configuration-copy.ts';
 import { Findings, Handover } from './hand-back.ts';
@@ -17,7 +17,7 @@ export const ReleaseRequest = v.object({
   role: LeavingRole,
   /** Where the agent remembers things until the boot, as in agents/command/basics. */
   record: v.string(),
-  /** That of `password-file`. Absent: root has not read it. */
+  /** The content of `password-file`. Absent: root has not read it. */
   password: v.optional(v.string()),
   findings: v.optional(Findings, { units: [], places: {}, settings: {} }),
 });
@@ -36,13 +36,13 @@ const FileForRoot = v.object({
 export type FileForRoot = v.InferOutput<typeof FileForRoot>;
 
 export const ReleaseAnswer = v.object({
-  /** Of `inspect`, as in `Findings`. Root chooses one of the units. */
+  /** The results of `inspect`, as in the findings of hand-back.ts. Root chooses one of the units. */
   units: v.optional(Findings.entries.units, []),
   places: v.optional(Findings.entries.places, {}),
   settings: v.optional(Findings.entries.settings, {}),
   /** A file that the command line of that unit has to name. */
   namedFile: v.optional(v.string()),
-  /** After `inspect`, root only checks that it would write them. */
+  /** The files that root has to write. After `inspect`, root only checks that it would write them. */
   forRoot: v.optional(v.array(FileForRoot), []),
   /** Sentences for people. */
   notes: v.optional(v.array(v.string()), []),

@@ -15,7 +15,7 @@ export interface ScriptSettings {
   readonly variables: Readonly<Record<string, string>>;
   /** The settings that a running service keeps until its restart: their variables, by their names. Absent: none. */
   readonly restart?: Readonly<Record<string, string>> | undefined;
-  /** Whether nothing runs on a standby, so that these need no restart there. */
+  /** Whether nothing runs on a standby, so that the settings in `restart` need no restart there. */
   readonly isIdleStandby?: boolean | undefined;
 }
 
@@ -56,7 +56,9 @@ export interface ServiceDefinition {
    * koi-service.yaml is wrong and the previous settings are in force. Absent: it may be promoted.
    */
   readonly noWayDown?: string | undefined;
-  /** Something in its directory that looks like a mistake, but keeps it from nothing. Absent: there is none. */
+  /**
+   * A warning about something in its directory that looks like a mistake, but blocks nothing. Absent: there is none.
+   */
   readonly remark?: string | undefined;
   /** Words `NAME=DIGEST` by which hosts compare their settings. Absent: it has no agent. */
   readonly digests?: string | undefined;

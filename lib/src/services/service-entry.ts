@@ -21,7 +21,7 @@ const OBJECTIONS_TOLD_MAX = 3;
 
 const PRIORITY_FORM = 'a priority has one or two digits and a hyphen, as in 90-web';
 
-/** Another host's promotion may have to wait for these scripts. */
+/** The scripts that take a service down. Another host's promotion may have to wait for them. */
 const WAY_DOWN: readonly Action[] = ['demote', 'stop'];
 
 interface AgentFiles {
@@ -48,7 +48,10 @@ export function parseName(entry: string): Pick<ServiceDefinition, 'name' | 'prio
   return { name, priority: Number(digits) };
 }
 
-/** Why a name is ignored; empty: it is not. Editors and package managers leave such files behind. */
+/**
+ * Returns why an entry of the services directory is ignored because of its name, or '' if it is not. Editors and
+ * package managers leave such files behind.
+ */
 export function objectionTo(entry: string): string {
   if (entry.includes('.')) return 'it has a dot in its name';
   if (entry.endsWith('~')) return 'its name ends in ~';
@@ -56,7 +59,10 @@ export function objectionTo(entry: string): string {
   return objectionToServiceName(entry);
 }
 
-/** Reads an entry; undefined: it is not a service. */
+/**
+ * Reads one entry of the services directory, a directory or an executable, as a service. Returns undefined for a
+ * group's directory and for an ignored entry; the reason for ignoring it is added to `reading.problems`.
+ */
 export async function readEntry(
   entry: string,
   reading: FolderReading,
@@ -91,7 +97,10 @@ export async function readEntry(
   return undefined;
 }
 
-/** Looks for scripts that could not be run. If others could change a service, its scripts are not run anyway. */
+/**
+ * Checks that a service's scripts can be run. Returns the entry, with a reason not to promote it if demote or stop
+ * cannot; other flaws are added to `problems`. A service with an objection is skipped: its scripts are not run anyway.
+ */
 export async function withScriptFlaws(
   entry: FolderEntry,
   { absent, interpreters, problems }: FolderReading,
@@ -163,7 +172,7 @@ async function readDirectory(
   };
 }
 
-/** Names a file that was probably meant as the koi-service.yaml, which the directory lacks. */
+/** Returns a warning about a file that was probably meant as the missing koi-service.yaml, or undefined. */
 function misnamedFile(path: string, names: ReadonlySet<string>): string | undefined {
   const isMeant = (name: string) =>
     /^koi.?serv[a-z]*(\.|$)|\.ya?ml$/i.test(name) && !/\.(sh|sw.)$/.test(name);

@@ -3,11 +3,12 @@ import { join } from 'node:path';
 import { ACTIONS, type Action, COMMON_ACTIONS } from '../base/service-action.ts';
 import type { ServiceDefinition, ServicePlace } from './service-description.ts';
 
+/** A service as read from the services directory, with the place of its scripts. */
 export interface FolderEntry extends ServiceDefinition {
   readonly place: ServicePlace;
 }
 
-/** The file for an action, whether it exists or not. */
+/** Returns the path of a service's script for an action, its own or its agent's, whether the file exists or not. */
 export function scriptFile(place: ServicePlace, action: Action): string {
   if (place.kind === 'executable') return place.file;
   const { directory, settings } = place;
@@ -20,7 +21,7 @@ export function actionsOf(place: ServicePlace): readonly Action[] {
   return place.kind === 'directory' && place.settings !== undefined ? ACTIONS : COMMON_ACTIONS;
 }
 
-/** The fingerprint of one script when the directory was read. */
+/** Returns the fingerprint that a service's script for this action had when the services directory was read. */
 export function printIn(
   { place, fingerprint: prints }: Pick<FolderEntry, 'place' | 'fingerprint'>,
   action: Action,

@@ -40,6 +40,10 @@ interface FolderReaderOptions {
   readonly found?: readonly FolderEntry[] | undefined;
 }
 
+/**
+ * Returns a reader of the services directory. Each `read` resolves to the checked services, or to the reason why the
+ * directory cannot be used, and logs only new problems. Concurrent calls share one read.
+ */
 export function createFolderReader(
   directory: string,
   log: { warn(text: string): void },
@@ -88,7 +92,10 @@ export function createFolderReader(
     return { kind: 'folder', services: services.map(withDescent) };
   }
 
-  /** For a service that others could change: whether its demote and stop scripts are still unchanged. */
+  /**
+   * Sets `descends` for a service with an objection: whether its scripts are unchanged since they were last safe. For
+   * any other service, remembers their fingerprints.
+   */
   function withDescent(entry: FolderEntry): FolderEntry {
     const contents = contentsOf(entry.fingerprint);
     if (entry.objection !== undefined) {
@@ -104,7 +111,10 @@ function newReading(directory: string, settings: KnownSettings, problems: string
   return { directory, settings, problems, absent: new Set(), ...shared };
 }
 
-/** Reads a service that is in no services directory. Its name ends at a dot, so 20-web.new is web. */
+/**
+ * Reads and checks a single service outside of any services directory, and adds warnings to `problems`. Undefined if
+ * the path is not a service. The name ends at a dot, so 20-web.new is web.
+ */
 export async function readLoneService(
   path: string,
   agents: AgentFolders,
@@ -115,13 +125,19 @@ export async function readLoneService(
   return entry && (await withScriptFlaws(entry, reading));
 }
 
-/** The services in the other directories of this host: each group has one. Maps their names to the directories. */
+/**
+ * Returns this host's services outside of `directory`, which is the services directory or that of one group. Maps each
+ * service's name to the directory that contains it.
+ */
 export async function servicesElsewhere(directory: string): Promise<ReadonlyMap<string, string>> {
   const isGroup = groupOfFolder(basename(directory)) !== undefined;
   return await servicesIn(isGroup ? dirname(directory) : directory, directory);
 }
 
-/** The same for a whole services directory with its groups, except those in one directory. */
+/**
+ * Returns the services in the services directory `whole` and in its groups, skipping the directory `except`. Maps each
+ * service's name to the directory that contains it.
+ */
 export async function servicesIn(
   whole: string,
   except?: string,
@@ -140,8 +156,8 @@ export async function servicesIn(
 }
 
 /**
- * A service in two groups would have two masters. koi cannot know which group is meant, so neither promotes the
- * service from now on. If it runs already, it continues.
+ * Forbids the promotion of a service that another group has too: it would have two masters. koi cannot know which group
+ * is meant, so neither promotes the service from now on. If it runs already, it continues.
  */
 function notInTwoGroups(entry: FolderEntry, elsewhere: ReadonlyMap<string, string>): FolderEntry {
   const other = elsewhere.get(entry.name);
@@ -150,7 +166,7 @@ function notInTwoGroups(entry: FolderEntry, elsewhere: ReadonlyMap<string, strin
   return { ...entry, noWayDown };
 }
 
-/** A host with too many services cannot be master. The first service above the limit gives the reason. */
+/** Forbids the promotion of the first service above the limit, so that a host with too many cannot be master. */
 function withinLimit(services: readonly FolderEntry[]): readonly FolderEntry[] {
   const most = Math.max(PROMOTABLE_LEAST, PROMOTABLE_PER_PROCESSOR * availableParallelism());
   const noWayDown =

@@ -19,7 +19,11 @@ const PARTS: ReadonlyMap<string, Part> = new Map([
 /** A user's script in the place of one of these may do anything, and expects a server that is down or runs. */
 const CHANGES_OF_ROLE: readonly Action[] = ['promote', 'demote', 'stop'];
 
-/** `own`: the names in the service's directory. */
+/**
+ * S1: returns how a service behaves when a primary is suspended after a lost lease. `frozen`: it can be suspended.
+ * `replaced`: it could, but a user's script replaces the agent's. `needless`, `demoted`: it may be demoted meanwhile.
+ * Undefined: unknown, as for a local agent. `own` has the file names in the service's directory.
+ */
 export function partInSuspension(
   { agent, isLocalAgent }: Pick<ScriptSettings, 'agent' | 'isLocalAgent'>,
   own: ReadonlySet<string>,

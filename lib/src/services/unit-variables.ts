@@ -17,6 +17,7 @@ export function propertiesIn(shown: string, name: string): readonly string[] {
   return lines.map((line) => line.slice(name.length + 1));
 }
 
+/** Splits a property of `systemctl show` into words, without their quotes and escapes. */
 function wordsIn(shown: string, name: string): readonly string[] {
   const list = propertiesIn(shown, name).join(' ');
   const unescaped = (_: string, code: string) =>
@@ -26,6 +27,7 @@ function wordsIn(shown: string, name: string): readonly string[] {
   );
 }
 
+/** Parses the text of an EnvironmentFile= into `NAME=VALUE` entries. */
 function assignmentsIn(file: string): readonly string[] {
   const unescaped = (_: string, next = '') => (next === '\n' ? '' : next);
   return [...file.matchAll(ASSIGNMENT)].map(({ groups }) => {
@@ -37,7 +39,10 @@ function assignmentsIn(file: string): readonly string[] {
   });
 }
 
-/** `shown`: the output of `systemctl show`, for systemd and then the unit. `files`: each EnvironmentFile=. */
+/**
+ * Returns the environment variables that a systemd unit gives its process. `shown` is the output of `systemctl show`,
+ * for systemd and then the unit. `files` has the text of each EnvironmentFile=.
+ */
 export function unitVariables(shown: string, files: readonly string[]): Variables {
   const all = new Map<string, string>();
   for (const assignment of [...wordsIn(shown, 'Environment'), ...files.flatMap(assignmentsIn)]) {

@@ -21,13 +21,13 @@ export interface Agent {
   readonly example: string;
 }
 
-/** Reads the agent in a directory. Rejects with a `ConfigError` that lists the problems of its file. */
+/** Reads the agent.yaml in an agent's directory. Rejects with a `ConfigError` that lists its problems. */
 export async function readAgent(folder: string): Promise<Agent> {
   const file = join(folder, AGENT_FILE);
   return parseAgent(await readConfigText(file, { lasting: true }), file);
 }
 
-/** Reads all agents without errors, under the names that services use. */
+/** Reads the agent.yaml of all shipped and local agents, and skips invalid ones. Names are those that services use. */
 export async function readAgents(folders: AgentFolders): Promise<readonly Agent[]> {
   const agents: Agent[] = [];
   for (const { name, folder } of await findAgents(folders)) {
@@ -56,7 +56,7 @@ const agentSchema = section({
   example: prose,
 });
 
-/** Reads the text of an agent's file. Throws a `ConfigError` that lists the problems. */
+/** Parses the text of an agent.yaml. Throws a `ConfigError` that lists the problems. */
 export function parseAgent(written: string, file: string): Agent {
   const source = new ConfigSource(written, file);
   const { settings, description = '', ...own } = checkedContent(source, agentSchema);
@@ -85,7 +85,7 @@ export function parseAgent(written: string, file: string): Agent {
   };
 }
 
-/** A value as JSON has it: the file has only texts. */
+/** Converts the value of a number or boolean setting to that type: the parsed file has only texts. */
 function asJson(value: unknown, { type }: Pick<Setting, 'type'>): unknown {
   const isLiteral = /^(true|false|-?\d+(\.\d+)?)$/.test(String(value));
   return isLiteral && (type === 'number' || type === 'boolean') ? JSON.parse(String(value)) : value;

@@ -24,12 +24,12 @@ export interface AgentPlace {
   readonly isLocal: boolean;
 }
 
-/** Relative to a program of the package, and to the sources and their bundles. */
+/** Where the shipped agents are: relative to a program of the package, and to the sources and their bundles. */
 const PLACES = ['../../share/koi/agents', '../../../agents'];
 
 const INSTALLED = '/usr/share/koi/agents';
 
-/** It leaves out what editors and package managers leave behind. */
+/** The valid names of local agents. The pattern excludes files that editors and package managers leave behind. */
 const LOCAL_NAME = /^[A-Za-z0-9][\w-]{0,63}$/;
 
 /** The directory of the agents that belong to this program. */
@@ -44,6 +44,7 @@ export function localAgentsOf(services: string): string {
   return join(dirname(isGroup ? dirname(services) : services), 'agents');
 }
 
+/** Returns the directories of the shipped agents and of the local agents, given the services directory. */
 export function agentFoldersOf(services: string): AgentFolders {
   return { shipped: shippedAgents(), local: localAgentsOf(services) };
 }
@@ -58,7 +59,7 @@ export function localAgentVariables(): Readonly<Record<string, string>> {
   };
 }
 
-/** The name of a service's agent; empty: it has none. */
+/** Returns the name of a service's agent as in koi-service.yaml, `postgresql` or `local/NAME`, or '' if it has none. */
 export function agentNameOf(settings: {
   readonly agent: string;
   readonly isLocalAgent?: boolean | undefined;
@@ -66,7 +67,7 @@ export function agentNameOf(settings: {
   return `${settings.isLocalAgent ? LOCAL_PREFIX : ''}${basename(settings.agent)}`;
 }
 
-/** The shipped agents, and then the local ones. */
+/** Lists the name and directory of each agent: first the shipped ones, then the local ones. */
 export async function findAgents({ shipped, local }: AgentFolders): Promise<readonly AgentPlace[]> {
   // Some of koi's directories only have scripts that several agents share.
   const ofKoi = (await namesIn(shipped))
@@ -75,7 +76,10 @@ export async function findAgents({ shipped, local }: AgentFolders): Promise<read
   return local === undefined ? ofKoi : [...ofKoi, ...(await findLocalAgents(local))];
 }
 
-/** A directory without agent.yaml counts too, so that its author gets an error. */
+/**
+ * Lists the local agents: the subdirectories of `local` with a valid name. A directory without agent.yaml counts too,
+ * so that its author gets an error.
+ */
 export async function findLocalAgents(local: string): Promise<readonly AgentPlace[]> {
   const found: AgentPlace[] = [];
   for (const name of await namesIn(local)) {
@@ -87,7 +91,7 @@ export async function findLocalAgents(local: string): Promise<readonly AgentPlac
   return found;
 }
 
-/** A directory that cannot be read has no agents. */
+/** Returns the sorted names in a directory, or none if it cannot be read. */
 async function namesIn(folder: string): Promise<readonly string[]> {
   return (await readdir(folder).catch((): string[] => [])).toSorted();
 }

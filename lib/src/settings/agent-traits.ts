@@ -34,7 +34,10 @@ export function isSecretFile(setting: string, names: AgentTraits['names']): bool
   return names[setting] === 'password' || setting.endsWith('-file');
 }
 
-/** Rejects with a `ConfigError` that lists the problems of the file. */
+/**
+ * Reads the traits.yaml in an agent's directory: which settings need a restart, name files, or are refused. Without the
+ * file, the traits are empty. Rejects with a `ConfigError` that lists its problems.
+ */
 export async function readTraits(
   folder: string,
   settings: readonly Setting[],

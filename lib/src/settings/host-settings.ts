@@ -23,7 +23,7 @@ export type HostNeed = (typeof NEEDS)[number];
 
 /** What a daemon knows beyond koi.yaml. */
 export interface ClusterHosts {
-  /** Also those without a vote. */
+  /** The names of all hosts, including those without a vote. */
   readonly names: readonly string[];
   /** Whether the service has had a master. */
   readonly hasRun: boolean;
@@ -31,7 +31,10 @@ export interface ClusterHosts {
 
 type ListedHosts = Pick<Config, 'name' | 'electors'>;
 
-/** The settings that name hosts. Rejects with a `ConfigError` that lists the problems of the file. */
+/**
+ * Reads an agent's hosts.yaml, and maps each setting that names hosts to when those hosts must exist. Empty without the
+ * file. Rejects with a `ConfigError` that lists its problems.
+ */
 export async function readHostSettings(
   folder: string,
   settings: readonly Setting[],
@@ -47,8 +50,9 @@ export async function readHostSettings(
 }
 
 /**
- * Checks the names of hosts in a koi-service.yaml. `ask` is called only for a name that koi.yaml lacks, and returns
- * undefined if no daemon knows the hosts.
+ * Returns errors and warnings for the settings in a koi-service.yaml that name unknown hosts. `ask` fetches the
+ * cluster's hosts from a daemon. It is called only for a name that koi.yaml lacks, and returns undefined if no daemon
+ * knows the hosts.
  */
 export async function checkHostNames(
   file: string,
@@ -78,7 +82,10 @@ export async function checkHostNames(
   return found;
 }
 
-/** An entry of a list may have several names: `read-replicas: d e`. */
+/**
+ * Returns the host names in a setting, each with the index of its entry. An entry of a list may have several names:
+ * `read-replicas: d e`.
+ */
 function namesIn(text: string, isList: boolean) {
   return text.split('\n').flatMap((entry, index) => {
     const names = isList ? entry.split(/\s+/) : [entry];
@@ -95,7 +102,10 @@ interface Finding {
   readonly text: string;
 }
 
-/** Undefined: the name is right, or no longer matters. `cluster`: undefined if only koi.yaml is known. */
+/**
+ * Returns an error or a warning if a setting names a host that the cluster does not have. Returns undefined if the host
+ * is known, or no longer matters. `cluster` is undefined if only koi.yaml is known.
+ */
 export function judgeHostName(
   name: string,
   need: HostNeed,

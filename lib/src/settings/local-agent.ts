@@ -9,7 +9,10 @@ import { ConfigError, type ConfigProblem, problemWith } from '../config/config-e
 import { objectionsToPath, type SeenPaths } from '../config/path-safety.ts';
 import { scriptFlaw } from '../config/script-check.ts';
 
-/** A missing script counts as successful. So an agent that has lost these would seem to take its service down. */
+/**
+ * The scripts that a local agent must have. A missing script counts as successful, so an agent that has lost these
+ * would seem to take its service down.
+ */
 const REQUIRED: readonly Action[] = ['demote', 'stop'];
 
 /** The script that takes a resident agent's service down without its program. */
@@ -56,7 +59,10 @@ async function flawsOf(files: readonly string[]): Promise<readonly ConfigProblem
   return problems;
 }
 
-/** Throws a `ConfigError` with the flaws of scripts and modes, which koi-runner finds once a service names it. */
+/**
+ * Throws a `ConfigError` if a local agent lacks a required script, has one that cannot be run, or has files that other
+ * users could change. koi-runner finds these flaws only once a service names the agent.
+ */
 export async function checkLocalAgent(folder: string): Promise<void> {
   const scripts = (await localActionsIn(folder)).map((action) => join(folder, action));
   const seen: SeenPaths = new Map();
@@ -69,7 +75,10 @@ export async function checkLocalAgent(folder: string): Promise<void> {
   if (problems.length > 0) throw new ConfigError(problems);
 }
 
-/** A hash of the names and contents of an agent's files. Hidden ones belong to editors and to version control. */
+/**
+ * Returns a SHA-256 of the names and contents of an agent's files. Hidden files and backups are skipped: they belong to
+ * editors and to version control.
+ */
 export async function hashOfAgent(folder: string): Promise<string> {
   const hash = createHash('sha256');
   for (const path of await pathsInAgent(folder)) {

@@ -16,7 +16,10 @@ const rangeSchema = v.pipe(
   v.check(({ from, to = from }) => from <= to, 'must not end before it starts: swap from and to'),
 );
 
-/** The ranges by the names of their settings. Rejects with a `ConfigError` that lists the problems of the file. */
+/**
+ * Reads an agent's ranges.yaml: the limits of its whole-number settings, by their names. Empty without the file.
+ * Rejects with a `ConfigError` that lists its problems.
+ */
 export async function readRanges(
   folder: string,
   settings: readonly Setting[],

@@ -34,10 +34,10 @@ export const SERVICE_FILE = 'koi-service.yaml';
 /** How many bytes all settings of a service can have: each script gets them, and koi-runner's record contains them. */
 const TEXTS_MAX = 8_192;
 
-/** More results in a row would make no sense. */
+/** The limit of `status.fall` and `status.rise`. More results in a row would make no sense. */
 const ANSWERS_MAX = 1_000;
 
-/** These restarts follow each other without a pause. */
+/** The limit of `failed.restarts`. These restarts follow each other without a pause. */
 const RESTARTS_MAX = 100;
 
 /** The shipped agents whose services replicate their data. */
@@ -54,12 +54,12 @@ export interface ServiceSettings {
   readonly variables: Readonly<Record<string, string>>;
   /** The settings that a running service keeps until its restart: their variables, by their names. */
   readonly restart?: Readonly<Record<string, string>>;
-  /** Whether nothing runs on a standby, so that these need no restart there. */
+  /** Whether nothing runs on a standby, so that the settings in `restart` need no restart there. */
   readonly isIdleStandby?: boolean;
   /** Words `NAME=DIGEST` by which hosts compare their settings. */
   readonly digests?: string;
   readonly status: StatusRule;
-  /** Absent: the file has neither key. */
+  /** The keys `failed.restarts` and `failed.failover`. Absent: the file has neither. */
   readonly onFailure?: FailurePolicy;
   /** The timeouts of scripts. For the other scripts, those of koi.yaml are used. */
   readonly timeouts: Readonly<Partial<Record<Action, Duration>>>;
@@ -95,7 +95,7 @@ const COMMON = {
 
 type Common = { readonly [Key in Action]: v.InferOutput<(typeof COMMON)[Key]> };
 
-/** Reads the file of a service. Rejects with a `ConfigError` that lists its problems, or those of its agent. */
+/** Reads and checks a koi-service.yaml. Rejects with a `ConfigError` that lists its problems, or those of its agent. */
 export async function readServiceFile(
   file: string,
   agents: AgentFolders,
@@ -103,7 +103,10 @@ export async function readServiceFile(
   return parseServiceFile(await readConfigText(file, { lasting: true }), file, agents);
 }
 
-/** The same for a text. */
+/**
+ * Parses the text of a koi-service.yaml, checks it against its agent's files, and returns the service's settings.
+ * Rejects with a `ConfigError` that lists its problems, or those of its agent.
+ */
 export async function parseServiceFile(
   written: string,
   file: string,
@@ -174,7 +177,7 @@ function checkPolicy(source: ConfigSource, agent: string, policy: FailurePolicy)
   if (problems.length > 0) throw new ConfigError(problems);
 }
 
-/** A setting with its default value counts as not set. */
+/** Throws if the file has settings that the agent's traits refuse. A setting with its default counts as not set. */
 function checkRefusals(
   source: ConfigSource,
   known: Agent['settings'],
@@ -197,6 +200,7 @@ function checkRefusals(
   if (problems.length > 0) throw new ConfigError(problems);
 }
 
+/** Returns the settings that need a restart, whether a standby is idle, and the digests that hosts compare. */
 function traitsOf(agent: Agent, traits: AgentTraits, variables: ServiceSettings['variables']) {
   const textOf = (name: string) => variables[variableOf({ name })] ?? '';
   const { restart, 'idle-standby': idle } = traits;
@@ -211,7 +215,10 @@ function traitsOf(agent: Agent, traits: AgentTraits, variables: ServiceSettings[
   };
 }
 
-/** So short that it reveals no password in a command line. The order of a list's entries does count. */
+/**
+ * Returns a digest of a setting's value, so short that it reveals no password in a command line. The order of a list's
+ * entries does count.
+ */
 function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 4);
 }

@@ -26,13 +26,14 @@ export const SETTING_TYPES = [
   'address',
 ] as const;
 
+/** A schema for a text that is not empty. */
 export const prose = v.pipe(
   v.string(wanted('text')),
   v.trim(),
   v.minLength(1, 'must not be empty'),
 );
 
-/** One line, even if the file breaks it into several. */
+/** A schema for a text that becomes one line, even if the file breaks it into several. */
 export const sentence = mapped(prose, (written) => written.replaceAll(/\s+/g, ' '));
 
 /** A setting as agent.yaml describes it. */
@@ -66,12 +67,12 @@ export interface Setting extends ValueRule {
   readonly unset: string;
 }
 
-/** The name of the environment variable for scripts. */
+/** Returns the environment variable in which scripts get a setting: `first-host` is `KOI_SET_FIRST_HOST`. */
 export function variableOf({ name }: Pick<Setting, 'name'>): string {
   return `KOI_SET_${name.toUpperCase().replaceAll('-', '_')}`;
 }
 
-/** The name of its property in the resident agent: `first-host` is `firstHost`. */
+/** Returns a setting's name in camelCase, as the resident agent uses it: `first-host` is `firstHost`. */
 export function propertyOf({ name }: Pick<Setting, 'name'>): string {
   return name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
 }
@@ -79,7 +80,10 @@ export function propertyOf({ name }: Pick<Setting, 'name'>): string {
 /** The value of a setting. A duration is in milliseconds. */
 export type SettingValue = string | number | boolean | readonly SettingValue[];
 
-/** The value in the variables of a service, with its type. Undefined: the setting has none. */
+/**
+ * Reads a setting from a service's environment variables, or takes its default, and converts it to its type. Undefined
+ * if the value is empty.
+ */
 export function valueOfSetting(
   setting: Setting,
   variables: Readonly<Record<string, string | undefined>>,
@@ -94,7 +98,10 @@ export function valueOfSetting(
   return setting.many ? text.split('\n').map(valueIn) : valueIn(text);
 }
 
-/** A schema that turns a value into its text. Relative paths start at `folder`. */
+/**
+ * Returns a schema that checks a setting's value in koi-service.yaml, and turns it into the text of its environment
+ * variable, with one line for each entry of a list. Relative paths start at `folder`.
+ */
 export function valueSchema(rule: ValueRule, folder: string) {
   const one = schemaOf(rule, folder);
   const line = v.pipe(
@@ -142,7 +149,10 @@ function schemaOf(rule: ValueRule, folder: string): v.GenericSchema<unknown, str
   }
 }
 
-/** A refusal does not quote the text. It may have a password, and everybody can read the reason. */
+/**
+ * Checks a setting of type `text`. A refusal does not quote the text: it may have a password, and everybody can read
+ * the reason.
+ */
 function readText(input: unknown, like: string): Reading<string> {
   if (input === null || input === undefined) return wanted(`text${like}`)({ input });
   if (typeof input !== 'string')
@@ -181,13 +191,14 @@ function readChoice(input: unknown, choices: readonly string[]): Reading<string>
   return isChoice ? { value: input } : notAChoice(input, choices);
 }
 
+/** Returns the error message for a value that is none of the choices, with a suggestion if it resembles one. */
 export function notAChoice(input: unknown, choices: readonly string[]): string {
   const near = typeof input === 'string' ? nearest(input, choices) : undefined;
   const meant = near === undefined ? '' : `: did you mean ${near}?`;
   return `must be one of ${choices.join(', ')}, not ${shown(input)}${meant}`;
 }
 
-/** An address in the form that `ip` prints. */
+/** Returns an IP address in the form that `ip` prints, or undefined if it is invalid. */
 function ipAddress(text: string, hasPrefix: boolean): string | undefined {
   const [, host = '', length] = /^([^/]+)(?:\/(\d{1,3}))?$/.exec(text.trim()) ?? [];
   const version = isIP(host);

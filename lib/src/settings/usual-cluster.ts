@@ -7,20 +7,26 @@ import { ConfigError, problemWith } from '../config/config-error.ts';
 
 const OLDEST_VERSION = 15;
 
-/** It changes when a host gets a further version. */
+/** Debian's directory of PostgreSQL configurations. It changes when a host gets a further version. */
 export const CONFIGURATIONS = '/etc/postgresql';
 const PROGRAMS = '/usr/lib/postgresql';
 const DATA = '/var/lib/postgresql';
 
-/** With one of these, the file decides: its server may have none of Debian's places. */
+/** With one of these settings, the service's file chooses the server, which may have none of Debian's paths. */
 const OWN_PLACES = ['cluster', 'programs', 'data', 'configuration'];
 
-/** Whether the host decides on the cluster of a service with these settings. */
+/**
+ * Whether a PostgreSQL service sets none of `cluster`, `programs`, `data` and `configuration`, so that koi chooses
+ * among the PostgreSQL clusters on the host.
+ */
 export function leavesClusterOpen(written: Readonly<Record<string, unknown>>): boolean {
   return OWN_PLACES.every((name) => written[name] === undefined);
 }
 
-/** The oldest one, because a newer version must never lead a service to other data. `keys`: as in `17/main`. */
+/**
+ * Returns the PostgreSQL cluster `main` of the oldest supported version among `keys`, such as `17/main`, or undefined
+ * if there is none. It is the oldest, because a newer version must never lead a service to other data.
+ */
 export function oldestMain(keys: readonly string[]): string | undefined {
   return mainsByAge(keys)[0];
 }
@@ -36,9 +42,10 @@ function versionOf(key: string): number {
 }
 
 /**
- * The oldest cluster `main` of which this host has the configuration, the data or koi's mark. Without any, it is that
- * of the oldest server that is installed. Throws if koi has marked only a newer one: somebody may have created the
- * older one since, or the newer one may belong to another service.
+ * Returns the PostgreSQL cluster, such as `17/main`, for a service that names none: the oldest `main` of which this
+ * host has the configuration, the data or koi's mark. Without any, it is that of the oldest installed server. Throws if
+ * koi has marked only a newer one: somebody may have created the older one since, or the newer one may belong to
+ * another service.
  */
 export async function usualCluster(root = '/'): Promise<string> {
   const oldest = `${OLDEST_VERSION}/main`;
@@ -69,7 +76,9 @@ function markOf(key: string): string {
   return `${DATA}/${key}.koi`;
 }
 
-/** What cannot be seen may be there. */
+/**
+ * Returns an error handler that yields `value` for a missing path. Other errors throw: an unreadable path may exist.
+ */
 function ifAbsent<Value>(path: string, value: Value): (error: unknown) => Value {
   return (error) => {
     if (hasCode(error, 'ENOENT') || hasCode(error, 'ENOTDIR')) return value;

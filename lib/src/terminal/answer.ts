@@ -9,11 +9,12 @@ export function printAnswer(session: CommandRun, json: unknown, page: Page, inde
   else session.terminal.out(`${escapeInJson(JSON.stringify(json, null, indent))}\n`);
 }
 
+/** Lays out a page of lines and tables, and prints it on standard output. */
 export function printPage({ terminal }: CommandRun, page: Page): void {
   terminal.out(writePage(page, terminal.colour));
 }
 
-/** Whether pages show all their columns. */
+/** Whether the command has `-o wide`, with which pages show all their columns. */
 export function isWide({ options }: CommandRun): boolean {
   return options.output === 'wide';
 }

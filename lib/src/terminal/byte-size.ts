@@ -2,7 +2,7 @@
 
 const UNITS = ['KiB', 'MiB', 'GiB', 'TiB'];
 
-/** As in "512 B" and "1.5 GiB". */
+/** Formats a size for people: "512 B", "1.5 GiB". */
 export function writeBytes(bytes: bigint | number): string {
   const index = UNITS.findLastIndex((_, power) => bytes >= 1_024 ** (power + 1));
   if (index < 0) return `${bytes} B`;

@@ -19,8 +19,8 @@ interface Candidate {
 const FILES = '/';
 
 /**
- * Prints the candidates for the last word, one per line, each with a tab and a summary. The shell's script picks those
- * that match the typed letters. `names`: looks up the names of runners, nodes and so on.
+ * Prints the shell completions for the last typed word, one per line, each with a tab and a summary. The shell's script
+ * picks those that match the typed letters. `names` looks up the names of runners, nodes and so on.
  */
 export async function printCandidates(
   program: KoiCommand,

@@ -35,22 +35,22 @@ export class Failure extends Error {
   }
 }
 
-/** A failure caused by the request or by the answer: exit code 1. */
+/** Returns a `Failure` to throw when a command is refused or fails: exit code 1. */
 export function refused(message: string, ...hints: readonly string[]): Failure {
   return new Failure(EXIT.REFUSED, message, ...hints);
 }
 
-/** A failure caused by the command line: exit code 2. */
+/** Returns a `Failure` to throw when the command line is wrong: exit code 2. */
 export function misused(message: string, ...hints: readonly string[]): Failure {
   return new Failure(EXIT.USAGE, message, ...hints);
 }
 
-/** A failure because no elector answers or nobody leads: exit code 3. */
+/** Returns a `Failure` to throw when no elector answers or nobody leads: exit code 3. */
 export function unreachable(message: string, ...hints: readonly string[]): Failure {
   return new Failure(EXIT.UNREACHABLE, message, ...hints);
 }
 
-/** The failure as printed: lower-case first letter, no full stop, hints below. */
+/** Formats a failure for stderr: `PROGRAM: error: …` lines, then the hints, each in lower case without a full stop. */
 export function describeFailure(failure: Failure, program = 'koi-admin'): string {
   // An invalid configuration has one line per problem.
   const lines = failure.message.split('\n').map((text) => `${program}: error: ${asClause(text)}`);
@@ -58,7 +58,10 @@ export function describeFailure(failure: Failure, program = 'koi-admin'): string
   return `${lines.join('\n')}\n`;
 }
 
-/** Turns a daemon's sentence into the second half of a line. Acronyms keep their capitals. */
+/**
+ * Turns a sentence into the second half of a line: lowers its first letter, drops the full stop, and escapes control
+ * characters. Acronyms keep their capitals.
+ */
 export function asClause(sentence: string): string {
   const text = escapeControlCharacters(sentence).replace(/\.$/, '');
   return /^[A-Z][a-z ]/.test(text) ? text.charAt(0).toLowerCase() + text.slice(1) : text;

@@ -14,7 +14,7 @@ export function configFile({ options, terminal }: CommandRun): string {
   return options.config ?? (KOI_CONFIG || CONFIG_FILE);
 }
 
-/** Reads the configuration, with the same checks as the daemons. */
+/** Reads and validates the command's koi.yaml. Rejects with a `Failure` if it is missing or invalid. */
 export async function readConfig(session: CommandRun): Promise<Config> {
   const file = configFile(session);
   // Loaded on demand: the YAML parser takes as long to load as the rest of the command.
@@ -22,7 +22,7 @@ export async function readConfig(session: CommandRun): Promise<Config> {
   return await loadConfig(file).catch((error) => Promise.reject(configFailure(file, error)));
 }
 
-/** The failure for an invalid configuration, with its first error. Other errors are returned as they are. */
+/** Converts a `ConfigError` to a command's `Failure`, with its first problem and a hint. Returns other errors as is. */
 export function configFailure(file: string, error: unknown): unknown {
   if (!(error instanceof ConfigError)) return error;
   const [first = ''] = error.message.split('\n');

@@ -10,7 +10,7 @@ interface Question {
   readonly risks: readonly string[];
 }
 
-/** Throws unless the word is typed. */
+/** Shows the risks, and asks the user to type a word to confirm. Throws at any other answer, or without a terminal. */
 export async function confirmByTyping(
   { terminal }: CommandRun,
   { word, needs, risks }: Question,

@@ -5,12 +5,15 @@ import { refused } from './command-failure.ts';
 /** A failure, for a program to read. */
 export const Refusal = v.object({ error: v.string(), hints: v.array(v.string()) });
 
-/** The schema of a text that has such a value as JSON. */
+/** Returns a schema that parses a JSON text, and validates the result with `schema`. */
 export function jsonOf<Schema extends v.GenericSchema>(schema: Schema) {
   return v.pipe(v.string(), v.parseJson(), schema);
 }
 
-/** `what` begins the error, which names the first wrong field. It quotes no value: there may be passwords. */
+/**
+ * Parses a JSON text and validates it with a schema. Otherwise throws a `failure` whose message starts with `what` and
+ * names the first wrong field. It quotes no value: there may be passwords.
+ */
 export function parseMessage<Schema extends v.GenericSchema>(
   schema: Schema,
   text: string,

@@ -14,7 +14,10 @@ export const GENERAL_OPTIONS: readonly Option[] = [
 
 export type Load = () => Promise<{ readonly run: Run<never> }>;
 
-/** Values are named after what they take, like `<runner>` or `<file>`: shells complete them by that name. */
+/**
+ * A commander command whose code is loaded on demand. Its arguments and options' values are named after what they take,
+ * like `<runner>` or `<file>`: shells complete them by that name.
+ */
 export class KoiCommand extends Command {
   declare readonly commands: readonly KoiCommand[];
   /** Imports the command's code. Undefined: the command is a group of others, like `pki`. */
@@ -54,7 +57,7 @@ export class KoiCommand extends Command {
     return this;
   }
 
-  /** Ends the description of a command. */
+  /** Sets the function that loads the command's code, and adds the general options. It ends a command's description. */
   runs(load: Load): void {
     this.addOptions(GENERAL_OPTIONS).load = load;
   }

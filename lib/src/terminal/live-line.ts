@@ -5,6 +5,7 @@ import type { CommandRun } from './terminal.ts';
 
 export type LiveLine = ReturnType<typeof liveLine>;
 
+/** Creates a progress display on standard error: one line that is redrawn on a terminal, otherwise a line per step. */
 export function liveLine(session: CommandRun) {
   const { terminal, options } = session;
   let shown = '';

@@ -33,37 +33,45 @@ interface Table {
 
 export type Line = readonly Span[];
 
-/** A single text is a line of its own. Entries that are false or undefined are left out. */
+/**
+ * A command's text output: lines and tables. A single text is a line of its own. Entries that are false or undefined
+ * are left out.
+ */
 export type Page = readonly (Text | Line | Table | false | undefined)[];
 
+/** Creates a piece of output text with a tone, which decides its colour. */
 export function span(text: string, tone: Tone = 'plain'): Span {
   return { text, tone };
 }
 
+/** Joins strings and spans to one line of a page. */
 export function line(...texts: readonly Text[]): Line {
   return texts.map((text) => (typeof text === 'string' ? span(text) : text));
 }
 
+/** Creates a table for a page. Its columns are aligned when the page is laid out. */
 export function table(rows: readonly Row[]): Table {
   return { rows, branches: false };
 }
 
-/** A table whose rows have the branches of a tree before them. */
+/** Creates a table for a page whose rows are drawn with the branches of a tree before them. */
 export function tree(rows: readonly Row[]): Table {
   return { rows, branches: true };
 }
 
-/** A tree below a heading; nothing if there are no rows. */
+/** Returns a page with a heading and the rows as a tree below it, or an empty page if there are no rows. */
 export function section(heading: string, rows: readonly Row[]): Page {
   return rows.length === 0 ? [] : [span(heading, 'heading'), tree(rows)];
 }
 
+/** Lays out a page and returns it as text, with ANSI colours if `colour` is set. Prints nothing. */
 export function writePage(page: Page, colour: boolean): string {
   return layOut(page)
     .map((spans) => `${writeLine(spans, colour)}\n`)
     .join('');
 }
 
+/** Returns a line as text without a newline, with ANSI colours if `colour` is set. Prints nothing. */
 export function writeLine(spans: Line, colour: boolean): string {
   const parts = spans.map(({ tone, text }) =>
     !colour || tone === 'plain' || text === ''

@@ -76,7 +76,10 @@ complete -c koi-admin -f -a '(__koi_admin_candidates)'
 
 const SCRIPTS: Readonly<Record<string, string>> = { bash: BASH, zsh: ZSH, fish: FISH };
 
-/** The script of a shell. They are written for koi-admin, and the same for koi-setup. */
+/**
+ * Returns a program's completion script for bash, zsh or fish, or '' for another shell. The scripts are written for
+ * koi-admin, whose name is replaced by `program`.
+ */
 export function completionScript(shell: string, program: string): string {
   return (SCRIPTS[shell] ?? '')
     .replaceAll('koi-admin', program)

@@ -17,6 +17,7 @@ export interface GeneralOptions {
   readonly output: 'text' | 'wide' | 'json';
 }
 
+/** The context of one run of a command. */
 export interface CommandRun {
   readonly terminal: Terminal;
   readonly options: GeneralOptions;
@@ -65,7 +66,10 @@ export interface Terminal {
   wall(): WallTime;
 }
 
-/** The terminal of this process. Any value of NO_COLOR that is not empty turns colours off (https://no-color.org). */
+/**
+ * Returns the `Terminal` for this process's standard streams, and makes write errors end the process. Any value of
+ * NO_COLOR that is not empty turns colours off (https://no-color.org).
+ */
 export function processTerminal(program: string): Terminal {
   const { stdout, stderr, env } = process;
   const { NO_COLOR = '', TERM = '' } = env;
@@ -90,14 +94,20 @@ export function processTerminal(program: string): Terminal {
   };
 }
 
-/** From now on this process continues without its terminal, as after a lost ssh connection. Its output is lost then. */
+/**
+ * Ignores SIGHUP and write errors from now on, so that this process survives the loss of its terminal, as after a
+ * broken ssh connection. Its output is lost then.
+ */
 export function outlastTerminal(): void {
   process.on('SIGHUP', () => {});
   for (const stream of [process.stdout, process.stderr])
     stream.removeAllListeners('error').on('error', () => {});
 }
 
-/** A closed pipe, as in `koi-admin events | head`, is not an error. Any other write error is reported. */
+/**
+ * Ends the process after a write error, and reports it. A closed pipe, as in `koi-admin events | head`, ends it
+ * silently.
+ */
 function reportWriteError(error: NodeJS.ErrnoException, program: string): void {
   if (error.code === 'EPIPE') process.exit();
   try {
@@ -127,7 +137,7 @@ function processScreen(): Screen {
   };
 }
 
-/** The last line of the question is the prompt. Ctrl-C is an empty answer. */
+/** Asks on the terminal, and returns the answer. The question's last line is the prompt. Ctrl-C is an empty answer. */
 async function askPerson(question: string, usual = ''): Promise<string> {
   const { default: input } = await import('@inquirer/input');
   const lines = question.split('\n');

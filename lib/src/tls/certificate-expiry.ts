@@ -9,7 +9,7 @@ export const NOTICE: Duration = 30 * DAY;
 
 type Dated = Pick<X509Certificate, 'subject' | 'validToDate' | 'validFromDate' | 'ca'>;
 
-/** The warning about a certificate's dates now; undefined: there is none. */
+/** Returns a warning if a certificate is not valid yet, has expired, or expires within 30 days. Otherwise undefined. */
 export function describeExpiry(certificate: Dated, now: WallTime): string | undefined {
   const from = certificate.validFromDate.getTime();
   const to = certificate.validToDate.getTime();
@@ -28,7 +28,7 @@ export function describeExpiry(certificate: Dated, now: WallTime): string | unde
   return `${what} expires in ${describeDays(to - now)}, on ${describeMoment(to)}: renew it (${fix})`;
 }
 
-/** "12 days", "5 hours". */
+/** Formats a remaining time in whole days, or in hours or minutes if it is short: "12 days", "5 hours". */
 export function describeDays(left: Duration): string {
   const days = Math.floor(left / DAY);
   if (days >= 2) return `${days} days`;
@@ -36,7 +36,7 @@ export function describeDays(left: Duration): string {
   return hours >= 2 ? `${hours} hours` : `${Math.max(1, Math.floor(left / 60_000))} minutes`;
 }
 
-/** "2026-12-19T18:00:00Z" */
+/** Formats a time as ISO 8601 in UTC: "2026-12-19T18:00:00Z". */
 export function describeMoment(at: WallTime | Date): string {
   return new Date(at).toISOString().replace('.000', '');
 }

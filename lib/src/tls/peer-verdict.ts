@@ -22,7 +22,8 @@ export interface Expected {
 }
 
 /**
- * The peer, or a sentence with the reason for refusing it. Without `expected`, any member of the cluster is accepted.
+ * Checks the certificate of a TLS connection's other side. Returns the proven peer, or a sentence with the reason for
+ * refusing it. Without `expected`, any member of the cluster is accepted.
  */
 export function judgePeer(
   socket: TLSSocket,
@@ -56,6 +57,7 @@ export function judgePeer(
   return { identities, certificate, expires: certificate.validToDate.getTime() };
 }
 
+/** Explains an OpenSSL verification code for people, with the remedy. */
 function describeCode(code: string, certificate: X509Certificate): string {
   const issuer = quoted(commonName(certificate.issuer));
   const { validToDate, validFromDate } = certificate;
@@ -86,7 +88,7 @@ const KNOWN_CHAIN_CODES: ReadonlySet<string> = new Set([
   'CERT_SIGNATURE_FAILURE',
 ]);
 
-/** The meaning of a failed handshake for the side that connected. */
+/** Explains a failed TLS handshake for people, on the client's side. */
 export function describeDialError(error: Error): string {
   const code = 'code' in error ? String(error.code) : '';
   if (PLAINTEXT_CODES.has(code)) {
@@ -101,7 +103,7 @@ export function describeDialError(error: Error): string {
   return error.message;
 }
 
-/** The meaning of a failed handshake for the side that was called, as a clause. */
+/** Explains a failed TLS handshake for people, on the server's side, as a clause about the caller. */
 export function describeCallerError(error: Error): string {
   const code = 'code' in error ? String(error.code) : '';
   if (code === 'ERR_SSL_UNSUPPORTED_PROTOCOL' || code === 'ERR_SSL_WRONG_VERSION_NUMBER') {

@@ -11,7 +11,10 @@ export interface DialTls {
   readonly expected: Expected;
 }
 
-/** Resolves when both sides have proven their identity. Otherwise rejects with a sentence, and destroys the socket. */
+/**
+ * Starts TLS as a client on a connected socket, and resolves to the TLS socket if the server is the expected peer.
+ * Otherwise rejects with a sentence, and destroys the socket.
+ */
 export function secure(socket: Socket, dial: DialTls): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const secured = connect({

@@ -14,7 +14,7 @@ export const TLS_VERSION = 'TLSv1.3';
 /** The only accepted protocol inside TLS: HTTP/2. */
 export const ALPN_PROTOCOLS = ['h2'];
 
-/** The files contain no identity of this cluster. The message names the file and the remedy. */
+/** The certificate files are unreadable or wrong. The message names the file and the remedy. */
 export class TlsFileError extends Error {
   override name = 'TlsFileError';
 }
@@ -32,7 +32,10 @@ export interface TlsMaterial {
   readonly validTo: WallTime;
 }
 
-/** Reads the files. Throws a `TlsFileError` if they are wrong, or if the certificate lacks the `wanted` identity. */
+/**
+ * Reads a certificate, its key and the trusted CAs, and checks that they belong together and to this cluster. Throws a
+ * `TlsFileError` if not, or if the certificate lacks the `wanted` identity.
+ */
 export function readTlsMaterial(files: TlsFiles, cluster: string, wanted?: Identity): TlsMaterial {
   const [ca, cert, key] = [read(files.ca), read(files.certificate), read(files.key)];
   const authorities = certificatesIn(ca, files.ca);
@@ -77,7 +80,10 @@ export function signedByAny(leaf: X509Certificate, authorities: readonly X509Cer
   return authorities.some((ca) => leaf.checkIssued(ca) && leaf.verify(ca.publicKey));
 }
 
-/** Files that pass the checks above may still be wrong for TLS: the key is too short, or a chain is incomplete. */
+/**
+ * Creates the TLS context. Files that pass the checks above may still fail here: the key is too short, or a chain is
+ * incomplete.
+ */
 function contextOf(options: SecureContextOptions, files: TlsFiles): SecureContext {
   try {
     return createSecureContext(options);

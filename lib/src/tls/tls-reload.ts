@@ -54,6 +54,7 @@ export class TlsReload {
     return this.#options.cluster;
   }
 
+  /** Returns the TLS options for connections to this peer. They always use the current certificates. */
   dial(expected: Expected): DialTls {
     return { cluster: this.cluster, expected, material: () => this.#current };
   }
@@ -132,6 +133,7 @@ export class TlsReload {
     });
   }
 
+  /** Logs warnings about the certificates' dates, now and once a day. */
   #warn(): void {
     const { clock, log } = this.#options;
     const { leaf, authorities } = this.#current;
