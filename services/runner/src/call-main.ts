@@ -13,6 +13,9 @@ function say(text: string): void {
   writeSync(2, `${text}\n`);
 }
 
+/**
+ * Runs a program with the rights of this process, and sends its output to stderr. Resolves to whether it exited with 0.
+ */
 function runAsRoot(file: string, parameters: readonly string[]): Promise<boolean> {
   return new Promise((resolve) => {
     spawn(file, parameters, { stdio: ['ignore', 2, 2] })

@@ -25,6 +25,7 @@ import { openServiceGroup, type ServiceGroup } from './io/service-group.ts';
 import { manageServiceGroups } from './io/service-groups.ts';
 import { STAND_IN_MAX, startStandIn, takeStandInMark } from './io/stand-in.ts';
 
+/** Starts the daemon, and returns the function that begins its shutdown. */
 async function start(context: DaemonContext): Promise<() => void> {
   const { config, log, tls, reload, notifier, wait, exit, onFault } = context;
   const { heartbeat, masterLease } = config.timing;
@@ -111,7 +112,10 @@ async function start(context: DaemonContext): Promise<() => void> {
   }
   void finish().catch(onFault);
 
-  /** Loaded only here, because most hosts have an elector for it. The services do not wait for it. */
+  /**
+   * Opens the HTTP listener for metrics. Its module is loaded only here, because on most hosts the elector serves the
+   * metrics. The services do not wait for the listener.
+   */
   async function openMetrics(address: string): Promise<MetricsListener> {
     const { listenForMetrics } = await import('./io/metrics-listener.ts');
     const onProblem = (problem: string | undefined) => {
@@ -120,7 +124,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     return listenForMetrics({ ...shared, address, refusals, groups: all, onProblem });
   }
 
-  /** The process ends when the services in no group and all groups have ended. */
+  /** Waits until all groups and the ungrouped services have ended, then closes the listeners and exits. */
   async function finish(): Promise<void> {
     const { detached } = await main.ended;
     await groups.ended();

@@ -3,15 +3,15 @@
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 
 /**
- * When clients are woken, from the promotion on. A kernel answers once in half a second, and a router or a hoster may
- * need many seconds to send that answer to this host.
+ * The delays after a promotion at which clients are woken. A client's kernel answers only once in half a second, and a
+ * router or a hosting provider may need many seconds to route that answer to this host.
  */
 export const WAKES_AFTER: readonly Duration[] = [0, 600, 1_500, 4_000, 10_000, 30_000];
 
 /** How often the master looks for new connections. */
 export const LISTS_EVERY: Duration = 500;
 
-/** What a report says. */
+/** The lease and the virtual addresses that this host holds, according to its latest report. */
 export interface Holding {
   /** The epoch of the running lease; 0: there is none. */
   readonly epoch: number;
@@ -19,6 +19,7 @@ export interface Holding {
   readonly addresses: readonly string[];
 }
 
+/** `wake`: wake the previous master's clients. `list`: send this master's connections to the electors. */
 export type ClientEffect = 'wake' | 'list';
 
 export class ClientWatch {
@@ -27,7 +28,10 @@ export class ClientWatch {
   #wakesAt: readonly Instant[] = [];
   #listsAt: Instant = LONG_AGO;
 
-  /** A master reports at each heartbeat, so this needs no timer. */
+  /**
+   * Returns the actions that are due now. It is called for each report, and a master reports at each heartbeat, so it
+   * needs no timer.
+   */
   step(holding: Holding, now: Instant): readonly ClientEffect[] {
     const { epoch, addresses } = holding;
     const before = this.#held ?? holding;

@@ -1,4 +1,5 @@
-// Decides whether this runner's services may be stopped, started or promoted now, and what their scripts are told.
+// Decides whether this runner's services may be stopped, started or promoted now, and which environment their scripts
+// get.
 import type { TakedownReason } from '@koi/lib/base/service-action';
 import { earliest, type Instant } from '@koi/lib/base/time';
 import type { ProxyOrders } from '@koi/lib/protocol/report';
@@ -12,6 +13,10 @@ const NO_PROXIES: ProxyOrders = {
   restarting: false,
 };
 
+/**
+ * Returns the scheduler's current instructions: the state that services should reach, which scripts may start, and
+ * their environment. They follow from the lease, the last assignment, failures and a shutdown.
+ */
 export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   const { options, ownLease, shutdown, subscriber, supervision, declining } = parts;
   const declined = declining.reason(ownLease, now) !== '';
@@ -42,7 +47,7 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
     reason: reasonOf(parts, now),
     timeLeft: earliest(killAt, fenceAt) - now,
     declined,
-    // D3: until there is a new master, services are not told about the old one, which is silent.
+    // D3: until there is a new master, services must not follow the old one, which is silent.
     follows: supervision.replicas.sealing ? undefined : follows,
     values: subscriber.values,
     inSync: subscriber.inSync,
@@ -57,6 +62,7 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   };
 }
 
+/** Returns why the services have to be stopped, or undefined if they may run. */
 function stopCauseOf({
   shutdown,
   supervision,
@@ -70,6 +76,7 @@ function stopCauseOf({
   return supervision.failed ? 'failure' : undefined;
 }
 
+/** Returns the reason that scripts get if they take a service down now. */
 function reasonOf({ shutdown, supervision, ownLease }: RunnerParts, now: Instant): TakedownReason {
   // This comes first, because other hosts take over after a fixed time, even if a service was killed and has failed.
   if (!ownLease.holding(now) && supervision.promoted) return 'lost-lease';
@@ -77,9 +84,11 @@ function reasonOf({ shutdown, supervision, ownLease }: RunnerParts, now: Instant
   return shutdown.begun ? 'shutdown' : 'planned';
 }
 
+/** Returns which scripts may start now. */
 function permissionOf({ lostLease, ownLease, shutdown }: RunnerParts): Orders['scripts'] {
   if (shutdown.detached || lostLease.yieldsToDeadman) return 'none';
   if (ownLease.record.maintenance.on) return 'demotions';
-  // M6: without a leader, nobody knows whether there is maintenance. Only the end of the daemon does not wait for that.
+  // M6: until a leader is heard, this runner cannot know whether maintenance is on. Only a shutdown does not wait for
+  // one.
   return ownLease.heard || shutdown.begun ? 'all' : 'demotions';
 }

@@ -8,7 +8,7 @@ export class RecordKeeper {
   #keptLease: LeaseUpdate | undefined;
   #keptRecord: RunnerRecord | undefined;
 
-  /** The effects that store what has changed since the last call. */
+  /** Returns the effects that store the changes since the last call. */
   changes(parts: RunnerParts): readonly Effect[] {
     const { ownLease, recovery, supervision, lostRecord, maintenance } = parts;
     const { demoteAt, record: lease } = ownLease;

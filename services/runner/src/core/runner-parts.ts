@@ -43,7 +43,7 @@ export class RunnerParts {
   /** When the services directory is read next, which starts a round of statuses. */
   roundAt: Instant;
 
-  /** `found`: the record of the previous process (M6). */
+  /** Creates the parts. `found` is the record of the previous process (M6). */
   constructor(
     options: RunnerOptions,
     emit: (effect: Effect) => void,
@@ -100,7 +100,10 @@ export class RunnerParts {
     this.recovery.note(now + this.reporting.wallOffset, problem);
   }
 
-  /** Lets this runner fail because these services have failed, unless that is contained or has to wait (F1 to F6). */
+  /**
+   * Marks this runner as failed because these services have failed, unless a failure is contained or deferred (F1 to
+   * F6).
+   */
   fail(failures: readonly ServiceFailure[], now: Instant): void {
     const { containment, heldFailures } = this.supervision;
     const isLeaseLost = this.ownLease.record.ended && this.ownLease.unreleased;
@@ -112,7 +115,7 @@ export class RunnerParts {
     }
   }
 
-  /** F5: lets this runner fail for the failures that need not wait any longer. */
+  /** F5: marks this runner as failed for the deferred failures whose wait is over. */
   releaseFailures(now: Instant): void {
     for (const failure of this.supervision.heldFailures.release(this.#role(now), now))
       this.#failHost(failure, now);

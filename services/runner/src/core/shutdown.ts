@@ -15,6 +15,7 @@ export class Shutdown {
   begun = false;
   /** Whether the daemon ends at once, and leaves the services to the next process. */
   detached = false;
+  /** The longest wait for permission to release the role. */
   readonly #longest: Duration;
   readonly #say: Say;
   #demoting = false;
@@ -49,7 +50,7 @@ export class Shutdown {
     this.#timeLimit = NEVER;
   }
 
-  /** Kills the services that are not down when their time is over. Returns those that have failed because of that. */
+  /** Kills the services that are not down within the time limit. Returns the failures that the kills cause. */
   expire(
     supervision: Pick<Supervision, 'promoted' | 'kills'>,
     keepsServices: boolean,

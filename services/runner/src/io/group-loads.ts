@@ -8,7 +8,9 @@ type Feed = (input: Input) => void;
 export class GroupLoads {
   readonly #loads = new Map<Feed, number>();
 
-  /** Takes in the present services of the group whose core has this feed. */
+  /**
+   * Updates the load of the group whose core has this feed. After a change, sends each group the loads of the others.
+   */
   set(feed: Feed, services: readonly ServiceDefinition[]): void {
     const load = loadOf(services);
     if (load === (this.#loads.get(feed) ?? 0)) return;

@@ -7,8 +7,9 @@ import { objectionToServiceName } from '@koi/lib/base/name-pattern';
 import { SERVICES_MAX, servicesIn } from '@koi/lib/services/services-folder';
 
 /**
- * Lists those that this host will serve under systemd: no client waits for a standby. The notes are next to the
- * configuration file, so a runner of another cluster on this host does not see them.
+ * Returns the names of the services that an unfinished hand-back has removed from koi, and whose primary this host will
+ * run under systemd. Standbys are left out, since no client waits for them. The notes are next to the configuration
+ * file, so a runner of another cluster on this host does not see them.
  */
 export async function servicesInHandBack(
   config: { readonly file: string; readonly name: string },
@@ -28,6 +29,7 @@ export async function servicesInHandBack(
   return open.filter((name) => !installed.has(name)).slice(0, SERVICES_MAX);
 }
 
+/** Whether the file `note` describes an unfinished hand-back with this host as primary. */
 async function isOpenFor(primary: string, note: string): Promise<boolean> {
   try {
     const { stage, handover } = JSON.parse(await readFile(note, 'utf8'));

@@ -30,7 +30,10 @@ interface MetricsOptions extends Pick<DaemonContext, 'config' | 'log' | 'tls'> {
   readonly onProblem: (problem: string | undefined) => void;
 }
 
-/** Opens the port, now or when it is free: an elector that has just lost its vote may still have it. */
+/**
+ * Serves /metrics over HTTP, now or as soon as the port is free: an elector that has just lost its vote may still have
+ * it. If the listener cannot be set up, logs the error and returns undefined.
+ */
 export async function listenForMetrics(options: MetricsOptions): Promise<MetricsListener> {
   const { address, config, log, onProblem } = options;
   const others = `/ui or /hosts/${config.name}/primary`;
@@ -58,6 +61,7 @@ export async function listenForMetrics(options: MetricsOptions): Promise<Metrics
   }
 }
 
+/** Returns this host's metrics in the Prometheus text format. */
 function metricsOf({ config, tls, groups: all }: MetricsOptions): string {
   const { add, text } = createMetricsText(config.cluster, config.name);
   const groups = all().map(({ name, core, measured }) => {

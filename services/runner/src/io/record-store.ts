@@ -40,8 +40,12 @@ export interface RecordClocks {
   readonly boot: string;
 }
 
+/** The result of reading the record of an earlier process. */
 export interface Found {
-  /** A record marked `lost` replaces one that has disappeared or is damaged. */
+  /**
+   * Undefined if there is nothing to continue from. A record marked `lost` replaces one that has disappeared or is
+   * damaged.
+   */
   readonly record: RunnerRecord | undefined;
   /** The locations of its services' scripts. */
   readonly places: readonly FolderEntry[];
@@ -52,6 +56,7 @@ export interface Found {
 export class RecordStore {
   readonly #directory: string;
   readonly #clocks: RecordClocks;
+  /** The path of a marker file with the id of the boot in which a record was stored. */
   readonly #witness: string;
   #hasWitness = false;
 
@@ -95,10 +100,14 @@ export class RecordStore {
     );
   }
 
+  /**
+   * Adds the stored lease to a record, converts its times to this process's clock, and extracts the locations of its
+   * scripts.
+   */
   #translate(found: RunnerRecord): Pick<Found, 'record' | 'places'> {
     const { now, uptime } = this.#clocks;
     const renewed = withLease(found, readLease(this.#directory));
-    // The first version did not store it. No other host can have waited for less.
+    // The first version did not store `demoteGrace`. No other host can have waited for less than the minimum.
     const { demoteGrace = DEMOTE_GRACE_MIN } = renewed.lease;
     const timed = { ...renewed, lease: { ...renewed.lease, demoteGrace } };
     const definitions: readonly Partial<FolderEntry>[] = found.services.map(
@@ -120,7 +129,7 @@ export class RecordStore {
     return boot === '' ? undefined : boot === this.#clocks.boot;
   }
 
-  /** Whether an earlier process could have created that file. Only then its absence means anything. */
+  /** Whether an earlier process could have created the marker file. Only then does its absence mean anything. */
   get #mayWitness(): boolean {
     try {
       accessSync(dirname(this.#witness), constants.W_OK);
@@ -130,6 +139,7 @@ export class RecordStore {
     }
   }
 
+  /** Writes the marker file for this boot, once. */
   #leaveWitness(): void {
     if (this.#hasWitness) return;
     this.#hasWitness = true;
@@ -166,6 +176,7 @@ function encodeTimes(part: object): object {
   );
 }
 
+/** A reviver for JSON.parse that undoes `encodeTimes`. */
 function decode(key: string, value: unknown): unknown {
   // Earlier releases wrote null for a field without a value.
   if (value === null) return undefined;
@@ -174,8 +185,8 @@ function decode(key: string, value: unknown): unknown {
 }
 
 /**
- * M6: the first log line of koi-runner: where it continues, or why it cannot. `now`: by the clock to which the times in
- * the record were translated.
+ * M6: returns the first log line of koi-runner, with its level: from which record it continues, or why it has none.
+ * `now` is by the clock to which the times in the record were translated.
  */
 export function describeFound(
   { record, objection }: Pick<Found, 'record' | 'objection'>,

@@ -19,7 +19,10 @@ interface RoleOptions {
   readonly log: Log;
 }
 
-/** Undefined if the socket cannot be opened. The services do not need it. */
+/**
+ * Opens the Unix socket on which `koi-admin is-master` learns this host's role in each group, and returns the listener.
+ * If that fails, logs a warning and returns undefined: the services do not need the socket.
+ */
 export async function openRoleSocket(options: RoleOptions) {
   const path = roleSocketOf(options.stateDirectory);
   const what = `socket ${path} for \`koi-admin is-master\``;

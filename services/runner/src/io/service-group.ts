@@ -72,7 +72,10 @@ function changeableOf(config: Config, name: string | undefined): ChangeableOptio
   };
 }
 
-/** Takes over the running services of the group. `start` then starts its work. */
+/**
+ * Sets up the core, scripts, koi-deadman and elector links of one service group, and adopts what an earlier koi-runner
+ * has left running. Returns the group, whose `start` begins its work.
+ */
 export async function openServiceGroup(options: ServiceGroupOptions) {
   const { name: group, config, log, clock, tls, reload, onFault } = options;
   const { cluster, name, electors, timing: times } = config;
@@ -208,7 +211,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     core,
     links,
     lag: () => loop.lag(),
-    /** The measurements that the electors have got last. */
+    /** The measurements that were last sent to the electors. */
     measured: () => ({ scriptTimes, standstill: lastReport?.standstill }),
     /** Resolves when everything has ended. */
     ended: ended.promise,

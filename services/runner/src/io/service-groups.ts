@@ -8,6 +8,10 @@ import { throttledLog } from '@koi/lib/log/log-throttle';
 import { openServiceGroup, type ServiceGroup, type ServiceGroupOptions } from './service-group.ts';
 import { placesOf } from './service-places.ts';
 
+/**
+ * Creates the manager of this host's named service groups. Its `review` opens and ends groups to match the services
+ * directory; none is open before the first call.
+ */
 export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) {
   const { config, log, clock } = options;
   const open = new Map<string, ServiceGroup>();

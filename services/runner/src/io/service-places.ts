@@ -3,7 +3,10 @@ import { join } from 'node:path';
 import { folderOfGroup } from '@koi/lib/base/group-name';
 import type { Config } from '@koi/lib/config/config';
 
-/** `group`: undefined for the services in no group. */
+/**
+ * Returns the services directory, working directory and state directory of a group. `group` is undefined for the
+ * services in no group.
+ */
 export function placesOf({ runner }: Config, group: string | undefined) {
   const { servicesDirectory, workingDirectory, stateDirectory } = runner;
   if (group === undefined) return { servicesDirectory, workingDirectory, stateDirectory };

@@ -17,7 +17,10 @@ const SYSTEMD = ['NOTIFY_SOCKET', 'KOI_NOTIFY_DESCRIPTOR', 'WATCHDOG_USEC', 'WAT
 /** How long a stand-in may take to start, and how long it waits for the next koi-runner. */
 export const STAND_IN_MAX: Duration = 30_000;
 
-/** Whether this process is a stand-in. Removes the mark, so that its children do not inherit it. */
+/**
+ * Returns whether this process is a stand-in, the temporary koi-runner that keeps the lease during a restart. Removes
+ * the environment variable that says so, so that children do not inherit it.
+ */
 export function takeStandInMark(): boolean {
   const marked = process.env[MARK] !== undefined;
   delete process.env[MARK];
@@ -25,8 +28,9 @@ export function takeStandInMark(): boolean {
 }
 
 /**
- * Starts a stand-in: the installed version of this program, with the same arguments. Resolves if it fails or
- * its time is over; a working one asks for the state directory before that.
+ * Starts a stand-in, which keeps the lease during a restart: the installed version of this program, with the same
+ * arguments. Resolves only if the stand-in fails or its time is over; a working one asks for the state directory before
+ * that.
  */
 export async function startStandIn(log: Pick<Log, 'info' | 'warn'>): Promise<void> {
   const environment: NodeJS.ProcessEnv = { ...process.env, [MARK]: '1' };

@@ -13,7 +13,7 @@ import { fileNameOf } from './process/text-file.ts';
 /** The wait before a trial that has not ended is asked again. */
 const ASK_AGAIN: Duration = 1_000;
 
-/** The directory that the trial of a service locks. */
+/** Returns the path of the directory that `koi-admin try` locks while it tests this service. */
 export function trialDirectory(stateDirectory: string, service: string): string {
   return join(stateDirectory, TRIALS, fileNameOf(service));
 }

@@ -19,7 +19,10 @@ import type { TrialSetting } from './trial-scripts.ts';
 /** The name of this script in the directory of a service or of an agent. */
 const DRY_RUN = 'dry-run';
 
-/** Runs the script with this process's output. Returns its exit code; null: a signal has ended it. */
+/**
+ * Runs the service's script `dry-run`, which prints to stdout what koi would do on this host. Returns its exit code, or
+ * null if a signal has ended it. Throws a `TrialRefusal` if the script is missing, unsafe or cannot start.
+ */
 export async function dryRun(setting: TrialSetting): Promise<number | null> {
   const { config, entry, group, directory, onInterrupt } = setting;
   const { name, place } = entry;
@@ -44,7 +47,10 @@ export async function dryRun(setting: TrialSetting): Promise<number | null> {
   });
 }
 
-/** What koi-runner would tell the status script now. If it does not run, nothing is known about the cluster. */
+/**
+ * Returns the environment that koi-runner would give the status script now. If koi-runner does not run, nothing is
+ * known about the cluster.
+ */
 async function environmentOf({ config, entry, group }: TrialSetting): Promise<ScriptEnvironment> {
   const connection = await dialRunner(config);
   const runner = connection && (await standingAt(connection, group));

@@ -14,6 +14,7 @@ const EXPECTED = {
   kill: ['found-stopped', 'failed'],
 } as const satisfies Readonly<Record<string, readonly Outcome[]>>;
 
+/** A step of the trial after which the status is checked. */
 export type After = keyof typeof EXPECTED;
 
 /** The meaning of a status script's exit code. */
@@ -29,12 +30,16 @@ export const REPLACED_AGENT =
   "the agent's program has ended or hung, and koi had to replace it. " +
   'It must keep running, and have a free thread for pings';
 
+/** Whether `said` is a correct answer of a status script after this step of the trial. */
 export function isTrue(after: After, said: Outcome): boolean {
   const right: readonly Outcome[] = EXPECTED[after];
   return right.includes(said);
 }
 
-/** Finds wrong answers of a status script. If it always gives the same answer, that is one finding. */
+/**
+ * Returns a sentence for each wrong answer that a status script gave after a step of the trial. If it always gave the
+ * same answer, that is one finding.
+ */
 export function judgeStatus(answers: ReadonlyMap<After, Outcome>): readonly string[] {
   const first = answers.get('start') ?? 'failed';
   if (answers.has('promote') && [...answers.values()].every((said) => said === first)) {
@@ -53,8 +58,8 @@ export function judgeStatus(answers: ReadonlyMap<After, Outcome>): readonly stri
 }
 
 /**
- * M4: judges the time of a script after a lost lease. A demote script has to finish before the kill, and a stop script
- * between the kill and the fence hook.
+ * M4: returns one finding if a script was too slow for a lost lease, or else an empty list. A demote script has to
+ * finish before the kill, and a stop script between the kill and the fence hook.
  */
 export function judgeTime(action: 'demote' | 'stop', took: Duration, { timing }: Config): string[] {
   const { kill, fence } = lostLeaseTimes(timing);

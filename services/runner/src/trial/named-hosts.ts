@@ -7,7 +7,10 @@ import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { dialRunner, standingAt, TrialRefusal } from './trial-permission.ts';
 import type { TrialSetting } from './trial-scripts.ts';
 
-/** Returns the warnings. */
+/**
+ * Checks that the hosts named in the service's settings exist in the cluster. Throws a `TrialRefusal` for errors, and
+ * returns the warnings as lines to print.
+ */
 export async function refuseWrongHosts(setting: TrialSetting): Promise<readonly string[]> {
   const { place } = setting.entry;
   if (place.kind !== 'directory' || place.settings === undefined) return [];
@@ -23,7 +26,10 @@ function lineOf(problem: ConfigProblem): string {
   return escapeControlCharacters(describeProblem(problem));
 }
 
-/** What the last leader has told this host's koi-runner. */
+/**
+ * Returns the cluster's hosts as this host's koi-runner last received them from a leader, or undefined if they are
+ * unknown.
+ */
 async function hostsOf({ config, entry, group }: TrialSetting): Promise<ClusterHosts | undefined> {
   const connection = await dialRunner(config);
   const { bulletin } = (connection && (await standingAt(connection, group))) ?? {};

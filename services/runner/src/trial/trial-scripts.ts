@@ -21,7 +21,7 @@ import { ScriptRunner } from '../io/script/script.ts';
 import { placesOf } from '../io/service-places.ts';
 import type { Permission } from './trial-permission.ts';
 
-/** Enough for a traceback. */
+/** How many lines of a script's output are kept: enough for a traceback. */
 const LINES_KEPT = 20;
 
 /** The service that is tried, and its surroundings. */
@@ -36,7 +36,11 @@ export interface TrialSetting {
   readonly onInterrupt: (interrupt: () => void) => void;
 }
 
-/** `standing`: the koi-runner on this host, if one runs. Its state directory is the `home` of the service. */
+/**
+ * Returns the functions with which `koi-admin try` runs the service's scripts one at a time, and lists and kills its
+ * processes. `standing`: the state of this host's koi-runner, if one runs. The scripts then use its cgroups and report
+ * to it.
+ */
 export function openTrialScripts(setting: TrialSetting, standing: Permission['runner']) {
   const { config, group, entry, directory } = setting;
   const { cluster, name: node, electors } = config;
@@ -88,7 +92,7 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
       readText(`/proc/${id}/environ`).split('\0').includes(`KOI_TELL=${reportDirectory}`),
     );
 
-  /** koi kills a resident agent with its process group. */
+  /** Whether a process is in the resident agent's process group, which koi kills with the agent. */
   function isOfAgent(id: number): boolean {
     const agent = AgentDirectory.below(reportDirectory).process;
     return agent !== undefined && readProcess(id)?.group === agent.pid;
@@ -139,7 +143,10 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
       }),
     /** Whether a kill only reaches processes in the process groups of the scripts. */
     hasGroupsOnly: () => runner.state.trees.treeOf(entry.name).kind === 'groups',
-    /** The running processes of the service, as "123 (sleep)". A resident agent is none: each status starts it. */
+    /**
+     * Lists the running processes of the service, as "123 (sleep)". A resident agent is left out: each status starts
+     * it.
+     */
     processes: () =>
       processIds()
         .filter((id) => !isOfAgent(id))

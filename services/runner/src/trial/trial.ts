@@ -36,7 +36,11 @@ const LEVELS: Readonly<Partial<Record<ServiceState | Outcome, Level>>> = {
 /** Thrown when the trial has to end early. */
 class Interruption extends Error {}
 
-/** Returns the result in the form of `--json`. `say` prints progress for the user. */
+/**
+ * Tests a service for `koi-admin try`: runs start, promote, demote and stop twice each as far as permitted, checks the
+ * status after each step, tries a kill, and restores the earlier state. Returns the steps and findings in the form of
+ * `--json`. `say` prints progress for the user.
+ */
 export async function runTrial(
   setting: TrialSetting,
   permission: Permission,
@@ -127,6 +131,7 @@ export async function runTrial(
     if (isMaster) await tryKill();
   }
 
+  /** Promotes and kills the service, and checks what survives and what its status reports. */
   async function tryKill(): Promise<void> {
     if ((await succeed('start')) === undefined) return;
     if ((await succeed('promote')) === undefined) return;
@@ -206,6 +211,7 @@ export async function runTrial(
     return result;
   }
 
+  /** Runs a script even if the trial has to end, and prints and records its result. */
   async function begin(action: Action, reason?: TakedownReason) {
     say(`  ${action.padEnd(8)} `);
     if (action === 'start') level = 'started';

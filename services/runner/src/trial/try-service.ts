@@ -26,7 +26,10 @@ import { askForNewService, askPermission, TrialRefusal } from './trial-permissio
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
 
-/** Runs `--config FILE [--json] [--only-here] [--dry-run] [--group GROUP] SERVICE`, and ends the process. */
+/**
+ * Runs `koi-admin try`: tests a service's scripts, prints the findings, and exits with 0 if it has passed, 130 if
+ * interrupted, or else 1. `args`: `--config FILE [--json] [--only-here] [--dry-run] [--group GROUP] SERVICE`.
+ */
 export async function tryService(args: readonly string[]): Promise<never> {
   tolerateClosedOutput();
   const { values, positionals } = parseArgs({
@@ -78,7 +81,10 @@ function onInterrupt(interrupt: () => void): void {
   process.stdin.once('end', interrupt).resume();
 }
 
-/** `service`: a name in the services directory, or the path of a service that may be elsewhere. */
+/**
+ * Finds the service to try, and its group. `service`: a name in the services directory, or the path of a service that
+ * may be elsewhere. `isLive`: it is in the services directory.
+ */
 async function locate(config: Config, service: string, named: string | undefined) {
   const path = resolve(service);
   const name = service.includes('/') ? basename(path) : service;
@@ -131,7 +137,10 @@ async function findService(servicesDirectory: string, name: string): Promise<Fol
   return entry;
 }
 
-/** A dry run needs less: it starts nothing, and nothing has to be taken down. */
+/**
+ * Throws a `TrialRefusal` if the service is disabled or could not be taken down. A dry run skips this check, since it
+ * starts nothing.
+ */
 function refuseUntriable({ name, place, noWayDown, disabled }: FolderEntry): void {
   if (noWayDown !== undefined) throw new TrialRefusal(`${name}: ${noWayDown}`);
   if (!disabled || place.kind === 'executable') return;

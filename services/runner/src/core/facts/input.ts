@@ -52,7 +52,7 @@ export interface ScriptReport {
   readonly rest?: Duration | undefined;
   /** S1: whether `demote` has suspended the primary. */
   readonly isSuspended?: boolean | undefined;
-  /** The last lines that it has printed. */
+  /** The last lines that the script has printed. */
   readonly output?: string | undefined;
 }
 
@@ -74,7 +74,9 @@ export type ScriptEvent =
   | { readonly kind: 'killed'; readonly service: string };
 
 export type Input =
+  /** A deadline has passed. */
   | { readonly kind: 'time' }
+  /** The current contents of the services directory. */
   | { readonly kind: 'folder'; readonly services: readonly ServiceDefinition[] }
   /** The other service groups of this host have changed: see `loadOf`. */
   | { readonly kind: 'other-groups'; readonly loads: readonly number[] }
@@ -90,7 +92,10 @@ export type Input =
   | { readonly kind: 'elector-heard'; readonly elector: string; readonly fewer?: boolean }
   | { readonly kind: 'assignment'; readonly elector: string; readonly assignment: Assignment }
   | ScriptEvent
-  /** Several of them, in their order. A step looks at all services, so a step for each would be slow with many. */
+  /**
+   * A batch of script events, in order. A step examines all services, so one step per event would be slow with many
+   * services.
+   */
   | { readonly kind: 'script-events'; readonly events: readonly ScriptEvent[] }
   /** M4: the first to take the lock of an epoch whose lease has ended. Only that program demotes the services. */
   | { readonly kind: 'demotion-claimed'; readonly epoch: number; readonly by: 'runner' | 'deadman' }
@@ -105,7 +110,9 @@ export type Input =
         readonly outcome: TakenDown;
       }[];
     }
+  /** How far the wall clock is ahead of the core's clock. */
   | { readonly kind: 'wall'; readonly offset: WallTime }
+  /** The daemon's event loop has stalled for the time `away`. */
   | { readonly kind: 'late'; readonly away: Duration }
   | { readonly kind: 'options'; readonly options: ChangeableOptions }
   /** A clean stop: demote, stop, then `exit`. */

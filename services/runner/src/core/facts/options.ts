@@ -21,7 +21,7 @@ export interface RunnerOptions {
   readonly timeouts: Readonly<Record<CommonAction, Duration>>;
   /** The scripts whose time limit is set in the configuration. Absent: none. */
   readonly setTimeouts?: readonly Action[] | undefined;
-  /** When koi-runner forgets a failure without being told. With 0 attempts, it never does. */
+  /** When koi-runner forgets a failure automatically. With 0 attempts, it never does. */
   readonly recovery: {
     readonly attempts: number;
     readonly delay: Duration;
@@ -30,7 +30,7 @@ export interface RunnerOptions {
   };
 }
 
-/** The configuration has no setting for these scripts. */
+/** The default time limits of the optional scripts, for which the configuration has no setting. */
 const EXTRA_TIMEOUTS: Readonly<Record<ExtraAction, Duration>> = {
   'before-demote': 10_000,
   'master-changed': 30_000,
@@ -38,6 +38,7 @@ const EXTRA_TIMEOUTS: Readonly<Record<ExtraAction, Duration>> = {
   'master-promoted': 10_000,
 };
 
+/** Returns the time limit of a script: the service's own, or else the runner's default for that action. */
 export function timeoutOf(
   action: Action,
   { timeouts: own }: ServiceDefinition,
@@ -55,6 +56,7 @@ export function isTimeoutSet(
   return own?.[action] !== undefined || setTimeouts.includes(action);
 }
 
+/** The options that a reload can change. */
 export type ChangeableOptions = Pick<
   RunnerOptions,
   | 'mode'

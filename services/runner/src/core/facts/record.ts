@@ -50,13 +50,14 @@ export interface RunRecord {
   readonly since: Instant;
 }
 
+/** The stored fields of a `Probation`. */
 export interface ProbationRecord {
   readonly hasStoodBy: boolean;
   readonly isNeeded: boolean;
   readonly failure: string;
 }
 
-/** F1, F2, F7: see `Restarts`. */
+/** F1, F2, F7: the stored fields of `Restarts`. */
 export interface RestartsRecord {
   readonly count: number;
   readonly total: number;
@@ -75,6 +76,7 @@ export type RestartStage = 'none' | 'failed' | 'stopping' | 'starting';
 /** S1: a frozen primary is `kept` for a new lease. One that is `ending` is killed next, and never thawed. */
 export type SuspensionStage = 'kept' | 'ending';
 
+/** The stored fields of a `Service`, where they are described. */
 export interface ServiceRecord {
   readonly definition: ServiceDefinition;
   readonly state: ServiceState;
@@ -90,7 +92,7 @@ export interface ServiceRecord {
   readonly running: RunRecord | undefined;
   /** Set while the state of the service is unknown. */
   readonly doubt?: InDoubtStep | undefined;
-  /** The last master that its scripts were told about. Absent: none. */
+  /** The last master that was passed to the service's scripts. Absent: none. */
   readonly knownMaster?: string | undefined;
   /** Absent: it is not on probation. */
   readonly probation?: ProbationRecord | undefined;
@@ -109,10 +111,14 @@ export interface ServiceRecord {
 }
 
 export interface RecoveryRecord {
+  /** The number of automatic recoveries in a row. */
   readonly count: number;
+  /** The time of the last failure. */
   readonly last: Instant;
+  /** Whether there was a failure since the last `koi-admin recover`. */
   readonly remembered: boolean;
   readonly forgetAt: Instant;
+  /** The leader's count of `recover` commands. Undefined before the first assignment. */
   readonly counter: number | undefined;
   readonly failures: readonly FailureReport[];
 }
@@ -122,6 +128,7 @@ export interface RunnerRecord {
   /** The record of an earlier process was lost, and the services directory has not been read since. */
   readonly lost?: true | undefined;
   readonly lease: LeaseRecord;
+  /** Whether a demotion has started. */
   readonly goingDown: boolean;
   /** The number of the last script. */
   readonly run: number;
@@ -130,8 +137,9 @@ export interface RunnerRecord {
 }
 
 /**
- * Adds the latest renewal of the lease to the record. The lease is stored separately, since it changes with each
- * renewal. A lease that ended in maintenance gets the end of maintenance, which is past as well.
+ * Returns the record with its lease extended to the latest renewal, or unchanged if the renewal is for another epoch.
+ * The lease is stored separately, since it changes with each renewal. A lease that ended in maintenance gets the end of
+ * maintenance, which is past as well.
  */
 export function withLease(
   record: RunnerRecord,

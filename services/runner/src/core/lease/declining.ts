@@ -12,14 +12,14 @@ export class Declining {
   #epoch = 0;
   #at: Instant = LONG_AGO;
 
-  /** `text`: the service and its reason. */
+  /** Records that a service has declined its promotion in `epoch`. `text` names the service and its reason. */
   note(text: string, epoch: number, now: Instant): void {
     this.#text = text;
     this.#epoch = epoch;
     this.#at = now;
   }
 
-  /** Why another runner should be master; empty: no service has declined. */
+  /** Returns why another runner should be master, or an empty string if this one may be chosen. */
   reason(lease: OwnLease, now: Instant): string {
     // A lease that has run out is never released. It must not keep this runner from being chosen again.
     const hasRole = lease.record.epoch === this.#epoch && lease.holding(now);

@@ -1,17 +1,23 @@
-// Remembers when this runner was nearest to the end of a lease. Nothing is decided by that: `koi-admin why` shows it.
+// Records when this runner came closest to the end of a lease. No decision depends on it: `koi-admin why` shows it.
 import { type Instant, LONG_AGO, type WallTime } from '@koi/lib/base/time';
 import type { LeaseLow } from '@koi/lib/protocol/report';
 import type { LeaseRecord } from '../facts/record.ts';
 
 export class LeaseGauge {
+  /**
+   * The least time that a lease had left at its renewal or end, and when that was. Undefined: nothing is measured yet.
+   */
   low: LeaseLow | undefined;
   /** The epoch that is watched; 0: none. */
   #epoch = 0;
   #end: Instant = LONG_AGO;
-  /** An epoch's first lease says nothing: it may answer a report that a standby has sent a second ago (P11). */
+  /**
+   * Whether the watched lease was renewed. An epoch's first lease is not measured: it may answer a report that a
+   * standby sent a second ago (P11).
+   */
   #isRenewed = false;
 
-  /** Looks at the lease after a step. */
+  /** Updates `low` from the lease after a step. */
   look(
     { epoch, leaseEnd, ended, released, maintenance }: LeaseRecord,
     now: Instant,

@@ -32,6 +32,9 @@ export class LostRecord {
     return this.unread ? { lost: true } : {};
   }
 
+  /**
+   * Marks the state of all services as unknown, when the services directory is first read after the record was lost.
+   */
   onFolder(): void {
     if (!this.unread) return;
     this.unread = false;

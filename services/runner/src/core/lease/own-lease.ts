@@ -10,7 +10,7 @@ import type { Say } from '../facts/effect.ts';
 import type { RunnerOptions } from '../facts/options.ts';
 import { type LeaseRecord, LOST_RECORD, type Told, type Writable } from '../facts/record.ts';
 
-/** The part that the next process continues with. */
+/** A lease record with `demoteGrace` filled in. The next process continues from it. */
 type FullLeaseRecord = LeaseRecord & { readonly demoteGrace: Duration };
 
 /** This runner's lease, the epochs that it has released, and its last assignment. */
@@ -107,8 +107,8 @@ export class OwnLease {
   }
 
   /**
-   * Takes in an assignment. `sentAt` is when the report that it answers was sent; undefined if that is not remembered.
-   * False: the assignment was dropped.
+   * Applies an assignment. `sentAt` is when the report that it answers was sent; undefined if that is not remembered.
+   * Returns false if the assignment was dropped, because it is outdated or for another session.
    */
   accept(assignment: Assignment, sentAt: Instant | undefined, now: Instant): boolean {
     // P7: each leader's term counts, even if the rest of its assignment is not for this runner.
@@ -146,6 +146,7 @@ export class OwnLease {
       this.#say('info', `released epoch ${this.#record.epoch}: nothing is promoted here any more`);
   }
 
+  /** Whether there is a lease that can still expire. */
   get #leaseMatters(): boolean {
     return this.#record.epoch > 0 && !this.#record.ended && !this.#record.maintenance.on;
   }
@@ -194,7 +195,8 @@ export class OwnLease {
     this.#say('info', `leased epoch ${lease.epoch} for ${left}, renewed with every report`);
   }
 
-  // M2: a runner never accepts an epoch again that it has released, or whose lease has ended.
+  // Returns why a lease of this epoch is refused, or an empty string if it is acceptable. M2: a runner never accepts an
+  // epoch again that it has released, or whose lease has ended.
   #obstacle(epoch: number): string {
     if (epoch <= this.#record.released) return 'this runner has released that epoch';
     if (epoch < this.#record.epoch) return `this runner holds epoch ${this.#record.epoch}`;

@@ -7,7 +7,10 @@ import type { Report } from '@koi/lib/protocol/report';
 /** The number of reports that are remembered. A lease that answers an older one is ignored. */
 export const REPORTS_REMEMBERED = 64;
 
-/** Two reports may leave at the same moment, and 0 would mean that the second one misses no reply. */
+/**
+ * The least age that is given for an unanswered report. Two reports may leave at the same moment, and 0 would mean that
+ * no reply is missing.
+ */
 const UNANSWERED_MIN: Duration = 1;
 
 /** The reports that this runner has sent, or those on one of its streams. */
@@ -26,7 +29,10 @@ export class SentReports {
     return this.#sentAt.get(number);
   }
 
-  /** Remembers a report that is sent on this stream now, and adds the age of the oldest report without a reply. */
+  /**
+   * Records a report that is sent on this stream now. Returns it with the age of the oldest unanswered report added, if
+   * there is one.
+   */
   told(report: Report, now: Instant): Report {
     const missesReply = this.#sentAt.size > 0;
     this.note(report.number, now);
@@ -34,7 +40,7 @@ export class SentReports {
     return missesReply ? { ...report, unanswered: Math.max(UNANSWERED_MIN, now - oldest) } : report;
   }
 
-  /** A reply to a report has arrived. It answers all earlier reports too. */
+  /** Forgets the report that a reply has answered, and all earlier ones. */
   replied(number: number): void {
     for (const sent of this.#sentAt.keys()) if (sent <= number) this.#sentAt.delete(sent);
   }

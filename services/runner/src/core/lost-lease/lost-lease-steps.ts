@@ -95,7 +95,10 @@ export class LostLeaseSteps {
     this.#emit({ kind: 'claim-demotion', epoch, force });
   }
 
-  /** Takes in the owner of the lock. The deadman may have taken it unasked, because the lease ended by its clock. */
+  /**
+   * Records who owns the demotion lock. The deadman may have taken it before this process asked, because the lease
+   * ended by the deadman's clock.
+   */
   onClaimed(epoch: number, by: 'runner' | 'deadman', now: Instant): void {
     if (by === 'deadman') this.cutOff(epoch, now);
     const isAnswer = epoch === this.#lockedEpoch && this.#owner === 'asked';
@@ -109,7 +112,7 @@ export class LostLeaseSteps {
     this.#say('warn', text);
   }
 
-  /** Takes in the deadman's result. Returns the services that have failed because the deadman had to kill them. */
+  /** Applies the deadman's result. Returns the failures of the services that the deadman had to kill. */
   onActed(
     { epoch, services, after }: Omit<Extract<Input, { kind: 'deadman-acted' }>, 'kind'>,
     now: Instant,
@@ -143,12 +146,15 @@ export class LostLeaseSteps {
     this.#begin(now);
   }
 
-  /** Ends the lease by the deadman's clock, whose steps are coarser. */
+  /** Ends the lease of `epoch` now, because it is over by the deadman's clock, which is coarser. */
   cutOff(epoch: number, now: Instant): void {
     if (epoch === this.#ownLease.record.epoch && this.#ownLease.cutOff(now)) this.#begin(now);
   }
 
-  /** Promoted services are killed only once. Even after a late kill, the fence hook waits for its effect. */
+  /**
+   * Kills the promoted services, only once, and returns the resulting failures. Even after a late kill, the fence hook
+   * waits for the kill to take effect.
+   */
   #kill(now: Instant): readonly ServiceFailure[] {
     const { leaseEnd, demoteGrace, fenceAt } = this.#ownLease.record;
     this.#ownLease.schedule({ killAt: NEVER });
@@ -159,6 +165,7 @@ export class LostLeaseSteps {
     );
   }
 
+  /** Runs the fence hook if a service is still promoted. */
   #fence(now: Instant): void {
     const { demoteAt, record: lease } = this.#ownLease;
     const { epoch } = lease;

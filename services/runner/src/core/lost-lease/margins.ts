@@ -16,6 +16,7 @@ export class Margins {
   /** The last epoch whose lease still ran by this host's clock when another host was master. */
   #overtakenEpoch = 0;
 
+  /** Records that another host was master while the lease of this epoch still seemed to run. */
   overtaken(epoch: number): void {
     this.#overtakenEpoch = epoch;
   }
@@ -51,6 +52,7 @@ export class Margins {
   }
 }
 
+/** Returns by how much a takedown that took `down` has met or missed `demoteGrace`, with a clause for the log. */
 function withMargin(down: Duration, demoteGrace: Duration) {
   const late = down > demoteGrace;
   const margin = Math.abs(demoteGrace - down);
@@ -61,7 +63,10 @@ function withMargin(down: Duration, demoteGrace: Duration) {
   return { margin: Math.round(margin), late, clause };
 }
 
-/** A clock that has stood still cannot tell how late it is. Earlier electors find no margin in this wording. */
+/**
+ * Describes a takedown as late by an unknown time, because this host's clock has stood still. Electors of earlier
+ * releases find no margin in this wording.
+ */
 function withoutMargin(down: Duration) {
   const took = `down ${describeDuration(down)} after it heard of its successor`;
   const clause = `${took}, which may have been promoted long before`;

@@ -45,30 +45,36 @@ export class BulletinSubscriber {
     return [...latest].map(([service, text]) => ({ service, text }));
   }
 
+  /** Stores the leader's bulletin. Without a new one, the last one stays. */
   hear(bulletin: Bulletin | undefined): void {
     this.#bulletin = bulletin ?? this.#bulletin;
   }
 
+  /** Sets the value of a service. It is sent with each report until the cluster has it. */
   keep(service: string, text: string): void {
     this.#own.set(service, text);
   }
 
+  /** Sets a value from a demote script. It is sent only with the next report. */
   keepLast(service: string, text: string): void {
     this.#fromDemote.set(service, text);
   }
 
-  /** Otherwise the value of a removed service would come back as soon as the cluster has forgotten it (D12). */
+  /**
+   * Drops the values of all other services. Otherwise the value of a removed service would come back as soon as the
+   * cluster has forgotten it (D12).
+   */
   keepOnlyOf(services: readonly { readonly name: string }[]): void {
     for (const service of this.#own.keys())
       if (!services.some(({ name }) => name === service)) this.#own.delete(service);
   }
 
-  /** A report was sent. */
+  /** Drops the values of demote scripts, after a report has sent them. */
   reported(): void {
     this.#fromDemote.clear();
   }
 
-  /** This runner is no longer master: the values of the next master count. */
+  /** Drops this runner's values, because it is no longer master: those of the next master count. */
   handOver(): void {
     this.#own.clear();
   }

@@ -7,6 +7,7 @@ import type { Say } from '../facts/effect.ts';
 export const SILENT_HEARTBEATS = 3;
 
 export class ElectorContact {
+  /** Whether any elector was heard recently. */
   open = false;
   readonly #heartbeat: Duration;
   readonly #say: Say;
@@ -33,6 +34,7 @@ export class ElectorContact {
     return [...this.#fewer].flatMap(([elector, fewer]) => (fewer ? [elector] : []));
   }
 
+  /** Records a message from an elector. `fewer`: that elector needs only every fifth report. */
   hear(elector: string, fewer: boolean | undefined, now: Instant): void {
     this.#fewer.set(elector, fewer === true);
     if (!this.open) this.#say('info', 'electors are heard');
@@ -45,7 +47,10 @@ export class ElectorContact {
     this.#say('warn', `the stream to elector ${elector} is lost`);
   }
 
-  /** `sendsFewer`: the electors had nothing to answer until now (P11). */
+  /**
+   * Marks the contact as lost if all electors have been silent for too long. With `sendsFewer`, their silence so far
+   * does not count, since they had nothing to answer (P11).
+   */
   expire(sendsFewer: boolean, now: Instant): void {
     if (sendsFewer) this.#heardAt = Math.max(this.#heardAt, now - this.#heartbeat);
     if (now < this.deadline) return;

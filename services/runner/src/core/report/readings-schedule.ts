@@ -20,7 +20,7 @@ export class ReadingsSchedule {
     this.#source = source;
   }
 
-  /** Sends them with the next report, for an elector that has just connected and has none. */
+  /** Makes the readings due with the next report, for an elector that has just connected and has none. */
   demand(): void {
     this.#dueAt = LONG_AGO;
   }

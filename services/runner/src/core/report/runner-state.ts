@@ -10,10 +10,13 @@ export interface StateInput {
   readonly ownLease: Pick<OwnLease, 'heard' | 'target'>;
   /** Whether the runner has a lease, and the target master or a switchover that may still be given up (M15). */
   readonly master: boolean;
+  /** Whether the daemon is shutting down. */
   readonly leaving: boolean;
+  /** Whether any elector was heard recently. */
   readonly inTouch: boolean;
 }
 
+/** Returns the state that this runner reports to the leader, such as `master`, `standby` or `failed`. */
 export function stateOf(input: StateInput): RunnerState {
   const { supervision, ownLease, master, leaving, inTouch } = input;
   if (supervision.failed) return 'failed';
@@ -25,6 +28,10 @@ export function stateOf(input: StateInput): RunnerState {
   return supervision.promotable ? 'standby' : 'live';
 }
 
+/**
+ * Returns one line for people with the runner's state and, if they apply, its lease, maintenance and the leader's
+ * reason.
+ */
 export function describeRunnerState(
   state: RunnerState,
   { epoch, maintenance, told }: LeaseRecord,

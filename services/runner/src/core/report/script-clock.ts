@@ -9,6 +9,7 @@ export class ScriptClock {
   readonly #times = new Map<string, ScriptTimes>();
   #dueAt: Instant = LONG_AGO;
 
+  /** Adds the duration of one run to the histogram of that script. */
   note(service: string, action: string, took: Duration): void {
     const key = `${service}/${action}`;
     const place = SCRIPT_TIME_BOUNDS.findIndex((bound) => took <= bound);

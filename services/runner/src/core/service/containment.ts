@@ -1,6 +1,6 @@
-// Keeps the failure of a service from its host, and restarts the service in place: on probation, by its own keys (F1,
-// F2), or next to a suspended primary (F6). It only withholds the host's failure. A service counts as promoted until
-// its scripts or a kill prove the opposite, as after any failure (F3).
+// Keeps the failure of a service from failing its host, and restarts the service in place: on probation, by its own
+// failure policy (F1, F2), or next to a suspended primary (F6). Only the host's failure is withheld. A service counts
+// as promoted until its scripts or a kill prove the opposite, as after any failure (F3).
 import {
   type Duration,
   describeDuration,
@@ -18,7 +18,10 @@ import type { Service } from './service.ts';
 import type { ServiceList } from './service-list.ts';
 import { maySuspend } from './suspension.ts';
 
-/** `repeated`: the host continues, and administrators know this failure already. */
+/**
+ * The effect of a service's failure on its host. `repeated`: like `contained`, but administrators know this failure
+ * already.
+ */
 export type Consequence = 'host-fails' | 'contained' | 'repeated';
 
 export class Containment {
@@ -30,7 +33,7 @@ export class Containment {
     this.#list = list;
     this.#options = options;
     this.#say = say;
-    // The previous process has not left the time of the next attempt.
+    // The record of the previous process lacks the time of the next attempt.
     for (const { failure, failsHost, restarts } of list.all)
       if (failure !== '' && !failsHost) restarts.dueAt = LONG_AGO;
   }
@@ -45,13 +48,16 @@ export class Containment {
     return next;
   }
 
-  /** Takes in a failure. `isLeaseLost`: the services go down because the lease has ended. */
+  /**
+   * Decides whether a service's failure fails its host, and otherwise schedules a restart. `isLeaseLost`: the services
+   * go down because the lease has ended.
+   */
   contain(failure: ServiceFailure, isLeaseLost: boolean, now: Instant): Consequence {
     const service = this.#list.find(failure.service);
     if (service === undefined) return 'host-fails';
     if (service.probation?.hasStoodBy && !service.promoted && failure.action !== 'promote')
       service.probation = undefined;
-    // F1: a restart that hangs until its timeout is no calm time.
+    // F1: a restart that hangs until its timeout does not count as time without failures.
     if (service.restarts.stage === 'failed') service.restarts.failedAt = now;
     service.restarts.stage = 'none';
     if (service.probation) return this.#retryLater(service, service.probation, failure.text, now);
@@ -64,6 +70,7 @@ export class Containment {
     return 'contained';
   }
 
+  /** Schedules the next attempt of a service that has failed on probation. */
   #retryLater({ name, restarts }: Service, probation: Probation, text: string, now: Instant) {
     const { attempts, delay } = this.#options.recovery;
     const isRepeated = probation.failure === text;
@@ -78,13 +85,16 @@ export class Containment {
     return isRepeated ? 'repeated' : 'contained';
   }
 
+  /**
+   * Restarts a failed service as far as its `failed.restarts` and `failed.failover` allow. Otherwise its host fails.
+   */
   #applyPolicy(service: Service, text: string, now: Instant): Consequence {
     const { name, restarts, policy, wanted } = service;
     const { restarts: allowed = 0 } = policy;
     const isRepeated = restarts.failure === text;
     if (allowed > 0 || service.isOptional)
       restarts.fail(text, wanted === 'promoted', this.#options.recovery.reset, now);
-    // With a fault in its files it would not be promoted again, and so would never fail again.
+    // A service with a fault in its files would not be promoted again, and so would never fail again.
     if (restarts.count < allowed && service.complaint === '') {
       restarts.count += 1;
       this.#restartAfter(service, 0, now);
@@ -134,7 +144,7 @@ export class Containment {
     } else if (probation === undefined && state === 'failed') {
       // F3: its status runs in the pause. Otherwise nobody would demote it after a start by hand, or a failed stop.
       service.forget();
-      // It waits for its usual time: if it finds the service up, the same failure may follow at once.
+      // The status waits for its usual time: if it finds the service up, the same failure may follow at once.
       service.status.due = false;
     }
   }
@@ -152,7 +162,7 @@ export class Containment {
     service.status.due = true;
   }
 
-  /** Takes in a status that has found a service in order. */
+  /** Handles a good status: clears the service's failure if it has run steadily for long enough. */
   onGoodStatus({ name, restarts, mayRise }: Service, now: Instant): void {
     if (restarts.failure === '' || !mayRise || !restarts.isSteady(now)) return;
     this.#say(
@@ -162,7 +172,10 @@ export class Containment {
     restarts.endFailure();
   }
 
-  /** F7: takes in the leader's orders. A service that is down after a failure is only tried again. */
+  /**
+   * F7: starts the restarts that the leader has newly ordered. A service that is down after a failure is only tried
+   * again.
+   */
   hear(orders: readonly RestartOrder[]): void {
     for (const { service: name, number } of orders) {
       const service = this.#list.find(name);
@@ -175,20 +188,23 @@ export class Containment {
     }
   }
 
-  /** After `koi-admin recover`. */
+  /** Treats all services as repaired and retries them, after `koi-admin recover`. */
   retryAll(): void {
     for (const service of this.#list.all) service.assumeRepaired();
   }
 }
 
-/** F3: whether all scripts and kills for its failure have ended. It must not start again next to old processes. */
+/**
+ * F3: whether all scripts and kills for a service's failure have ended. The service must not start again next to old
+ * processes.
+ */
 function isTakenDown({ state, killing }: Service): boolean {
   return state !== 'failing' && !killing;
 }
 
 /** Moves a restart to its next stage if the service has reached the state for that. */
 function advance({ restarts, state, wanted, isOptional, isUnfit }: Service): void {
-  // F2: it is not promoted, so this is as far as it gets.
+  // F2: such a service is never promoted, so its restart ends here.
   const isLeftOut = state === 'started' && isOptional && isUnfit;
   if (restarts.stage === 'stopping') {
     if (state === 'stopped') restarts.stage = 'starting';

@@ -9,7 +9,9 @@ export class DataRound {
   /** Services that have not answered, and whether their status script has started since the question. */
   readonly #waiting = new Map<string, boolean>();
 
-  /** Takes in the number of the leader's question. Another number is a new question. */
+  /**
+   * Starts a new round if the leader's question has a new number: each service that reports its data gets a status run.
+   */
   ask(number: number, services: Iterable<Service>): void {
     if (number === 0 || number === this.#asked) return;
     this.#asked = number;
@@ -22,10 +24,12 @@ export class DataRound {
     this.#settle();
   }
 
+  /** Records that a service's status script has started. */
   begins(service: string): void {
     if (this.#waiting.has(service)) this.#waiting.set(service, true);
   }
 
+  /** Records that a service's status script has ended. It counts as an answer only if it started after the question. */
   ended(service: string): void {
     if (this.#waiting.get(service) !== true) return;
     this.#waiting.delete(service);

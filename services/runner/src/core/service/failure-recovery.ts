@@ -21,8 +21,9 @@ export type ServiceFailure = Omit<FailureReport, 'at'>;
 
 export class Recovery {
   readonly #options: Pick<RunnerOptions, 'recovery'>;
-  /** The part that the next process continues with. */
+  /** The state that is stored for the next process. */
   readonly #kept: Writable<RecoveryRecord>;
+  /** Whether a `recover` command is pending. */
   #ordered = false;
 
   /** `found`: the record of the previous process (M6). */
@@ -73,7 +74,7 @@ export class Recovery {
     this.#kept.forgetAt = now + delay * factor ** this.#kept.count;
   }
 
-  /** Adds an event to the list that administrators see. It does not keep this runner from anything. */
+  /** Adds an event to the list that administrators see, without failing this runner. */
   note(at: WallTime, event: ServiceFailure): void {
     const all = [...this.#kept.failures, { at, ...event }].slice(-FAILURES_REMEMBERED);
     const older = all.slice(0, -OUTPUTS_REMEMBERED).map(({ output: _, ...failure }) => failure);
@@ -89,7 +90,10 @@ export class Recovery {
     return `failures are forgotten ${why}: services may start again`;
   }
 
-  /** Takes in the leader's number of `recover` commands. True: there is a new one, since an earlier number is known. */
+  /**
+   * Applies the leader's count of `recover` commands. Returns true if there is a new command; the first count is only a
+   * baseline.
+   */
   hear(counter: number): boolean {
     const base = this.#kept.counter;
     this.#kept.counter = counter;

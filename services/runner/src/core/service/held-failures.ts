@@ -15,7 +15,7 @@ export const REJOINS_WITHIN: Duration = 30_000;
 /** This host's role, as far as it matters here. */
 export interface Role {
   readonly host: string;
-  /** The epoch of which it is master, and is to stay so. Undefined: there is none. */
+  /** The epoch in which this host is master and should stay so. Undefined: there is none. */
   readonly epoch: number | undefined;
   readonly inSync: readonly InSyncSet[];
 }
@@ -28,7 +28,7 @@ export class HeldFailures {
   #epoch: number;
   #until: Instant = LONG_AGO;
 
-  /** `epoch`: the last one of the previous process, which is not new. */
+  /** `epoch` is the last epoch of the previous process. It does not start a new wait. */
   constructor(list: ServiceList, replicas: Replicas, say: Say, epoch = 0) {
     this.#list = list;
     this.#replicas = replicas;
@@ -40,7 +40,10 @@ export class HeldFailures {
     return this.#held.length > 0 ? this.#until : NEVER;
   }
 
-  /** Takes in a failure for which the host has to fail. True: it does so later, when `release` returns it. */
+  /**
+   * Defers the host's failure if its databases still wait for a standby. Returns true if it is deferred: `release`
+   * returns it later.
+   */
   hold(failure: ServiceFailure, role: Role, now: Instant): boolean {
     const service = this.#list.find(failure.service);
     if (service === undefined || service.hasData || !this.#awaitsStandby(role, now)) return false;
@@ -50,7 +53,7 @@ export class HeldFailures {
     return true;
   }
 
-  /** The failures for which the host fails now. */
+  /** Removes and returns the deferred failures for which the host has to fail now. */
   release(role: Role, now: Instant): readonly ServiceFailure[] {
     if (role.epoch !== undefined && role.epoch !== this.#epoch) {
       this.#epoch = role.epoch;
@@ -61,6 +64,7 @@ export class HeldFailures {
     return this.#held.splice(0);
   }
 
+  /** Whether this new master still waits for an in-sync standby that follows all of its databases. */
   #awaitsStandby({ host, epoch, inSync }: Role, now: Instant): boolean {
     if (epoch === undefined || now >= this.#until) return false;
     // D4, D5: another host has reported the last data, so it was alive at the election.

@@ -2,17 +2,24 @@
 // what they have started, so some settings wait for its restart.
 import type { ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
 
+/** Returns the agent and script variables from a service's koi-service.yaml, or undefined if the service has none. */
 export function settingsOf({ place }: ServiceDefinition): ScriptSettings | undefined {
   return place?.kind === 'directory' ? place.settings : undefined;
 }
 
-/** An upgrade may move the agents that koi ships. A local agent may have the name of one of them. */
+/**
+ * Returns an agent's identity for comparisons: the name of a shipped agent, since an upgrade may move it, or the path
+ * of a local one, since it may have the same name. Empty without an agent.
+ */
 function agentOf(settings: ScriptSettings | undefined): string {
   if (settings?.isLocalAgent) return settings.agent;
   return settings?.agent.split('/').at(-1) ?? '';
 }
 
-/** The names of the settings that wait for a restart. `held`: those with which the service was started. */
+/**
+ * Returns the names of the changed settings that take effect only after a restart. `held` are the settings with which
+ * the service was started, `wanted` those in its files now.
+ */
 export function pendingSettings(
   held: ScriptSettings,
   wanted: ScriptSettings | undefined,
@@ -27,7 +34,10 @@ export function pendingSettings(
     .map(([name]) => name);
 }
 
-/** The settings for the scripts of a service that was started with `held`. */
+/**
+ * Returns the settings for the scripts of a running service: `wanted`, except that settings which need a restart keep
+ * their values from `held`, with which it was started. If the agent has changed, all of `held` stays.
+ */
 export function settingsInForce(
   held: ScriptSettings,
   wanted: ScriptSettings | undefined,

@@ -2,7 +2,9 @@
 import type { TakenDown } from '../facts/input.ts';
 import type { Service } from './service.ts';
 
-/** Takes in that the deadman has taken a service down, while this process could not. */
+/**
+ * Updates the state of a service that koi-deadman has demoted, suspended, stopped or killed in place of this process.
+ */
 export function applyDeadmanOutcome(service: Service, outcome: TakenDown): void {
   applyTakedown(service, outcome === 'suspended' ? 'demoted' : outcome);
   // The scripts of a service that has failed meanwhile end the suspension.
@@ -27,7 +29,7 @@ function applyTakedown(service: Service, outcome: Exclude<TakenDown, 'suspended'
     service.remaining = [];
     service.failure = `${service.name} had to be killed by the deadman`;
   } else if (service.state === 'failing') {
-    // It had failed before, and still runs.
+    // The service had failed before, and still runs.
     const left = service.remaining.filter((action) => action !== 'stop' || service.begun);
     service.remaining = stopping ? ['stop', ...left] : left;
     if (service.remaining.length === 0) service.state = 'failed';
@@ -36,7 +38,10 @@ function applyTakedown(service: Service, outcome: Exclude<TakenDown, 'suspended'
   }
 }
 
-/** M4: notes that a service is killed because it did not go down in time. True: it has failed because of that. */
+/**
+ * M4: marks a service as being killed because it did not go down in time. Returns true if this makes it fail, with
+ * `text` as the reason, and false if it had failed before.
+ */
 export function beginKill(service: Service, text: string): boolean {
   service.killing = true;
   // A killed stop script may not have finished its work, so it runs again.
@@ -50,7 +55,10 @@ export function beginKill(service: Service, text: string): boolean {
   return true;
 }
 
-/** Takes in that no process of a service is left. */
+/**
+ * Updates the state of a killed service once none of its processes is left. It no longer counts as promoted, unless its
+ * stop script still has to succeed or its state is unknown.
+ */
 export function endKill(service: Service): void {
   if (!service.killing) return;
   service.killing = false;
@@ -58,7 +66,7 @@ export function endKill(service: Service): void {
   // M6: if the record was lost, nobody knows which processes belonged to it.
   if (isStopAhead(service) || (service.inDoubt && !service.removed)) return;
   service.promoted = false;
-  // It was killed because it had left the services directory, not because it had failed. It may be back since.
+  // A service without a failure was killed because it had left the services directory. It may have returned since.
   if (service.state !== 'failing' || service.failure !== '') return;
   service.state = 'stopped';
   service.begun = false;

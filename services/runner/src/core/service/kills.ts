@@ -22,7 +22,7 @@ export class Kills {
     }
   }
 
-  /** The service is killed by the next `killDue`. */
+  /** Queues a service for the next `killDue`. */
   request(name: string, reason: string): void {
     this.#due.set(name, reason);
   }
@@ -42,7 +42,7 @@ export class Kills {
     this.#due.clear();
   }
 
-  /** M4: kills all services that may be promoted. Returns those that have failed because of that. */
+  /** M4: kills all services that may be promoted. Returns the new failures that this causes. */
   killPromoted(reason: string): readonly ServiceFailure[] {
     const failures: ServiceFailure[] = [];
     for (const service of this.#list.all) {

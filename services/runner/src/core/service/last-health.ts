@@ -23,17 +23,18 @@ type TriedCheck = Omit<Check, 'age'> & { readonly triedAt: Instant };
 export class LastHealth {
   /** Rises with each change. 0: the service has never reported its health. */
   version = 0;
-  /** The worst come first, so that no limit drops a failed check for a better one. */
+  /** The checks, worst first, so that no limit drops a failed check for a better one. */
   #checks: readonly TriedCheck[] = [];
   #notPassed: readonly Check[] = [];
+  /** The rest of the reported health, such as lags and progress. */
   #work: Omit<Health, 'checks'> = NOTHING;
   #statusAt: Instant = 0;
   #statusRule: ScriptRule | undefined;
   #otherRule: ScriptRule | undefined;
 
   /**
-   * Takes in the end of a status, and returns the checks whose result has changed. A status that was interrupted takes
-   * nothing back: it may not have reached its reports.
+   * Stores the health that a status has reported, and returns the checks whose result has changed. An interrupted
+   * status removes no checks: it may have ended before it reported them.
    */
   note(reported: Health | undefined, isComplete: boolean, now: Instant): readonly CheckChange[] {
     if (reported === undefined && (this.version === 0 || !isComplete)) return [];
@@ -53,7 +54,7 @@ export class LastHealth {
     return changesBetween(before, this.#checks);
   }
 
-  /** Takes in the end of any script that was not interrupted. */
+  /** Stores the rule that a script has named for its result. Called for every script that was not interrupted. */
   noteRule(action: string, rule: string | undefined, now: Instant): void {
     const before = action === 'status' ? this.#statusRule : this.#otherRule;
     if (rule === undefined && before === undefined) return;
@@ -64,18 +65,19 @@ export class LastHealth {
     this.version += 1;
   }
 
-  /** The service has changed its role, so the work of the last one is over. The checks stay until the next status. */
+  /** Clears lags and progress, because the service has changed its role. The checks stay until the next status. */
   endWork(): void {
     if (this.version === 0) return;
     this.#work = NOTHING;
     this.version += 1;
   }
 
-  /** `share`: how many of `ENTRIES_MAX` this service may use. */
+  /** Returns the checks that have not passed, worst first. `share`: how many of `ENTRIES_MAX` this service may use. */
   notPassed(share: number): readonly Check[] {
     return this.#notPassed.length <= share ? this.#notPassed : this.#notPassed.slice(0, share);
   }
 
+  /** Returns the health for a report, with current ages, and at most `share` checks and lags. */
   readings(share: number, now: Instant): Omit<Readings, 'service'> {
     const rules = [this.#statusRule, this.#otherRule].filter((rule) => rule !== undefined);
     return {
@@ -101,7 +103,9 @@ function changesBetween(before: readonly Check[], after: readonly Check[]): read
   return [...changed, ...gone.map(({ name }) => ({ name }))];
 }
 
-/** A failure is news also if the check was only awaited before. */
+/**
+ * Returns a check's result for comparison. An untried check is `awaited`, so that its later failure counts as a change.
+ */
 function findingOf(check: Check | undefined): Check['result'] | 'awaited' {
   return check?.untried ? 'awaited' : (check?.result ?? 'passed');
 }
@@ -110,6 +114,7 @@ function named(checks: readonly Check[], name: string): Check | undefined {
   return checks.find((check) => check.name === name);
 }
 
+/** Compares two checks for sorting, so that the worse result comes first. */
 export function worstFirst(a: Check, b: Check): number {
   return CHECK_RESULTS.indexOf(a.result) - CHECK_RESULTS.indexOf(b.result);
 }

@@ -4,7 +4,10 @@ import type { Say } from '../facts/effect.ts';
 import type { Orders } from './permission.ts';
 import type { Service } from './service.ts';
 
-/** The leader and the master need a few tenths of a second. If one of them has trouble, the stop goes ahead. */
+/**
+ * The longest time that a stop waits. The leader and the master need a few tenths of a second. If one of them has
+ * trouble, the stop goes ahead.
+ */
 export const LEAVES_WITHIN: Duration = 3_000;
 
 export class LeavingStandby {
@@ -17,7 +20,7 @@ export class LeavingStandby {
     this.#say = say;
   }
 
-  /** `replicating`: the services that replicate their data. */
+  /** Starts or ends the wait. `replicating`: the services that replicate their data. */
   look(replicating: readonly Service[], { confirms }: Orders, now: Instant): void {
     const stops = ({ state, aim }: Service) => state === 'started' && aim === 'stopped';
     if (!confirms || !replicating.some(stops)) {

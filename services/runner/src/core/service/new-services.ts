@@ -24,14 +24,15 @@ export class NewServices {
     return next;
   }
 
+  /** Makes a status due for each service that has run long enough to pass its probation. */
   expire(now: Instant): void {
     for (const { probation, status } of this.#list.all)
       if (probation?.takeLook(now)) status.due = true;
   }
 
   /**
-   * Whether a service can make this host give up the role of master, for which all others have to move. A new database
-   * needs that to reach the host with its data. But if it declines everywhere, the others must come to rest.
+   * Whether a service may make this host give up the role of master, which moves all other services too. A new database
+   * needs that to reach the host with its data. But if it declines everywhere, the other services must stop moving.
    */
   mayDecline({ probation, definition }: Service, hasRunInCluster: boolean): boolean {
     if (probation === undefined || hasRunInCluster) return true;
@@ -55,7 +56,7 @@ export class NewServices {
     return this.#list.all.every((one) => one.probation !== undefined || one.removed);
   }
 
-  /** Takes in the end of a script after which the service has not failed. */
+  /** Advances a service's probation after a script that did not make it fail. */
   onEnded(service: Service, action: Action, isGood: boolean, now: Instant): void {
     const { probation } = service;
     if (probation === undefined) return;
@@ -70,7 +71,10 @@ export class NewServices {
     }
   }
 
-  /** Takes in which services work on the master. From now on people depend on their promotion here, too. */
+  /**
+   * Marks the services that work on the master as needed: from now on people depend on their promotion here, too. Ends
+   * the probation of those that have worked as a standby.
+   */
   hearProven(names: readonly string[]): void {
     for (const name of names) {
       const service = this.#list.find(name);

@@ -9,17 +9,21 @@ import type { PriorityOrder } from './priority-order.ts';
 import type { Service } from './service.ts';
 import { BEFORE_DEMOTE, type Step } from './transition.ts';
 
-/** S1, S3, S4. */
+/** S1, S3, S4: the facts that decide whether a primary may be suspended and resumed. */
 export interface SuspensionOrders {
-  /** From the last assignment, with its reason. */
+  /** The oldest epoch whose primary the leader would resume, by the last assignment. Undefined: none. */
   readonly resumableFrom: number | undefined;
+  /** The reason in the last assignment. */
   readonly told: string;
   /** The end of the lease, and for how long a primary may be suspended after it. */
   readonly since: Instant;
   readonly length: Duration;
 }
 
-/** How far services may go now. */
+/**
+ * The scheduler's instructions: which state services should reach now, which scripts may run, and with which
+ * environment.
+ */
 export interface Orders {
   readonly level: Level;
   /** Why the level is `stopped`. Undefined: it is not. */
@@ -65,7 +69,10 @@ export interface Others {
   readonly arePreparing: boolean;
 }
 
-/** The script that brings a service nearer to the wanted state. Undefined: none, or not now. */
+/**
+ * Returns the next script that brings a service nearer to the wanted state, or undefined if it needs none or has to
+ * wait. `goingDown`: a demotion has started, and is finished even in maintenance.
+ */
 export function permittedStep(
   service: Service,
   others: Others,
@@ -94,18 +101,22 @@ export function isPlanned({ reason, declined, holding, scripts }: Orders): boole
   return reason === 'planned' || reason === 'shutdown';
 }
 
-/** Whether its `before-demote` script still has to run. */
+/** Whether a service's `before-demote` script still has to run. */
 function wantsPreparation({ definition, state, isPrepared }: Service): boolean {
   if (definition.extra?.includes('before-demote') !== true) return false;
   return state === 'promoted' && !isPrepared;
 }
 
+/** Whether a service's `before-demote` script is running, or still has to run for a pending demotion. */
 export function isPreparing(service: Service): boolean {
   if (service.running?.action === 'before-demote') return true;
   return service.aim !== 'promoted' && wantsPreparation(service);
 }
 
-/** The `master-changed` script, for an idle backup that has one and does not know the present master. */
+/**
+ * Returns the step that runs `master-changed`, if the service is an idle standby that has this script and does not know
+ * the current master. Otherwise returns undefined.
+ */
 export function masterStep(service: Service, orders: Orders): Step | undefined {
   const { scripts, leaving, follows } = orders;
   const { definition, state, objection, next, knownMaster } = service;
@@ -116,7 +127,9 @@ export function masterStep(service: Service, orders: Orders): Step | undefined {
   return { action: 'master-changed', during: state, reason: `${follows} is master now` };
 }
 
-/** The status script, if it is due and nothing else has to be done. */
+/**
+ * Returns the step that runs the status script if it is due and the service has nothing else to do, or else undefined.
+ */
 export function statusStep(
   service: Service,
   { scripts, leaving, announces }: Orders,
@@ -127,14 +140,15 @@ export function statusStep(
   return { action: 'status', during: service.state, reason: '' };
 }
 
-// M8: a demotion is always finished. If demote fails, the scripts failed and stop belong to it. They run even if the
-// service is no longer promoted, because services with a lower priority wait for them.
+// Whether a step belongs to a demotion, which is always finished (M8). If demote fails, the scripts failed and stop
+// belong to it. They run even if the service is no longer promoted, because services with a lower priority wait for
+// them.
 function isDemotion({ promoted, state }: Service, { action }: Step): boolean {
   if (action === 'demote') return true;
   return (promoted || state === 'failing') && (action === 'failed' || action === 'stop');
 }
 
-/** Why the running script of a service has to end early. Undefined: it may continue. */
+/** Returns why the running script of a service has to be interrupted, or undefined if it may continue or none runs. */
 export function reasonToCut(
   service: Service,
   others: Others,
@@ -144,7 +158,7 @@ export function reasonToCut(
   const { running } = service;
   if (running === undefined || running.cutting || orders.scripts === 'none') return undefined;
   if (orders.scripts !== 'all' && !(goingDown && service.promoted)) return undefined;
-  // M4: this comes before everything else.
+  // M4: taking down a service that is promoted without a lease comes before everything else.
   const uncovered = service.promoted && !orders.holding;
   switch (running.action) {
     case 'before-demote':

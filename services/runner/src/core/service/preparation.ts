@@ -9,7 +9,10 @@ import type { Service } from './service.ts';
 export class Preparation {
   /** Whether the demotion waits. */
   keepsRole = false;
-  /** It stays even if its cause goes away, because the leader may be giving that switchover up already. */
+  /**
+   * The switchover that this master has declined. It stays declined even if the cause goes away, because the leader may
+   * be abandoning it already.
+   */
   declined: DeclinedSwitchover | undefined;
   readonly #say: Say;
   #switchover: Orders['switchover'];
@@ -18,9 +21,12 @@ export class Preparation {
     this.#say = say;
   }
 
-  /** Takes in that `before-demote` of this service has declined. */
+  /**
+   * Declines the switchover for a service whose `before-demote` has declined. A forced switchover or another demotion
+   * continues, with a warning.
+   */
   decline({ name, isPrepared }: Service, reason: string): void {
-    // Its preparation was for an earlier switchover, and is repeated.
+    // The script ran for an earlier switchover, and is repeated.
     if (!isPrepared) return;
     const text = `${name}: ${reason}`;
     const switchover = this.#switchover;
@@ -31,7 +37,10 @@ export class Preparation {
     this.#declineWith(switchover, text);
   }
 
-  /** `isAnnounced`: whether proxies were told to hold their clients, who should not wait for the successor as well. */
+  /**
+   * Updates `keepsRole` and `declined`. `isAnnounced`: whether proxies were asked to hold their clients, who should not
+   * wait for the successor as well.
+   */
   look(all: readonly Service[], orders: Orders, isAnnounced: boolean): void {
     const { switchover } = orders;
     const before = this.#switchover;
@@ -58,7 +67,10 @@ export class Preparation {
   }
 }
 
-/** Whether this master still serves its clients. */
+/**
+ * Whether this master still serves its clients: at least one service is promoted, and so is every service that the host
+ * cannot do without.
+ */
 export function isWhole(all: readonly Service[]): boolean {
   return (
     all.some(({ promoted }) => promoted) &&

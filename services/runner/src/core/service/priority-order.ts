@@ -4,7 +4,9 @@
 import type { Action } from '../facts/service-definition.ts';
 import type { Service } from './service.ts';
 
-/** The order among the services at one moment. Each question about a script looks at all services only once. */
+/**
+ * The order among the services at one moment. Results are cached, so the services are not scanned again for each one.
+ */
 export class PriorityOrder {
   readonly #all: readonly Service[];
   readonly #ranges = new Map<string, { readonly from: number; readonly to: number }>();
@@ -22,14 +24,17 @@ export class PriorityOrder {
     return priority >= range.from && priority <= range.to;
   }
 
-  /** The priorities whose services need not wait. `counts`: that of the service that asks. */
+  /**
+   * Returns the range of priorities whose services may run this script now. `counts` is `Service.counts` of the service
+   * that asks.
+   */
   #rangeFor(action: Action, counts: boolean) {
     const range = { from: Number.NEGATIVE_INFINITY, to: Number.POSITIVE_INFINITY };
     for (const other of this.#all) {
       const { priority } = other.definition;
       if (priority === undefined) continue;
       if (isAboveAndNotDown(action, other)) range.from = Math.max(range.from, priority);
-      // What has worked without a new service does not wait for it.
+      // Established services do not wait for a new one.
       if ((!counts || other.counts) && !other.isLeftBehind && isBelowAndNotUp(action, other))
         range.to = Math.min(range.to, priority);
     }
@@ -37,6 +42,7 @@ export class PriorityOrder {
   }
 }
 
+/** Whether `lower` delays the start or promotion of services with a higher priority. */
 function isBelowAndNotUp(action: Action, lower: Service): boolean {
   const { aim, proven, state, wanted } = lower;
   const up = lower.up && proven;
@@ -48,6 +54,7 @@ function isBelowAndNotUp(action: Action, lower: Service): boolean {
   return false;
 }
 
+/** Whether `higher` delays the demotion or stop of services with a lower priority. */
 function isAboveAndNotDown(action: Action, higher: Service): boolean {
   if (higher.down) return false;
   // A service that stays up does not delay the others: a single service can be removed.

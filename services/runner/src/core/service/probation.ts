@@ -3,14 +3,20 @@
 import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
 import type { ProbationRecord } from '../facts/record.ts';
 
-/** A program with a wrong setting often ends only a moment after its start. */
+/**
+ * How long a service must run to prove that it works. A program with a wrong setting often ends only a moment after its
+ * start.
+ */
 export const PROVES_AFTER: Duration = 3_000;
 
-/** How often a new service may send the role of master away. The host with its data may not be ready the first time. */
+/**
+ * How often a new service may make this host give up the role of master. The host with its data may not be ready the
+ * first time.
+ */
 export const DECLINES_MAX = 2;
 
 export class Probation {
-  /** Whether it has worked as a standby. Then only its first promotion is still on probation. */
+  /** Whether the service has worked as a standby. Then only its first promotion is still on probation. */
   hasStoodBy: boolean;
   /** Whether it works on the master, so that people depend on it. */
   isNeeded: boolean;
@@ -20,7 +26,7 @@ export class Probation {
   declines = 0;
   /** When its present state has lasted long enough. */
   #provesAt: Instant = NEVER;
-  /** When a status has to look whether it still does. */
+  /** When a status has to check that the service still works. */
   #looksAt: Instant = NEVER;
 
   constructor({
@@ -41,20 +47,23 @@ export class Probation {
     return this.#looksAt;
   }
 
-  /** Whether a status is due for the proof. It is asked for once. */
+  /** Returns true, only once, when the status that should prove the service is due. */
   takeLook(now: Instant): boolean {
     if (now < this.#looksAt) return false;
     this.#looksAt = NEVER;
     return true;
   }
 
-  /** The service has been started or promoted, or has other scripts or settings. */
+  /** Restarts the time of proof, after the service was started or promoted, or its scripts or settings have changed. */
   startAnew(now: Instant): void {
     this.#provesAt = now + PROVES_AFTER;
     this.#looksAt = this.#provesAt;
   }
 
-  /** Takes in a good status. True: the service has worked for long enough. */
+  /**
+   * Returns, after a good status, whether the service has worked for long enough. Starts the time of proof if it is not
+   * running.
+   */
   isProvedAt(now: Instant): boolean {
     if (this.#provesAt === NEVER) this.startAnew(now);
     return now >= this.#provesAt;

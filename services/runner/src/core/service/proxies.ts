@@ -31,7 +31,10 @@ export class Switchover {
     return this.deadline !== NEVER;
   }
 
-  /** `keepsRole`: whether the demotion waits for something else (M15). */
+  /**
+   * Updates `prepared`, and starts or ends the master's wait for the proxies. `keepsRole`: whether the demotion waits
+   * for something else (M15).
+   */
   look(all: readonly Service[], orders: Orders, keepsRole: boolean, now: Instant): void {
     const { announcement, awaited } = orders.proxies;
     const isBusy = (one: Service) =>
@@ -57,7 +60,10 @@ export class Switchover {
   }
 }
 
-/** Clients are held only after `before-demote`, which may take long, and only if the master still serves them. */
+/**
+ * Whether a planned demotion is ready to be announced. Clients are held only after `before-demote`, which may take
+ * long, and only if the master still serves them.
+ */
 function isAboutToDemote(all: readonly Service[], orders: Orders): boolean {
   if (orders.level === 'promoted' || !isPlanned(orders) || all.some(isPreparing)) return false;
   return isWhole(all);
@@ -67,6 +73,7 @@ function mayRun(action: ExtraAction, { definition, state, objection }: Service):
   return definition.extra?.includes(action) === true && RUNS.has(state) && objection === '';
 }
 
+/** Whether a proxy still has to run `before-switchover` for the current announcement. */
 function owesPreparation(service: Service, { proxies: { announcement } }: Orders): boolean {
   return (
     announcement !== 0 &&
@@ -75,7 +82,10 @@ function owesPreparation(service: Service, { proxies: { announcement } }: Orders
   );
 }
 
-/** What a proxy has to be told once: an announcement, or the master's promoted services. Empty: nothing. */
+/**
+ * Returns a key for the event of which each proxy has to be notified once: the number of an announced switchover, or
+ * else the master's epoch with its promoted services. Empty if there is neither.
+ */
 export function newsIn({ proxies: { announcement, promoted }, environment }: Orders): string {
   if (announcement !== 0) return `${announcement}`;
   return promoted.length === 0
@@ -83,7 +93,10 @@ export function newsIn({ proxies: { announcement, promoted }, environment }: Ord
     : [environment.masterEpoch ?? environment.epoch, ...promoted].join('/');
 }
 
-/** The script that tells a proxy the news, if it does not know them. */
+/**
+ * Returns the script that notifies a proxy of a coming switchover (`before-switchover`) or of a promotion
+ * (`master-promoted`). Undefined if the service is no proxy, knows already, or cannot run the script now.
+ */
 export function proxyStep(service: Service, orders: Orders): Step | undefined {
   const { state: during, isProxy, knownNews, proven } = service;
   if (!isProxy || orders.scripts !== 'all') return undefined;
@@ -103,7 +116,10 @@ export function proxyStep(service: Service, orders: Orders): Step | undefined {
   };
 }
 
-/** Why a running script has to end for the news, or because its own news are out of date. */
+/**
+ * Returns why a proxy's running script has to be interrupted: it delays a notification about the master, or delivers an
+ * outdated one. Undefined if it may continue.
+ */
 export function reasonToCutForNews(service: Service, orders: Orders): string | undefined {
   const { running, knownNews } = service;
   if (running === undefined || running.cutting || orders.scripts !== 'all') return undefined;
@@ -115,7 +131,10 @@ export function reasonToCutForNews(service: Service, orders: Orders): string | u
   return step && `${step.action} is more urgent: ${step.reason}`;
 }
 
-/** Whether a proxy keeps its clients although the other services of its host are stopped. */
+/**
+ * Whether the service is a running proxy that stays up, with its clients, while a failure or a restart stops the other
+ * services of its host.
+ */
 export function keepsClients(service: Service, { stopCause }: Orders): boolean {
   if (!service.isProxy || !service.up) return false;
   const needsRestart = service.pendingRestart !== '' || service.pendingSettings.length > 0;

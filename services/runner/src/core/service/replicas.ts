@@ -12,7 +12,7 @@ interface Occasion {
   /** The request to seal; 0: none. */
   readonly seal: number;
   readonly epoch: number;
-  /** The epoch of the master that it was to follow or be; 0: there was none. */
+  /** The epoch of the master that the service should follow or be; 0: there was none. */
   readonly masterEpoch: number;
 }
 
@@ -46,35 +46,42 @@ export class Replicas {
     return this.#reports.has(name);
   }
 
-  /** S6: the same host is master in a new epoch. Its standbys connect anew, since TCP may wait long after an outage. */
+  /**
+   * S6: makes the databases follow the master again, since the same host is master in a new epoch. Standbys reconnect,
+   * because TCP may wait long after an outage.
+   */
   followAnew(services: Iterable<Service>): void {
     for (const service of services)
       if (['frozen', 'demoted'].includes(service.definition.inSuspension ?? ''))
         service.knownMaster = undefined;
   }
 
-  /** Absent: the service does not replicate its data. One that reports how much data it has may do so. */
+  /**
+   * Returns a service's last replication report, or undefined if it does not replicate. One that only reports how much
+   * data it has may replicate, and gets an empty report.
+   */
   reportOf({ name, data }: Pick<Service, 'name' | 'data'>): ReplicationReport | undefined {
     const report = this.#reports.get(name);
     if (report !== undefined || data === '') return report;
     return { ...NOTHING, sealed: this.#answered.get(name) ?? 0 };
   }
 
-  /** Takes in the leader's request. When it ends, services follow the master again. */
+  /** Applies the leader's request to seal. With 0 the request ends, and services follow the master again. */
   ask(seal: number, services: Iterable<Service>): void {
     if (seal === this.#seal) return;
     this.#seal = seal;
     for (const service of services) {
       if (this.reportOf(service) === undefined) continue;
-      // Not when it ends: this host may be the next master, and its promotion should not wait for a status.
+      // No status runs when the request ends: this host may be the next master, and its promotion should not wait for
+      // one.
       if (seal === 0) service.knownMaster = undefined;
       else service.status.due = true;
     }
   }
 
   /**
-   * A master is asked for its status as soon as its set changes: the status puts it in force. So is a read replica,
-   * which works as a standby while it is in the set (D10).
+   * Makes the status of a promoted service due as soon as its in-sync set changes: the status puts the set in force.
+   * The same applies to a read replica, which works as a standby while it is in the set (D10).
    */
   look(sets: readonly InSyncSet[], services: Iterable<Service>): void {
     for (const { name, promoted, status } of services) {
@@ -105,7 +112,10 @@ export class Replicas {
     return { ...(this.sealing && !promoted && { seal: true }), ...(set && { inSync: set }) };
   }
 
-  /** Why a script has to end early: it may follow a master that services must no longer follow. */
+  /**
+   * Returns why the running script has to be interrupted, or undefined. After a request to seal, an earlier script
+   * might still follow the old master.
+   */
   cut({ name, running, promoted }: Service): string | undefined {
     const follows = running?.action === 'status' || running?.action === 'master-changed';
     if (!this.sealing || !follows || running.cutting || promoted) return undefined;
@@ -120,7 +130,10 @@ export class Replicas {
     return this.reportOf({ name, data }) !== undefined;
   }
 
-  /** A status replaces the report even if it says nothing: what an earlier one accepted no longer holds. */
+  /**
+   * Stores the replication report of a script that has ended. A status replaces the last report even if it reports
+   * nothing, so nothing that an earlier status accepted still holds.
+   */
   ended(
     service: string,
     reported: ScriptReplicationReport | undefined,

@@ -15,9 +15,9 @@ export const PROOF_TIME_MIN: Duration = 10_000;
 
 export class Restarts {
   stage: RestartStage = 'none';
-  /** When it may start again. NEVER: it waits for no time. */
+  /** When the service may start again. NEVER: no restart is scheduled. */
   dueAt: Instant = NEVER;
-  /** F1: its quick restarts since the last calm time. */
+  /** F1: the number of quick restarts since the last long period without failures. */
   count = 0;
   /** All its restarts after failures. */
   total = 0;
@@ -28,7 +28,7 @@ export class Restarts {
   hasFailedAsMaster = false;
   /** How long it has to run until its failure is over. 0: it only has to come up. */
   proofTime: Duration = 0;
-  /** When a status has to look whether it has run for that time. */
+  /** When a status has to check that the service has run for `proofTime`. */
   looksAt: Instant = NEVER;
   /** F7: the number of the last order; 0: none. */
   order = 0;
@@ -48,12 +48,12 @@ export class Restarts {
     return { stage, count, total, failure, failedAt, hasFailedAsMaster, proofTime, order };
   }
 
-  /** Whether it may not start yet. */
+  /** Whether a restart is scheduled, before which the service must not start. */
   get waits(): boolean {
     return this.dueAt !== NEVER;
   }
 
-  /** Takes in a failure. `calm`: after this time without one, earlier restarts no longer count. */
+  /** Records a failure. `calm`: after this time without one, earlier restarts no longer count. */
   fail(text: string, asMaster: boolean, calm: Duration, now: Instant): void {
     if (now - (this.failedAt ?? LONG_AGO) >= calm) this.count = 0;
     const ran = Math.max(0, now - this.#upSince);
@@ -79,10 +79,10 @@ export class Restarts {
     if (this.waits) this.dueAt = LONG_AGO;
   }
 
-  /** Takes in whether it runs in the role in which it has failed. */
+  /** Records whether the service runs in the role in which it has failed. */
   noteRunning(runs: boolean, now: Instant): void {
     if (runs === (this.#upSince !== NEVER)) return;
-    // A switchover ends its proof early. That must not bar the way back.
+    // A switchover cuts the time of proof short. That must not prevent a switchover back.
     if (now >= this.#upSince + PROOF_TIME_MIN) this.endFailure();
     this.#upSince = runs ? now : NEVER;
     this.looksAt = this.#upSince + this.proofTime;
@@ -93,7 +93,7 @@ export class Restarts {
     return now >= this.#upSince + this.proofTime;
   }
 
-  /** Ends its failure. The restarts still count. */
+  /** Clears the failure. The restarts still count. */
   endFailure(): void {
     this.failure = '';
     this.hasFailedAsMaster = false;

@@ -19,10 +19,12 @@ export interface ScriptResult {
   /** How the script ended, as half a sentence. */
   readonly text: string;
   readonly reason: string;
+  /** Whether the state of the service has changed. */
   readonly moved: boolean;
   readonly failed: boolean;
+  /** Whether the service's processes have to be killed. */
   readonly kill: boolean;
-  /** Whether it has failed without making the service fail, like a bad status that does not count yet. */
+  /** Whether the script has failed without making the service fail, like a bad status that does not count yet. */
   readonly doubtful?: boolean;
 }
 
@@ -52,17 +54,20 @@ const STATUS_CODES: ReadonlyMap<number, Outcome> = new Map([
 /** The exit code of a script that declines: it has changed nothing, and has reported the reason. */
 const DECLINED_CODE = 94;
 
-/** Both the exit code and the reason are needed: a script that reports a reason and continues may have promoted. */
+/**
+ * Whether this was a promote script that declined the promotion. Both exit code 94 and a reported reason are needed: a
+ * script that reports a reason and continues may have promoted.
+ */
 export function hasDeclined(action: Action, end: ScriptEnd, reported: ScriptReport = {}): boolean {
   return action === 'promote' && reasonToDecline(end, reported) !== undefined;
 }
 
-/** Why a script has declined. Undefined if it has not. */
+/** Returns the reason that a script has reported for declining (exit code 94), or undefined if it has not declined. */
 export function reasonToDecline(end: ScriptEnd, reported: ScriptReport = {}): string | undefined {
   return end.kind === 'exited' && end.code === DECLINED_CODE ? reported.declined : undefined;
 }
 
-/** The state of a service does not depend on how these scripts end. */
+/** The scripts that only notify a service. Its state does not depend on how they end. */
 const ONLY_TOLD: ReadonlySet<Action> = new Set([
   'failed',
   'before-demote',
@@ -75,7 +80,7 @@ export function outcomeOf(action: Action, end: ScriptEnd, reported: ScriptReport
   if (ONLY_TOLD.has(action)) return 'told';
   if (hasDeclined(action, end, reported)) return 'declined';
   if (end.kind === 'cut-short' || end.kind === 'unknown') return end.kind;
-  // The status script did not run. The next look at the services directory shows whether it still has to.
+  // The status script did not run. The next scan of the services directory shows whether it still has to.
   if (end.kind === 'gone' && action === 'status') return 'cut-short';
   if (end.kind !== 'exited') return 'failed';
   if (action === 'status') return STATUS_CODES.get(end.code) ?? 'failed';
@@ -83,8 +88,9 @@ export function outcomeOf(action: Action, end: ScriptEnd, reported: ScriptReport
 }
 
 /**
- * M4: the end of a promoted service's script while the deadman may be at work. The deadman ends every script but
- * demote and stop, so their failure says nothing about the service.
+ * M4: returns how the end of a promoted service's script counts while koi-deadman may be at work: a failure becomes
+ * `cut-short`, except for demote and stop. The deadman ends every other script, so their failure proves nothing about
+ * the service.
  */
 export function endBesideDeadman(
   action: Action,

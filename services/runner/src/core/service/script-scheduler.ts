@@ -138,7 +138,10 @@ export class ScriptScheduler {
     }
   }
 
-  /** Promoted services keep their places. The others get theirs in the order in which they start. */
+  /**
+   * Finds the services beyond this host's capacity. Promoted services keep their places. The others get theirs in the
+   * order in which they start.
+   */
   #findSurplus(): void {
     const { all } = this.#list;
     const rising = all.filter((service) => !service.promoted && !isExcluded(service));
@@ -155,6 +158,10 @@ export class ScriptScheduler {
     this.surplus = { services: new Set(queue.slice(count)), text };
   }
 
+  /**
+   * Interrupts a service's script if necessary, or starts its next one if that goes in `direction`. Returns true if a
+   * script has started.
+   */
   #act(
     service: Service,
     others: Others,
@@ -234,9 +241,13 @@ function isExcluded({ removed, definition }: Service): boolean {
   return removed || definition.disabled;
 }
 
-/** M14, M15: nothing is demoted yet, so for its scripts this host is still the master. */
+/**
+ * Returns the orders for the time in which a demotion waits (M14, M15). Nothing is demoted yet, so for its scripts this
+ * host is still the master.
+ */
 function whileWaiting(orders: Orders): Orders {
   return { ...orders, announces: true, environment: { ...orders.environment, state: 'master' } };
 }
 
+/** The environment of a service that has no value in the cluster. */
 const NOTHING_KEPT = { value: '', kept: false };

@@ -8,6 +8,10 @@ import type { Service } from './service.ts';
 import { RUNS, type Step, TRANSITIONS } from './transition.ts';
 import { PROVES_NOTHING, rowInDoubt } from './unproven-state.ts';
 
+/**
+ * Updates the state of a service for the start of a step's script, which gets the number `run`. Starts no process. With
+ * `promote`, the service counts as promoted in `epoch` from now on.
+ */
 export function beginScript(
   service: Service,
   step: Step,
@@ -31,15 +35,17 @@ export function beginScript(
     service.promoted = true;
     service.suspension = undefined;
     service.epoch = epoch;
-    // It follows no master now, so it has to be told about the next one, even if that is an earlier one.
+    // The service follows no master now, so it must be notified of the next one, even if it has followed that one
+    // before.
     service.knownMaster = undefined;
   }
   if (service.state === 'failing') service.remaining = service.remaining.slice(1);
 }
 
 /**
- * Takes in the end of the running script. In maintenance, start, promote and status cannot fail (M8). `mayDecline`: a
- * promote script that declines gives the role to another host. Otherwise the service fails.
+ * Updates the state of a service after its running script has ended. Returns whether it has changed state, has failed
+ * or must be killed, with texts for the log. In maintenance, start, promote and status cannot fail (M8). `mayDecline`:
+ * a promote script that declines gives the role to another host. Otherwise the service fails.
  */
 export function endScript(
   service: Service,
@@ -120,8 +126,8 @@ export function endScript(
   return { text, reason, moved: service.state !== before, failed, kill };
 }
 
-// Often the scripts of a removed service are gone too. So it is killed if they fail, and its runner does not count as
-// failed because of a service that it no longer has.
+// Marks a removed service for a kill if its script has failed; returns undefined in other cases. Often its scripts are
+// gone too, and a runner must not count as failed because of a service that it no longer has.
 function endOfRemoved(
   service: Service,
   action: Action,

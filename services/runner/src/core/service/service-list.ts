@@ -35,7 +35,7 @@ export class ServiceList {
     return this.all.find((service) => service.name === name);
   }
 
-  /** Takes in the present contents of the services directory. Returns new problems, as sentences. */
+  /** Updates the list from the current contents of the services directory. Returns new problems, as sentences. */
   update(definitions: readonly ServiceDefinition[], now: Instant): readonly string[] {
     const wasKnown = this.known;
     this.known = true;
@@ -79,6 +79,7 @@ export class ServiceList {
     for (const { name } of gone) this.#say('info', `${name} is down and no longer supervised`);
   }
 
+  /** Logs changes in the problems with scripts, and returns the new problems. */
   #sayComplaints(before: ReadonlyMap<string, string>): readonly string[] {
     const fresh: string[] = [];
     for (const { name, complaint } of this.all) {
@@ -91,6 +92,7 @@ export class ServiceList {
     return fresh;
   }
 
+  /** Gives a known service its current definition, and logs the differences. */
   #change(service: Service, definition: ServiceDefinition, now: Instant): void {
     const before = service.definition;
     const waited = service.pendingSettings.join(', ');

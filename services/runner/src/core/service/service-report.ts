@@ -15,7 +15,10 @@ const WAITS =
 const KEYS_IGNORED =
   'failed.restarts and failed.failover do not apply, because it reports data: remove them from its koi-service.yaml';
 
-/** The service as the leader and administrators see it. `lackOfRoom`: why its host has too many services. */
+/**
+ * Builds a service's entry in the runner's report, for the leader and administrators. `lackOfRoom`: why its host has
+ * too many services. `reported`: checks from its status, to which koi-runner adds its own.
+ */
 export function reportOf(
   service: Service,
   lackOfRoom: string | undefined,
@@ -55,7 +58,10 @@ export function reportOf(
   };
 }
 
-/** After an interrupted promote it only counts as promoted until its demote. No proxy may send clients there. */
+/**
+ * Returns the state to report. After an interrupted promote, a service only counts as promoted until its demote. It is
+ * shown as `demoting`, so that no proxy sends clients there.
+ */
 function shownState({ state, ceiling }: Service): Service['state'] {
   return state === 'promoted' && ceiling !== 'promoted' ? 'demoting' : state;
 }
@@ -81,7 +87,10 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
   return checks;
 }
 
-/** F4: why a service does not serve, or may not, although its host has not failed. */
+/**
+ * F4: returns why a service does not serve, or may not, although its host has not failed. Undefined if there is no such
+ * problem.
+ */
 function outageOf(service: Service): string | undefined {
   const { failure, proofTime } = service.restarts;
   if (service.isFailureHeld)
@@ -96,6 +105,7 @@ function outageOf(service: Service): string | undefined {
     : service.complaint || undefined;
 }
 
+/** Logs the result of a script, if it has failed or has changed the state of its service. */
 export function sayResult(say: Say, service: Service, result: ScriptResult, took: string): void {
   const { name } = service;
   const state = service.suspension === 'kept' ? 'suspended' : service.state;
@@ -108,6 +118,7 @@ export function sayResult(say: Say, service: Service, result: ScriptResult, took
   }
 }
 
+/** Logs that a health check of a service has a new result, or is no longer reported. */
 export function sayCheck(say: Say, { name }: Service, change: CheckChange): void {
   if (!('result' in change)) say('info', `${name}: check ${change.name} is no longer reported`);
   else
@@ -117,7 +128,7 @@ export function sayCheck(say: Say, { name }: Service, change: CheckChange): void
     );
 }
 
-/** M4: warns about a demote script that was too slow for the time after a lost lease. */
+/** M4: logs a warning if a demote script took longer than `grace`, since it would be killed after a lost lease. */
 export function judgeDemote(say: Say, { name }: Service, took: Duration, grace: Duration): void {
   if (took <= grace) return;
   const text = `${name}: its demote took ${describeDuration(took)}, and demoteGrace is ${describeDuration(grace)}`;

@@ -16,10 +16,13 @@ import { promotable, stepInDoubt } from './unproven-state.ts';
 
 const NO_POLICY: FailurePolicy = {};
 
+/** The state of one service on this host. */
 export class Service {
   definition: ServiceDefinition;
   state: ServiceState = 'stopped';
-  /** Whether it is or may be promoted: from before promote starts until a script or a kill proves the opposite. */
+  /**
+   * Whether the service is or may be promoted: from before promote starts until a script or a kill proves the opposite.
+   */
   promoted = false;
   promotable = false;
   /** A sentence about its failure. Empty: it has not failed, or that is forgotten. */
@@ -39,15 +42,18 @@ export class Service {
   pendingRestart = '';
   /** Whether its `before-demote` has run since it was promoted. */
   isPrepared = false;
-  /** The last master that its scripts were told about. */
+  /** The last master that was passed to its scripts. */
   knownMaster: string | undefined;
-  /** M14: the last news that it was told as a proxy. */
+  /** M14, for a proxy: the key of its last notification, from `newsIn`. */
   knownNews: string | undefined;
   /** The state that it should reach. `aim` may be lower for the moment. */
   wanted: Level = 'stopped';
   /** Whether its host is master, but could not demote one more service in time. */
   waitsForRoom = false;
-  /** It has to go down to this level before it may rise again. `promoted`: it need not go down. */
+  /**
+   * The level to which the service must go down before it may be started or promoted again. `promoted`: it need not go
+   * down.
+   */
   ceiling: Level = 'promoted';
   /** Whether a part of it may run, so that it has to be stopped after a failure. */
   begun = false;
@@ -73,7 +79,7 @@ export class Service {
   suspendFor: Duration | undefined;
   /** S1: why a lost lease would not suspend it, although its scripts can. */
   suspensionObstacle: string | undefined;
-  /** F6: the same, if the reason lies in its files or in the other services. */
+  /** F6: why no lost lease would suspend it, if the reason lies in its files or in the other services. */
   lastingObstacle: string | undefined;
   /** F6: whether a lost lease demotes it without waiting for higher priorities. */
   skipsOrder = false;
@@ -133,7 +139,7 @@ export class Service {
     return extra.includes('before-switchover') || extra.includes('master-promoted');
   }
 
-  /** Whether its host is ready only with it, and other services wait for it. */
+  /** Whether the host needs this service to be ready, and other services wait for it. */
   get counts(): boolean {
     const { probation } = this;
     if (this.removed || probation === undefined) return !this.removed;
@@ -143,7 +149,10 @@ export class Service {
     );
   }
 
-  /** F3: its keys for failures. They do not apply if it has data, which the leader has to compare after a failure. */
+  /**
+   * F3: the service's failure policy. It is empty for a service with data, which the leader has to compare after a
+   * failure.
+   */
   get policy(): FailurePolicy {
     return (this.hasData ? undefined : this.definition.onFailure) ?? NO_POLICY;
   }
@@ -158,7 +167,7 @@ export class Service {
     return this.isOptional || this.restarts.stage !== 'none' || this.isFailureHeld;
   }
 
-  /** F2: whether no other service waits for it to come up. */
+  /** F2: whether this is an optional service in trouble, for whose start or promotion no other service waits. */
   get isLeftBehind(): boolean {
     if (!this.isOptional) return false;
     const hasFailed = this.restarts.failure !== '' || Boolean(this.probation?.failure);
@@ -171,13 +180,16 @@ export class Service {
     return this.restarts.stage === 'none' && !this.isFailureHeld;
   }
 
-  /** F4: whether it has failed as master, and cannot show a repair because its host no longer is. */
+  /** F4: whether the service has failed as master, and cannot prove a repair because its host is no longer master. */
   get isPastFailure(): boolean {
     const { hasFailedAsMaster, stage } = this.restarts;
     return hasFailedAsMaster && stage === 'none' && this.wanted !== 'promoted';
   }
 
-  /** Takes it as repaired, and tries it again. A standby cannot prove that, so its failure as master ends here. */
+  /**
+   * Treats the service as repaired, and tries it again. A standby cannot prove a repair, so its failure as master is
+   * cleared.
+   */
   assumeRepaired(): void {
     this.retry();
     if (this.wanted === 'promoted') return;
@@ -185,7 +197,7 @@ export class Service {
     if (this.restarts.stage === 'none') this.restarts.endFailure();
   }
 
-  /** Tries it again at once, with all its restarts. */
+  /** Tries the service again at once, and resets its count of quick restarts. */
   retry(): void {
     const { restarts, probation } = this;
     restarts.count = 0;
@@ -214,7 +226,7 @@ export class Service {
     return isIdle ? this.promoted : this.begun;
   }
 
-  /** Takes in its present files. */
+  /** Replaces the definition. Settings that need a restart keep their old values. */
   redefine(definition: ServiceDefinition): void {
     const before = this.held ?? settingsOf(this.definition);
     const wanted = settingsOf(definition);
@@ -223,7 +235,7 @@ export class Service {
     this.#held = waits ? settingsInForce(before, wanted) : undefined;
   }
 
-  /** Before a script that may make something run: if nothing does so far, the present settings count. */
+  /** Drops the held settings if nothing runs with them. Called before each script, since it may start something. */
   dropOldSettings(): void {
     this.#held = this.held;
   }
@@ -243,7 +255,7 @@ export class Service {
     return this.doubt !== undefined && this.doubt !== 'promote';
   }
 
-  /** M6: marks its state as unknown, because the record of an earlier process is lost. */
+  /** M6: marks the service's state as unknown, because the record of an earlier process is lost. */
   suspect(): void {
     this.state = 'stopped';
     this.ceiling = 'promoted';
@@ -252,12 +264,15 @@ export class Service {
     this.promoted = promotable(this.definition);
   }
 
-  /** M6: demotes it if its state is still unknown, because there is no more time for its status script. */
+  /**
+   * M6: schedules a demotion if the service's state is still unknown, because there is no more time for its status
+   * script.
+   */
   hurry(): void {
     if (this.doubt === 'status' && this.state === 'stopped') this.doubt = 'demote';
   }
 
-  /** Whether it is promoted or could be now. Only then its host is `standby`, and can be chosen as master. */
+  /** Whether the service is promoted or could be now. Only then is its host `standby`, and can be chosen as master. */
   get mayRise(): boolean {
     // M6: a promotion waits for the first status after the daemon's start, which may take long or be bad.
     const seen = this.proven || this.promoted;
@@ -278,6 +293,7 @@ export class Service {
     return this.objection || (this.definition.noWayDown ?? '');
   }
 
+  /** The level that the service moves to now: `wanted`, unless it has to go down first. */
   get aim(): Level {
     return this.restarts.stage === 'stopping' ? 'stopped' : lowerLevel(this.wanted, this.ceiling);
   }
@@ -287,7 +303,7 @@ export class Service {
     // F2: it may have failed only for lack of a master.
     if (level === 'promoted' && this.wanted !== level && this.isOptional) this.restarts.hurry();
     this.wanted = level;
-    // It may have to go down first, as after an interrupted promote. Then this does not apply.
+    // Not if the service has to go down first, as after an interrupted promote.
     if (this.aim === 'promoted') this.isPrepared = false;
     if (level !== 'promoted' || !this.promoted) return;
     // M3: a service that was promoted under an older epoch is demoted before it is promoted under a new one.
@@ -295,7 +311,7 @@ export class Service {
     if (this.epoch !== epoch) this.ceiling = lowerLevel(this.ceiling, 'started');
   }
 
-  /** The script that has to run next, except for status. Undefined: none, even if other services do not matter. */
+  /** The script that has to run next, except for status, and regardless of other services. Undefined: none. */
   get next(): Step | undefined {
     if (this.state === 'failing') {
       const action = this.remaining[0];
@@ -318,13 +334,13 @@ export class Service {
     return rises && !this.proven ? undefined : step;
   }
 
-  /** M8: after maintenance, its state has to be confirmed by its status script. */
+  /** M8: requires the status script to confirm the service's state, as after maintenance. */
   requireProof(): void {
     this.proven = false;
     this.status.due = true;
   }
 
-  /** S1: takes in that its demotion has only frozen its primary. */
+  /** S1: records that the demotion has only frozen the service's primary. */
   suspend(): void {
     this.suspension = 'kept';
     this.promotable = false;
@@ -337,7 +353,7 @@ export class Service {
     return this.objection === '' && this.status.due && RESTING.has(this.state);
   }
 
-  /** Forgets its failure, if all its scripts for that have run. */
+  /** Clears the service's failure, if all scripts that follow a failure have run. */
   forget(): void {
     if (this.state !== 'failed') return;
     this.failure = '';

@@ -18,11 +18,15 @@ export const BEGINNING_MAX: Readonly<Record<Direction, number>> = { down: 4, up:
 /** How long a script counts as starting. After that, others need not wait for it, even if it runs for minutes. */
 export const BEGINNING: Duration = 100;
 
-/** The same for a script that has no process yet: the host is busy, so others wait longer. */
+/** How long a script without a process counts as starting: the host is busy, so others wait longer. */
 export const UNSTARTED: Duration = 1_000;
 
 const UP: ReadonlySet<Action> = new Set(['start', 'promote', 'status']);
 
+/**
+ * Returns `up` for start, promote and status, and `down` for all other scripts, which go first if not all can start at
+ * once.
+ */
 export function directionOf(action: Action): Direction {
   return UP.has(action) ? 'up' : 'down';
 }
@@ -45,6 +49,7 @@ export class StartLimits {
     return this.#refused ? this.#begunAt : NEVER;
   }
 
+  /** Counts the scripts that are still starting. */
   look(services: Iterable<Service>, now: Instant): void {
     this.#beginning = { down: 0, up: 0 };
     this.#begunAt = NEVER;
@@ -73,6 +78,7 @@ export class StartLimits {
   }
 }
 
+/** Returns for how long a script counts as starting. */
 function patienceWith({ action, processId }: RunningScript): Duration {
   if (directionOf(action) === 'down') return processId === 0 ? BEGINNING : 0;
   return processId === 0 ? UNSTARTED : BEGINNING;

@@ -2,7 +2,7 @@
 import type { StatusRule } from '@koi/lib/base/service-action';
 import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
 
-/** A service may hang without asking for its status, so koi-runner asks at least this often. */
+/** The longest pause in status runs that a service can ask for. It may hang without asking for its status. */
 export const REST_MAX: Duration = 60_000;
 
 export class StatusSchedule {
@@ -27,7 +27,7 @@ export class StatusSchedule {
     this.deadline = now + every;
   }
 
-  /** Takes in for how long the service needs no status, by its last one. */
+  /** Pauses the regular status runs for the time that the service's last script has asked for, up to `REST_MAX`. */
   rest(wanted: Duration = 0, { every }: StatusRule = {}, now: Instant): void {
     const length = this.#mayRest ? wanted : 0;
     this.#mayRest = true;
@@ -37,14 +37,14 @@ export class StatusSchedule {
     else this.deadline = Math.min(this.deadline, now + every);
   }
 
-  /** Ends a rest, because the members have changed: a service that watches itself cannot see that. */
+  /** Ends a pause in status runs, because the members have changed: a service that watches itself cannot see that. */
   endRest(now: Instant): void {
     if (now < this.#restsUntil) this.due = true;
     this.#restsUntil = 0;
     this.#mayRest = false;
   }
 
-  /** Makes the status due, unless the service has an interval of its own. */
+  /** Makes the status due, unless the service has an interval of its own or has asked for a pause. */
   demandRound(now: Instant): void {
     if (this.deadline === NEVER && now >= this.#restsUntil) this.due = true;
   }

@@ -1,4 +1,4 @@
-// The services of this host as a whole: it takes in what has happened to them, and answers for all of them. Its
+// Supervises the services of this host as a whole: applies events to them, and sums up their states. Its
 // `ScriptScheduler` starts and ends their scripts, and `Kills` kills them.
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { ServiceReport } from '@koi/lib/protocol/report';
@@ -92,7 +92,7 @@ export class Supervision {
   get reports(): readonly ServiceReport[] {
     const share = this.#healthShare;
     const { surplus } = this.#scheduler;
-    // One check is enough for all of them.
+    // One failed check is enough for all surplus services.
     const [first] = surplus?.services ?? [];
     return this.services.map((one) => {
       const checks = one.health.notPassed(share);
@@ -156,6 +156,7 @@ export class Supervision {
     return this.services.every((one) => one.up || !one.counts || one.isContained);
   }
 
+  /** Whether all services that this host needs are promoted or could be now. */
   get promotable(): boolean {
     if (this.newServices.wouldDecline) return false;
     return (
@@ -169,7 +170,7 @@ export class Supervision {
   }
 
   /**
-   * Takes in the contents of the services directory, and starts a round of statuses. Returns new problems with scripts,
+   * Applies the contents of the services directory, and starts a round of statuses. Returns new problems with scripts,
    * as sentences.
    */
   onFolder(definitions: readonly ServiceDefinition[], now: Instant): readonly string[] {
@@ -191,7 +192,7 @@ export class Supervision {
     return this.services.find(({ running }) => running?.run === run);
   }
 
-  /** Takes in the end of a script. Returns the failure, if the service has failed. */
+  /** Applies the end of a script to its service. Returns the failure, if the service has failed. */
   onEnded(
     run: number,
     { end, reported }: { readonly end: ScriptEnd; readonly reported?: ScriptReport | undefined },
@@ -235,7 +236,7 @@ export class Supervision {
     return undefined;
   }
 
-  /** Takes in that the deadman has taken down a service. Returns the failure, if it had to kill it. */
+  /** Records that the deadman has taken down a service. Returns the failure, if the deadman had to kill it. */
   takenDown(name: string, outcome: TakenDown): ServiceFailure | undefined {
     const service = this.#list.find(name);
     if (service === undefined || !service.promoted) return undefined;
@@ -257,7 +258,10 @@ export class Supervision {
     if (service !== undefined) service.status.due = true;
   }
 
-  /** After maintenance, services start only when their status is known, since they may have been changed by hand. */
+  /**
+   * Lets services start only after a status has confirmed their state. In maintenance, they may have been changed by
+   * hand.
+   */
   requireProof(): void {
     for (const service of this.services) service.requireProof();
   }
@@ -275,6 +279,7 @@ export class Supervision {
     return services.some(({ state }) => state === 'failed');
   }
 
+  /** Clears the failures of the services that recover together with their host. */
   forget(): void {
     for (const service of this.#uncontained) service.forget();
   }

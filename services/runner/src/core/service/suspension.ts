@@ -35,21 +35,24 @@ export class Suspensions {
   }
 }
 
-/** After a lost lease, says why a primary is killed although its scripts could suspend it. */
+/** Logs why a lost lease kills a primary although its scripts could suspend it. Logs nothing for other services. */
 export function explainKill(say: Say, { name, promoted, suspensionObstacle }: Service): void {
   if (promoted && suspensionObstacle !== undefined)
     say('info', `${name} is not suspended: ${suspensionObstacle}`);
 }
 
-/** Whether its primary is suspended, or may be about to be. */
+/**
+ * Whether the service's primary is suspended (frozen until a new lease), may be being suspended now, or would be after
+ * a lost lease.
+ */
 export function maySuspend({ definition, state, suspendFor, suspension }: Service): boolean {
   if (suspension !== undefined) return suspension === 'kept';
   return suspendFor !== undefined || (definition.inSuspension === 'frozen' && state === 'demoting');
 }
 
 /**
- * F6: whether it must not wait for a slow application. A kill of Redis would lose its data and end a suspension. An
- * address would stay until the application's last script has ended.
+ * F6: whether a lost lease demotes this service without waiting for a slow application. A kill of Redis would lose its
+ * data and end a suspension. An address would stay until the application's last script has ended.
  */
 function skipsOrder({ definition }: Service, all: readonly Service[]): boolean {
   if (definition.inSuspension !== 'demoted' && definition.inSuspension !== 'needless') return false;
@@ -57,7 +60,7 @@ function skipsOrder({ definition }: Service, all: readonly Service[]): boolean {
   return isUrgent && !all.some((other) => mayNeed(definition, other));
 }
 
-/** S1: why a lost lease would not suspend it. */
+/** S1: returns why a lost lease would not suspend the service now, or undefined if it would. */
 function obstacle(service: Service, orders: Orders): string | undefined {
   const { state, ceiling, doubt } = service;
   if (state !== 'promoted' || ceiling !== 'promoted' || doubt !== undefined)
@@ -72,22 +75,28 @@ function lastingObstacle({ definition }: Service, all: readonly Service[]): stri
   if (definition.inSuspension !== 'frozen') return undefined;
   const below = all.find((other) => mayNeed(definition, other));
   if (below !== undefined) return `it may need ${below.name}, which has a lower priority`;
-  // Its data are lost or old after its demotion, so the leader has to compare the hosts.
+  // Another service's data are lost or old after its demotion, so the leader has to compare the hosts.
   const keeper = all.filter(isOfUser).find(({ data }) => data !== '');
   return keeper && `${keeper.name} has data, too`;
 }
 
-/** Whether a database may need another service, such as a mount. It needs none that it would run without (F2). */
+/**
+ * Whether the database with this definition may depend on `other`, such as a mount: a service with a lower priority
+ * whose scripts koi does not know. An optional service does not count, since the database would run without it (F2).
+ */
 export function mayNeed({ priority = 0 }: Service['definition'], other: Service): boolean {
   return isOfUser(other) && !other.isOptional && (other.definition.priority ?? NEVER) < priority;
 }
 
-/** Whether koi does not know what its scripts do. */
+/** Whether a service has a user's scripts, so that koi does not know what they do. */
 function isOfUser({ definition: { inSuspension } }: Service): boolean {
   return inSuspension === undefined || inSuspension === 'replaced';
 }
 
-/** F6: why the leader has to compare the hosts after all, although this primary is whole. */
+/**
+ * F6: returns a reason to end a suspension if the server of another database has ended, or else undefined. The leader
+ * then has to compare the hosts, although the suspended primary is intact.
+ */
 function lossOfNeighbour(all: readonly Service[]): string | undefined {
   const lost = all.find(
     ({ definition, hasData, up }) => definition.inSuspension === 'demoted' && hasData && !up,
@@ -95,7 +104,7 @@ function lossOfNeighbour(all: readonly Service[]): string | undefined {
   return lost && `the server of ${lost.name} has ended, so another host may have more data`;
 }
 
-/** S3, S4: why it would not be resumed. */
+/** S3, S4: returns why the service would not be resumed, or undefined if it would. */
 function objection(service: Service, { suspension, level }: Orders): string | undefined {
   const { resumableFrom, length, told } = suspension;
   if (length === 0) return 'timing.suspendFor is 0';
@@ -105,6 +114,7 @@ function objection(service: Service, { suspension, level }: Orders): string | un
   return service.epoch < resumableFrom ? `another host was elected (${told})` : undefined;
 }
 
+/** Returns a reason to end a suspension that has reached its time limit, or else undefined. */
 function lateness({ since, length }: SuspensionOrders, now: Instant): string | undefined {
   if (now < since + length) return undefined;
   return `it has had no lease for ${describeDuration(length)} (timing.suspendFor)`;

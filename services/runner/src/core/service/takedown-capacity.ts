@@ -8,7 +8,7 @@ import type { ServiceDefinition } from '../facts/service-definition.ts';
 /** So many services of a host may be promoted, however slow it is. */
 export const PROMOTED_LEAST = 24;
 
-/** No host counts as quicker than this for each script: koi-deadman is never measured, and may have to do the work. */
+/** The least time that is assumed for each script: koi-deadman is never measured, and may have to do the work. */
 const COST_MIN: Duration = 5;
 
 /** A sample is the mean of so many scripts. */
@@ -18,7 +18,10 @@ const SAMPLE_SIZE = 24;
 const SAMPLES_MIN = 4;
 const SAMPLES_MAX = 16;
 
-/** The best sample counts, since other programs do not delay a takedown. This factor makes it a usual one. */
+/**
+ * The factor that turns the best sample into a typical one. The best sample counts, since other programs do not delay a
+ * takedown.
+ */
 const SAFETY = 1.5;
 
 /** A recommended demoteGrace has this reserve, and is a multiple of this time. */
@@ -34,7 +37,10 @@ function weightOf({ place }: Ranked): number {
   return place?.kind === 'directory' && place.settings?.agent ? AGENT_WEIGHT : 1;
 }
 
-/** The work of a takedown, in scripts. Each priority counts as one more, since the next one waits for its end. */
+/**
+ * Estimates the work of demoting these services, as a number of scripts; that of an agent counts as several. Each
+ * distinct priority adds one, since the next priority waits for its end.
+ */
 export function loadOf(services: readonly Ranked[]): number {
   const scripts = services.reduce((sum, service) => sum + weightOf(service), 0);
   return scripts + new Set(services.map(({ priority }) => priority)).size;
@@ -85,6 +91,7 @@ export class TakedownCapacity {
     return GRACE_STEP * Math.ceil((work + DEMOTE_START_MAX) / KILL_SHARE / GRACE_STEP);
   }
 
+  /** The estimated time that koi needs to start one script. */
   get #cost(): Duration {
     if (this.#samples.length < SAMPLES_MIN) return COST_MIN;
     return Math.max(COST_MIN, SAFETY * Math.min(...this.#samples));

@@ -1,4 +1,4 @@
-// Chooses the reason that a script is told when it takes its service down (KOI_REASON).
+// Chooses the reason that a script receives when it takes its service down (KOI_REASON).
 import type { TakedownReason } from '@koi/lib/base/service-action';
 import type { Action } from '../facts/service-definition.ts';
 import type { Orders } from './permission.ts';
@@ -9,7 +9,10 @@ import { END_SUSPENSION, type Step } from './transition.ts';
 /** The scripts that take a service down, or prepare that. */
 const TAKEDOWN_ACTIONS: ReadonlySet<Action> = new Set(['before-demote', 'demote', 'stop']);
 
-/** The reason for this script. Undefined: it takes nothing down. */
+/**
+ * Returns why this step takes its service down, for the script's KOI_REASON. Undefined if the step is no part of a
+ * takedown.
+ */
 export function takedownReason(
   step: Step,
   service: Service,
@@ -19,11 +22,11 @@ export function takedownReason(
   if (step === END_SUSPENSION) return 'lost-lease';
   if (!TAKEDOWN_ACTIONS.has(step.action)) return undefined;
   if (reason === 'planned' && service.failure !== '' && service.isContained) return 'failure';
-  // F5: its agent then stops it in order, but does not count on this host as it may in a switchover.
+  // F5: the agent then stops the database cleanly, but does not count on this host as it may in a switchover.
   return reason === 'failure' && isSoundDatabase(service, all) ? 'shutdown' : reason;
 }
 
-/** Whether it is a database of koi's own agents, and neither it nor a service that it may need has failed. */
+/** Whether the service is a database of koi's own agents, and neither it nor a service that it may need has failed. */
 export function isSoundDatabase(
   { definition, failure }: Service,
   all: readonly Service[],

@@ -18,6 +18,7 @@ export const RUNS: ReadonlySet<ServiceState> = new Set(['started', 'promoted']);
 /** States in which no script has to be running. */
 export const RESTING: ReadonlySet<ServiceState> = new Set(['stopped', 'started', 'promoted']);
 
+/** Returns the lower of two levels, in the order stopped, started, promoted. */
 export function lowerLevel(one: Level, other: Level): Level {
   return one === 'stopped' || other === 'promoted' ? one : other;
 }
@@ -42,6 +43,7 @@ export interface Transition {
   readonly reason: string;
 }
 
+/** The transitions from one state, by the outcome of the script. */
 export type Row = Readonly<Partial<Record<Outcome, Transition>>>;
 
 // Exit codes 90 to 93 of `status` mean the same in each state.
@@ -216,6 +218,7 @@ export const TRANSITIONS: Readonly<Record<ServiceState, Row>> = {
 /** A script that brings a service nearer to the wanted state. */
 export interface Step {
   readonly action: Action;
+  /** The state of the service while the script runs. */
   readonly during: ServiceState;
   readonly reason: string;
 }

@@ -31,7 +31,7 @@ export function isDownUnseen(state: ServiceState, definition: ServiceDefinition)
   return missing.includes('demote') || state === 'failing' || state === 'failed';
 }
 
-/** The next script for a service whose state is unknown. Undefined: its status script. */
+/** Returns the next script for a service whose state is unknown, or undefined if its status script has to run first. */
 export function stepInDoubt(
   doubt: InDoubtStep,
   aim: Level,
@@ -82,7 +82,10 @@ const IN_DOUBT: Readonly<Partial<Record<ServiceState, Row>>> = {
   },
 };
 
-/** The transition after the end of a script, if it differs from the usual one because the state was unknown. */
+/**
+ * Returns the special transition after a script of a service whose state was unknown, or undefined if the usual table
+ * applies.
+ */
 export function rowInDoubt(
   doubt: InDoubtStep | undefined,
   before: ServiceState,

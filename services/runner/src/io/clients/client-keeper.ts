@@ -60,6 +60,7 @@ export class ClientKeeper {
     }
   }
 
+  /** Fetches the clients that the elector has from before this epoch. Returns none if it is not connected. */
   async listBefore(epoch: number): Promise<readonly Client[]> {
     if (!this.#isReached()) return [];
     const request = { group: this.#options.group ?? '', epoch: BigInt(epoch) };
@@ -73,6 +74,9 @@ export class ClientKeeper {
     this.#kept = undefined;
   }
 
+  /**
+   * Whether the runner's stream to the elector is open. If that stream has changed, closes this class's connection too.
+   */
   #isReached(): boolean {
     const { openedAt } = this.#options.link;
     if (openedAt !== this.#openedAt) this.close();
@@ -80,7 +84,10 @@ export class ClientKeeper {
     return openedAt !== undefined;
   }
 
-  /** Undefined: the elector is of an earlier release. */
+  /**
+   * Makes one call, and connects first if necessary. Returns undefined if the elector is of an earlier release without
+   * this call.
+   */
   async #call<Answer>(call: Call<Answer>): Promise<Answer | undefined> {
     const { address, tls } = this.#options;
     this.#connection ??= Connection.dial(address, { within: CALL_MAX, tls });

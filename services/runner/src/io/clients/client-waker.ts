@@ -18,7 +18,10 @@ import { acceptedConnections, clientsOf, isAmong } from './connection-table.ts';
 /** On a host with very many sockets, reading the tables takes this share of the time. */
 const READING_SHARE = 0.05;
 
-/** A reading of few sockets is slow only if a busy host holds it up. That must not put off the next one. */
+/**
+ * Limits the pause between two readings, per socket. A reading of few sockets is slow only if a busy host holds it up,
+ * which must not delay the next one.
+ */
 const PAUSE_PER_SOCKET_MAX: Duration = 0.5;
 
 const WAKE_MAX: Duration = 5_000;
@@ -39,10 +42,13 @@ export class ClientWaker {
   readonly #watch = new ClientWatch();
   #services: readonly AddressService[] = [];
   #listing: Listing | undefined;
-  /** What the listing is of, and how many connections the host had accepted by then. */
+  /**
+   * The epoch, the addresses and the count of accepted connections at the last reading. The tables are read again only
+   * if these change.
+   */
   #listed = '';
   #readsAt: Instant = 0;
-  /** That of the running lease. */
+  /** The epoch of the running lease; 0: none. */
   #epoch = 0;
   /** The last epoch whose first round was logged. */
   #wokenIn = 0;
@@ -53,7 +59,7 @@ export class ClientWaker {
     this.#log = log;
   }
 
-  /** Takes in the services directory. */
+  /** Picks the services of the agent virtual-ip, with their addresses, from the services directory. */
   place(entries: readonly FolderEntry[]): void {
     this.#services = entries.flatMap(({ name, place, objection }) => {
       const settings = place.kind === 'directory' ? place.settings : undefined;
@@ -64,7 +70,7 @@ export class ClientWaker {
     });
   }
 
-  /** Takes in a report that was just sent. */
+  /** Wakes or lists clients if that is due, according to the report that was just sent. */
   look({ services, epoch, leaseEnded }: Report): void {
     const promoted = this.#services.filter(({ name }) =>
       services.some((one) => one.name === name && one.state === 'promoted'),
@@ -85,6 +91,7 @@ export class ClientWaker {
     return (error) => this.#log.warn(`this host cannot ${what}: ${messageOf(error)}`);
   }
 
+  /** Reads the connected clients if there may be new ones, and sends the list to the electors. */
   async #list({ epoch, addresses }: Holding): Promise<void> {
     const began = this.#clock.now();
     const listed = `${epoch} ${addresses} ${acceptedConnections()}`;
@@ -106,7 +113,10 @@ export class ClientWaker {
     );
   }
 
-  /** The electors' lists may differ. None waits for another, and no connection is woken twice in a round. */
+  /**
+   * Fetches the last master's clients from each elector, and wakes them. The lists may differ. None waits for another,
+   * and no connection is woken twice in a round.
+   */
   #wake({ epoch, addresses }: Holding, agent: string): void {
     const isHeld = isAmong(addresses);
     const woken = new Set<string>();
@@ -126,7 +136,10 @@ export class ClientWaker {
     this.#untilAny(epoch, asked).catch(warn);
   }
 
-  /** An elector that is away, and an outage that ends the lease, have their own warnings. */
+  /**
+   * Waits until one call succeeds. Rejects only if all fail while the lease of `epoch` still runs: an unreachable
+   * elector, and an outage that ends the lease, have their own warnings.
+   */
   async #untilAny(epoch: number, calls: readonly Promise<void>[]): Promise<void> {
     await Promise.any(calls).catch(({ errors }: AggregateError) => {
       if (epoch === this.#epoch) throw errors[0];
@@ -134,6 +147,7 @@ export class ClientWaker {
   }
 }
 
+/** Returns the input for the program `wake`: one line per connection. */
 function linesOf({ serverAddress, serverPort, address, ports }: Client): readonly string[] {
   return ports.map((port) => `${serverAddress} ${serverPort} ${address} ${port}\n`);
 }
@@ -141,7 +155,7 @@ function linesOf({ serverAddress, serverPort, address, ports }: Client): readonl
 async function sendPackets(agent: string, lines: readonly string[]): Promise<void> {
   const options = { cwd: '/', env: { PATH: SCRIPT_PATH }, timeout: WAKE_MAX };
   const running = promisify(execFile)('perl', [join(agent, 'wake')], options);
-  // If it ends early, its exit code says why.
+  // If the program ends early, its exit code gives the reason.
   running.child.stdin?.on('error', () => {}).end(lines.join(''));
   await running;
 }

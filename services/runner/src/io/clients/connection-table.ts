@@ -11,7 +11,10 @@ const TABLES = ['/proc/net/tcp', '/proc/net/tcp6'];
 /** A socket for both families shows an IPv4 client in this form. */
 const MAPPED = /^0{16}(?:FFFF0000|0000FFFF)/;
 
-/** How many connections this host has accepted. It costs far less than the tables, and needs no disk. */
+/**
+ * Returns the kernel's count of the TCP connections that this host has accepted, as text; empty if it cannot be read.
+ * This costs far less than reading the socket tables, and needs no disk.
+ */
 export function acceptedConnections(): string {
   // The names of the counters, then their values. PassiveOpens is the sixth, and includes IPv6.
   return /^Tcp:(?: -?\d+){5} (\d+)/m.exec(readText('/proc/net/snmp'))?.[1] ?? '';
@@ -22,7 +25,10 @@ interface Reading extends Pick<ClientList, 'clients' | 'isCut'> {
   readonly sockets: number;
 }
 
-/** The tables may have a million rows, so they are read in pieces, between which the lease is renewed. */
+/**
+ * Lists the remote clients with established TCP connections to these local addresses. The kernel's tables may have a
+ * million rows, so they are read in pieces, between which the lease is renewed.
+ */
 export async function clientsOf(addresses: readonly string[]): Promise<Reading> {
   const isOwn = isAmong(addresses);
   const list = new ClientList();
@@ -43,11 +49,15 @@ export async function clientsOf(addresses: readonly string[]): Promise<Reading> 
   return { clients: list.clients, isCut: list.isCut, sockets };
 }
 
+/** Converts a hexadecimal address from the kernel's tables to its usual notation. */
 function textOf(hex: string): string {
   return addressIn(hex.replace(MAPPED, ''));
 }
 
-/** IPv6 has many spellings of one address. */
+/**
+ * Returns a function that tests whether an IP address is one of `addresses`. It compares values, because IPv6 has many
+ * spellings of one address.
+ */
 export function isAmong(addresses: readonly string[]): (address: string) => boolean {
   const familyOf = (address: string) => (isIPv4(address) ? 'ipv4' : 'ipv6');
   const all = new BlockList();

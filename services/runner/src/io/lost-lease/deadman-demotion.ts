@@ -154,6 +154,7 @@ export class Demotion {
     }
   }
 
+  /** Writes this process's lock to a temporary file, and returns its path. */
   #prepare(epoch: number): string {
     const { directory } = this.#options;
     const file = join(directory, 'new-lock');
@@ -172,16 +173,18 @@ export class Demotion {
     return holder && findLiving(holder);
   }
 
-  /** A result begins with the lock to which it belongs. */
+  /** Whether koi-deadman has written a result for this lock. A result begins with the lock to which it belongs. */
   #isFinished(lock: string): boolean {
     return readText(this.#result).startsWith(`lock ${lock}\n`);
   }
 
+  /** Kills the deadman's scripts, and replaces the lock by that of this process. */
   #takeOver(epoch: number): void {
     endJobs(this.#options.directory);
     renameSync(this.#prepare(epoch), this.#lockOf(epoch));
   }
 
+  /** Starts sending signs of life to the deadman, while this process demotes. */
   #begin(): void {
     const { say } = this.#options;
     clearInterval(this.#waiting);
@@ -189,6 +192,7 @@ export class Demotion {
     this.#working ??= setInterval(say, this.#turn);
   }
 
+  /** Starts polling for the deadman's result. */
   #await(epoch: number): void {
     clearInterval(this.#waiting);
     this.#waiting = setInterval(() => this.look(epoch), this.#turn);

@@ -45,8 +45,9 @@ export class DeadmanLink {
   }
 
   /**
-   * Stores the record if the next process needs the change. It runs status scripts again, and so they, which are most
-   * scripts, cause no write. The end of the lease is stored by `lease`.
+   * Stores the record if the next process needs the change, and updates koi-deadman's list of services. Status scripts,
+   * the most frequent ones, cause no write, because the next process runs them again. The end of the lease is stored by
+   * `lease`.
    */
   keep(record: RunnerRecord): void {
     const services = record.services.map((service) =>
@@ -59,10 +60,15 @@ export class DeadmanLink {
     this.#watch(record);
   }
 
+  /** Stores the lease, and notifies the core if koi-deadman has already taken the lock. */
   lease(update: LeaseUpdate): void {
     if (!this.deadman.lease(update)) this.#yieldTo(update.epoch);
   }
 
+  /**
+   * Tries to take the demotion lock, and reports its owner to the core. If this process has it, the services get a
+   * real-time priority.
+   */
   claim(epoch: number, force: boolean): void {
     const by = this.deadman.claim(epoch, force) ? 'runner' : 'deadman';
     this.#options.feed({ kind: 'demotion-claimed', epoch, by });
@@ -77,10 +83,11 @@ export class DeadmanLink {
     void callFence(fence, { reason, epoch }, log);
   }
 
+  /** Gives koi-deadman the promoted services, if they have changed. */
   #watch({ lease: { epoch, released }, services }: RunnerRecord): void {
     // A service that is promoted without ever having had a lease here is taken down by the core.
     const promoted = epoch > released ? services.filter((service) => service.promoted) : [];
-    // A plan takes several looks at files, so only those of changed services are made again.
+    // Making a plan takes several file accesses, so only those of changed services are made again.
     const plans = new Map<string, KeptPlan>();
     let hasChanged = promoted.length !== this.#plans?.size;
     for (const service of promoted) {
@@ -102,7 +109,7 @@ export class DeadmanLink {
     if (!this.deadman.watch(this.#watched)) this.#yieldTo(epoch);
   }
 
-  /** Empty if the service's scripts are unknown. */
+  /** Returns koi-deadman's entry for a service as a list of one, or an empty list if its scripts are unknown. */
   #demotionPlanOf(service: ServiceRecord, epoch: number): readonly WatchedService[] {
     const { definition, held, suspendFor, skipsOrder } = service;
     const { name } = definition;

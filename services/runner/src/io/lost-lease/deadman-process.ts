@@ -9,7 +9,7 @@ import { killLiving, type ProcessIdentity, readProcess } from '../process/living
 /** A deadman that misses this many heartbeats counts as dead. */
 export const MISSED_MAX = 3;
 
-/** The least time before that: on an overloaded host a new deadman would not be faster. */
+/** The shortest silence after which a deadman counts as dead: on an overloaded host a new one would not be faster. */
 export const SILENCE_MIN: Duration = 300;
 
 /** How long a new deadman may take until its first answer. */
@@ -23,8 +23,9 @@ export interface DeadmanProcessOptions {
 }
 
 export class DeadmanProcess {
+  /** Whether the deadman has ended, or this process no longer follows it. */
   over = false;
-  /** It has answered at least once. */
+  /** Whether the deadman has answered at least once. */
   answered = false;
   readonly identity: ProcessIdentity | undefined;
   readonly #options: DeadmanProcessOptions;
@@ -54,14 +55,14 @@ export class DeadmanProcess {
     // The exit event reports a broken pipe.
     child.stdin?.on('error', () => {});
     child.stdout?.on('error', () => {});
-    // While it demotes services, it sends a letter again and again without being asked.
+    // While the deadman demotes services, it keeps sending letters without being asked.
     child.stdout?.on('data', () => {
       this.answered = true;
       this.#missed = 0;
     });
   }
 
-  /** It has answered, and recently. */
+  /** Whether the deadman runs and has answered since the last heartbeat. */
   get armed(): boolean {
     return !this.over && this.answered && this.#missed === 0;
   }

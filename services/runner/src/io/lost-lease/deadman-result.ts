@@ -28,7 +28,10 @@ export interface DeadmanResult {
   readonly story: readonly string[];
 }
 
-/** Parses a result, which koi-deadman replaces as a whole. Returns undefined if there is none. */
+/**
+ * Parses the file in which koi-deadman reports a demotion, with the outcome for each service. Returns undefined for an
+ * empty text. The file is replaced as a whole, so it is never partial.
+ */
 export function parseResult(text: string): DeadmanResult | undefined {
   if (text === '') return undefined;
   const wordsAfter = (name: string) =>
@@ -49,10 +52,13 @@ export function parseResult(text: string): DeadmanResult | undefined {
 /** How long to wait for the end of a killed process. One that hangs in the kernel does no harm any more. */
 export const GONE_WAIT: Duration = 500;
 
-/** How often that is checked. */
+/** How often to check whether a process has ended. */
 const LOOK_EVERY: Duration = 5;
 
-/** The deadman that was appointed last, if it has written its identity. */
+/**
+ * Reads the process identity of the last koi-deadman from the pid file in its directory. Undefined if none has written
+ * it. The process may have ended since.
+ */
 export function incumbentIn(directory: string): ProcessIdentity | undefined {
   return parseIdentity(readText(join(directory, 'pid')));
 }
@@ -67,7 +73,7 @@ export function endJobs(directory: string): void {
   }
 }
 
-/** Waits for the end of a process, within a limit. */
+/** Waits until a process has ended, for `longest` at most. Resolves in both cases. */
 export async function untilGone(target: ProcessIdentity, longest: Duration): Promise<void> {
   for (let waited = 0; waited < longest; waited += LOOK_EVERY) {
     if (findLiving(target) === undefined) return;

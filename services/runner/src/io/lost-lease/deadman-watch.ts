@@ -10,7 +10,10 @@ import type { ServiceTree } from '../process/process-tree.ts';
 import { quoteForShell, type ScriptPlan } from '../script/script-wrapper.ts';
 import type { FenceHook } from './fence.ts';
 
-/** The content of `lease`. `end` is in milliseconds since the host's boot. */
+/**
+ * Returns the content of koi-deadman's file `lease`: epoch, end, maintenance and the deadman's time limits. `lease.end`
+ * must be in milliseconds since the host's boot.
+ */
 export function leaseText(lease: LeaseUpdate, heartbeat: Duration): string {
   const { epoch, end, demoteGrace, maintenance } = lease;
   const times = Object.entries(deadmanTimes({ demoteGrace, heartbeat }));
@@ -44,7 +47,7 @@ const COLUMNS: Readonly<Record<string, (service: WatchedService) => string>> = {
   groups: ({ tree }) => (tree.kind === 'groups' ? tree.file : ''),
 };
 
-/** The same for each of the two scripts. */
+/** The arrays that exist once for the demote script and once for the stop script. */
 const SCRIPT_COLUMNS: Readonly<Record<string, (script: ScriptPlan) => string>> = {
   file: ({ file }) => file,
   directory: ({ directory }) => directory,
@@ -64,6 +67,10 @@ const ALL_COLUMNS = [
   ),
 ];
 
+/**
+ * Returns the content of koi-deadman's file `watch`: bash assignments with the fence hook, and with the promoted
+ * services and their demote and stop scripts, in the order of demotion.
+ */
 export function watchText(
   services: readonly WatchedService[],
   fence: FenceHook | undefined,
@@ -91,7 +98,7 @@ interface Row {
   readonly stop: string;
 }
 
-/** The file is written again for each promotion and demotion, with all other services. */
+/** Caches the rows, because each promotion and demotion rewrites the file with all other services. */
 const knownRows = new WeakMap<WatchedService, Row>();
 
 function rowOf(service: WatchedService): Row {
@@ -104,7 +111,10 @@ function rowOf(service: WatchedService): Row {
   return row;
 }
 
-/** A text that occurs in the order of a service's scripts, and in no other order. */
+/**
+ * Returns the JSON fragment by which koi-deadman finds the running scripts of this service. It occurs in their `order`
+ * files, and in no others.
+ */
 export function orderNeedle(name: string): string {
   return `"service":${JSON.stringify(name)}`;
 }

@@ -51,7 +51,7 @@ export class Deadman {
   #process: DeadmanProcess | undefined;
   /** How many koi-deadmen were appointed. */
   #count = 0;
-  /** Runs until the next look at koi-deadman. */
+  /** The timer for the next check of koi-deadman. */
   #looking: NodeJS.Timeout | undefined;
   #services: readonly WatchedService[] | undefined;
   /** The last lease, with its end in milliseconds since boot. */
@@ -203,6 +203,7 @@ export class Deadman {
     this.#looking = setTimeout(() => this.#look(), wait);
   }
 
+  /** Checks that koi-deadman answers. Starts one if none runs, and kills one that stays silent. */
   #look(): void {
     const process = this.#process;
     if (process === undefined || process.over) {
@@ -216,7 +217,8 @@ export class Deadman {
     process.kill();
   }
 
-  // A new koi-deadman is started only here and if there was none, so there are never two.
+  // Replaces a koi-deadman that has ended. A new one is started only here and if there was none, so there are never
+  // two.
   #onExit(process: DeadmanProcess, how: string): void {
     if (this.#closed || process !== this.#process) return;
     this.#options.log.error(`koi-deadman is not running: ${how}`);
@@ -240,8 +242,8 @@ export class Deadman {
 const IN_MEMORY: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
 
 /**
- * A warning if the state directory is on a disk; empty if it is in memory. koi-runner and koi-deadman wait for
- * each write of lease data. If that disk hung, nothing would be demoted.
+ * Returns a warning if the state directory is on a disk, or an empty string if it is in memory. koi-runner and
+ * koi-deadman wait for each write of lease data. If that disk hung, nothing would be demoted.
  */
 export function stateDiskObjection(stateDirectory: string): string {
   if (IN_MEMORY.has(statfsSync(stateDirectory).type)) return '';

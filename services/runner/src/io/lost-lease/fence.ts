@@ -14,7 +14,10 @@ export interface FenceHook {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** Calls the hook. Resolves when it has ended or was killed, and never rejects. */
+/**
+ * Runs the administrator's self-fence hook, kills it after `timeout`, and logs the result. Without a hook, only logs an
+ * error. Resolves when the hook has ended, and never rejects.
+ */
 export async function callFence(
   hook: FenceHook | undefined,
   { reason, epoch }: { readonly reason: string; readonly epoch: number },

@@ -10,13 +10,17 @@ import { readText, writeText } from './text-file.ts';
 /** The start of the directory's name. A digest of the state directory follows: a host may have several runners. */
 const PREFIX = 'koi-services-';
 
-/** Returns the directory for the cgroups of a runner's services. Throws with the reason if it cannot have any. */
+/**
+ * Chooses the parent cgroup for a runner's services, records it in the state directory, and returns its path. Throws
+ * with the reason if cgroups cannot be used.
+ */
 export function openCgroupPlace(stateDirectory: string): string {
   const own = ownCgroup(readText('/proc/self/mountinfo'), readText('/proc/self/cgroup'));
   const digest = createHash('sha256').update(stateDirectory).digest('hex').slice(0, 12);
   const directory = join(own, `${PREFIX}${digest}`);
   const place = lastPlace(stateDirectory, directory);
-  // On a busy host a trial can take a second, in which nobody renews the lease. Processes there prove enough.
+  // On a busy host the test can take a second, in which nobody renews the lease. Processes in the cgroup already prove
+  // that it works.
   if (!readPopulated(place)) tryOut(`${place}.trial`);
   writeText(join(stateDirectory, 'cgroup'), `${place}\n`);
   return place;
@@ -33,7 +37,10 @@ export function cgroupMount(): string | undefined {
   return MOUNT.exec(readText('/proc/self/mountinfo'))?.[2];
 }
 
-/** The directory of this process's cgroup, from the kernel's lists of mounts and cgroups. */
+/**
+ * Returns the directory of this process's cgroup, given the contents of /proc/self/mountinfo and /proc/self/cgroup.
+ * Throws if it has none in a mounted cgroup v2.
+ */
 export function ownCgroup(mountinfo: string, cgroups: string): string {
   const path = OWN.exec(cgroups)?.[1];
   if (path === undefined) throw new Error('this kernel has no cgroup v2');
@@ -46,8 +53,8 @@ export function ownCgroup(mountinfo: string, cgroups: string): string {
   return join(point, '/', below);
 }
 
-// A runner that is started in another way is in another cgroup. While processes of its services remain in the
-// previous directory, it keeps using that one.
+// Returns the previous runner's cgroup directory while processes of its services remain there, and otherwise `place`.
+// The two differ if the runners were started in different ways.
 function lastPlace(stateDirectory: string, place: string): string {
   const last = readText(join(stateDirectory, 'cgroup')).trim();
   if (last === '' || last === place || !existsSync(last)) return place;
@@ -88,7 +95,7 @@ export function namedCgroups(file: string): readonly string[] {
     .map((path) => join(mount, path));
 }
 
-/** Kills all processes in them. Returns a function that checks whether they are gone. */
+/** Kills all processes in the cgroups that `file` lists. Returns a function that checks whether they are gone. */
 export function killNamed(file: string): () => boolean {
   const killed = namedCgroups(file).filter((directory) => {
     try {

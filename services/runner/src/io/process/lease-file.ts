@@ -5,7 +5,7 @@ import { UPTIME_STEP, uptime } from '@koi/lib/loop/uptime';
 import type { LeaseUpdate } from '../../core/facts/effect.ts';
 import { readText } from './text-file.ts';
 
-/** The directory that scripts get as KOI_LEASE. */
+/** Returns the directory with the lease file and koi-deadman's other files. Scripts get it as KOI_LEASE. */
 export function leaseDirectoryOf(stateDirectory: string): string {
   return join(stateDirectory, 'deadman');
 }
@@ -15,7 +15,10 @@ export function readLease(stateDirectory: string): Omit<LeaseUpdate, 'demoteGrac
   return leaseIn(leaseDirectoryOf(stateDirectory));
 }
 
-/** M4: whether the lease of this epoch holds, by the same rule as koi_has_lease in koi-service.sh. */
+/**
+ * M4: whether the stored lease is of the epoch `wanted` and still holds: no demotion has begun, and time is left or
+ * maintenance is on. koi_has_lease in koi-service.sh has the same rule.
+ */
 export function hasLease(leaseDirectory: string, wanted: number): boolean {
   const { epoch, end, maintenance } = leaseIn(leaseDirectory);
   if (epoch !== wanted || existsSync(join(leaseDirectory, `lock.${epoch}`))) return false;

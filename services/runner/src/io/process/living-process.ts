@@ -24,7 +24,7 @@ export interface ProcessState extends ProcessIdentity {
   readonly group: number;
 }
 
-/** The process that has a number now. */
+/** Reads the state of the process with this pid from /proc, even of a zombie. Undefined if there is none. */
 export function readProcess(pid: number): ProcessState | undefined {
   const text = readText(`/proc/${pid}/stat`);
   if (text === '') return undefined;
@@ -34,6 +34,7 @@ export function readProcess(pid: number): ProcessState | undefined {
   return { pid, start: fields[19] ?? '', phase, group: Number(fields[2]) };
 }
 
+/** Returns the pid and start time of this process. Throws if /proc cannot be read. */
 export function ownIdentity(): ProcessIdentity {
   const own = readProcess(process.pid);
   if (own === undefined) throw new Error('/proc cannot be read: koi needs it mounted');
@@ -66,7 +67,7 @@ export function killLiving(target: ProcessIdentity, whole: 'process' | 'group'):
   send('SIGKILL', whole === 'group' ? -target.pid : target.pid);
 }
 
-/** Sends SIGKILL and blocks until the process has ended, but not longer than this. */
+/** Sends SIGKILL to a process, and blocks the thread until it has ended, for `longest` at most. */
 export function killNow(target: ProcessIdentity, longest: Duration): void {
   killLiving(target, 'process');
   const cell = new Int32Array(new SharedArrayBuffer(4));
@@ -75,7 +76,7 @@ export function killNow(target: ProcessIdentity, longest: Duration): void {
   }
 }
 
-/** Parses "PID START", the form in files. */
+/** Parses a process identity in the form "PID START", as files store it. Undefined for any other text. */
 export function parseIdentity(text: string): ProcessIdentity | undefined {
   const [, pid, start] = /^(\d+) (\d+)\s*$/.exec(text) ?? [];
   return pid === undefined || start === undefined ? undefined : { pid: Number(pid), start };
@@ -87,7 +88,10 @@ export function signalGroup(group: number, signal: NodeJS.Signals | 0): boolean 
   return group > 1 && send(signal, -group);
 }
 
-/** Whether a group still belongs to its old leader. The kernel reuses the number only when the old group is empty. */
+/**
+ * Whether the process group that this process has led still exists, even if the leader has ended. False if another
+ * process has its pid now: the kernel reuses the number only when the old group is empty.
+ */
 export function isGroupOf({ pid, start }: ProcessIdentity): boolean {
   if (!signalGroup(pid, 0)) return false;
   const leader = readProcess(pid);
@@ -99,7 +103,10 @@ export function allProcesses(): readonly number[] {
   return readdirSync('/proc').map(Number).filter(Number.isInteger);
 }
 
-/** The running processes of a group, without zombies. `among`: finds the processes to examine, by default all. */
+/**
+ * Returns the pids of the running members of a process group, without zombies. `among` lists the processes to examine,
+ * by default all.
+ */
 export function livingMembers(group: number, among = allProcesses): readonly number[] {
   // This check is cheap, and mostly makes a search of /proc unnecessary.
   if (!signalGroup(group, 0)) return [];

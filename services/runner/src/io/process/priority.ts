@@ -8,8 +8,8 @@ import { findDeadmanProgram } from './deadman-program.ts';
 import type { ServiceTree } from './process-tree.ts';
 
 /**
- * `raise`: gives the services priority over everything else. `reset`: makes their remaining processes normal again.
- * Nobody waits for that.
+ * Gives the processes of these services a real-time priority (`raise`), or a normal one again (`reset`). Does not wait
+ * for the change, and does nothing unless koi-runner itself has a real-time priority.
  */
 export function changePriority(what: 'raise' | 'reset', trees: readonly ServiceTree[]): void {
   if (trees.length === 0 || readScheduling(process.pid)?.realTime !== true) return;

@@ -22,11 +22,11 @@ export type ServiceTree =
 export interface ProcessTrees {
   /** Where another program finds the processes of a service. That place exists after this call. */
   treeOf(service: string): ServiceTree;
-  /** The file into which a process writes 0 to join. Empty if it need not join. */
+  /** Returns the file into which a process writes 0 to join the service's cgroup. Empty without cgroups. */
   entranceOf(service: string): string;
   /** Called when a script starts, in its own group. Absent if the kernel tracks the processes. */
   began?(service: string, leader: ProcessIdentity): void;
-  /** The processes among which those of the service are. */
+  /** Returns pids that include all of the service's processes. Without cgroups, these are all on the host. */
   processesOf(service: string): readonly number[];
   /** Kills all current processes. Returns a function that checks whether they are gone. */
   kill(service: string): () => boolean;

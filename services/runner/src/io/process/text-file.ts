@@ -14,7 +14,7 @@ export function readText(path: string): string {
   }
 }
 
-/** Replaces a file at once, so that nobody sees half of it. */
+/** Writes a file atomically, so that no reader sees half of it. It is not synced. */
 export function writeText(path: string, text: string): void {
   replaceRunFile(path, text, STATE_FILE_MODE);
 }

@@ -21,7 +21,10 @@ export interface WhenGoneOptions {
   readonly onLate?: () => void;
 }
 
-/** Checks less and less often until the processes are gone. Returns a function that cancels the wait. */
+/**
+ * Polls `isGone` at growing intervals, and calls `onGone` once the processes are gone. Returns a function that cancels
+ * the wait.
+ */
 export function whenGone({ isGone, onGone, onLate }: WhenGoneOptions): () => void {
   const since = performance.now();
   let isLate = false;

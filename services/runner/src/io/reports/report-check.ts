@@ -26,13 +26,13 @@ const CAUSE_MAX = 700;
 const WORK_MAX = 200;
 const REASON_MAX = 400;
 
-/** A longer time counts as this one. */
+/** The longest takeover time in a report. Longer ones are reduced to it. */
 const TAKEOVER_MAX: Duration = 7 * 24 * 3_600_000;
 
 /** After so many invalid entries, the further ones are not read: the work must not delay the lease. */
 const INVALID_MAX = 100;
 
-/** As many as a cluster can have runners. */
+/** The most replicas in a report: as many as a cluster can have runners. */
 const REPLICAS_MAX = 64;
 
 /** One report as it was read: a number may be NaN, and a name or a word may be anything. */
@@ -63,7 +63,7 @@ interface Part {
   readonly others?: ScriptReport;
   readonly replication?: ScriptReplicationReport;
   readonly check?: Check;
-  /** Belongs to the check of this name before it. */
+  /** What the earlier check of this name prevents. */
   readonly meaning?: Pick<Check, 'name' | 'prevents'>;
   readonly lag?: Lag;
   readonly work?: Partial<Pick<Health, 'progress' | 'takeover'>>;
@@ -71,10 +71,14 @@ interface Part {
   readonly invalid?: string | undefined;
 }
 
-/** Its message is that of `Part.invalid`. */
+/** Thrown for an invalid entry. The message becomes `Part.invalid`. */
 class InvalidEntry extends Error {}
 
-/** Of several entries about the same thing, the last one counts. `result`: that of the check, if one is invalid. */
+/**
+ * Validates the entries of a script or an agent, and merges them into one report; of several about the same thing, the
+ * last one counts. Invalid entries are left out, and described in `problem` and in an added check `valid-reports`,
+ * whose result is `result`.
+ */
 export function checkReport(entries: readonly ReportEntry[], result: CheckResult): CheckedReport {
   const parts: Part[] = [];
   const invalid: string[] = [];
@@ -91,6 +95,7 @@ export function checkReport(entries: readonly ReportEntry[], result: CheckResult
   return { report: reportOf([...parts, { check }]), problem };
 }
 
+/** Merges the parts into one report. */
 function reportOf(parts: readonly Part[]): ScriptReport {
   const checks = new Map<string, Check>();
   const lags = new Map<string, Lag>();
@@ -125,6 +130,7 @@ function checkedPartOf(entry: ReportEntry): Part {
   }
 }
 
+/** Validates one entry, and returns what it adds to the report. It and the functions below throw `InvalidEntry`. */
 function partOf(entry: ReportEntry): Part {
   switch (entry.kind) {
     case 'data':
@@ -174,7 +180,7 @@ function partOf(entry: ReportEntry): Part {
   }
 }
 
-/** The valid hosts count even next to an invalid one. */
+/** Validates a list of replicas. The valid hosts count even next to an invalid one. */
 function replicasOf(policy: string, hosts: readonly string[]): Part {
   const commits = oneOf(COMMIT_POLICIES, policy, 'the policy for commits');
   const valid = hosts.filter((host) => NAME_PATTERN.test(host));
@@ -218,7 +224,7 @@ function positionOf({ kind, text }: { readonly kind: string; readonly text: stri
   throw new InvalidEntry(`the ${kind} ${quoted(text)}, which is not a position such as 3.16777216`);
 }
 
-/** The message does not quote the text, which may be secret. */
+/** Validates a value for the cluster. The error does not quote the text, which may be secret. */
 function keptValueOf(text: string): string {
   if (Buffer.byteLength(text) <= VALUE_BYTES_MAX && !text.includes('\0')) return text;
   throw new InvalidEntry(`a value to keep with a zero byte or more than ${VALUE_BYTES_MAX} bytes`);
@@ -235,6 +241,7 @@ function oneOf<Word extends string>(words: readonly Word[], text: string, what: 
   throw new InvalidEntry(`${what}, which is none of ${words.join(', ')}`);
 }
 
+/** Rounds a number and limits it to `COUNT_MAX`. Throws if it is negative or NaN. */
 function countOf(number: number, what: string): number {
   if (number >= 0) return Math.min(Math.round(number), COUNT_MAX);
   throw new InvalidEntry(`${what}, which needs a whole number that is not negative`);
@@ -244,6 +251,7 @@ function knownCountOf(number: number | undefined, what: string): number | undefi
   return number === undefined ? undefined : countOf(number, what);
 }
 
+/** Turns a text into one line of at most `max` characters. */
 function lineOf(text: string, max: number): string {
   const line = text.replaceAll(/\s+/g, ' ').trim();
   return line.length <= max ? line : `${line.slice(0, max - 1).toWellFormed()}…`;

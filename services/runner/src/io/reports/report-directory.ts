@@ -13,7 +13,10 @@ export const ASK = 'ask';
 
 const OWN = { mode: STATE_FILE_MODE };
 
-/** Adds reports to those that the running script has made. */
+/**
+ * Writes a report to the files in a service's directory KOI_TELL, in addition to what the running script has reported
+ * there.
+ */
 export function tellReport(directory: string, report: ScriptReport): void {
   const { health, replication, ...others } = textsOf(report);
   // A koi-runner that does not create this file would never empty it.
@@ -24,17 +27,26 @@ export function tellReport(directory: string, report: ScriptReport): void {
     if (text !== undefined) writeText(join(directory, name), text);
 }
 
-/** Unlike the other reports, this one stays for the next scripts. */
+/**
+ * Writes how much data a service has to its directory KOI_TELL. Unlike the other reports, this one stays for the next
+ * scripts.
+ */
 export function tellData(directory: string, data: string): void {
   const file = join(directory, 'data');
   if (readText(file) !== data) writeText(file, data);
 }
 
-/** Asks for so much time from now on. */
+/**
+ * Asks koi-runner to extend the running script's time limit until `time` from now, by a file in the service's directory
+ * KOI_TELL.
+ */
 export function tellNeededTime(directory: string, time: Duration): void {
   writeText(join(directory, 'until'), String(Math.ceil(uptime() + time)));
 }
 
+/**
+ * Asks koi-runner to run a service's status script, by creating a request file. `directory` is the service's KOI_TELL.
+ */
 export function askForStatus(directory: string): void {
   writeFileSync(join(dirname(directory), ASK, basename(directory)), '', OWN);
 }

@@ -3,7 +3,7 @@ import type { Health } from '@koi/lib/protocol/service-health';
 import type { ScriptReplicationReport, ScriptReport } from '../../core/facts/input.ts';
 import { type CheckedReport, checkReport, type ReportEntry } from './report-check.ts';
 
-/** By the names of the files. `health` and `replication` have a line for each report. */
+/** The contents of the report files, by file name. `health` and `replication` have a line for each report. */
 export type ReportTexts = {
   readonly [Name in 'data' | 'declined' | 'value' | 'pending' | 'rest' | 'health' | 'replication']?:
     | string
@@ -13,10 +13,15 @@ export type ReportTexts = {
 /** Stands for a number that is not known. */
 const UNKNOWN = '-';
 
-/** While koi keeps no set, koi_confirm_set has no number to write. */
+/**
+ * Matches the lines to skip: blank ones, and the bare `in-force` that koi_confirm_set writes while koi keeps no set.
+ */
 const SAYS_NOTHING = /^(in-force)?\s*$/;
 
-/** An invalid report of a script is only a warning, so that a service that has always made it stays ready. */
+/**
+ * Parses and validates the contents of a script's report files. An invalid entry is left out and causes only a warning,
+ * so that a service that has always reported it stays ready.
+ */
 export function reportIn(texts: ReportTexts): CheckedReport {
   const { declined, value, rest, health = '', replication = '' } = texts;
   const [data, pending] = [texts.data?.trim(), texts.pending?.trim()];
@@ -30,6 +35,7 @@ export function reportIn(texts: ReportTexts): CheckedReport {
   return checkReport(entries, 'warning');
 }
 
+/** Parses one line of `health` or `replication`, without validating it. */
 function entryIn(line: string): ReportEntry {
   const [kind, ...words] = line.split(' ').filter((word) => word !== '');
   const [first = '', second = '', third = ''] = words;
@@ -74,7 +80,7 @@ function knownNumberIn(word: string): number | undefined {
   return word === UNKNOWN || word === '' ? undefined : numberIn(word);
 }
 
-/** The inverse of `reportIn`, for a valid report. */
+/** Formats a valid report as the contents of the files in KOI_TELL, by file name. The inverse of `reportIn`. */
 export function textsOf(report: ScriptReport): ReportTexts {
   const { data, declined, value, pendingRestart, rest, health, rule, replication } = report;
   const ruleLines = rule === undefined ? [] : [`rule ${rule}`];

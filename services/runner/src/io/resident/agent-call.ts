@@ -23,7 +23,7 @@ const PING_EVERY: Duration = 1_000;
 /** How long the stream of a call may stay open after its result. */
 const ENDS_WITHIN: Duration = 2_000;
 
-/** As for koi_need_time. */
+/** The most time that an agent may ask for, as with koi_need_time. */
 const NEEDED_TIME_MAX: Duration = 999_999_999;
 
 const ROOT_ARGUMENTS_MAX = 256;
@@ -48,7 +48,10 @@ export type CallEnd =
   | { readonly kind: 'lost' }
   | { readonly kind: 'cancelled' };
 
-/** Whether the script of an agent would only pass this action to the program of this connection. */
+/**
+ * Whether koi-runner can call the connected agent directly, because the agent's script would only pass this action on
+ * to it.
+ */
 export function needsNoScript(
   { directory }: AgentConnection,
   action: AgentAction,
@@ -60,11 +63,18 @@ export function needsNoScript(
   return action !== 'start' || directory.hasSettings(variables);
 }
 
-/** As koi_has_lease. */
+/**
+ * Whether the lease of the epoch in a script's environment still holds, like koi_has_lease. Also true without
+ * KOI_LEASE, since there is no lease to check then.
+ */
 export function holdsLease({ KOI_LEASE: directory = '', KOI_EPOCH: epoch }: Variables): boolean {
   return directory === '' || hasLease(directory, Number(epoch));
 }
 
+/**
+ * Sends one action to a resident agent, answers its requests, and returns how the call has ended. Kills the agent if it
+ * hangs or the call breaks off, and after a successful stop.
+ */
 export async function callAgent(
   connection: AgentConnection,
   assignment: AssignmentMessage,
@@ -77,7 +87,10 @@ export async function callAgent(
   return end;
 }
 
-/** koi counts every process that outlives a stop. Only one that hangs in the kernel outlasts this wait. */
+/**
+ * Kills the agent after a stop and waits for its end, because koi counts every process that outlives a stop. Only one
+ * that hangs in the kernel outlasts this wait.
+ */
 async function endAfterStop(connection: AgentConnection, runningFile: string): Promise<void> {
   if (runningFile !== '') connection.directory.noteStopped(runningFile);
   connection.directory.noteDismissed();
@@ -124,6 +137,7 @@ class AgentCall {
     }
   }
 
+  /** Handles the agent's log lines and requests until its result arrives. */
   async #converse(responses: Responses, assignment: AssignmentMessage): Promise<CallEnd> {
     for (let next = await responses.next(); !next.done; next = await responses.next()) {
       const { kind } = next.value;
@@ -137,7 +151,10 @@ class AgentCall {
     return { kind: 'lost' };
   }
 
-  /** An HTTP/2 server closes a connection with many cancelled calls, so the agent gets time to end its stream. */
+  /**
+   * Gives the agent time to end its stream before the call is cancelled: an HTTP/2 server closes a connection with many
+   * cancelled calls.
+   */
   async #awaitEnd(responses: Responses): Promise<void> {
     const limit = setTimeout(() => this.#ending.abort(), ENDS_WITHIN).unref();
     // Nothing after the result counts, not even an error.
@@ -146,12 +163,16 @@ class AgentCall {
     this.#ending.abort();
   }
 
-  /** Answers must not pile up for an agent that asks and does not read. */
+  /**
+   * Sends an answer, and waits while the stream is full. Answers must not pile up for an agent that asks and does not
+   * read.
+   */
   async #answer(isGranted: boolean): Promise<void> {
     const hasRoom = this.#requests.write({ kind: { case: 'granted', value: isGranted } });
     if (!hasRoom) await once(this.#requests, 'drain', { signal: this.#ending.signal });
   }
 
+  /** Carries out a request of the agent, and returns whether it is granted. */
   async #grants(question: CallResponse['kind']): Promise<boolean> {
     switch (question.case) {
       case 'hasLease':
@@ -176,6 +197,7 @@ class AgentCall {
     return true;
   }
 
+  /** Runs the agent's program `root-step` as root, if the request is valid. Returns whether it has succeeded. */
   async #takeRootStep({ name, arguments: words }: RootStep): Promise<boolean> {
     const { variables, say, runAsRoot } = this.#options;
     const isValid =
@@ -202,6 +224,7 @@ class AgentCall {
     this.#connection.client.ping({}, { signal: this.#ending.signal }).then(heard, heard);
   }
 
+  /** Translates an error into the end of the call. */
   #endBy(error: unknown): CallEnd {
     if (this.#options.signal.aborted) return { kind: 'cancelled' };
     if (this.#ending.signal.aborted) return { kind: 'lost' };

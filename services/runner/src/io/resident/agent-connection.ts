@@ -18,14 +18,17 @@ import {
 import type { ProcessIdentity } from '../process/living-process.ts';
 import type { AgentDirectory } from './agent-directory.ts';
 
-/** Size of a message from a resident agent. */
+/** The largest message that is accepted from a resident agent. */
 export const AGENT_MESSAGE_BYTES_MAX = 256 * 1024;
 
 /** After so many messages of a stream, reading pauses. So an agent cannot keep koi-runner from renewing its lease. */
 const MESSAGES_IN_ROW_MAX = 10;
 const READING_PAUSE: Duration = 10;
 
-/** grpc-js reports a broken connection by these, and by the last also a message that it cannot decode. */
+/**
+ * The status codes by which grpc-js reports a broken connection. INTERNAL also stands for a message that it cannot
+ * decode.
+ */
 const BROKEN: ReadonlySet<Status> = new Set([
   Status.UNAVAILABLE,
   Status.CANCELLED,
@@ -37,7 +40,9 @@ export class AgentConnection {
   readonly process: ProcessIdentity;
   readonly client: Client<GrpcDefinition<typeof AgentService>>;
   readonly #channel: Channel;
-  /** The path of a socket has at most 107 bytes, so it leads through the open directory. */
+  /**
+   * The agent's open directory. The socket is reached through it, because the path of a socket has at most 107 bytes.
+   */
   readonly #descriptor: number;
   readonly #closing = new AbortController();
 
@@ -56,7 +61,7 @@ export class AgentConnection {
     this.client = createClient(grpcDefinition(AgentService), this.#channel);
   }
 
-  /** Undefined if no agent listens. */
+  /** Connects to the agent in this directory. Returns undefined if none listens. */
   static open(directory: AgentDirectory): AgentConnection | undefined {
     const process = directory.livingProcess;
     if (process === undefined || !existsSync(directory.socket)) return undefined;
@@ -85,7 +90,10 @@ export class AgentConnection {
     }
   }
 
-  /** Kills the agent after its connection has broken. False: koi had killed it, so that is no news. */
+  /**
+   * Kills the agent after its connection has broken. Returns false, and does nothing, if koi had already killed it or
+   * closed the connection.
+   */
   giveUp(error: unknown, say: (text: string) => void): boolean {
     if (!this.isCurrent) return false;
     if (!this.directory.isDismissed)
@@ -106,15 +114,23 @@ export class AgentConnection {
   }
 }
 
-/** Whether a call has failed for another reason than an error status of the agent. */
+/**
+ * Whether a gRPC error means that the connection to the agent has broken, as opposed to an error status that the agent
+ * has returned.
+ */
 export function isBroken(error: unknown): boolean {
   return error instanceof ClientError && BROKEN.has(error.code);
 }
 
+/** Returns the message of an error, or the details of a gRPC error, limited in length for the log. */
 export function causeOf(error: unknown): string {
   return boundedText(error instanceof ClientError ? error.details : messageOf(error));
 }
 
+/**
+ * Yields all messages of a stream, with a short pause after every few, so that a flood cannot keep koi-runner from
+ * renewing its lease.
+ */
 export async function* paced<Message>(messages: AsyncIterable<Message>): AsyncGenerator<Message> {
   let count = 0;
   for await (const message of messages) {

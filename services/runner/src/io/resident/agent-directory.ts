@@ -38,19 +38,19 @@ export class AgentDirectory {
     this.path = path;
   }
 
-  /** That of the service with this KOI_TELL. */
+  /** Returns the agent directory of the service with this KOI_TELL. */
   static below(reportDirectory: string): AgentDirectory {
     return new AgentDirectory(join(reportDirectory, 'agent'));
   }
 
-  /** The last agent, unless koi has killed it. */
+  /** The process of the last agent, unless koi has killed it. */
   get process(): ProcessIdentity | undefined {
     const file = join(this.path, 'process');
     // Most services have none, and errors are costly.
     return existsSync(file) ? parseIdentity(readText(file)) : undefined;
   }
 
-  /** The same, if it still runs. */
+  /** The agent's process, if it still runs. */
   get livingProcess(): ProcessIdentity | undefined {
     const { process } = this;
     return process && findLiving(process) && process;
@@ -61,6 +61,7 @@ export class AgentDirectory {
     return existsSync(join(this.path, 'dismissed'));
   }
 
+  /** When earlier processes were replaced after an unexpected end, in milliseconds since boot. */
   get unexpectedEnds(): readonly Duration[] {
     const file = join(this.path, 'ends');
     return existsSync(file) ? (readText(file).match(/\d+/g) ?? []).map(Number) : [];
@@ -70,7 +71,7 @@ export class AgentDirectory {
     return join(this.path, 'socket');
   }
 
-  /** Whether the program is that of this agent. */
+  /** Whether the process runs the program of the agent in the directory `agent`. */
   isOf(agent: string): boolean {
     const [first = ''] = this.#programLines;
     return pathIn(first) === programOf(agent);
@@ -108,17 +109,18 @@ export class AgentDirectory {
     if (deepEqual(this.process, process)) rmSync(join(this.path, 'process'), { force: true });
   }
 
-  /** koi ends the agent on purpose, so that end does not count. */
+  /** Records that koi ends the agent on purpose, so that its end does not count as unexpected. */
   noteDismissed(): void {
     rmSync(join(this.path, 'needed'), { force: true });
   }
 
+  /** Records, after a stop, the path of a file that exists if the service runs again. */
   noteStopped(runningFile: string): void {
     writeText(join(this.path, 'stopped'), `${runningFile}\n`);
   }
 }
 
-/** As the script writes it. */
+/** Returns the path of an agent's program, spelled as the script writes it to `programs`. */
 function programOf(agent: string): string {
   return `${agent}/resident`;
 }

@@ -3,7 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Check } from '@koi/lib/protocol/service-health';
 import type { ScriptReport } from '../../core/facts/input.ts';
 
-/** agents/resident/script keeps as many. */
+/** So many unexpected ends within `ENDS_COUNT_FOR` fail the check. agents/resident/script keeps as many. */
 const ENDS_MAX = 3;
 const ENDS_COUNT_FOR: Duration = 60_000;
 
@@ -12,8 +12,9 @@ const TEXT =
   'see its output in the log of koi-runner';
 
 /**
- * Adds a failed check to the report of a status, if the agent keeps ending. A6: that moves no master. `ends` and `now`
- * are times since the host's boot.
+ * Returns the report of a status with the failed check `agent` added if the agent has crashed or hung three times
+ * within a minute, and otherwise unchanged. A6: the check causes no failover. `ends` and `now` are times since the
+ * host's boot.
  */
 export function withEndsCheck(
   report: ScriptReport,

@@ -17,18 +17,22 @@ import type { AgentDirectory } from './agent-directory.ts';
 import { declaredSettings } from './declared-settings.ts';
 import { FileReadings } from './file-readings.ts';
 
+/** The environment variables of a script. */
 export type Variables = Readonly<Record<string, string | undefined>>;
 
 export type AssignmentMessage = MessageInitShape<typeof AssignmentSchema>;
 
 type SettingMessage = MessageInitShape<typeof SettingSchema>;
 
-/** For a script that somebody runs by hand. */
+/** The time limit without KOI_TIME, as for a script that somebody runs by hand. */
 const DEFAULT_TIME: Duration = 30_000;
 
 const passwords = new FileReadings(passwordIn);
 
-/** Rejects if a variable or agent.yaml is invalid. */
+/**
+ * Builds the message that asks a resident agent to run an action, from the environment that its script would get, its
+ * agent.yaml and the password file. Rejects if a variable or agent.yaml is invalid.
+ */
 export async function assignmentOf(
   action: AgentAction,
   variables: Variables,
@@ -89,7 +93,7 @@ export async function assignmentOf(
   };
 }
 
-/** As in "a=192.0.2.1". */
+/** Parses a host such as "a=192.0.2.1". */
 function hostIn(word: string) {
   const [name = '', address = ''] = word.split('=');
   return { name, address };
@@ -116,7 +120,10 @@ function settingMessage(value: SettingValue, setting: Setting): SettingMessage {
     : { value: { case: 'number', value } };
 }
 
-/** The agent itself reports what it cannot do without a password. */
+/**
+ * Reads the first line of a password file. If that fails, the message has no text: the agent itself reports what it
+ * cannot do without a password.
+ */
 function passwordIn(file: string): MessageInitShape<typeof PasswordSchema> {
   try {
     using path = new GuardedPath(file);

@@ -9,6 +9,7 @@ import type { AgentDirectory } from './agent-directory.ts';
 import { FileReadings } from './file-readings.ts';
 
 interface Declaration {
+  /** The inode and change time of agent.yaml. */
   readonly print: string;
   readonly settings: readonly Setting[];
 }
@@ -19,10 +20,13 @@ const declarations = new FileReadings<Declaration>(async (path, status, last) =>
   return { print, settings: (await readAgent(dirname(path))).settings };
 });
 
-/** By the path of the file that has them. */
+/** The declarations that this process has stored, by the path of their file. */
 const stored = new Map<string, Declaration>();
 
-/** Rejects if agent.yaml has not been valid in any call since the boot. */
+/**
+ * Returns the settings that agent.yaml in the directory `agent` declares, and stores a copy. While that file is invalid
+ * or gone, returns the copy. Rejects if it has not been valid in any call since the boot.
+ */
 export async function declaredSettings(
   agent: string,
   directory: AgentDirectory,

@@ -24,7 +24,10 @@ export class FileReadings<Value> {
     this.#read = read;
   }
 
-  /** Rejects if the reader does. */
+  /**
+   * Returns the reader's value for a file, or the previous one if the disk does not answer in time. Rejects if the
+   * reader does.
+   */
   async of(path: string): Promise<Value> {
     const reading = this.#running.get(path) ?? this.#start(path);
     const last = this.#last.get(path);

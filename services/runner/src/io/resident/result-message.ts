@@ -14,11 +14,14 @@ export interface Answer extends CheckedReport {
   /** The exit code of a script that ends in the same way. */
   readonly code: number;
   readonly asksStatus: boolean;
-  /** Empty if the agent has named none, or no valid path. */
+  /** The path of a file that exists while the service runs. Empty if the agent has named none, or no valid path. */
   readonly runningFile: string;
 }
 
-/** `setNumber`: that of the hosts in sync in the assignment. Throws if the result has no ending. */
+/**
+ * Converts the result of an agent's call into a validated report and the exit code that a script would have.
+ * `setNumber` is the number of the in-sync set in the assignment. Throws if the result has no valid ending.
+ */
 export function answerIn(result: Result, setNumber: bigint | undefined): Answer {
   const how = ending.find(result.ending);
   if (how === undefined) throw new Error('its result has no valid ending');
@@ -80,7 +83,9 @@ function* replicationIn(report: Report, setNumber: bigint | undefined): Iterable
     yield { kind: 'read-replica', state: readReplica.find(report.readReplica) ?? '' };
 }
 
-/** It may be negative. */
+/**
+ * Converts a protobuf duration to milliseconds; 0 if it is absent. The result is not validated, and may be negative.
+ */
 export function timeIn(wire: WireDuration | undefined): Duration {
   return wire === undefined ? 0 : Number(wire.seconds) * 1_000 + wire.nanos / 1e6;
 }

@@ -12,7 +12,10 @@ import { type AssignmentMessage, assignmentOf } from './assignment-message.ts';
 const START_MAX: Duration = 20_000;
 const START_LOOK: Duration = 5;
 
-/** Waits for an agent that is starting. Undefined: it has ended, or does not listen in time. */
+/**
+ * Waits until a starting agent listens, and returns a connection to it. Undefined if it has ended, or does not listen
+ * in time.
+ */
 export async function awaitAgent(
   directory: AgentDirectory,
   say: CallOptions['say'],
@@ -26,6 +29,10 @@ export async function awaitAgent(
   return undefined;
 }
 
+/**
+ * Calls a resident agent on behalf of a script, writes the agent's report to KOI_TELL as that script would, and returns
+ * how the call has ended.
+ */
 export async function callForScript(
   connection: AgentConnection,
   options: CallOptions,

@@ -15,9 +15,13 @@ import type { ScriptState } from './script-state.ts';
 import type { ScriptPlan } from './script-wrapper.ts';
 import { watchTimeLimit } from './time-limit.ts';
 
-/** After a pause of this process the timer is due first, although the result may be waiting. */
+/**
+ * How long after its time limit a call's result is still read. After a pause of this process the timer is due first,
+ * although the result may be waiting.
+ */
 const READING_TIME: Duration = 50;
 
+/** Checks whether a path exists. */
 const presences = new FileReadings((_, status) => status !== undefined);
 
 export interface CallRunOptions {
@@ -140,7 +144,10 @@ export class CallRun {
     }
   }
 
-  /** M4: koi-deadman kills the agent first. No script may start another one while it takes the service down. */
+  /**
+   * Returns an unknown result if the service is promoted and its lease is over, or else undefined. M4: koi-deadman
+   * kills the agent first, and no script may start another one while it takes the service down.
+   */
   #endByDeadman(): ScriptEnd | undefined {
     const { leaseDirectory, plan } = this.#options;
     const isLost = !hasLease(leaseDirectory, Number(plan.environment['KOI_EPOCH']));

@@ -9,10 +9,10 @@ import { isRunName } from './run-directory.ts';
 import { isCopyDirectory } from './script-copies.ts';
 import { isRequest } from './script-report-files.ts';
 
-/** koi's files of one line are far smaller, and so are its lists of processes. */
+/** A larger file is not koi's: its files of one line are far smaller, and so are its lists of processes. */
 const BYTES_MAX = 65_536;
 
-/** koi has to write these files. */
+/** The files that koi has to write, with the form of their contents. */
 const FILES = { boot: /^[\w-]*\n?$/, cgroup: /^(\/.*\n)?$/ };
 
 const OF_DEADMAN = /^(lease|watch|runner|pid|result|new-lock|lock\.\d+|job\..+)(\.new)?$/;
@@ -34,7 +34,7 @@ function isReportDirectory(path: string): boolean {
   return names.includes('health') || names.every((name) => REPORT.test(name));
 }
 
-/** For each of koi's directories: whether koi has made an entry in it. */
+/** For each of koi's directories, a test whether koi has made a given entry in it. */
 const DIRECTORIES: Readonly<Record<string, (path: string, status: Stats) => boolean>> = {
   copies: (path) => isCopyDirectory(path),
   deadman: (path, status) => !status.isDirectory() && OF_DEADMAN.test(basename(path)),
@@ -45,7 +45,10 @@ const DIRECTORIES: Readonly<Record<string, (path: string, status: Stats) => bool
   tell: (path, status) => status.isDirectory() && isReportDirectory(path),
 };
 
-/** Returns the paths that stay. */
+/**
+ * Removes koi's own entries from a directory, and the directory itself if it is empty then. Returns the paths that
+ * stay.
+ */
 function clear(
   directory: string,
   isOwn: (path: string, status: Stats) => boolean,
@@ -62,7 +65,10 @@ function clear(
   return staying;
 }
 
-/** Throws if something else has the name of a file that koi has to write. */
+/**
+ * Removes koi's files of an earlier boot from the state directory, once per boot. Files that it does not recognise
+ * stay, with a warning. Throws if such a file has a name that koi has to write.
+ */
 export function removeEarlierBoot(stateDirectory: string, log: Pick<SentenceLog, 'warn'>): void {
   const pathOf = (name: string) => join(stateDirectory, name);
   const boot = readBootId();

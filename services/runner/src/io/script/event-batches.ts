@@ -4,7 +4,10 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import type { Input, ScriptEvent } from '../../core/facts/input.ts';
 import type { ScriptRunnerOptions } from './script.ts';
 
-/** The options by which a `ScriptRunner` feeds a loop in batches. */
+/**
+ * Returns the callbacks for a `ScriptRunner` that collect its events during one turn of the event loop, and pass them
+ * to `feed` as a single input.
+ */
 export function inBatches(
   feed: (input: Input) => void,
 ): Required<Pick<ScriptRunnerOptions, 'tell' | 'whenRecorded'>> {

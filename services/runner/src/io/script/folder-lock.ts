@@ -61,6 +61,7 @@ export class FolderLock {
     this.#held = undefined;
   }
 
+  /** Returns the pid of another koi-runner of this host that has the directory open, or undefined. */
   async #findHolder(folder: Identity): Promise<string | undefined> {
     const own = await readlink('/proc/self/ns/pid');
     for (const id of await readdir('/proc')) {
@@ -88,7 +89,10 @@ function isSame(one: Identity, other: Identity): boolean {
   return one.dev === other.dev && one.ino === other.ino;
 }
 
-/** Node has no function for this. The lock belongs to the open file, so it remains when flock has ended. */
+/**
+ * Locks a file exclusively, waiting up to `longest` seconds, and returns whether that succeeded. It runs flock(1),
+ * since Node has no function for this. The lock belongs to the open file, so it remains when flock has ended.
+ */
 async function lock(file: FileHandle, longest: Duration): Promise<boolean> {
   const child = spawn('flock', ['--exclusive', '--timeout', String(longest), '3'], {
     stdio: ['ignore', 'ignore', 'ignore', file.fd],

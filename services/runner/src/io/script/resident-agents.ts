@@ -35,7 +35,8 @@ export class ResidentAgents {
     const known = this.#connections.get(service);
     if (known?.isCurrent) return known;
     if (known !== undefined) {
-      // It may still run, if somebody has emptied the state directory. No script could kill it after a lost lease.
+      // The old agent may still run, if somebody has emptied the state directory. No script could kill it after a lost
+      // lease.
       killLiving(known.process, 'group');
       known.close();
       this.#connections.delete(service);
@@ -50,7 +51,7 @@ export class ResidentAgents {
     return connection;
   }
 
-  /** Takes in the end of any script or call. */
+  /** Counts the timeouts in a row of a service's agent. Called at the end of any script or call. */
   noteEnd({ service, deadline, timeout }: RunOrder, end: ScriptEnd): void {
     const connection = this.#connections.get(service);
     if (connection === undefined) return;
@@ -60,8 +61,9 @@ export class ResidentAgents {
   }
 
   /**
-   * An agent may answer pings although its last call never ends, and then the next action would wait behind that. Only
-   * a status gets a second try: one slow status need not fail the service, and must not cost it a running copy.
+   * Kills the agent before an action if its last one has timed out. An agent may answer pings although its last call
+   * never ends, and the next action would wait behind that call. Only a status gets a second try: one slow status need
+   * not fail the service, and must not cost it a running copy.
    */
   killIfStuck({ service, action }: RunOrder): void {
     const connection = this.#connections.get(service);
@@ -77,7 +79,10 @@ export class ResidentAgents {
     return withEndsCheck(report, this.#directoryOf(service).unexpectedEnds, uptime());
   }
 
-  /** Without cgroups, a kill of the service would miss the agent, which has a session of its own. */
+  /**
+   * Kills the agent of a service. Without cgroups, a kill of the service would miss the agent, which has a session of
+   * its own.
+   */
   kill(service: string): void {
     const directory = this.#directoryOf(service);
     const { process } = directory;
@@ -90,7 +95,7 @@ export class ResidentAgents {
     for (const service of this.#connections.keys()) this.kill(service);
   }
 
-  /** The agents continue to run. */
+  /** Closes all connections. The agents continue to run. */
   leave(): void {
     for (const connection of this.#connections.values()) connection.close();
     this.#connections.clear();

@@ -12,6 +12,7 @@ import { type ProcessIdentity, parseIdentity } from '../process/living-process.t
 import { readText } from '../process/text-file.ts';
 import { orderText, type ScriptPlan } from './script-wrapper.ts';
 
+/** The description of one run of a script, as its file `order` stores it. */
 export interface RunOrder extends Pick<ScriptPlan, 'kind' | 'directory' | 'file'> {
   readonly run: number;
   readonly service: string;
@@ -69,7 +70,7 @@ export class RunDirectory {
   }
 }
 
-/** Whether koi has given a directory this name: a UUID, and the number of the run. */
+/** Whether a name has the form that koi gives the directory of a script's run: a UUID, and the number of the run. */
 export function isRunName(name: string): boolean {
   return /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}-\d+$/.test(name);
 }
@@ -87,7 +88,7 @@ export class RunDirectories {
     return this.#create(order, orderText(plan));
   }
 
-  /** Stores the script of an order again, with its whole time. */
+  /** Stores a copy of an order in a new directory, with its full time limit. */
   repeat({ path, order }: RunDirectory): RunDirectory {
     const begin = readFileSync(join(path, 'begin'), 'utf8');
     return this.#create({ ...order, deadline: uptime() + order.timeout }, begin);

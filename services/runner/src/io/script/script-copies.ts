@@ -14,7 +14,7 @@ import { FALLBACK, pathsInAgent } from '@koi/lib/settings/local-agent';
 import { fileNameOf } from '../process/text-file.ts';
 import { quoteForShell } from './script-wrapper.ts';
 
-/** The state directory is in memory. Larger files are no scripts. */
+/** The largest file that is copied. The state directory is in memory, and larger files are not scripts. */
 const FILE_BYTES_MAX = 256 * 1024;
 const FILES_MAX = 64;
 
@@ -22,7 +22,7 @@ const NEEDED: readonly string[] = [...ACTIONS, AGENT_FILE, FALLBACK];
 
 const OWNER_EXECUTES = 0o100;
 
-/** An empty file in each copy. Those of earlier releases have only their starters. */
+/** The empty file that marks a directory as a copy. Copies of earlier releases have only their starters. */
 const MARK = '.koi-copy';
 
 interface CopiedFile {
@@ -30,6 +30,7 @@ interface CopiedFile {
   /** Its path in the copy. */
   readonly name: string;
   readonly mode: number;
+  /** The file's change time and size. */
   readonly print: string;
 }
 
@@ -39,7 +40,7 @@ interface ScriptCopy {
   readonly starter: string;
 }
 
-/** Whether koi has made this directory, or nothing is lost with it. */
+/** Whether a path is a directory of script copies that koi has made, or an empty one, so that koi may remove it. */
 export function isCopyDirectory(path: string): boolean {
   if (!lstatSync(path).isDirectory()) return false;
   const names = readdirSync(path);
@@ -74,7 +75,7 @@ export class ScriptCopies {
     return copyIn(this.#directoryOf(service), original);
   }
 
-  /** The same for a script of its local agent. */
+  /** Returns the copy of a script of the service's local agent, like `copyOf`. */
   agentCopyOf(service: string, original: string): ScriptCopy | undefined {
     return copyIn(this.#agentDirectoryOf(service, dirname(original)), original);
   }
@@ -83,7 +84,10 @@ export class ScriptCopies {
     return join(this.#directory, fileNameOf(service));
   }
 
-  /** A service that gets another agent needs the old one until its restart. */
+  /**
+   * Returns the directory for the copy of a local agent. Each agent has its own, because a service that gets another
+   * agent needs the old one until its restart.
+   */
   #agentDirectoryOf(service: string, agent: string): string {
     return `${this.#directoryOf(service)}.${basename(agent)}.agent`;
   }
@@ -93,7 +97,7 @@ export class ScriptCopies {
       try {
         await this.#refreshOne(entry);
       } catch (error) {
-        // It is being changed or removed at this moment. The last copy stays.
+        // The service is being changed or removed at this moment. The last copy stays.
         if (hasCode(error, 'ENOENT')) continue;
         const text = `its scripts cannot be copied, so it would be killed if it were removed: ${messageOf(error)}`;
         this.#log.warn(text, { service: entry.name });
@@ -109,12 +113,13 @@ export class ScriptCopies {
     if (!settings?.isLocalAgent || noWayDown !== undefined) return;
     const target = this.#agentDirectoryOf(name, settings.agent);
     const files = await agentFiles(settings.agent);
-    // It may have broken since it was checked, unless its files were the same before that check.
+    // The agent may have broken since it was checked, unless its files were the same before that check.
     const isChecked = this.#seen.get(target) === versionOf(files);
     this.#seen.set(target, versionOf(files));
     if (isChecked || !existsSync(target)) await this.#store(target, files, entry);
   }
 
+  /** Replaces the copy in `target` if the files have changed. */
   async #store(target: string, files: readonly CopiedFile[], entry: FolderEntry): Promise<void> {
     const version = versionOf(files);
     if (version === (this.#copied.get(target) ?? 'unknown')) return;
@@ -153,8 +158,9 @@ function starterOf(copy: string): string {
 }
 
 /**
- * A shell script that runs a copy by its interpreter, since /run often forbids programs. koi-deadman passes only one
- * argument, which is too few for that. `final`: where the copy will be.
+ * Returns the text of a starter: a shell script that runs a copy by its interpreter, since /run often forbids programs.
+ * koi-deadman passes only one argument, which is too few for that. `final`: where the copy will be. Undefined if the
+ * file is no script.
  */
 async function starterText(copy: string, final: string, { place }: FolderEntry) {
   const line = firstLineOf(copy, (await readFile(copy)).subarray(0, HEAD_BYTES));
@@ -178,7 +184,10 @@ async function agentFiles(agent: string): Promise<readonly CopiedFile[]> {
   return await smallFiles(agent, paths, join(agent, 'demote'));
 }
 
-/** Throws if `witness` was removed meanwhile, so that the last copy stays. */
+/**
+ * Returns the files among `names` that are small enough to copy, `FILES_MAX` at most. Throws if `witness` was removed
+ * meanwhile, so that the last copy stays.
+ */
 async function smallFiles(folder: string, names: readonly string[], witness: string) {
   const first = names.toSorted((one, other) => rankOf(one) - rankOf(other)).slice(0, FILES_MAX);
   const files: CopiedFile[] = [];
@@ -192,7 +201,7 @@ async function smallFiles(folder: string, names: readonly string[], witness: str
   return files;
 }
 
-/** In a directory with too many files, koi's own come first, and those in subdirectories last. */
+/** Ranks the files of a directory that has too many: koi's own come first, and those in subdirectories last. */
 function rankOf(name: string): number {
   return NEEDED.includes(name) ? 0 : name.split('/').length;
 }

@@ -14,7 +14,10 @@ export const GOOD_CODES = [0, 90, 91, 92, 93];
 /** The exit codes of shells, `env` and interpreters that cannot make sense of their input. */
 const MISUSED: ReadonlySet<number> = new Set([2, 126, 127]);
 
-/** Interprets the record of a wrapper: an exit code, or a word if the script did not run (script-wrapper.ts). */
+/**
+ * Returns how a script has ended, from the text that its wrapper has recorded: an exit code, or a word if the script
+ * did not run (script-wrapper.ts).
+ */
 export async function recordedEnd(recorded: string, order: RunOrder): Promise<ScriptEnd> {
   const { kind, directory, file } = order;
   const isDirectory = kind === 'directory';

@@ -188,7 +188,7 @@ export class ServiceOutput {
   }
 }
 
-/** Node has no function for this. */
+/** Creates FIFOs with mode 600, and throws if that fails. It runs mkfifo, since Node has no function for this. */
 export function makeFifos(paths: readonly string[]): void {
   const { error, stderr } = spawnSync('mkfifo', ['-m', '600', ...paths], { encoding: 'utf8' });
   if (error !== undefined) throw new Error(`cannot run mkfifo: ${error.message}`);

@@ -69,8 +69,8 @@ export class ScriptPlans {
   }
 
   /**
-   * Takes in the present locations of the services. Removed services (`absent`) keep their last location, because their
-   * old scripts still have to stop them.
+   * Stores the current locations of the services, and returns the names of the added and the absent ones. Absent
+   * services keep their last location, because their old scripts still have to stop them.
    */
   place(entries: readonly FolderEntry[]) {
     const names = new Set(entries.map(({ name }) => name));
@@ -131,7 +131,10 @@ export class ScriptPlans {
     };
   }
 
-  /** If a script of a local agent is gone or cannot be run, its copy runs. `agent`: the directory of that copy. */
+  /**
+   * Returns the script of a local agent, or its copy if the original is gone or cannot be run. `agent`: the directory
+   * of that copy.
+   */
   #scriptOfLocalAgent(service: string, action: Action, usual: ScriptPlace): AgentScript {
     // The frequent status relies on the last reading of the services directory, since a disk may hang.
     const isTrusted = action === 'status' && this.#places.get(service)?.noWayDown === undefined;
@@ -147,7 +150,7 @@ export class ScriptPlans {
     return { script: DESCENT.has(action) ? { ...usual, kind: 'executable' } : usual };
   }
 
-  /** A service that was removed is taken down by its agent's scripts, or by the copies of its own. */
+  /** Returns the script that takes a removed service down: its agent's, or the copy of its own. */
   #scriptOfRemoved(service: string, place: ServicePlace, action: Action): ScriptPlace {
     const script = scriptAt(place, action, this.#workingDirectory);
     if (place.kind === 'directory' && place.settings?.shared.includes(action))
@@ -157,7 +160,7 @@ export class ScriptPlans {
       const { directory } = place.kind === 'directory' ? copy : script;
       return { kind: 'executable', directory, file: '/bin/sh', parameters: [copy.starter] };
     }
-    // It never had this script, which therefore counts as successful. Without a stop script its processes are killed.
+    // A demote script that the service never had counts as successful. Without a stop script its processes are killed.
     const isMissing = this.#places.get(service)?.missing?.includes(action) === true;
     return isMissing && action === 'demote' ? { ...script, directory: '/' } : script;
   }
@@ -189,7 +192,10 @@ function scriptAt(place: ServicePlace, action: Action, workingDirectory: string)
     : { kind, directory: place.directory, file, parameters: [] };
 }
 
-/** The environment variables with the core's data for a script. */
+/**
+ * Converts the core's data for a script into its KOI_… environment variables. `service` selects the standbys that count
+ * as healthy.
+ */
 export function wordsFor(told: ScriptEnvironment, service = ''): Readonly<Record<string, string>> {
   const { promoted, state, epoch, master, masterEpoch, reason, members = [] } = told;
   const { time, isTimeSet = false, value = '', kept = false, seal = false, inSync } = told;

@@ -20,13 +20,16 @@ import type { CheckedReport } from '../reports/report-check.ts';
 import { ASK } from '../reports/report-directory.ts';
 import { reportIn } from '../reports/report-texts.ts';
 
-/** Scripts only append to this file if it exists, so they need no process to create it with the right mode. */
+/**
+ * The name of the file for health reports. Scripts only append to it if it exists, so they need no process to create it
+ * with the right mode.
+ */
 const HEALTH = 'health';
 
-/** Size of a file with reports of a script. koi-runner parses it on the thread that renews the lease. */
+/** The largest report file that is read. koi-runner parses it on the thread that renews the lease. */
 export const REPORT_BYTES_MAX = 64 * 1024;
 
-/** A request for a status is an empty file. */
+/** Whether the path is an empty regular file, which is how a service requests a run of its status script. */
 export function isRequest(path: string): boolean {
   const status = lstatSync(path, { throwIfNoEntry: false });
   return status?.isFile() === true && status.size === 0;

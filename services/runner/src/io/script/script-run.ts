@@ -14,7 +14,10 @@ import type { Wrapper } from './wrapper-pool.ts';
 /** The time between SIGTERM and SIGKILL for a script and its children. */
 export const TERM_GRACE: Duration = 1_000;
 
-/** The same for a status and its like. It is shorter, because a demotion after a lost lease may wait for it (M4). */
+/**
+ * The time between SIGTERM and SIGKILL for an interrupted status or similar script. It is shorter, because a demotion
+ * after a lost lease may wait for it (M4).
+ */
 export const STATUS_TERM_GRACE: Duration = 10;
 
 /** How long a wrapper may take to write its identity. */
@@ -116,7 +119,7 @@ export class ScriptRun {
     this.#timer = setTimeout(() => this.#signal('SIGKILL'), grace);
   }
 
-  /** Kills its process group directly, because it may not have entered the service's cgroup yet. */
+  /** Kills the script's process group directly, because it may not have entered the service's cgroup yet. */
   kill(): void {
     // It may have ended by itself a moment ago.
     if (this.directory.exit === undefined) {
@@ -185,6 +188,7 @@ export class ScriptRun {
     this.#options.onEnded(end);
   }
 
+  /** Calls `onStarted` once, if the process group is known. */
   #tell(): void {
     const group = this.#group;
     if (this.#told || this.#over || group === undefined) return;

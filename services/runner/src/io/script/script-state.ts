@@ -33,7 +33,10 @@ export interface ScriptStateOptions {
 
 export type ScriptState = Readonly<ReturnType<typeof openScriptState>>;
 
-/** Creates the missing parts of the state directory, and opens the others. */
+/**
+ * Prepares the state directory for running scripts, and removes the files of an earlier boot. Returns the objects that
+ * manage the scripts' output, runs, processes, wrappers, copies and reports.
+ */
 export function openScriptState(options: ScriptStateOptions) {
   const { stateDirectory, log, home = stateDirectory } = options;
   const path = (name: string): string => join(stateDirectory, name);
@@ -47,6 +50,7 @@ export function openScriptState(options: ScriptStateOptions) {
   return { output, runs, trees, wrappers, copies, reportFiles: new ScriptReportFiles(home) };
 }
 
+/** Tracks the services' processes by cgroups, or with a warning by process groups if cgroups cannot be used. */
 function openTrees(options: ScriptStateOptions, groups: string): ProcessTrees {
   const { log, home, groupsOnly = false } = options;
   try {

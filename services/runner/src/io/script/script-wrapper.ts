@@ -30,8 +30,8 @@ export interface ScriptPlan {
 }
 
 /**
- * Writes the wrapper into the state directory. Running copies of an earlier one are not affected. Returns its
- * path.
+ * Writes koi-script, the shell wrapper that runs every script, into the state directory, and returns its path. Running
+ * copies of an earlier wrapper are not affected.
  */
 export function installWrapper(stateDirectory: string): string {
   // This name appears in `ps`.
@@ -41,7 +41,10 @@ export function installWrapper(stateDirectory: string): string {
   return file;
 }
 
-/** Writes an order as shell assignments, which the wrapper reads. */
+/**
+ * Returns the shell text from which the wrapper learns how to run a script: its file, directory, output, arguments and
+ * environment.
+ */
 export function orderText(plan: ScriptPlan): string {
   const { directory, file, parameters, output, environment } = plan;
   const exported = Object.entries(environment).map(

@@ -87,6 +87,7 @@ export class ScriptRunner {
     }
   }
 
+  /** Starts a script, or calls the service's resident agent in its place. The result arrives as an event. */
   run({ run, service, action, timeout, environment }: ScriptOrder): void {
     this.#attempt(run, () => {
       const plan = this.plans.planOf(service, action, environment);
@@ -184,7 +185,7 @@ export class ScriptRunner {
     this.state.trees.close?.();
   }
 
-  /** If `work` throws, the script has not started. */
+  /** Runs `work`. If it throws, reports that the script has not started. */
   #attempt(run: number, work: () => void): void {
     try {
       work();
@@ -198,7 +199,7 @@ export class ScriptRunner {
     if (objection !== '') throw new Error(objection);
   }
 
-  /** Throws if no process can be started. */
+  /** Starts a script. Cleans up and throws if no process can be started. */
   #begin(script: ScriptRun, isUrgent: boolean): void {
     try {
       script.begin(isUrgent);
@@ -211,8 +212,9 @@ export class ScriptRunner {
   }
 
   /**
-   * Only a call whose assignment can still hold is repeated. Later, or in maintenance, an administrator may have
-   * changed the service, and after the lease koi-deadman has (M4). The core then decides, as after any unknown result.
+   * Whether a call of the earlier process may be repeated, because its assignment can still hold. Later, or in
+   * maintenance, an administrator may have changed the service, and after the lease koi-deadman has (M4). The core then
+   * decides, as after any unknown result.
    */
   #mayRepeat({ call, deadline, timeout }: RunOrder): boolean {
     if (call === undefined || uptime() - (deadline - timeout) > REPEAT_AGE_MAX) return false;
@@ -221,7 +223,9 @@ export class ScriptRunner {
     return !call.promoted || hasLease(leaseDirectoryOf(stateDirectory), call.epoch);
   }
 
-  /** A call has ended with the earlier process. Its script is repeated instead, since that outlives this one, too. */
+  /**
+   * Repeats a call that has ended with the earlier process. It runs as a script, which can outlive this process too.
+   */
   #repeat(directory: RunDirectory): void {
     this.#attempt(directory.order.run, () => {
       this.#refuseUnsafe(directory.order);
@@ -261,6 +265,7 @@ export class ScriptRunner {
     });
   }
 
+  /** Reports the end of a call, or runs the script if the agent has not answered. */
   #endCall(order: RunOrder, plan: ScriptPlan, outcome: CallOutcome): void {
     if (outcome.kind === 'answered') {
       this.#takeAnswer(order, outcome);
@@ -284,6 +289,7 @@ export class ScriptRunner {
     if (answer.asksStatus) this.#options.tell({ kind: 'status-wanted', service });
   }
 
+  /** Starts tracking a script. `isKnown`: the core waits for it, and gets its events. */
   #follow(directory: RunDirectory, isKnown: boolean): ScriptRun {
     const { log, tell } = this.#options;
     const { run, service, action } = directory.order;
@@ -311,7 +317,7 @@ export class ScriptRunner {
     if (mayHaveFailed(how)) for (const _ of [1, 2]) await nextTurn();
     if (this.#closed) return;
     if (exit === 'no-lease') this.#warnOfNoLease(order);
-    // It may have started a resident agent.
+    // The script may have started a resident agent.
     this.#agents.connect(order.service);
     this.#tellEnd(order, how, isKnown);
     await this.#removeWhenRecorded(directory);
@@ -323,7 +329,10 @@ export class ScriptRunner {
     directory.remove();
   }
 
-  /** `answer`: what a resident agent has reported, in addition to the files of scripts. */
+  /**
+   * Collects a script's reports, and passes them to the core with its end. `answer`: what a resident agent has
+   * reported, in addition to the files of scripts.
+   */
   #tellEnd(order: RunOrder, end: ScriptEnd, isKnown: boolean, answer?: CheckedReport): void {
     const { run, service, action } = order;
     const { output, reportFiles } = this.state;
@@ -345,7 +354,7 @@ export class ScriptRunner {
     if (isKnown) this.#options.tell({ kind: 'script-ended', run, end, reported });
   }
 
-  /** M4: a promotion was ordered too late. */
+  /** M4: warns that a promotion was ordered too late. */
   #warnOfNoLease({ service, action }: RunOrder): void {
     this.#options.log.warn('it did not start: its lease was already over', { service, action });
   }

@@ -8,7 +8,10 @@ import type { ScriptReportFiles } from './script-report-files.ts';
 /** The most extra time that a script gets at once. It may ask for more again. */
 const MORE_MAX: Duration = 3_600_000;
 
-/** Calls `onOver` at the deadline, unless more time was asked for by then. Returns a function that cancels that. */
+/**
+ * Calls `onOver` when a script's time limit is over, including the extensions that the script has asked for. Returns a
+ * function that cancels the timer.
+ */
 export function watchTimeLimit(
   { service, timeout, deadline }: RunOrder,
   reportFiles: Pick<ScriptReportFiles, 'untilOf'>,

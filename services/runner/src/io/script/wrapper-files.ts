@@ -11,13 +11,19 @@ interface WrapperTexts {
 
 let texts: WrapperTexts | undefined;
 
-/** The directory of the bundle, or the one in the sources. */
+/**
+ * Returns the directory with the shell files of the script wrapper: that of the bundle, or `wrapper/` in the source
+ * tree.
+ */
 export function findWrapperDirectory(): string {
   const sources = join(import.meta.dirname, '../../../wrapper');
   return import.meta.filename.endsWith('.ts') ? sources : import.meta.dirname;
 }
 
-/** Throws if a file cannot be read. */
+/**
+ * Returns the contents of the wrapper's shell files, koi-script and koi-fresh-start, which are read only once per
+ * process. Throws if a file cannot be read.
+ */
 export function wrapperTexts(): WrapperTexts {
   texts ??= { wrapper: read('koi-script'), freshStart: read('koi-fresh-start') };
   return texts;

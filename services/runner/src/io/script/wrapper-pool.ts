@@ -31,7 +31,7 @@ export class Wrapper {
   /** The processes of its service that are known to be in other groups. */
   others: ReadonlySet<number> = new Set();
   readonly #child: ChildProcess;
-  /** What the next lines of its output report. */
+  /** The callbacks for the next lines of the wrapper's output, in order. */
   #reports: Report[] = [];
 
   /** Throws if no process can be started. */
@@ -148,7 +148,7 @@ export class WrapperPool {
     }
   }
 
-  /** The waiting wrappers end together with this process. */
+  /** Lets go of the waiting wrappers without killing them. They end together with this process. */
   leave(): void {
     for (const wrapper of this.#end()) wrapper.leave();
   }
@@ -164,6 +164,7 @@ export class WrapperPool {
     return new Wrapper(this.#file, this.#trees.entranceOf(service), service, isUrgent);
   }
 
+  /** Empties the pool, and returns its wrappers. */
   #end(): readonly Wrapper[] {
     clearTimeout(this.#preparing);
     const wrappers = [...this.#usual.values(), ...this.#urgent.values()];
