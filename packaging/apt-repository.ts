@@ -7,11 +7,12 @@ import { join } from 'node:path';
 /** The name by which administrators pin the packages, or allow them for unattended-upgrades. */
 export const ORIGIN = 'koi';
 
-/** The public key, as `signed-by` takes it. */
+/** The name of the file with the public key, in the format that apt's `signed-by` takes. */
 export const KEY_FILE = 'koi.asc';
 
 const INDEXES = ['Packages', 'InRelease', 'SHA256SUMS', 'SHA256SUMS.asc'];
 
+/** The gpg key that signs the repository. */
 export interface Signer {
   /** A fingerprint, or anything else by which gpg finds a key. */
   readonly key: string;
@@ -19,7 +20,7 @@ export interface Signer {
   readonly home?: string;
 }
 
-/** Signs an empty text. Returns gpg's reason if that fails. */
+/** Returns gpg's reason why it cannot sign with this key, or undefined if it can. It tries by signing an empty text. */
 export function whyCannotSign(signer: Signer): string | undefined {
   const { status, stderr, error } = spawnSync('gpg', signing(signer, '--clearsign'), {
     input: '',
@@ -48,11 +49,15 @@ export function signRepository(directory: string, signer: Signer): void {
   write(KEY_FILE, output('gpg', [...common(signer), '--export', '--', signer.key]));
 }
 
+/** Returns the arguments that every call of gpg needs. */
 function common({ home }: Signer): readonly string[] {
   return [...(home === undefined ? [] : ['--homedir', home]), '--batch', '--armor'];
 }
 
-/** An old key may prefer SHA-1, which apt refuses. */
+/**
+ * Returns gpg's arguments for a signing command. They demand SHA-512, since an old key may prefer SHA-1, which apt
+ * refuses.
+ */
 function signing(signer: Signer, command: string): readonly string[] {
   return [...common(signer), '--local-user', signer.key, '--digest-algo', 'SHA512', command];
 }

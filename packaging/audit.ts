@@ -4,7 +4,7 @@
 import { spawnSync } from 'node:child_process';
 import { ROOT } from './bundles.ts';
 
-/** Does not wait long for a registry that does not answer. */
+/** Options that keep npm from waiting long for a registry that does not answer. */
 const PATIENCE = ['--fetch-retries=0', '--fetch-timeout=30000'];
 
 /** The needed part of what `npm audit --json` prints. */
@@ -23,7 +23,10 @@ interface Vulnerability {
   readonly via: readonly (string | Readonly<Record<'title' | 'url' | 'range', string>>)[];
 }
 
-/** The exit code and a report for people. An `exit` of 3 means nothing for the dependencies. */
+/**
+ * Turns the output of `npm audit --json` into an exit code and a report for people: 0 without known vulnerabilities, 1
+ * with some, and 3 if the registry did not answer, so that nothing was checked.
+ */
 export function auditVerdict(output: string): { readonly exit: number; readonly text: string } {
   const { vulnerabilities, metadata, message, error } = parsed(output);
   if (!vulnerabilities) {
@@ -40,6 +43,7 @@ export function auditVerdict(output: string): { readonly exit: number; readonly 
   return { exit: 0, text: `no known vulnerabilities in ${metadata?.dependencies.total} packages` };
 }
 
+/** Parses npm's output. Returns an empty report if it is not JSON. */
 function parsed(output: string): Report {
   try {
     return JSON.parse(output);

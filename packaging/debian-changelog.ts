@@ -1,14 +1,17 @@
 // Converts CHANGELOG.md into a Debian changelog, for `apt changelog` and the version of the package: one section per
 // version, one paragraph per entry.
 
-/** The name and address in the text of debian/control. */
+/** Returns the Maintainer field (name and e-mail address) from the text of debian/control. Throws if there is none. */
 export function maintainerIn(control: string): string {
   const [, maintainer] = /^Maintainer: (.+)$/m.exec(control) ?? [];
   if (maintainer === undefined) throw new Error('packaging/debian/control has no Maintainer');
   return maintainer;
 }
 
-/** The text of debian/changelog. `version` replaces the heading of the newest section. */
+/**
+ * Converts the text of CHANGELOG.md into that of debian/changelog. `version` replaces the heading of the newest
+ * section. `epoch`, in Unix seconds, is the date of a section that has none.
+ */
 export function debianChangelog(
   markdown: string,
   version: string,
@@ -36,7 +39,10 @@ export function debianChangelog(
     .join('\n');
 }
 
-/** Broken at spaces. A line has at most 78 characters, unless a word is longer. */
+/**
+ * Formats a paragraph as a changelog entry, wrapped at spaces. A line has at most 78 characters, unless a word is
+ * longer.
+ */
 function entry(paragraph: string): string {
   const text = paragraph.replaceAll('**', '').replaceAll(/\s+/g, ' ');
   return `  * ${text.match(/(\S.{0,73}|\S+)(?= |$)/g)?.join('\n    ')}`;

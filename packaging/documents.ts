@@ -14,7 +14,10 @@ import { ROOT } from './bundles.ts';
 import { manualMarkdown, withPageLinks } from './manual-markdown.ts';
 import { rulesPage } from './rules-page.ts';
 
-/** Each page as it is, and as it should be. */
+/**
+ * Returns each generated page of docs/ with its path, its `present` text and the `wanted` text that follows from the
+ * code. Writes nothing.
+ */
 export async function writtenPages() {
   return [
     referencePage('agents', withPageLinks(await agentsPage())),
@@ -46,6 +49,7 @@ function manualPage(file: string) {
   return referencePage(name, text && `${head}\n\n${text}\n`);
 }
 
+/** Returns the HTML comment that names the source of a generated page. */
 function origin(source: string): string {
   return `<!-- \`npm run docs\` writes this page from ${source}. -->`;
 }
@@ -67,11 +71,15 @@ ${rows.join('\n')}
 `;
 }
 
+/** Returns the present and the wanted text of a page of which only one marked part is generated. */
 function pageWith(path: string, part: string, text: string) {
   return { path, present: read(path), wanted: withPart(read(path), part, text) };
 }
 
-/** Replaces the text between the marks of a part. */
+/**
+ * Returns the page with `text` between the marker comments of the generated part `name`. Throws if the page has no such
+ * part.
+ */
 export function withPart(page: string, name: string, text: string): string {
   const begin = `<!-- written by \`npm run docs\`: ${name} -->\n`;
   const end = '\n<!-- end -->';
@@ -107,7 +115,10 @@ describes the file. To write an agent yourself, see guides/agents.md.
 ${agents.map((agent, index) => agentSection(agent, agents.slice(0, index))).join('\n')}`;
 }
 
-/** An agent that only varies an earlier one, as mysql does mariadb, gets just the differences. */
+/**
+ * Returns the Markdown section about an agent. An agent that only varies an earlier one, as mysql does mariadb, gets
+ * just the differences.
+ */
 function agentSection(agent: Agent, earlier: readonly Agent[]): string {
   const { name, summary, description, settings, example } = agent;
   const base = earlier.find((other) => isVariantOf(other, agent));
@@ -131,6 +142,7 @@ ${example}
 `;
 }
 
+/** Whether an agent has the same description as `base`, and all its settings. */
 function isVariantOf(base: Agent, { description, settings }: Agent): boolean {
   const names = settings.map(({ name }) => name);
   return (
@@ -146,12 +158,16 @@ function settingRow(setting: Setting): string {
   return `| \`${name}\` | ${summary} | ${kind}${many ? ', one or a list' : ''}${need}${otherwise} |`;
 }
 
+/** A gRPC service, by its full name, with the names of its methods. */
 export interface KnownService {
   readonly name: string;
   readonly methods: readonly string[];
 }
 
-/** All services that daemons serve: those in the generated code except the agents', and the older reflection. */
+/**
+ * Returns all gRPC services that the daemons serve: those in the generated code except the agents', and the older
+ * version of server reflection.
+ */
 export async function knownServices(): Promise<readonly KnownService[]> {
   const folder = join(ROOT, 'gen/src');
   const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).toSorted();
@@ -171,7 +187,10 @@ function isService(value: unknown): value is DescService {
   return typeof value === 'object' && value !== null && 'kind' in value && value.kind === 'service';
 }
 
-/** Who may call what. Throws if a service has no row, or a row has no service. */
+/**
+ * Returns a Markdown table of which role may call which RPC. Throws if a service has no row in `RIGHTS`, or a row has
+ * no service.
+ */
 export function rightsTable(services: readonly KnownService[]): string {
   const rowless = services.find(({ name }) => !RIGHTS.some(({ service }) => service === name));
   if (rowless !== undefined) {
@@ -222,7 +241,10 @@ function boundsTable(): string {
   return ['| limit | meaning |', '|---|---|', ...rows].join('\n');
 }
 
-/** The exported limits of a source, with the comments above them. Limits without a blank line between share one. */
+/**
+ * Returns Markdown table rows for the exported UPPER_CASE constants in a TypeScript source, with their values and the
+ * comments above them. Constants without a blank line between them share a row.
+ */
 export function boundsIn(text: string): readonly string[] {
   const groups = /\/\*\*((?:(?!\*\/)[\s\S])*)\*\/\n((?:export const [A-Z_]+\b[^;]*;\n)+)/g;
   return [...text.matchAll(groups)].map(([, comment = '', constants = '']) => {

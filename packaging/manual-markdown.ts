@@ -47,13 +47,15 @@ const anchorOf = (text: string) =>
     .replace(/[^\w -]/g, '')
     .replaceAll(' ', '-');
 
-/** The head of a list's item. One with options is a command line, and stays in one piece. */
+/**
+ * Returns the Markdown for the head of a list's item. A head with options is a command line, and becomes one code span.
+ */
 function termOf(content: string, node: Element): string {
   const text = plain(node);
   return /(^|[ [])--?[a-z]|^[a-z-]+ [^:]*\[/.test(text) ? `\`${text}\`` : content.trim();
 }
 
-/** By the name of an element, or its name and first class. */
+/** How each HTML element becomes Markdown, by the name of the element, or its name and first class. */
 const RULES: Readonly<Record<string, (content: string, node: Element) => string>> = {
   'table.head': () => '',
   'table.foot': () => '',

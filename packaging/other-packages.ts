@@ -16,17 +16,21 @@ const CONFIGURATION = '/etc/koi/koi.yaml';
 const OWN_FOLDERS = /^\/(etc\/koi|usr\/lib\/koi|usr\/share\/(koi|doc\/koi|fish))(\/|$)/;
 
 export interface OtherPackagesOptions {
+  /** The path of the Debian package whose files are repacked. */
   readonly deb: string;
   readonly processor: Processor;
+  /** A temporary directory to work in. */
   readonly scratch: string;
   readonly version: string;
+  /** The directory that receives the packages. */
   readonly to: string;
+  /** The modification time of all packed files, in Unix seconds. */
   readonly epoch: number;
   /** Packs faster, to a larger size. */
   readonly quick: boolean;
 }
 
-/** Makes both packages. Returns their files. */
+/** Repacks the Debian package as a .tar.gz archive and as an .rpm. Returns the paths of the two. */
 export function makeOtherPackages(options: OtherPackagesOptions): readonly string[] {
   const { deb, scratch, version } = options;
   const name = `koi-${version}`;
@@ -76,6 +80,7 @@ function makeRpm(options: OtherPackagesOptions, files: string): string {
   return join(to, made);
 }
 
+/** Returns the text of the RPM spec file that packs the directory `files`. */
 function specOf(version: string, files: string, quick: boolean): string {
   const find = (...words: readonly string[]) =>
     execFileSync('find', ['.', ...words], { cwd: files, encoding: 'utf8' })

@@ -82,7 +82,7 @@ const { values } = parseArgs({
   },
 });
 
-/** Ends with a sentence that says what to do first. */
+/** Prints why no package can be made, or what to do first, and exits with code 1. */
 function refuse(text: string): never {
   console.error(`package: ${text}`);
   process.exit(1);
@@ -97,6 +97,7 @@ function sourceTime(): number {
   return Number(git.stdout);
 }
 
+/** Builds the source tree for debhelper in the directory `place`. `node` is the path of the Node binary to ship. */
 function layOut(place: string, node: string): void {
   cpSync(join(ROOT, 'packaging/debian'), join(place, 'debian'), { recursive: true });
   for (const [from, to] of FILES) {
@@ -175,6 +176,7 @@ function processorVariables(): Readonly<Record<string, string>> {
   );
 }
 
+/** Runs a build command with debhelper's variables, and exits if it fails. */
 function run(command: string, parameters: readonly string[], cwd: string, epoch: number): void {
   const env = {
     ...process.env,

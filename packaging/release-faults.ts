@@ -3,7 +3,7 @@ import { maintainerIn } from './debian-changelog.ts';
 
 export interface ReleaseFacts {
   readonly tag: string;
-  /** That of package.json. */
+  /** The version in package.json. */
   readonly version: string;
   /** The texts of CHANGELOG.md and of Debian's control file. */
   readonly changelog: string;
@@ -12,7 +12,9 @@ export interface ReleaseFacts {
   readonly missingPackages: readonly string[];
 }
 
-/** Each fault with its remedy. */
+/**
+ * Returns the reasons why the sources cannot be published under the tag, each with its remedy. Empty if they are ready.
+ */
 export function faultsOfRelease(facts: ReleaseFacts): readonly string[] {
   const { tag, version, changelog, control, missingPackages } = facts;
   const faults: string[] = [];

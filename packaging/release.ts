@@ -32,11 +32,13 @@ const { values } = parseArgs({
   },
 });
 
+/** Prints the reasons, and exits with code 1. */
 function refuse(...reasons: readonly string[]): never {
   for (const reason of reasons) console.error(`release: ${reason}`);
   process.exit(1);
 }
 
+/** Exits unless the sources are ready to be published under the tag. */
 function checkTag(tag: string): void {
   const read = (file: string) => readFileSync(join(ROOT, file), 'utf8');
   const faults = faultsOfRelease({
@@ -65,7 +67,10 @@ function makePackages(processor: Processor, to: string): void {
   if (status !== 0) throw new Error(`the packages for ${processor.debian} cannot be made`);
 }
 
-/** Hosts that have a version never fetch it again, so its bytes must not change. */
+/**
+ * Copies new packages into the repository's directory. Throws if one exists there with other contents: hosts that have
+ * a version never fetch it again, so its bytes must not change.
+ */
 function addPackages(from: string, to: string): void {
   const names = readdirSync(from);
   if (names.length === 0) throw new Error('there are no packages to sign');

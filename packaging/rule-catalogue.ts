@@ -16,10 +16,11 @@ import { SLOT_RULES } from '../services/agent/src/postgresql/core/slot-rules.ts'
 import { REDIS_DECISIONS } from '../services/agent/src/redis/core/decisions.ts';
 
 export interface ListedRule extends NamedRule<never, unknown> {
+  /** The only kind of server to which the rule applies; absent if it applies to all. */
   readonly server?: string;
 }
 
-/** By the name of an action, or of a choice within a step or a repair. */
+/** A database's rule tables, by the name of an action, or of a choice within a step or a repair. */
 type RuleTables = Readonly<Record<string, readonly ListedRule[]>>;
 
 export const RULE_CATALOGUE: Readonly<Record<string, RuleTables>> = {

@@ -1,7 +1,10 @@
 // The text of docs/development/AGENT-RULES.md, from the tables by which the database agents decide.
 import { type ListedRule, RULE_CATALOGUE } from './rule-catalogue.ts';
 
-/** `origin`: the comment that says who writes the page. */
+/**
+ * Returns the Markdown page that lists all rules of the database agents. `origin` is the HTML comment that marks the
+ * page as generated.
+ */
 export function rulesPage(origin: string): string {
   const databases = Object.keys(RULE_CATALOGUE);
   const links = databases.map((name) => `[${name}](#${name.toLowerCase().replaceAll(' ', '-')})`);

@@ -24,7 +24,10 @@ export interface Component {
 
 export type Sbom = ReturnType<typeof makeSbom>;
 
-/** `epoch`: SOURCE_DATE_EPOCH, in seconds; undefined: the bill contains no time. */
+/**
+ * Returns the CycloneDX bill of materials for koi's programs, the shipped Node and the bundled packages. `epoch` is
+ * SOURCE_DATE_EPOCH, in seconds; without it the bill contains no time.
+ */
 export function makeSbom(
   packages: readonly BundledPackage[],
   node: PrivateNode | undefined,
@@ -51,7 +54,10 @@ export function makeSbom(
   };
 }
 
-/** The bill of a package with the Node of another processor. One version has the same libraries on both. */
+/**
+ * Returns a copy of the bill of materials with `node` as its Node, for the package of another processor. Node's list of
+ * libraries is kept, since one version has the same libraries on both.
+ */
 export function withNode(sbom: Sbom, node: LockedPackage): Sbom {
   const components = sbom.components.map((component) =>
     component.type === 'platform'
@@ -61,6 +67,7 @@ export function withNode(sbom: Sbom, node: LockedPackage): Sbom {
   return { ...sbom, components };
 }
 
+/** Returns the bill of materials as indented JSON. */
 export function writeSbom(sbom: Sbom): string {
   return `${JSON.stringify(sbom, null, 2)}\n`;
 }

@@ -9,6 +9,10 @@ import { ROOT } from './bundles.ts';
 
 export const SCHEMAS_FILE = join(ROOT, 'services/agent/src/io/agent-settings.ts');
 
+/**
+ * Returns the TypeScript source for `SCHEMAS_FILE`: a valibot schema and a type for the settings of each resident
+ * agent.
+ */
 export async function settingsSchemas(): Promise<string> {
   const places = await findAgents({ shipped: join(ROOT, 'agents') });
   const resident = places.filter(({ folder }) => existsSync(join(folder, 'resident')));

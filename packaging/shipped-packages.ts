@@ -17,6 +17,7 @@ export interface LockedPackage {
   readonly integrity: string;
 }
 
+/** The third-party packages of package-lock.json, by their directory. */
 type Lock = ReadonlyMap<string, LockedPackage>;
 
 /** A package with code in at least one program. */
@@ -25,16 +26,21 @@ export interface BundledPackage extends LockedPackage {
   readonly files: readonly string[];
 }
 
+/** The Node that koi's packages contain, and that only koi uses. */
 export interface PrivateNode extends LockedPackage {
   /** The libraries inside Node with the versions that it reports: `openssl`, `v8`. */
   readonly parts: readonly { readonly name: string; readonly version: string }[];
 }
 
+/** Reads the checkout's package-lock.json. Returns the third-party packages by their directory. */
 export function readLock(): Lock {
   return parseLock(readFileSync(join(ROOT, 'package-lock.json'), 'utf8'));
 }
 
-/** Reads the text of a lockfile. The project's own packages are left out. */
+/**
+ * Parses the text of a package-lock.json into its packages, by their directory. The project's own packages are left
+ * out.
+ */
 export function parseLock(text: string): Lock {
   const { packages }: { packages: Record<string, Partial<LockedPackage> & { link?: true }> } =
     JSON.parse(text);
@@ -47,12 +53,18 @@ export function parseLock(text: string): Lock {
   return new Map(found.map((one) => [one.path, one]));
 }
 
-/** The package of a file under node_modules: `node_modules/pino`; undefined: the file is koi's own. */
+/**
+ * Returns the directory of the npm package that contains the file, such as `node_modules/pino`, or undefined if the
+ * file is koi's own.
+ */
 export function packagePathOf(file: string): string | undefined {
   return /(?<=^|\/)node_modules\/(?:.*\/node_modules\/)?(?:@[^/]+\/)?[^/]+/.exec(file)?.[0];
 }
 
-/** All bundled packages, by name and version. Throws if one is missing in the lockfile. */
+/**
+ * Returns the third-party packages with code in the bundles, sorted by name and version. Throws if one is missing in
+ * the lockfile.
+ */
 export function bundledPackages(bundles: readonly MadeBundle[], lock: Lock): BundledPackage[] {
   const files = [...new Set(bundles.flatMap(codeIn))].toSorted();
   return [...Map.groupBy(files, packagePathOf)]
@@ -72,12 +84,15 @@ function codeIn({ metafile, path }: MadeBundle): readonly string[] {
     .map(([file]) => file);
 }
 
-/** The same order everywhere, in any locale. */
+/** Compares two strings by their code units, so that the order is the same in any locale. */
 function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** The Node that koi is shipped with; undefined: there is none for this kind of machine. */
+/**
+ * Returns the Node that koi ships for this machine's architecture, with the versions of its libraries, or undefined if
+ * it is not in the lockfile or not installed.
+ */
 export function privateNode(lock: Lock): PrivateNode | undefined {
   const locked = lock.get(`node_modules/node-linux-${process.arch}`);
   if (locked === undefined) return undefined;
@@ -96,6 +111,10 @@ const LICENCE_FILE = /^(licen[cs]e|copying|notice|copyright)/i;
 
 const RULER = '='.repeat(78);
 
+/**
+ * Returns the text of third-party-licenses.txt: a section with the licence of each package, and of Node. Throws if a
+ * package has no licence text.
+ */
 export function licenceTexts(
   packages: readonly BundledPackage[],
   node: LockedPackage | undefined,
@@ -110,6 +129,7 @@ function section({ name, version, license }: LockedPackage, texts: readonly stri
   return [RULER, `${name} ${version}: ${license}`, RULER, ...texts].join('\n');
 }
 
+/** Returns the contents of a package's licence and notice files. */
 function filesOf({ path }: LockedPackage): readonly string[] {
   return readdirSync(join(ROOT, path))
     .filter((name) => LICENCE_FILE.test(name))
@@ -123,7 +143,10 @@ const COPYRIGHTS: Readonly<Record<string, string>> = {
     'Copyright (c) 2016-present Node Redis contributors.\nCopyright (c) 2022-2023, Redis, inc.',
 };
 
-/** The terms of that licence are the same in all packages that have them. */
+/**
+ * Composes the MIT licence of a package in `COPYRIGHTS`, and returns undefined for any other. The terms are taken from
+ * another package, since they are the same in all.
+ */
 function noticeOf(
   one: LockedPackage,
   all: readonly LockedPackage[],
@@ -145,7 +168,10 @@ function readmeSectionOf({ path }: LockedPackage): readonly string[] {
   return /copyright/i.test(section) ? [section.trim()] : [];
 }
 
-/** If a package has no licence file, the licence is in its README, or in the first comments of its sources. */
+/**
+ * Returns a package's licence texts: its licence files, or else the section of its README, or else the first comments
+ * of its sources. Throws if there is none.
+ */
 function textsOf(one: BundledPackage): readonly string[] {
   const licences = filesOf(one);
   if (licences.length > 0) return licences;

@@ -42,6 +42,7 @@ say('hosts a, b and c start: an elector and a runner each');
 watchEvents();
 await watchWeb(`http://127.0.0.1:${files.webPort}`);
 
+/** Prints a line with the seconds since the start of the demo. */
 function say(sentence: string): void {
   const seconds = ((performance.now() - begun) / 1_000).toFixed(1);
   // Names, reasons and answers can contain control characters, which must not reach the terminal.
@@ -78,6 +79,7 @@ function run(script: string, ...names: readonly string[]): void {
   runShell([path, files.directory, ...names], `${script} ${names.join(' ')}`);
 }
 
+/** Runs `sh` with these arguments and waits for it. A failure is only printed, under the name `what`. */
 function runShell(words: readonly string[], what: string): void {
   const result = spawnSync('sh', words, {
     stdio: ['ignore', 'ignore', 'inherit'],
@@ -91,6 +93,7 @@ function end(code: number): void {
   if (!ended) process.exit(code);
 }
 
+/** Kills the demo's processes and deletes its directory. Further calls do nothing. */
 function remove(): void {
   if (ended) return;
   ended = true;

@@ -17,6 +17,10 @@ type ChangeCall = {
     : never;
 }[Question];
 
+/**
+ * Describes a change of the cluster for `requestChange`: the API call, and how to recognise that the change is
+ * complete.
+ */
 export type Change = ChangeCall & {
   /** What the change does: "promoting b". */
   readonly title: string;
@@ -29,9 +33,9 @@ export type Change = ChangeCall & {
   readonly stageOf?: (now: Cluster) => string | undefined;
   /** Whether it may take any time, as long as no --timeout is given. */
   readonly isOpenEnded?: boolean;
-  /** Takes in the leader's answer, before the goal is first asked. */
+  /** Receives the leader's answer, before `goal` is first called. */
   readonly onAnswer?: (answer: Answer<ChangeCall['call']>) => void;
-  /** For a change that can get lost: when to look whether it has arrived, and the error if it has not. */
+  /** For a change that can get lost: when to check whether it has arrived, and the error if it has not. */
   readonly arrival?: { readonly within: Duration; readonly failure: () => Failure | undefined };
   readonly danger?: Danger | undefined;
 };
@@ -47,6 +51,10 @@ export interface Danger {
   readonly showsData?: boolean;
 }
 
+/**
+ * Describes the change that makes `runner` master. It is complete when the runner's services are promoted. With
+ * `acceptLoss` the user must confirm it.
+ */
 export function promoting(runner: string, { force = false, acceptLoss = false } = {}): Change {
   const advice = `the data that ${runner} does not have are lost for good`;
   return {
@@ -68,7 +76,10 @@ export function promoting(runner: string, { force = false, acceptLoss = false } 
   };
 }
 
-/** The leader chooses the runner. Complete when there is a master. */
+/**
+ * Describes the change for `promote --accept-loss` without a runner: the leader chooses the host with the most data. It
+ * is complete when there is a master. Throws a usage error without `acceptLoss`.
+ */
 export function promotingBest({ acceptLoss = false }): Change {
   if (!acceptLoss)
     throw misused("missing required argument 'runner'", '`koi-admin --help` lists the commands');
@@ -86,6 +97,10 @@ export function promotingBest({ acceptLoss = false }): Change {
   };
 }
 
+/**
+ * Describes the change that demotes the master and suspends elections. It is complete when there is no master, and no
+ * connected runner is promoted.
+ */
 export function demoting(_: string, { group = '' }): Change {
   const option = groupOption(group);
   const title = `demoting the master until \`koi-admin elect${option}\` or \`koi-admin promote${option}\``;
@@ -97,6 +112,9 @@ export function demoting(_: string, { group = '' }): Change {
   return { call: 'demoteMaster', request: {}, title, goal };
 }
 
+/**
+ * Describes the change that resumes elections after a `demote`. It is complete when a master has promoted its services.
+ */
 export function electing(): Change {
   const goal = (now: Cluster) => {
     if (now.manual) throw refused('another command has demoted the master');
@@ -105,7 +123,10 @@ export function electing(): Change {
   return { call: 'electMaster', request: {}, title: 'electing a master', goal };
 }
 
-/** Complete when all connected runners have turned maintenance on, or off. */
+/**
+ * Describes the change that turns maintenance on or off, as `wish` ("on" or "off") says. It is complete when all
+ * connected runners have confirmed it.
+ */
 export function turningMaintenance(wish: string): Change {
   const on = wish === 'on';
   const goal = (now: Cluster) => {
@@ -117,13 +138,17 @@ export function turningMaintenance(wish: string): Change {
   return { call: 'setMaintenance', request: { on }, title: `turning maintenance ${wish}`, goal };
 }
 
+/** Describes the change that starts the services of a stopped runner. It is complete when they run. */
 export function starting(runner: string): Change {
   const goal = (now: Cluster) =>
     isStarted(now, runner) ? `${runner} runs${outagesOn(runnerOf(now, runner))}` : undefined;
   return { call: 'startRunner', request: { runner }, title: `starting ${runner}`, goal };
 }
 
-/** Complete when the runner's services are down and, if it was master, another runner has taken over. */
+/**
+ * Describes the change that stops a runner's services. It is complete when they are down and, if the runner was master
+ * and another one can be, that one has taken over.
+ */
 export function stopping(runner: string): Change {
   const goal = (now: Cluster, before: Cluster) => {
     const found = runnerOf(now, runner);
@@ -136,7 +161,10 @@ export function stopping(runner: string): Change {
   return { call: 'stopRunner', request: { runner }, title: `stopping ${runner}`, goal };
 }
 
-/** Complete when the services of the runner run again. An empty name means all runners. */
+/**
+ * Describes the change that clears a runner's failures, so that koi tries its services again. It is complete when they
+ * run. An empty name means all runners.
+ */
 export function recovering(runner: string): Change {
   let recovered = false;
   const goal = (now: Cluster) => {
@@ -156,10 +184,15 @@ export function recovering(runner: string): Change {
   return { call: 'recoverRunner', request: { runner }, title, goal };
 }
 
+/** Describes the change that removes a runner from the cluster's records. It is complete as soon as it is committed. */
 export function forgetting(runner: string): Change {
   return { call: 'forgetRunner', request: { runner }, title: `forgetting ${runner}` };
 }
 
+/**
+ * Describes the change that removes what the cluster has stored about a service. It is complete as soon as it is
+ * committed.
+ */
 export function forgettingService(service: string): Change {
   return {
     call: 'forgetService',
@@ -168,7 +201,10 @@ export function forgettingService(service: string): Change {
   };
 }
 
-/** Complete when another runner is master, or if none can be. */
+/**
+ * Describes the change by which the user vouches that a runner is powered off or fenced, so that a failover need not
+ * wait for it. It is complete when another runner is master, or if none can be.
+ */
 export function confirmingDown(runner: string): Change {
   const advice = `first make sure that ${runner} is powered off or fenced: otherwise there may be two masters`;
   return {
@@ -186,7 +222,9 @@ export function confirmingDown(runner: string): Change {
   };
 }
 
-/** A sentence about the master; undefined: not all of its services are promoted yet. */
+/**
+ * Returns a sentence that names the master, or undefined if there is none or not all of its services are promoted yet.
+ */
 function settledMaster(now: Cluster): string | undefined {
   const master = runnerOf(now, now.master);
   const settled =
@@ -204,6 +242,7 @@ function outagesOn(runner: Runner | undefined): string {
     .join('');
 }
 
+/** Returns the cluster's runner with this name, or undefined if there is none. */
 export function runnerOf({ runners }: Cluster, name: string): Runner | undefined {
   return runners.find((runner) => runner.name === name);
 }
@@ -216,7 +255,7 @@ const { STARTED, PROMOTED, PROMOTING, DEMOTING, STOPPED, FAILED } = ServiceState
 const UP: ReadonlySet<ServiceState> = new Set([STARTED, PROMOTED, PROMOTING, DEMOTING]);
 const DOWN: ReadonlySet<ServiceState> = new Set([STOPPED, FAILED]);
 
-/** Throws if the runner has failed, or is stopped again. */
+/** Whether the runner's services run. Throws if the runner has failed, or is stopped again. */
 function isStarted(cluster: Cluster, name: string): boolean {
   const runner = runnerOf(cluster, name);
   if (runner?.stopped) throw refused(`another command has stopped ${name}`);
@@ -225,6 +264,7 @@ function isStarted(cluster: Cluster, name: string): boolean {
   return runner !== undefined && runs(runner);
 }
 
+/** Whether the runner is at least live, and all services that it needs are up. */
 function runs({ state, services }: Runner): boolean {
   return (
     state >= RunnerState.LIVE &&
@@ -249,6 +289,10 @@ function successorsOf({ runners, maintenance, manual }: Cluster, name: string) {
   return runners.filter((runner) => runner.name !== name && runner.rejected === '');
 }
 
+/**
+ * Returns why a runner has failed: the first failure of a service that is not contained, or else the leader's reason
+ * why the runner cannot be master. Empty if there is neither.
+ */
 export function failureOf({ services, rejected }: Runner): string {
   return (
     services.find(({ failure, contained }) => failure !== '' && !contained)?.failure ?? rejected
@@ -263,10 +307,13 @@ const VERBS: Readonly<Partial<Record<ServiceState, string>>> = {
   [ServiceState.FAILING]: 'cleans up',
 };
 
-/** The activity between two others. */
+/** The result of `activityOf` if nothing specific is in progress, as between two steps. */
 export const NO_ACTIVITY = 'waiting for the runners';
 
-/** The current activity of the cluster: "a demotes web, b starts database", "waiting: a may still be promoted". */
+/**
+ * Returns a progress line on what the cluster is doing or waiting for: "a demotes web, b starts database", "waiting: a
+ * may still be promoted".
+ */
 export function activityOf(cluster: Cluster): string {
   const busy = connected(cluster).flatMap(({ name, services }) =>
     services.flatMap((service) => {

@@ -107,7 +107,8 @@ export async function requestChange(
       }
       stage = reached;
       const activity = activityOf(now);
-      // A terminal redraws its line. Anywhere else this one would follow each step.
+      // A terminal redraws its line. In any other output the idle line would follow each step, so it is printed only
+      // once.
       if (activity !== NO_ACTIVITY || terminal.watched || !hasIdled) live.show(activity);
       hasIdled ||= activity === NO_ACTIVITY;
     }
@@ -127,6 +128,7 @@ export async function requestChange(
   }
 }
 
+/** Shows the risks of a change, and throws unless the user confirms it by typing. */
 async function confirm(session: CommandRun, danger: Danger, group: string): Promise<void> {
   const { word, needs, advice, showsData = false } = danger;
   const data =
@@ -134,6 +136,7 @@ async function confirm(session: CommandRun, danger: Danger, group: string): Prom
   await confirmByTyping(session, { word, needs, risks: [advice, ...data] });
 }
 
+/** Returns lines that show which data each host last reported, and which hosts have reported none. */
 async function dataPositions(session: CommandRun, group: string): Promise<readonly string[]> {
   const { cluster } = await askElector(session, 'getCluster', {});
   const runners = cluster === undefined ? [] : clusterOf(cluster, group).runners;

@@ -15,16 +15,20 @@ export const ELECTOR_OPTIONS: readonly Option[] = [
   ).argParser(readTimeout),
 ];
 
+/** The names of the positional arguments that take a host's name. */
 const HOST_ARGUMENTS: readonly string[] = ['runner', 'node'];
 
-/** `runs`, `asks` or `changes` ends the description of a command. */
+/** A command of koi-admin. Its definition ends with a call of `runs`, `asks` or `changes`, which sets what it does. */
 export class AdminCommand extends KoiCommand {
   declare readonly commands: readonly AdminCommand[];
   override createCommand(name?: string): AdminCommand {
     return new AdminCommand(name);
   }
 
-  /** A command that asks an elector. */
+  /**
+   * Makes this a command that asks an elector: adds `ELECTOR_OPTIONS`, and accepts short host names. `load` imports its
+   * code.
+   */
   asks(load: Load): void {
     const takesHosts = this.registeredArguments.some((one) => HOST_ARGUMENTS.includes(one.name()));
     this.addOptions(ELECTOR_OPTIONS).runs(async () => {
@@ -34,8 +38,9 @@ export class AdminCommand extends KoiCommand {
   }
 
   /**
-   * A command that changes the cluster. `describe`: the change for an argument, such as the name of a runner. `bare`:
-   * the change without one, which an empty argument, as from an unset shell variable, does not request.
+   * Makes this a command that changes the cluster. `describe` returns the change for an argument, such as the name of a
+   * runner. `bare` returns the change without an argument; an empty argument, as from an unset shell variable, does not
+   * count as none.
    */
   changes(
     describe: (argument: string, options: ChangeOptions) => Change,
@@ -43,7 +48,7 @@ export class AdminCommand extends KoiCommand {
   ): void {
     const run: Run<ChangeOptions> = async (session, typed, options) => {
       const { fullNames } = await import('./short-names.ts');
-      // To the leader, a runner that it does not know is forgotten already.
+      // `forget` resolves a short name first: the leader would accept an unknown name as already forgotten.
       const [argument] = this.name() === 'forget' ? await fullNames(session, typed) : typed;
       const { requestChange } = await import('../changes/request-change.ts');
       const change = argument === undefined ? bare(options) : describe(argument, options);

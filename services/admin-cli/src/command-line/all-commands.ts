@@ -16,6 +16,7 @@ const GROUP = ['--group <group>', 'a group of services (default: services in no 
 /** The option of commands that concern a host. */
 const ONE_GROUP = ['--group <group>', 'a group of services (default: all services)'] as const;
 
+/** Builds koi-admin's command tree, with all commands, options and help texts. It prints to `terminal`. */
 export function describeProgram(terminal: Terminal): AdminCommand {
   const program = new AdminCommand('koi-admin')
     .description('Shows and controls a koi cluster. Works on every host that reaches an elector.')
@@ -267,7 +268,7 @@ only this service. For a database, use \`koi-admin restart\`.`)
     .asks(() => import('../commands/reconfigure.ts'));
 }
 
-/** These were commands of koi-admin, and still work as such. */
+/** The commands of koi-setup that koi-admin accepts too, for compatibility, and passes on to it. */
 export const OF_SETUP: readonly string[] = ['init', 'pki'];
 
 function addSetup(program: AdminCommand): void {

@@ -17,18 +17,27 @@ const NAMES_MAX: Duration = 1_000;
 /** Names without characters that are special in a shell. */
 const PLAIN = /^[A-Za-z0-9[][A-Za-z0-9._:/[\]-]*$/;
 
+/** Prints the completion script for a shell, or with --names the names of that kind, one per line. */
 export const run: Run<{ names?: NameKind }> = async (session, [shell = ''], { names }) => {
   const { terminal } = session;
   if (names === undefined) terminal.out(completionScript(shell, 'koi-admin'));
   else for (const name of await namesOf(session, names)) terminal.out(`${name}\n`);
 };
 
+/**
+ * Returns the kind of names that complete an argument's placeholder, such as 'runners' for "runner", or undefined if
+ * koi-admin has no names for it.
+ */
 export function kindOf(placeholder: string): NameKind | undefined {
   return placeholder === 'host:port'
     ? 'electors'
     : NAME_KINDS.find((one) => one === `${placeholder}s`);
 }
 
+/**
+ * Returns the names that the shell offers for an argument's placeholder. Empty if there are none, or they cannot be
+ * read.
+ */
 export const namesFor: Names = async (session, placeholder) => {
   const kind = kindOf(placeholder);
   return kind === undefined ? [] : await namesOf(session, kind);

@@ -34,6 +34,7 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   );
 }
 
+/** Runs koi-setup with the same arguments, and returns its exit code. */
 async function runSetup(args: readonly string[], terminal: Terminal): Promise<number> {
   const file = findProgram('setup');
   if (file === undefined) {

@@ -5,7 +5,10 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { UnknownHost } from '../electors/api-failure.ts';
 import { clusterOrFailure, hostNamesOf } from '../electors/cluster-hosts.ts';
 
-/** The names stay as typed if no elector shows the cluster: the command itself then reports why. */
+/**
+ * Expands short host names to the cluster's full names. The names stay as typed if no elector answers: the command
+ * itself then reports why.
+ */
 export async function fullNames(session: CommandRun, typed: readonly string[]) {
   const cluster = await clusterOrFailure(session);
   const names = cluster instanceof Failure ? [] : hostNamesOf(cluster);
@@ -13,8 +16,9 @@ export async function fullNames(session: CommandRun, typed: readonly string[]) {
 }
 
 /**
- * For a command whose arguments are hosts. The names are looked up only after a refusal, which has changed nothing. So
- * a full name costs no further request, and a confirmation is asked for again with the name that is really meant.
+ * Wraps a command whose arguments are hosts, so that it accepts short names: if the cluster refuses a name as unknown,
+ * which changes nothing, the command runs again with the full names. So a full name costs no further request, and a
+ * confirmation is asked for again with the name that is really meant.
  */
 export function withShortNames(run: Run<never>): Run<never> {
   return async (session, typed, options) => {

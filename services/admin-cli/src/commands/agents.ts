@@ -21,6 +21,7 @@ import { line, type Page, type Row, span, table } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { printNotice } from '../render/print.ts';
 
+/** Lists the agents of this host, or describes the named one with its settings. */
 export const run: Run = async (session, [name]) => {
   const places = await agentsOfHost(session);
   if (places.length === 0) throw refused(`there are no agents in ${shippedAgents()}`);
@@ -43,7 +44,10 @@ async function describeOne(session: CommandRun, places: readonly AgentPlace[], n
   printAnswer(session, described(agent), agentPage(agent));
 }
 
-/** People look at agents before they have a koi.yaml, or may not read it. The usual directories count then. */
+/**
+ * Returns the names and directories of this host's shipped and local agents. Uses the default directories if koi.yaml
+ * cannot be read: people list agents before they have that file, or without the right to read it.
+ */
 export async function agentsOfHost(session: CommandRun): Promise<readonly AgentPlace[]> {
   const services = await readConfig(session).then(
     ({ runner }) => runner.servicesDirectory,
@@ -64,7 +68,7 @@ async function listAll(session: CommandRun, places: readonly AgentPlace[]): Prom
   printAnswer(session, { agents: found.map(described) }, [table(rows)]);
 }
 
-/** Reads an agent with the checks that it gets when a service names it. */
+/** Reads an agent with the checks that it gets when a service names it. Returns the error if its files are invalid. */
 async function readChecked({ name, folder, isLocal }: AgentPlace): Promise<Agent | ConfigError> {
   try {
     const agent = await readAgent(folder);
@@ -79,7 +83,7 @@ async function readChecked({ name, folder, isLocal }: AgentPlace): Promise<Agent
   }
 }
 
-/** The JSON output. */
+/** Returns an agent as the JSON output shows it. */
 function described({ settings, ...agent }: Agent): object {
   return {
     ...agent,

@@ -5,7 +5,11 @@ import { DATABASE_AGENTS, SERVICE_FILE } from '@koi/lib/settings/service-file';
 
 const KEYS = 'failed: { restarts: 3, failover: false }';
 
-/** `group`: the services of one group. Either key shows that the user has chosen, and ends the advice on them. */
+/**
+ * Returns advice on the applications among one group's services, if the group has a database: on those whose failure
+ * would make the database fail over, and on those that start before its address is up. Either key below `failed:` shows
+ * that the user has chosen, and ends the first advice.
+ */
 export function adviceOnApplications(group: readonly FolderEntry[]): readonly string[] {
   const [database] = withAgents(group, DATABASE_AGENTS);
   if (database === undefined) return [];
@@ -20,7 +24,10 @@ export function adviceOnApplications(group: readonly FolderEntry[]): readonly st
   });
 }
 
-/** Services with the same priority, or without one, do not wait for each other. */
+/**
+ * Returns advice if an application may start before the address service is up, otherwise undefined. Services with the
+ * same priority, or without one, do not wait for each other.
+ */
 function adviceOnOrder(
   { name, priority = 0 }: FolderEntry,
   address: FolderEntry,
@@ -33,6 +40,7 @@ function adviceOnOrder(
   return `${name} starts before ${address.name} is up. If it reaches the database by that address, ${remedy}`;
 }
 
+/** Returns the services that use one of these agents. */
 function withAgents(group: readonly FolderEntry[], agents: readonly string[]) {
   return group.filter(
     ({ place }) =>

@@ -41,7 +41,10 @@ interface CheckOptions {
   readonly agents?: string;
 }
 
-/** Checks the named file, or the one that the other commands use. */
+/**
+ * Checks the named configuration file, or else the one that the other commands use, and its services. Prints the
+ * failover times and warnings, and fails if there are errors.
+ */
 export const run: Run<CheckOptions> = async (session, [named], options) => {
   const file = named ?? configFile(session);
   const warnings: string[] = [];
@@ -85,7 +88,10 @@ export const run: Run<CheckOptions> = async (session, [named], options) => {
     throw refused(`koi would not run ${unusable.join(', ')}`);
 };
 
-/** Asks the cluster of the checked file for its hosts, at most once. */
+/**
+ * Returns a function that looks up the cluster's hosts for a service. It asks the cluster of the checked file at most
+ * once, and adds a warning if that fails.
+ */
 function hostFinder({ terminal, options }: CommandRun, config: string, warnings: string[]) {
   let asked: ReturnType<typeof clusterOrFailure> | undefined;
   return async (service: string) => {
@@ -97,7 +103,10 @@ function hostFinder({ terminal, options }: CommandRun, config: string, warnings:
   };
 }
 
-/** A host that differs from an elector only by its domain is meant to be that elector, which would not start. */
+/**
+ * Returns a problem if this host's name differs from an elector's only by its domain. The host is then meant to be that
+ * elector, which would not start.
+ */
 async function misnamedHost({ file, name, electors }: Config): Promise<readonly ConfigProblem[]> {
   const names = electors.map((elector) => elector.name);
   const meant = otherForms(name, names);

@@ -10,13 +10,13 @@ import { variableOf } from '@koi/lib/settings/setting';
 
 interface Mistake {
   readonly setting: string;
-  /** Of the entry in a list. */
+  /** The index of the wrong entry, if the setting is a list. */
   readonly index?: number;
   readonly text: string;
 }
 
 const LABEL = /^[a-z0-9_][a-z0-9_-]{0,62}$/;
-/** The marker's name is five characters longer, and may have 253. */
+/** The maximum length of the DNS name. The name of its marker record is five characters longer, and may have 253. */
 const NAME_LENGTH_MAX = 248;
 const KEY_CLAUSES = [
   /\balgorithm\s+"?hmac-(md5|sha(1|224|256|384|512))(-\d+)?"?\s*;/i,
@@ -43,7 +43,10 @@ function nameMistakes(name: string, zone: string): readonly Mistake[] {
   return [{ setting: 'zone', text }];
 }
 
-/** The agent compares addresses as texts with those that dig prints. */
+/**
+ * Returns what is wrong with a HOST=ADDRESS entry, or undefined if nothing is. An address must have its short form,
+ * since the agent compares addresses as texts with those that dig prints.
+ */
 function faultOfEntry(entry: string): string | undefined {
   const [, address = ''] = /^[A-Za-z0-9][\w.-]*=([^%]*)$/.exec(entry) ?? [];
   if (isIP(address) === 0) return 'must be HOST=ADDRESS without a prefix length, like a=192.0.2.1';
@@ -63,7 +66,7 @@ function addressMistakes(list: string, host: string): readonly Mistake[] {
   return [{ setting: 'addresses', text: `has none for this host: add ${host}=ADDRESS` }];
 }
 
-/** Undefined: it cannot be read, which `checkNamedFiles` reports. */
+/** Returns the text of a file, or undefined if it cannot be read, which `checkNamedFiles` reports. */
 function contentOf(path: string): string | undefined {
   try {
     using place = new GuardedPath(path);
@@ -73,7 +76,7 @@ function contentOf(path: string): string | undefined {
   }
 }
 
-/** The refusal does not quote the file, which has the secret. */
+/** Returns the mistakes in a TSIG key file. They do not quote the file, which has the secret. */
 function keyMistakes(path: string): readonly Mistake[] {
   const content = contentOf(path) ?? '';
   if (content.startsWith('\uFEFF')) {
@@ -88,7 +91,10 @@ function keyMistakes(path: string): readonly Mistake[] {
   return [{ setting: 'key-file', text }];
 }
 
-/** `host`: the name of this host. */
+/**
+ * Returns the errors in the settings of a service with the agent dns, with their positions in its koi-service.yaml,
+ * `file`. Empty for any other agent. `host` is the name of this host.
+ */
 export async function checkDns(file: string, settings: ServiceSettings, host: string) {
   if (agentNameOf(settings) !== 'dns') return [];
   const value = (name: string) => settings.variables[variableOf({ name })] ?? '';

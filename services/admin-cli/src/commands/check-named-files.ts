@@ -1,4 +1,4 @@
-// Looks at the files and directories that the settings of a service name, for `koi-admin check-config`.
+// Checks the files and directories that the settings of a service name, for `koi-admin check-config`.
 import { stat } from 'node:fs/promises';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { describeProblem } from '@koi/lib/config/config-error';
@@ -10,7 +10,10 @@ import { type AgentTraits, isSecretFile, readTraits } from '@koi/lib/settings/ag
 import type { ServiceSettings } from '@koi/lib/settings/service-file';
 import { variableOf } from '@koi/lib/settings/setting';
 
-/** The problems of what a koi-service.yaml names. `warn` gets those that keep the service from nothing. */
+/**
+ * Checks the files and directories that the settings in a koi-service.yaml name. Returns the errors, such as a missing
+ * path or an empty password file. Problems that do not keep the service from working go to `warn`.
+ */
 export async function checkNamedFiles(
   file: string,
   { agent, variables }: ServiceSettings,
@@ -28,7 +31,7 @@ export async function checkNamedFiles(
     if (wanted === undefined || path === '') continue;
     if (isSecretFile(setting.name, names)) warnOfOthers(path, warn);
     const fault = await faultOf(path, setting.name, wanted, warn).catch((error) => {
-      // The warning above has named it.
+      // `warnOfOthers` has reported the link already.
       if (error instanceof ForeignLinkError) return undefined;
       if (hasCode(error, 'ENOENT')) return 'does not exist: create it, or correct the path';
       warn(`${path} was not checked: ${messageOf(error)}`);
@@ -39,7 +42,7 @@ export async function checkNamedFiles(
   return problems;
 }
 
-/** Root opens such a file, and so it matters who else can put something in its place. */
+/** Warns if another user than root can replace a secret file. That matters because root opens the file. */
 function warnOfOthers(path: string, warn: (text: string) => void): void {
   const remedy = 'put the file into a directory of root, such as /etc/koi';
   try {
@@ -52,6 +55,10 @@ function warnOfOthers(path: string, warn: (text: string) => void): void {
   }
 }
 
+/**
+ * Returns why the path is not the kind of file or directory that the setting needs, or undefined if it is. Throws if
+ * the path cannot be examined.
+ */
 async function faultOf(
   path: string,
   setting: string,

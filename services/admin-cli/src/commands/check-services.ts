@@ -18,13 +18,17 @@ import { checkInterface, checkProviderTimes, checkVirtualAddresses } from './che
 /** What the settings of services are compared with. */
 interface Surroundings {
   readonly config: Config;
-  /** Asks the cluster. Undefined: it does not tell. */
+  /**
+   * Asks the cluster for its hosts, and whether the service has run. Undefined if it does not answer, or knows no
+   * runner.
+   */
   readonly hostsFor: (service: string) => Promise<ClusterHosts | undefined>;
 }
 
 /**
- * Checks a services directory and the directories of its groups. `problems`: the errors in each koi-service.yaml.
- * `unusable`: the other services that koi would not promote.
+ * Checks a services directory and the directories of its groups, and appends to `warnings`. Returns the `services`
+ * found, the errors in each koi-service.yaml as `problems`, the names of services that koi would not promote as
+ * `unusable`, and `advice`.
  */
 export async function checkServices(
   directory: string,
@@ -73,6 +77,7 @@ export async function checkServices(
   return { services, problems, unusable, advice };
 }
 
+/** Returns the errors in a service's koi-service.yaml. Empty if it has no such file. */
 async function mistakesIn(
   { name, place }: FolderEntry,
   agents: AgentFolders,

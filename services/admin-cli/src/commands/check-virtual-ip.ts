@@ -13,8 +13,8 @@ import { variableOf } from '@koi/lib/settings/setting';
 const PROVIDER_TIME_MIN = 1_000;
 
 /**
- * Finds virtual addresses that koi.yaml lists as those of a host. koi would remove such an address when the service is
- * demoted, and the host would be unreachable.
+ * Returns an error for each address of a virtual-ip service that koi.yaml lists as an elector's own. koi would remove
+ * such an address when the service is demoted, and the host would be unreachable.
  */
 export async function checkVirtualAddresses(
   file: string,
@@ -35,7 +35,10 @@ export async function checkVirtualAddresses(
   });
 }
 
-/** An interface without a carrier is no error of the file: the agent reports it for as long as it lasts. */
+/**
+ * Returns a list with an error if this host lacks the network interface of a virtual-ip service, otherwise an empty
+ * one. An interface without a carrier is not an error of the file: the agent reports that for as long as it lasts.
+ */
 export async function checkInterface(
   file: string,
   settings: ServiceSettings,
@@ -60,7 +63,10 @@ export async function checkInterface(
   return [source.atValue(['interface'], text)];
 }
 
-/** Shorter times would use up the rate limit of the hoster's API, or end each call before its answer. */
+/**
+ * Returns an error for each of a virtual-ip service's `provider-interval` and `provider-timeout` that is below a
+ * second. Shorter times would use up the rate limit of the hoster's API, or end each call before its answer.
+ */
 export async function checkProviderTimes(file: string, settings: ServiceSettings) {
   if (agentNameOf(settings) !== 'virtual-ip') return [];
   const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);

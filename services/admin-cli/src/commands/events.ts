@@ -47,7 +47,7 @@ export const run: Run<EventsOptions> = async (session, _, options) => {
   if (follow) await followEvents(session, recorded.events.at(-1)?.number ?? afterNumber, grouped);
 };
 
-/** `grouped`: only the failovers. JSON output has one event or failover per line. */
+/** Prints the events, or with `grouped` only the failovers. JSON output has one event or failover per line. */
 function printRecorded(session: CommandRun, recorded: Recorded, grouped: boolean): void {
   const { events, failovers } = recorded;
   if (session.options.output !== 'json') {

@@ -24,6 +24,7 @@ import { electorRow, runnerRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
 import { takeoverClause } from '../render/verdict-lines.ts';
 
+/** Shows the cluster, or the named node. With --check it prints one line, and returns an exit code for monitoring. */
 export const run: Run<{ check?: boolean }> = async (session, [name], { check = false }) => {
   if (name === undefined) return await (check ? checkCluster(session) : getCluster(session));
   if (check) throw misused('--check is for the whole cluster: leave out the node');
@@ -40,7 +41,7 @@ async function getCluster(session: CommandRun): Promise<ExitCode> {
   throw unreachable('nobody leads', ...leaderlessHints(cluster?.electors ?? [], elector));
 }
 
-/** What the elector that was asked has seen, and what follows from it. */
+/** Returns advice for a cluster without a leader, depending on which electors the `asked` one hears. */
 function leaderlessHints(electors: readonly Elector[], asked: string): readonly string[] {
   const silent = electors.filter(({ heard }) => !heard).map(({ name }) => name);
   if (silent.length > 0 && silent.length * 2 >= electors.length) {
@@ -73,6 +74,7 @@ async function checkCluster(session: CommandRun): Promise<ExitCode> {
   }
 }
 
+/** Returns the line and the exit code for --check. */
 function checkLineOf(cluster: Cluster | undefined) {
   if (cluster === undefined) return { text: 'UNKNOWN: nobody leads', exit: EXIT.UNREACHABLE };
   const { state, reason } = wholeVerdictIn(cluster);
@@ -97,7 +99,7 @@ function checkLineOf(cluster: Cluster | undefined) {
   return { text, exit: EXIT.DONE };
 }
 
-/** Most outages are among the warnings, too. */
+/** Returns the outages of all groups that no warning mentions. Most outages are among the warnings, too. */
 function unwarnedOutages(cluster: Cluster): readonly string[] {
   return groupsOf(cluster).flatMap(({ name }) =>
     verdictIn(cluster, name)

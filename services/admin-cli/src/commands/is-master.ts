@@ -14,10 +14,14 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 
 const USUAL_STATE_DIRECTORY = '/run/koi';
 
-/** koi-runner may just be restarting, as in an upgrade. */
+/** How long to keep asking koi-runner by default. It may just be restarting, as in an upgrade. */
 const ANSWER_MAX: Duration = 5_000;
 const RETRY_EVERY: Duration = 100;
 
+/**
+ * Returns exit code 0 if this host is master of the group, and 1 if not. Fails with 255 if that is unknown. Prints the
+ * answer only on a terminal, or if another output format is chosen.
+ */
 export const run: Run<{ group?: string }> = async (session, _, { group = '' }) => {
   const { terminal, options } = session;
   const socket = await findSocket(session);
@@ -34,7 +38,10 @@ function cannotTell(why: string, hint: string): Failure {
   return new Failure(EXIT.CANNOT_TELL, `cannot tell whether this host is master: ${why}`, hint);
 }
 
-/** Undefined on a witness: koi-elector runs there, and no koi-runner has been started since the boot. */
+/**
+ * Returns the path of the socket on which koi-runner reports this host's roles. Undefined on a witness: koi-elector
+ * runs there, and no koi-runner has been started since the boot.
+ */
 async function findSocket(session: CommandRun): Promise<string | undefined> {
   // The configuration may have credentials that this user cannot read.
   const usual = roleSocketOf(USUAL_STATE_DIRECTORY);
@@ -48,7 +55,7 @@ async function findSocket(session: CommandRun): Promise<string | undefined> {
   return isWitness ? undefined : roleSocketOf(runner.stateDirectory);
 }
 
-/** A path that this user may not look at does not count. */
+/** Whether the path certainly does not exist. False if this user may not access it. */
 function isMissing(path: string): boolean {
   try {
     accessSync(path);
@@ -75,6 +82,7 @@ async function isMaster(socket: string, group: string, limit = ANSWER_MAX): Prom
   );
 }
 
+/** Reads this host's role in each group from koi-runner's socket. Retries for the time `limit`, then throws. */
 async function askRunner(path: string, limit: Duration): Promise<readonly HostRole[]> {
   const signal = AbortSignal.timeout(limit);
   let why = `${path} is silent`;

@@ -17,6 +17,7 @@ import { roleSpan, runnerStateSpan, writeAge, writeSecond } from '../render/form
 import { serviceRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
 
+/** Prints the state of each koi daemon on this host that answers on its socket. */
 export const run: Run = async (session) => {
   const answers = askDaemons(session, undefined, (client, call) => client.getLocal({}, call));
   for await (const response of answers) {

@@ -8,7 +8,10 @@ import { requestChange } from '../changes/request-change.ts';
 import { askDaemons } from '../electors/ask-elector.ts';
 import { print } from '../render/print.ts';
 
-/** Reaches runners through the cluster, and this host's daemons over their sockets. */
+/**
+ * Makes the named runner, all runners, or by default this host's daemons reload their configuration. Reaches runners
+ * through the cluster, and this host's daemons over their sockets.
+ */
 export const run: Run<{ all?: boolean; daemon?: Daemon }> = async (session, [runner], options) => {
   const { all = false, daemon } = options;
   if (runner === undefined && !all) return await reconfigureHere(session, daemon);

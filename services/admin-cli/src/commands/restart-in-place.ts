@@ -13,9 +13,13 @@ import { requestChange } from '../changes/request-change.ts';
 import { askCluster } from '../electors/ask-elector.ts';
 import { hostNamesOf } from '../electors/cluster-hosts.ts';
 
-/** The leader has dropped the order by then, so the service does not restart after the error. */
+/**
+ * How long to wait for the runner to confirm the order. The leader has dropped the order by then, so the service does
+ * not restart after the error.
+ */
 const CONFIRMED_WITHIN: Duration = RESTART_ORDER_LASTS + 2_000;
 
+/** Restarts one service in place, on --host or else on the master, and by default waits for the result. */
 export const run: Run<{ host?: string; wait?: boolean }> = async (
   session,
   [service = ''],
@@ -29,7 +33,7 @@ export const run: Run<{ host?: string; wait?: boolean }> = async (
   return await requestChange(session, restarting(service, runner), { wait });
 };
 
-/** `named`: empty for the master. */
+/** Describes the change that restarts the service `name` on the host `named`, or on the master if that is empty. */
 function restarting(name: string, named: string): Change {
   let order = { runner: named, restartOrder: 0n };
   let isConfirmed = false;
@@ -64,7 +68,10 @@ function restarting(name: string, named: string): Change {
   };
 }
 
-/** Undefined: the restart has not ended. Throws if it has ended with a failure. */
+/**
+ * Returns a sentence on the result of the restart, or undefined if it has not ended. Throws if it has ended with a
+ * failure.
+ */
 function resultOf(service: Service, host: Runner): string | undefined {
   if (service.restarting) return undefined;
   const subject = `${service.name} on ${host.name}`;

@@ -14,6 +14,10 @@ interface RestartOptions {
   readonly wait?: boolean;
 }
 
+/**
+ * Orders a rolling restart of the named runners, or of all, and by default follows it. With --cancel it ends the
+ * running restart.
+ */
 export const run: Run<RestartOptions> = async (
   session,
   runners,
@@ -29,6 +33,7 @@ export const run: Run<RestartOptions> = async (
   });
 };
 
+/** Describes the change for a rolling restart of these runners, or of all if there are none. */
 function restarting(session: CommandRun, runners: readonly string[]): Change {
   let number: bigint | undefined;
   const goal = (now: Cluster) => {
@@ -57,6 +62,7 @@ function restarting(session: CommandRun, runners: readonly string[]): Change {
   };
 }
 
+/** Prints a notice with the runners that the restart skips. */
 function noteLeftOut(session: CommandRun, { done, left }: Restart, { runners }: Cluster): void {
   const idle = runners.map(({ name }) => name).filter((name) => ![...done, ...left].includes(name));
   if (idle.length > 0) printNotice(session, `leaves out ${idle.join(', ')}: no services run there`);
@@ -68,6 +74,7 @@ function mastersOf(cluster: Cluster): string {
     .join(', ');
 }
 
+/** Returns the error for a failed rolling restart, with its progress and the command that continues it. */
 function failureOf({ failure, done, left, group }: Restart, now: Cluster) {
   const progress = `restarted: ${done.join(', ') || 'none'}; still to do: ${left.join(', ')}`;
   return refused(

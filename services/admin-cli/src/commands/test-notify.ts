@@ -10,9 +10,10 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { askElector } from '../electors/ask-elector.ts';
 import { print } from '../render/print.ts';
 
-/** An elector waits 10 s for a receiver. */
+/** How long to wait for the results by default. An elector waits 10 s for a receiver. */
 const TEST_MAX: Duration = 15_000;
 
+/** Has every elector send a test notification, and prints the results. Returns exit code 1 if a delivery has failed. */
 export const run: Run = async (session) => {
   const { timeout = TEST_MAX } = session.options;
   const patient = { ...session, options: { ...session.options, timeout } };

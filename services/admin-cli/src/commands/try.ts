@@ -13,7 +13,7 @@ interface TryOptions {
   readonly onlyHere?: boolean;
 }
 
-/** Runs the test, and passes its output and exit code on. */
+/** Tests a service of this host by running `koi-runner try`, and passes its output and exit code on. */
 export const run: Run<TryOptions> = async (
   session,
   [service = ''],

@@ -15,7 +15,10 @@ const HISTORY_MAX = 100;
 const CTRL_C = '\u0003';
 const CTRL_L = '\u000c';
 
-/** Shows the updates on the whole screen until they end. `q` and Ctrl-C stop them. Only changed lines are written. */
+/**
+ * Shows the cluster live on the whole screen until `stop` is aborted, which `q` and Ctrl-C do. Redraws only changed
+ * lines, and restores the terminal at the end.
+ */
 export async function watchScreen(session: CommandRun, screen: Screen, stop: AbortController) {
   const { colour } = session.terminal;
   let view: WatchView = { state: undefined, trouble: 'asking', history: [] };

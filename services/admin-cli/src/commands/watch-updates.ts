@@ -19,7 +19,10 @@ export interface WatchView {
   readonly history: Page;
 }
 
-/** Calls `show` at each update, with the changes since the last one. */
+/**
+ * Watches the cluster until `signal` is aborted. Calls `show` at each update or connection problem, with the latest
+ * state and a line for each change since the last call.
+ */
 export async function followCluster(
   session: CommandRun,
   signal: AbortSignal,
@@ -39,7 +42,10 @@ export async function followCluster(
   }
 }
 
-/** The last view of an elector that no longer answers. Its verdicts say nothing about the present. */
+/**
+ * Returns the cluster with all verdicts set to UNKNOWN. This is for the last view of an elector that no longer answers,
+ * whose verdicts say nothing about the present.
+ */
 function outdated(cluster: Cluster): Cluster {
   const reason = 'this view is out of date';
   const verdict = create(VerdictSchema, { state: VerdictState.UNKNOWN, reason });

@@ -8,7 +8,7 @@ import { print, printNotice } from '../render/print.ts';
 import { watchScreen } from './watch-screen.ts';
 import { followCluster } from './watch-updates.ts';
 
-/** Runs until `q`, Ctrl-C or SIGTERM. */
+/** Shows the cluster live until `q`, Ctrl-C or SIGTERM: as JSON, on the whole screen, or as a line for each change. */
 export const run: Run = async (session) => {
   const { terminal, options } = session;
   const stop = new AbortController();

@@ -18,7 +18,9 @@ export const run: Run<{ epoch?: bigint; group?: string }> = (session, [runner = 
   );
 };
 
-/** `past`: the user asked for an earlier epoch, so the current state is left out. */
+/**
+ * Returns the text output of `why`. `past`: the user asked for an earlier epoch, so the current verdict is left out.
+ */
 function whyPage(response: ExplainResponse, runner: string, past: boolean, wide: boolean): Page {
   const { text, decision, events, candidates, waiting, blocked, leaseReserve } = response;
   const concerned = (name: string) => runner === '' || name === runner;
@@ -64,6 +66,7 @@ function describeDecision({ number, eventTime, term, rule }: Event, wide: boolea
   return `decided${when} by the rule ${rule} (event ${number}${wide ? `, term ${term}` : ''})`;
 }
 
+/** Returns the table row for a runner that was not chosen as master: its name, the rule and the reason. */
 export function rejectionRow({ runner, rule, reason }: Rejection): Row {
   return { cells: [runner, span(rule, 'warning'), reason] };
 }
@@ -90,7 +93,10 @@ function candidateRow(candidate: Candidate, next: boolean, wide: boolean): Row {
   return { cells: [runner, standing, master ? chosen : why], below };
 }
 
-/** A forecast's time ends when the promotion starts. So it would contradict the verdict, which has the whole time. */
+/**
+ * Matches the time in a forecast, which only wide output shows. That time ends when the promotion starts, so it would
+ * contradict the verdict, which has the whole time.
+ */
 const PROMOTION_START = / is promoted (at once|in about [\d.]+ \w+)/;
 
 function forecastRow({ text, master, blocked }: Forecast, wide: boolean): Row {

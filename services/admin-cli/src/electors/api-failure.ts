@@ -22,7 +22,9 @@ const ASK_ANOTHER: ReadonlySet<KoiReason> = new Set([
   'STREAM_ENDED',
 ]);
 
-/** The elector's own text says whom it hears, and what to do. */
+/**
+ * The hint if there is no leader or no majority. The elector's own message already says whom it hears, and what to do.
+ */
 const SEE_ELECTORS = '`koi-admin get-cluster` shows the state of each elector';
 
 const SEE_CERTIFICATES = '`koi-setup pki show` lists the certificates and when they expire';
@@ -68,6 +70,7 @@ export function mayAskAnother(error: unknown, repeatable: boolean): boolean {
   return error.code === Status.UNAVAILABLE || error instanceof ForeignAnswer;
 }
 
+/** Whether the error is an elector's refusal of the caller, who is not authenticated or lacks the permission. */
 export function refusesCaller(error: unknown): boolean {
   return (
     error instanceof KoiError &&
@@ -75,7 +78,10 @@ export function refusesCaller(error: unknown): boolean {
   );
 }
 
-/** The failure if an elector has not accepted a reader's certificate. Another elector may accept it. */
+/**
+ * Returns the failure to report if the caller has a read-only certificate (`isReader`) and the elector has not accepted
+ * it, otherwise undefined. Another elector may accept the certificate.
+ */
 export function unknownReader(error: unknown, isReader: boolean): Failure | undefined {
   if (!isReader || !(error instanceof KoiError) || error.reason !== 'PEER_UNAUTHENTICATED')
     return undefined;
@@ -86,7 +92,11 @@ export function unknownReader(error: unknown, isReader: boolean): Failure | unde
   );
 }
 
-/** Root needs a certificate only because this host's socket was silent, so that is the cause of such a refusal. */
+/**
+ * Returns the failure "this host's elector does not answer" if another elector has denied permission after the local
+ * socket was unreachable, otherwise undefined. Root needs a certificate only without the socket, so that is the real
+ * cause.
+ */
 export function ownSilenceBehind(error: unknown, silent: Silent): Failure | undefined {
   const isDenied = error instanceof KoiError && error.reason === 'PERMISSION_DENIED';
   if (!isDenied || ![...silent.keys()].some((one) => one.startsWith('unix:'))) return undefined;
@@ -102,7 +112,10 @@ function exitCodeOf(reason: KoiReason): ExitCode {
   return ASK_ANOTHER.has(reason) ? EXIT.UNREACHABLE : EXIT.REFUSED;
 }
 
-/** The failure for an error of the API. `group`: the group of services in the request; empty: none. */
+/**
+ * Converts an error of an API call to `address` into a `Failure` with exit code, message and hints. Rethrows any other
+ * kind of error. `group`: the group of services in the request; empty: none.
+ */
 export function failureOf(error: unknown, address: string, group = ''): Failure {
   if (error instanceof Failure) return error;
   if (error instanceof KoiError) {
@@ -129,6 +142,10 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
   return refused(`${address} answered ${Status[code] ?? `status ${code}`}: ${details}`);
 }
 
+/**
+ * Returns the failure for a daemon that did not answer within the timeout. It warns that a change may have taken
+ * effect.
+ */
 export function lateFailure(address: string, timeout: Duration): Failure {
   const text = `${address} did not answer within ${writeDuration(timeout)}`;
   return unreachable(text, UNSURE, 'wait longer with --timeout');

@@ -7,7 +7,10 @@ import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { groupsOf } from '../render/cluster-page.ts';
 import { askCluster } from './ask-elector.ts';
 
-/** The cluster, even if nobody leads; or the reason why no elector shows it. */
+/**
+ * Asks the electors for the cluster's state, and returns it even if nobody leads. If none provides it, returns the
+ * `Failure` instead of throwing it.
+ */
 export async function clusterOrFailure(session: CommandRun): Promise<Cluster | Failure> {
   try {
     const { cluster, elector } = await askCluster(session);
@@ -18,13 +21,16 @@ export async function clusterOrFailure(session: CommandRun): Promise<Cluster | F
   }
 }
 
-/** The electors, and the runners of all groups. */
+/** Returns the names of the electors, and of the runners of all groups. A name may occur more than once. */
 export function hostNamesOf(cluster: Cluster): readonly string[] {
   const runners = groupsOf(cluster).flatMap(({ view }) => view.runners);
   return [...cluster.electors, ...runners].map(({ name }) => name);
 }
 
-/** Undefined: no runner has reported to this elector, so it knows no more than koi.yaml. */
+/**
+ * Returns the names of all hosts of the cluster, and whether the service has run: it is promoted, or has replicated
+ * data on record. Undefined if no runner has reported to this elector, so that it knows no more than koi.yaml.
+ */
 export function hostsFor(service: string, cluster: Cluster): ClusterHosts | undefined {
   const views = groupsOf(cluster).map(({ view }) => view);
   const runners = views.flatMap((view) => view.runners);

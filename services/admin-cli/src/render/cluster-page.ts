@@ -10,7 +10,7 @@ import type { Detail } from './health-page.ts';
 import { electorLines, runnerRow } from './host-rows.ts';
 import { verdictLines, warningLines, worseGroupLine } from './verdict-lines.ts';
 
-/** The whole cluster, as the given elector sees it. */
+/** Returns the text output of `get-cluster`: a title, and the whole cluster as the given elector sees it. */
 export function clusterPage(cluster: Cluster, elector: string, wide: boolean): Page {
   const seen = `${wide ? `, revision ${cluster.revision}` : ''}, as ${elector} sees it`;
   return [
@@ -19,7 +19,7 @@ export function clusterPage(cluster: Cluster, elector: string, wide: boolean): P
   ];
 }
 
-/** The page without its title. */
+/** Returns the cluster's status page without its title: leader, master, verdict, electors, runners and groups. */
 export function clusterBlocks(cluster: Cluster, detail: Detail): Page {
   const live = detail === 'live';
   const { leader, term, electors, runners, groups, restart } = cluster;
@@ -67,7 +67,10 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
   ];
 }
 
-/** What a rolling restart does to a host. Undefined: it is between two. */
+/**
+ * Returns the current step of a rolling restart in words, such as "stopping b", or undefined if it is not working on a
+ * host.
+ */
 export function restartText({ step, left: [host] }: Restart): string | undefined {
   if (step === RestartStep.SWITCHOVER) return `another host takes over from ${host}`;
   if (step === RestartStep.STOP) return `stopping ${host}`;
@@ -78,19 +81,24 @@ function warning(text: string): Span {
   return span(text, 'warning');
 }
 
-/** Which hosts have every confirmed commit of the services that replicate their data, and since when. */
+/**
+ * Returns a line for each service that replicates its data: which hosts have every confirmed commit, and since when.
+ */
 export function replicatedLines({ replicated }: Pick<Cluster, 'replicated'>): Page {
   return replicated.map(({ text, since }) =>
     since === undefined ? text : `${text} (since ${writeSecond(since)})`,
   );
 }
 
-/** What the leader waits for, and for how long at most. */
+/** Returns what the leader waits for, with the longest remaining time if that is known. */
 export function waitingOf({ waiting, waitingFor }: Cluster): string {
   return waitingFor === undefined ? waiting : `${waiting} (${writeAge(waitingFor)} at most)`;
 }
 
-/** The cluster with the master and the runners of one group. An empty name means the services in no group. */
+/**
+ * Returns a view of the cluster with the master and the runners of one group of services. For an empty name, which
+ * means the services in no group, or an unknown one, returns the cluster itself.
+ */
 export function clusterOf(cluster: Cluster, group: string): Cluster {
   const found = cluster.groups.find(({ name }) => name === group);
   if (found === undefined) return cluster;
@@ -98,7 +106,10 @@ export function clusterOf(cluster: Cluster, group: string): Cluster {
   return { ...whole, ...found, $typeName, name, groups: [] };
 }
 
-/** Each group of services as a cluster of its own, or `only` one. An empty name means the services in no group. */
+/**
+ * Returns the name of each group of services, or of `only` one, with a view of it as a cluster of its own. The entry
+ * with the empty name has the services in no group.
+ */
 export function groupsOf(cluster: Cluster, only = '') {
   const names = only === '' ? ['', ...cluster.groups.map(({ name }) => name)] : [only];
   return names.map((name) => ({ name, view: clusterOf(cluster, name) }));

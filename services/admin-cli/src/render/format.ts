@@ -22,59 +22,77 @@ const TONES: readonly (readonly [Tone, readonly string[]])[] = [
   ['good', ['leader', 'master', 'promoted']],
 ];
 
+/** Returns a state's name in the colour for that state. */
 function toned(word: string): Span {
   return span(word, TONES.find(([, words]) => words.includes(word))?.[0]);
 }
 
+/** Returns an elector's role as coloured text, or "not heard" if it is silent. */
 export function roleSpan({ heard, role }: Pick<Elector, 'heard' | 'role'>): Span {
   return heard ? toned(wordFor(ElectorRole, role)) : span('not heard', 'bad');
 }
 
-/** The state `live` means that a host cannot take over, which people do not read from that word. */
+/**
+ * Returns a runner's state as coloured text. `live` is shown as "not ready": it means that the host cannot take over,
+ * which people do not read from that word.
+ */
 export function runnerStateSpan(state: RunnerState): Span {
   if (state === RunnerState.LIVE) return span('not ready', 'warning');
   return toned(wordFor(RunnerState, state));
 }
 
+/** Returns a service's state as coloured text. */
 export function serviceStateSpan(state: ServiceState): Span {
   return toned(wordFor(ServiceState, state));
 }
 
-/** Whether a runner is configured to become master; empty: it has not reported that. */
+/**
+ * Returns the lower-case name of a runner's mode, which says whether it may become master. Empty if it has not reported
+ * its mode.
+ */
 export function writeMode(mode: RunnerMode): string {
   const word = wordFor(RunnerMode, mode);
   return word === 'unknown' ? '' : word;
 }
 
+/** Formats a protobuf duration for people. */
 export function writeAge(duration: Duration): string {
   return describeDuration(durationMs(duration));
 }
 
+/** Formats a protobuf duration as a lower bound: "at least 2.7 s". */
 export function writeLowerBound(duration: Duration): string {
   return describeLowerBound(durationMs(duration));
 }
 
-/** P10: how long its event loop, process or machine was stopped recently; empty: it was not. */
+/**
+ * P10: returns "stood still for …" if a daemon's event loop, process or machine was paused recently, otherwise an empty
+ * string.
+ */
 export function writeAbsence({ longestAway, sinceAway }: Absence): string {
   if (longestAway === undefined) return '';
   return `stood still for ${writeAge(longestAway)}${sinceAway ? `, ${writeAge(sinceAway)} ago` : ''}`;
 }
 
-/** Date and time to the millisecond, in UTC: the hosts of a cluster may be in different time zones. */
+/**
+ * Formats a timestamp as date and time to the millisecond, in UTC: the hosts of a cluster may be in different time
+ * zones.
+ */
 export function writeTime(time: Timestamp): string {
   return `${iso(time).replace('T', ' ').replace('Z', '')} UTC`;
 }
 
+/** Formats a timestamp as date and time to the second, in UTC. Empty if there is none. */
 export function writeSecond(time: Timestamp | undefined): string {
   return time === undefined ? '' : `${iso(time).slice(0, 19).replace('T', ' ')} UTC`;
 }
 
-/** The time of day, for a table that already has the date. */
+/** Formats a timestamp as HH:MM:SS.mmm in UTC, for a table that already has the date. */
 export function writeClock(time: Timestamp): string {
   return iso(time).slice(11, 23);
 }
 
-/** An answer can contain a time that no calendar has. */
+/** Formats a timestamp in ISO 8601, or as question marks: an answer can contain a time that no calendar has. */
 function iso(time: Timestamp): string {
   const date = timestampDate(time);
   return Number.isNaN(date.getTime()) ? '????-??-??T??:??:??.???Z' : date.toISOString();

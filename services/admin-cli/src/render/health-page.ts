@@ -18,11 +18,15 @@ import { writeAge } from './format.ts';
 const RECENT: Duration = 10_000;
 
 /**
- * `brief`: only what a person needs. `live`: only what does not change all the time. `usual`: with ages and epochs.
- * `full`: with what is well, too.
+ * How much a page shows. `brief`: only what a person needs. `live`: only what does not change all the time. `usual`:
+ * with ages and epochs. `full`: also what is healthy.
  */
 export type Detail = 'brief' | 'live' | 'usual' | 'full';
 
+/**
+ * Returns the lines on a service's health: its checks that fail or warn and, except for `live`, its progress and
+ * replication lags. `full` adds the passed checks, the takeover estimate and the deciding rules.
+ */
 export function healthLines(service: Service, detail: Detail): readonly Span[] {
   const { checks, lags, progress, statusAge } = service;
   const notPassed = checks
@@ -39,6 +43,10 @@ export function healthLines(service: Service, detail: Detail): readonly Span[] {
   return [...notPassed, ...work.map((text) => span(`${text}${when}`)), ...rest];
 }
 
+/**
+ * Returns a warning if the service cannot be suspended, so that a network outage would end its sessions. Otherwise the
+ * list is empty.
+ */
 export function suspensionLines({ noSuspension }: Service): readonly Span[] {
   if (noSuspension === '') return [];
   return [
@@ -46,6 +54,7 @@ export function suspensionLines({ noSuspension }: Service): readonly Span[] {
   ];
 }
 
+/** Returns the lines with a service's takeover estimate, and the rules that decided its last scripts. */
 function backgroundLines({ takeover, rules }: Service): readonly Span[] {
   const decided = rules.map(({ action, rule }) => `${action} by the rule ${rule}`).join(', ');
   return [takeover ? describeTakeover(takeover) : '', decided && `last decided: ${decided}`]

@@ -23,11 +23,15 @@ const NOTABLE_STANDSTILL: Duration = 1_000;
 /** On the brief page, more healthy services than these share one row. */
 const OWN_ROWS_MAX = 2;
 
+/** Returns the note on a daemon's recent standstill. Empty if it had none, or this level of detail leaves it out. */
 function standstillOf(daemon: Elector | Runner, detail: Detail): string {
   const isShort = daemon.longestAway && durationMs(daemon.longestAway) < NOTABLE_STANDSTILL;
   return detail === 'live' || (detail === 'brief' && isShort) ? '' : writeAbsence(daemon);
 }
 
+/**
+ * Returns the electors' section of the status page: a row for each, or on the brief page one line if all are healthy.
+ */
 export function electorLines(electors: readonly Elector[], detail: Detail): Page {
   const heading = span('electors', 'heading');
   const isWell = (one: Elector) =>
@@ -37,7 +41,7 @@ export function electorLines(electors: readonly Elector[], detail: Detail): Page
   return [heading, tree(electors.map((elector) => electorRow(elector, detail)))];
 }
 
-/** An elector, with its problem below it. */
+/** Returns an elector's row: name, role, address and priority, with its problem below. */
 export function electorRow(elector: Elector, detail: Detail): Row {
   const { name, heard, charter, address, priority, problem } = elector;
   const lacking = heard && !charter;
@@ -56,7 +60,7 @@ export function electorRow(elector: Elector, detail: Detail): Row {
   };
 }
 
-/** A runner, with its warnings and its services below it. */
+/** Returns a runner's row: name, state and details, with its warnings and its services below. */
 export function runnerRow(runner: Runner, detail: Detail): Row {
   const wide = detail === 'full';
   const withAges = wide || detail === 'usual';
@@ -85,7 +89,7 @@ export function runnerRow(runner: Runner, detail: Detail): Row {
   };
 }
 
-/** As in "read replica, delayed". Undefined if the host is none. */
+/** Describes a read replica's state, as in "read replica, delayed". Undefined if the host is not a read replica. */
 function writeReplica({ services, state }: Runner): string | undefined {
   const found = services.map(({ replication }) => replication?.readReplica).find(Boolean);
   if (found === undefined) return undefined;
@@ -118,6 +122,7 @@ function warningsOf(runner: Runner, detail: Detail): readonly string[] {
   ].filter(Boolean);
 }
 
+/** Returns a row for each service, or on the brief page one shared row for many healthy services in the same state. */
 function serviceRows(services: readonly Service[], detail: Detail): readonly Row[] {
   const [first] = services;
   const isPlain = (one: Service) =>
@@ -133,6 +138,7 @@ function serviceRows(services: readonly Service[], detail: Detail): readonly Row
   return [{ cells, below }];
 }
 
+/** Returns a service's row: priority, name, state and remarks, with the lines on its health below. */
 export function serviceRow(service: Service, detail: Detail): Row {
   const { priority, name, state } = service;
   const order = span(priority === undefined ? '' : String(priority).padStart(2, '0'), 'quiet');

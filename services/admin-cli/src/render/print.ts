@@ -9,7 +9,10 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import type { Page } from '@koi/lib/terminal/page';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 
-/** Prints a message of the API, or the page for it. */
+/**
+ * Prints the API message as JSON with `--output json`, and otherwise prints `page`. With an `indent` of 0 the JSON is
+ * one line.
+ */
 export function print<Schema extends DescMessage>(
   session: CommandRun,
   schema: Schema,

@@ -8,7 +8,10 @@ import { type Line, line, span } from '@koi/lib/terminal/page';
 
 const TITLE = 'automatic failover: ';
 
-/** The verdict on one group, with all `obstacles` to a failover. Only the verdict is in capitals. */
+/**
+ * Returns the lines that show one group's verdict (READY, BLOCKED, DOWN or UNKNOWN), with all `obstacles` to a failover
+ * or the estimated `takeover` time. Only the verdict is in capitals.
+ */
 export function verdictLines(
   { state, reason }: ShownVerdict,
   obstacles: readonly string[],
@@ -31,20 +34,26 @@ export function verdictLines(
   }
 }
 
-/** The verdict on all services, if a group makes it worse than that on the services in no group. */
+/**
+ * Returns a line with the verdict on the whole cluster if a group makes it worse than the verdict on the services in no
+ * group. Otherwise returns false, which a page skips.
+ */
 export function worseGroupLine(whole: ShownVerdict, ungrouped: ShownVerdict): Line | false {
   const word = whole.state === VerdictState.DOWN ? 'DOWN' : 'BLOCKED';
   return whole.state !== ungrouped.state && line(span(word, 'bad'), `: ${whole.reason}`);
 }
 
-/** The warnings that do not just repeat an outage. */
+/** Returns a line for each warning that does not just repeat one of the outages. */
 export function warningLines(warnings: readonly string[], outages: readonly string[]) {
   return warnings
     .filter((text) => !outages.some((outage) => text.endsWith(outage)))
     .map((text) => span(`warning: ${text}`, 'warning'));
 }
 
-/** The words after READY, for the longest of these times. Empty if one is missing, as from an earlier release. */
+/**
+ * Returns the clause ", a takeover would take about …" for the longest of these times. Empty if one is missing, as from
+ * an earlier release.
+ */
 export function takeoverClause(...times: readonly (Duration | undefined)[]): string {
   const known = times.filter((time) => time !== undefined).map(durationMs);
   if (known.length < times.length) return '';

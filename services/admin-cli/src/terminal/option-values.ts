@@ -5,13 +5,14 @@ import { readDuration } from '@koi/lib/config/config-duration';
 import { misused } from '@koi/lib/terminal/command-failure';
 import { InvalidArgumentError } from 'commander';
 
-/** Checks an elector's address: host:port, or unix:/path. */
+/** Returns the value of --elector unchanged if it is host:port or unix:/path. Otherwise throws a usage error. */
 export function readElector(text: string): string {
   const address = /^unix:\//.test(text) ? undefined : readAddress(text);
   if (typeof address === 'string') throw new InvalidArgumentError(address);
   return text;
 }
 
+/** Parses an option's value as a non-negative whole number, or throws a usage error. */
 export function readNumber(text: string): bigint {
   if (!/^\d{1,18}$/.test(text)) throw new InvalidArgumentError('must be a whole number');
   return BigInt(text);
@@ -20,6 +21,7 @@ export function readNumber(text: string): bigint {
 /** The longest wait that Node's timers support: 24 days. */
 export const TIMEOUT_MAX: Duration = 2 ** 31 - 1;
 
+/** Parses a positive duration such as "5s" into milliseconds, capped at `TIMEOUT_MAX`, or throws a usage error. */
 export function readTimeout(text: string): Duration {
   const timeout = readDuration(text);
   if (timeout !== undefined && timeout > 0) return Math.min(timeout, TIMEOUT_MAX);
@@ -30,7 +32,10 @@ const CLOCK = /^\d\d:\d\d(:\d\d(\.\d{1,3})?)?$/;
 const MOMENT =
   /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d:\d\d(?::\d\d(?:\.\d{1,3})?)?))? ?(Z|UTC|[+-]\d\d:\d\d)?$/;
 
-/** Reads a duration before now ("10m"), a time today ("12:03") or a date and time: UTC, unless it has an offset. */
+/**
+ * Parses the value of --since into a point in time: a duration before now ("10m"), a time today ("12:03"), or a date
+ * and time. Times are UTC unless they have an offset. Throws a usage error for anything else.
+ */
 export function readSince(text: string, now: WallTime): WallTime {
   const ago = readDuration(text);
   if (ago !== undefined) return now - ago;

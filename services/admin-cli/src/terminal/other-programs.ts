@@ -2,7 +2,10 @@
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 
-/** In an installed package, or in a source checkout. Undefined: it is missing. */
+/**
+ * Returns the path of the JavaScript bundle of koi-runner or koi-setup, in an installed package or a source checkout.
+ * Undefined if it is missing.
+ */
 export function findProgram(name: 'runner' | 'setup'): string | undefined {
   return [
     `./koi-${name}.js`,

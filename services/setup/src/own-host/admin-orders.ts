@@ -1,9 +1,12 @@
-// The commands of koi-admin that koi-setup gives, as data and as words.
+// The commands of koi-admin that koi-setup runs, as data and as command lines.
 
-/** `group`: empty or absent for the services in no group. */
+/** One kind of order, with its fields. `group`: empty or absent for the services in no group. */
 type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind; group?: string } & Fields>;
 
-/** `name`: the host that the order is about. `returnsAtOnce`: koi-admin does not wait for the result. */
+/**
+ * A command of koi-admin, as data. `name`: the host that it is about. `returnsAtOnce`: koi-admin does not wait for the
+ * result.
+ */
 export type Order =
   | Of<'maintenance', { isOn: boolean; returnsAtOnce?: boolean }>
   | Of<'start-services', { name: string }>
@@ -62,10 +65,12 @@ const WORDS: { readonly [Kind in Order['kind']]: (order: Order & { kind: Kind })
   local: () => ['local', '-o', 'json'],
 };
 
+/** Whether a step of a plan is a command of koi-admin. */
 export function isOrder(work: { readonly kind: string }): work is Order {
   return Object.hasOwn(WORDS, work.kind);
 }
 
+/** Returns the command line for an order, as a list of arguments that starts with `koi-admin`. */
 export function orderWords(order: Order): Words {
   // TypeScript cannot see that the function and the order are of the same kind.
   const own = (WORDS[order.kind] as (order: Order) => Words)(order);

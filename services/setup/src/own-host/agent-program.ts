@@ -1,5 +1,5 @@
-// Asks the agent's program, which has all knowledge of the databases. It works as the database's user, so its answers
-// are that user's word, and root trusts no path in them (A1).
+// Asks the agent's program, which has all knowledge of the databases. It works as the database's user, who therefore
+// controls its answers, so root trusts no path in them (A1).
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
@@ -10,10 +10,13 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage, Refusal } from '@koi/lib/terminal/json-message';
 import * as v from 'valibot';
 
-/** From this program's directory: in a package, and in a checkout. */
+/** Where koi-agent's bundle is, relative to this program's directory: in a package, and in a checkout. */
 const AGENT_PLACES = ['koi-agent.js', '../../agent/dist/koi-agent.js'];
 
-/** Not the administrator's own: the database's programs obey variables such as PGHOST. */
+/**
+ * The environment of koi-agent. It is not the administrator's, since the database's programs obey variables such as
+ * PGHOST.
+ */
 export const AGENT_ENVIRONMENT = {
   PATH: '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin',
 };
@@ -30,7 +33,10 @@ function userNamed(name: string): User | undefined {
   return status === 0 ? { name, uid: Number(uid), gid: Number(gid) } : undefined;
 }
 
-/** As in agents/NAME/definitions. */
+/**
+ * Returns the system user as which a service's server runs, chosen as in agents/NAME/definitions. Throws if this host
+ * lacks that user, or it is root.
+ */
 export function ownerOf({ agent, settings }: CopiedService): User {
   const hasPoolerUser = () => !existsSync('/etc/debian_version') && userNamed('pgbouncer');
   const name = {
@@ -45,6 +51,7 @@ export function ownerOf({ agent, settings }: CopiedService): User {
   throw refused(`this host has no user ${name} for the server: install the package of ${agent}`);
 }
 
+/** Returns the path of koi-agent.js. Throws if it is missing. */
 export function agentBundle(): string {
   const places = AGENT_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
   const bundle = places.find((place) => existsSync(place));
@@ -52,7 +59,10 @@ export function agentBundle(): string {
   return bundle;
 }
 
-/** `task`: as in the agent's main.ts. Throws the program's refusal. The request's time limit ends the program too. */
+/**
+ * Runs koi-agent once as the database's user, for a `task` of its main.ts, and sends it the request as JSON. Returns
+ * its answer, validated by the schema `answer`, or throws its refusal. The request's time limit ends the program too.
+ */
 export async function askProgram<Schema extends v.GenericSchema>(
   task: string,
   request: { readonly service: CopiedService },

@@ -5,7 +5,10 @@ import { existsSync, lstatSync, mkdirSync, renameSync, rmSync, writeFileSync } f
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 
-/** Afterwards the directory is koi's, or does not exist. One without the mark gets another name. */
+/**
+ * Reserves a path for koi by writing a mark file beside it, so that koi may empty it later. An existing directory
+ * without that mark is renamed first. Does not create the directory.
+ */
 export function claimDirectory({ terminal }: CommandRun, path: string): void {
   if (existsSync(markOf(path))) return;
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
@@ -16,7 +19,7 @@ export function claimDirectory({ terminal }: CommandRun, path: string): void {
   writeFileSync(markOf(path), `koi-setup may empty ${path}\n`);
 }
 
-/** Replaces the directory by the tar archive on standard input. */
+/** Claims the directory for koi, and replaces its contents by the tar archive on standard input. */
 export function unpackClaimed(session: CommandRun, path: string): void {
   claimDirectory(session, path);
   rmSync(path, { recursive: true, force: true });
@@ -26,6 +29,7 @@ export function unpackClaimed(session: CommandRun, path: string): void {
     throw refused(`tar has failed${error === undefined ? '' : `: ${error.message}`}`);
 }
 
+/** Removes a claimed directory with all its contents, and its mark file. */
 export function removeClaimed(path: string): void {
   rmSync(path, { recursive: true });
   rmSync(markOf(path), { force: true });

@@ -26,7 +26,10 @@ const UNIT_FACTS =
   'ActiveEnterTimestamp,NRestarts,MainPID,TasksCurrent,MemoryCurrent,CPUUsageNSec';
 const OUTPUT_BYTES_MAX = 256 * 1024 * 1024;
 
-/** By the name of the file in the report. $1 is the start of the logs, $2 has the services, $3 the local agents. */
+/**
+ * The shell commands whose output the report has, by the name of its file. $1 is the start of the logs, $2 the services
+ * directory, $3 that of the local agents.
+ */
 const COMMANDS: Readonly<Record<string, string>> = {
   'system.txt':
     'koi-admin --version; uname -a; cat /etc/os-release; date -u; uptime; free -m; df -h; ip -brief address',
@@ -41,9 +44,13 @@ const COMMANDS: Readonly<Record<string, string>> = {
   'journal.txt': `${JOURNAL} --since="$1" -u koi-elector -u koi-runner`,
 };
 
-/** Logs are useless without these words. */
+/** Words that are not hidden even if a setting has them as its value, since logs are useless without them. */
 const OF_KOI = [...ACTIONS, 'master', 'standby', 'leader', 'true', 'false'];
 
+/**
+ * Writes this host's part of a diagnostic report to standard output, as a tar archive: settings, status and logs, with
+ * secrets removed.
+ */
 export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' }) => {
   const config = await readConfig(session);
   const { servicesDirectory } = config.runner;
@@ -84,6 +91,7 @@ export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' 
   }
 };
 
+/** Returns the secrets in a file. If it cannot be read, adds a warning to `notes` instead. */
 function secretsOf(file: string, notes: string[]): readonly string[] {
   try {
     using place = new GuardedPath(file);
@@ -94,7 +102,7 @@ function secretsOf(file: string, notes: string[]): readonly string[] {
   }
 }
 
-/** By the name of the file in the report. */
+/** Returns each koi-service.yaml without its secrets, by the name of the file in the report. */
 async function reportedServices(directory: string): Promise<ReadonlyMap<string, ReportedFile>> {
   const agents = await readAgents(agentFoldersOf(directory));
   const found = new Map<string, ReportedFile>();

@@ -23,7 +23,7 @@ async function rewriteConfig(session: CommandRun, change: Change): Promise<void>
   await replaceFile(file, text, { mode: found.mode, owner: found });
 }
 
-/** What a change would write. Throws if that is not valid. */
+/** Returns the path of koi.yaml and its text after the change, without writing it. Throws if that text is not valid. */
 function changedConfig(session: CommandRun, change: Change) {
   const file = realpathSync(configFile(session));
   const text = change(readFileSync(file, 'utf8'), file);
@@ -50,6 +50,10 @@ function entryText(entry: string): string {
   return `{ name: ${/^[a-z][\w.-]*$/i.test(name) ? name : `"${name}"`}, address: "${address}", priority: ${priority} }`;
 }
 
+/**
+ * Returns the text of a koi.yaml with its elector list replaced by `nodes`, each NAME=ADDRESS,PRIORITY. Throws if it
+ * has no such list. `file` only names it in the error.
+ */
 export function withElectors(text: string, nodes: readonly string[], file: string): string {
   const entries = nodes.map(entryText);
   const list = parseDocument(text).get('electors', true);
@@ -63,8 +67,8 @@ export function withElectors(text: string, nodes: readonly string[], file: strin
 }
 
 /**
- * `write-listen ADDRESS:PORT`: lets this host answer HTTP on that port, at its own address in the network of
- * ADDRESS. That is another host's address, or one that this host has had.
+ * `write-listen ADDRESS:PORT`: sets http.listen in this host's koi.yaml to that port, at this host's own address in the
+ * network of ADDRESS. ADDRESS is another host's address, or one that this host has had.
  */
 export const writeListen: Run = async (session, [model = '']) => {
   const own = await ownAddressLike(model).catch((error) => {
@@ -85,8 +89,8 @@ export const writeListen: Run = async (session, [model = '']) => {
 };
 
 /**
- * `write-without SERVICE...`: says in this host's koi.yaml that it lacks these services on purpose, and therefore
- * never becomes master.
+ * `write-without SERVICE...`: records in this host's koi.yaml that it lacks these services on purpose, and makes it
+ * passive, so that it never becomes master.
  */
 export const writeWithout: Run = async (session, services) => {
   const { differs } = (await readConfig(session)).runner;
@@ -100,12 +104,15 @@ export const writeWithout: Run = async (session, services) => {
   });
 };
 
-/** In all other stages an upgrade relies on koi to start and stop servers, which it does not in maintenance. */
+/**
+ * The stages of a major upgrade in which the times may change. In all others the upgrade relies on koi to start and
+ * stop servers, which it does not in maintenance.
+ */
 const AT_REST: readonly Stage[] = ['upgraded', 'finished', 'gone-back'];
 
 /**
- * `write-times PRESET [KEY=VALUE...]`: writes the protocol times into this host's koi.yaml. With --check it only
- * tells whether this host can take them now, and which keys it would remove.
+ * `write-times PRESET [KEY=VALUE...]`: writes the protocol times into this host's koi.yaml. With --check it writes
+ * nothing: it fails if this host cannot take them now, and prints which keys it would remove.
  */
 export const writeTimes: Run<{ readonly check?: boolean }> = async (session, words, { check }) => {
   const wanted = readTimes(words);

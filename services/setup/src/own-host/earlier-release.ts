@@ -4,7 +4,10 @@ import { EXIT } from '@koi/lib/terminal/command-failure';
 
 export const EARLIER_RELEASE = 'has an earlier release of koi: upgrade it first';
 
-/** Whether a host lacks a hidden command or a step. Earlier releases refuse an unknown step with exit code 1 or 70. */
+/**
+ * Whether a command's exit code and error output show that the host has an earlier release of koi, which lacks that
+ * hidden command or step. Earlier releases refuse an unknown step with exit code 1 or 70.
+ */
 export function isEarlierRelease(said: {
   readonly code: number | null;
   readonly errors: string;
@@ -14,13 +17,19 @@ export function isEarlierRelease(said: {
   );
 }
 
-/** Earlier releases print their failures only for people. Any other line is a part of the error. */
+/**
+ * Parses one line of error output into an error or a hint, by its prefix such as "koi-setup: hint:". A line without a
+ * prefix is a part of the error. Earlier releases print their failures only in this form, not as JSON.
+ */
 export function printedRefusal(line: string): { error: string; hints: string[] } {
   const [, kind, rest = line] = /^koi-(?:setup|admin): (error|hint): (.*)/.exec(line) ?? [];
   return kind === 'hint' ? { error: '', hints: [rest] } : { error: rest, hints: [] };
 }
 
-/** The line that another host has sent. An earlier workstation passes on that host's greeting before it. */
+/**
+ * Reads all of standard input, and returns its last line: the message from another host. A workstation with an earlier
+ * release passes on that host's login greeting before it.
+ */
 export async function pipedLine(): Promise<string> {
   return (await text(process.stdin)).trimEnd().split('\n').at(-1) ?? '';
 }

@@ -11,13 +11,15 @@ import type { Setting } from '@koi/lib/settings/setting';
 import { stringify } from 'yaml';
 import { HIDDEN } from './secret-filter.ts';
 
+/** A settings file as a diagnostic report contains it. */
 export interface ReportedFile {
   readonly text: string;
-  /** What is left out, and so must not appear in the logs either. */
+  /** The values that are left out, and so must not appear in the logs either. */
   readonly hidden: readonly string[];
 }
 
 type KeyPath = readonly (string | number)[];
+/** Whether the value at this key is harmless, so that a report may show it. */
 type Judge = (value: string, path: KeyPath) => boolean;
 
 /** The sections of koi.yaml with only names, addresses, times and paths. The address of a webhook is a password. */
@@ -38,6 +40,10 @@ const HOST_ADDRESS = /^[\w.-]+=(\d+(\.\d+){3}|[\da-f]*:[\da-f:.]+)$/i;
 const AMOUNT = /^(\d[\d.]* ?(ms|s|m|h|d)? ?)+$/;
 const KEY = /^[a-z][a-zA-Z-]*$/;
 
+/**
+ * Redacts the text of a valid koi.yaml for a diagnostic report. Returns the text with only harmless values, and the
+ * values that it hides.
+ */
 export function reportedConfig(written: string): ReportedFile {
   const { content } = new ConfigSource(written, 'koi.yaml');
   // The file is valid, so it has only known keys and the names of groups.
@@ -46,6 +52,10 @@ export function reportedConfig(written: string): ReportedFile {
   );
 }
 
+/**
+ * Redacts the text of a koi-service.yaml for a diagnostic report. Returns the text with only the values that are
+ * harmless for its agent, and the values that it hides. Invalid YAML is hidden entirely.
+ */
 export function reportedService(written: string, agents: readonly Agent[]): ReportedFile {
   let content: unknown;
   try {
@@ -60,13 +70,16 @@ export function reportedService(written: string, agents: readonly Agent[]): Repo
     if (key === 'agent') return value === agent?.name;
     if (ACTIONS.some((action) => action === key)) return AMOUNT.test(value);
     const setting = agent?.settings.find(({ name }) => name === key);
-    // Nobody here knows what the texts of a local agent mean.
+    // koi cannot know what the texts of a local agent mean.
     if (agent?.name.startsWith(LOCAL_PREFIX) && setting?.type === 'text') return false;
     return setting !== undefined && below.length <= 1 && isHarmless(value, setting, below[0]);
   });
 }
 
-/** The form counts too: a file with a mistake may have anything in any place. */
+/**
+ * Whether a report may show this value of a setting. Its form counts too: a file with a mistake may have anything in
+ * any place.
+ */
 function isHarmless(value: string, { name, type, choices }: Setting, index: unknown): boolean {
   switch (type) {
     case 'number':
@@ -87,11 +100,15 @@ function isHarmless(value: string, { name, type, choices }: Setting, index: unkn
   }
 }
 
-/** A password in place of the name of its file has no directory. */
+/**
+ * Whether the value is an absolute path in an existing directory. A password in place of the name of its file has no
+ * directory.
+ */
 function isPath(value: string): boolean {
   return /^\/.+\//.test(value) && NAME.test(value) && existsSync(dirname(value));
 }
 
+/** Writes parsed YAML again, and hides the values that `judge` refuses and the keys that do not match `keyForm`. */
 function reported(content: unknown, keyForm: RegExp, judge: Judge): ReportedFile {
   const hidden: string[] = [];
   const hide = (text: string) => {

@@ -9,11 +9,16 @@ import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
 
+/** Prints the directory of each local agent that the services in a directory use, except for the skipped services. */
 export const run: Run = async (session, [written = '', ...skipped]) => {
   for (const folder of await namedAgents(resolve(written), skipped))
     session.terminal.out(`${folder}\n`);
 };
 
+/**
+ * Returns the directories of the local agents that the services in `directory` use. Services named in `skipped` do not
+ * count.
+ */
 export async function namedAgents(
   directory: string,
   skipped: readonly string[],
@@ -26,7 +31,7 @@ export async function namedAgents(
   return agents.filter(({ name }) => named.includes(name)).map(({ folder }) => folder);
 }
 
-/** A file that is missing, or is not YAML, names none. */
+/** Returns the value of `agent:` in a koi-service.yaml, or undefined if the file is missing or is not YAML. */
 async function agentIn(file: string): Promise<unknown> {
   try {
     const { content } = new ConfigSource(await readConfigText(file, { lasting: true }), file);

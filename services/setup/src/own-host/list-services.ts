@@ -8,14 +8,21 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
 import { OF_KOI } from './service-tree.ts';
 
-/** Each service has one of these files. Its scripts would pass for services that are a single executable. */
+/**
+ * The files by which the directory of one service is recognised. Otherwise its scripts would pass for services that are
+ * a single executable.
+ */
 const OF_A_SERVICE = [SERVICE_FILE, 'start', 'promote', 'status'];
 
+/** Checks a services directory, and prints the names of its services, one per line. */
 export const run: Run = async (session, [written = '']) => {
   for (const name of servicesToCopy(resolve(written))) session.terminal.out(`${name}\n`);
 };
 
-/** Throws unless the directory is a services directory, and all directories in it are services. */
+/**
+ * Returns the names of the services in a directory. Throws unless it is a services directory, and all directories in it
+ * are services.
+ */
 export function servicesToCopy(directory: string): readonly string[] {
   if (!existsSync(directory)) throw refused(`${directory} does not exist`);
   if (!isDirectory(directory)) throw refused(`${directory} is not a directory`);
@@ -32,7 +39,10 @@ export function servicesToCopy(directory: string): readonly string[] {
   return entries.map(({ name }) => name);
 }
 
-/** `cp -a /etc/koi/services DIRECTORY` nests from the second time on. A checkout may have the same shape. */
+/**
+ * Throws if the directory contains a services directory named `services`, instead of being one. `cp -a
+ * /etc/koi/services DIRECTORY` nests like that from the second time on, and a checkout may have the same shape.
+ */
 export function requireNoParent(directory: string): void {
   const inner = join(directory, 'services');
   if (!isDirectory(inner) || isService(inner)) return;

@@ -4,7 +4,9 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { refused } from '@koi/lib/terminal/command-failure';
 
-/** Red Hat's family has the servers of MariaDB and MySQL in the last one. */
+/**
+ * The directories that are searched after PATH. Red Hat's family has the servers of MariaDB and MySQL in the last one.
+ */
 const SYSTEM_PATH = [
   '/usr/local/sbin',
   '/usr/local/bin',
@@ -23,7 +25,7 @@ interface Launch {
 
 interface Called {
   readonly succeeded: boolean;
-  /** Null: it could not be started, or a signal has ended it. */
+  /** The exit code. Null if the program could not be started, or a signal has ended it. */
   readonly code: number | null;
   readonly out: string;
   readonly errors: string;
@@ -35,13 +37,16 @@ function searchPath(): readonly string[] {
   );
 }
 
-/** Undefined: the host lacks it. */
+/** Returns the path of a program, searched in PATH and the system's directories, or undefined if this host lacks it. */
 export function findProgram(name: string): string | undefined {
   const places = name.includes('/') ? [name] : searchPath().map((folder) => join(folder, name));
   return places.find((path) => existsSync(path));
 }
 
-/** The program gets none of the administrator's variables, such as PGHOST. Its output loses one line break. */
+/**
+ * Runs a program to its end, and returns its exit code and its output, without the last line break. A failure does not
+ * throw. The program gets none of the administrator's variables, such as PGHOST.
+ */
 export function call(command: readonly string[], { env }: Launch = {}): Called {
   const [program = '', ...args] = command;
   const { status, stdout, stderr, error } = spawnSync(program, args, {
@@ -58,7 +63,7 @@ export function call(command: readonly string[], { env }: Launch = {}): Called {
   };
 }
 
-/** Returns the program's output. Throws with its complaint if it fails. */
+/** Runs a program to its end, and returns its standard output. Throws with its error output if it fails. */
 export function demand(command: readonly string[], launch: Launch = {}): string {
   const { succeeded, out, errors } = call(command, launch);
   if (succeeded) return out;
@@ -66,7 +71,7 @@ export function demand(command: readonly string[], launch: Launch = {}): string 
   throw refused(`${errors || out}\n\`${command.slice(0, 3).join(' ')}\` has failed`.trim());
 }
 
-/** A user or a group of this host, by its name or its number. */
+/** Looks up a user or a group of this host by its name or number. Returns both, or undefined if it does not exist. */
 export function accountOf(kind: 'passwd' | 'group', key: string) {
   const { status, stdout } = spawnSync('getent', [kind, '--', key], { encoding: 'utf8' });
   if (status !== 0) return undefined;

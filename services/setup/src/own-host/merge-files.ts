@@ -12,9 +12,10 @@ import {
 } from 'node:fs';
 import { dirname, join } from 'node:path';
 
-/** Whether a live file with this name goes if the staged directory lacks it. */
+/** Whether a live file with this name is removed if the staged directory lacks it. */
 type IsManaged = (name: string) => boolean;
 
+/** Makes a backup: replaces `to` by a recursive copy of `from`, without sockets and FIFOs. */
 export function keepCopy(from: string, to: string): void {
   rmSync(to, { recursive: true, force: true });
   mkdirSync(dirname(to), { recursive: true, mode: 0o700 });
@@ -22,7 +23,10 @@ export function keepCopy(from: string, to: string): void {
   cpSync(from, to, { recursive: true, verbatimSymlinks: true, filter: isPlain });
 }
 
-/** Whether `merge` would change anything. */
+/**
+ * Whether `merge` would change anything: a staged file in `from` is missing in the live `to` or differs in content,
+ * mode or owner, or `to` has a managed file that `from` lacks.
+ */
 export function differs(from: string, to: string, isManaged: IsManaged): boolean {
   const [wanted, found] = [lstatSync(from), lstatSync(to, { throwIfNoEntry: false })];
   if (found === undefined) return true;
@@ -38,6 +42,10 @@ export function differs(from: string, to: string, isManaged: IsManaged): boolean
   return wanted.isFile() && !readFileSync(from).equals(readFileSync(to));
 }
 
+/**
+ * Moves the staged files that differ from `from` into the live `to`, recursively and each by a rename. Removes the live
+ * files that `from` lacks if `isManaged` accepts their names.
+ */
 export function merge(from: string, to: string, isManaged: IsManaged): void {
   if (!differs(from, to, isManaged)) return;
   if (isDirectory(from) && isDirectory(to)) {

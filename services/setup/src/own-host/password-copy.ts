@@ -15,7 +15,7 @@ const PackedPasswords = v.array(
   v.object({
     base64: v.string(),
     mode: v.number(),
-    /** Names, since the numbers differ between hosts. Empty: the number has no name. */
+    /** The names of the owner and the group, since the numbers differ between hosts. Empty: the number has no name. */
     user: v.string(),
     group: v.string(),
   }),
@@ -49,7 +49,10 @@ function copyFailure(file: string, error: unknown): Failure {
   return refused(`cannot copy ${file}: ${messageOf(error)}`, ...hints);
 }
 
-/** `take-passwords FILE...`: writes the files from `pack-passwords` that this host lacks. */
+/**
+ * `take-passwords FILE...`: reads the output of `pack-passwords` from standard input, and writes the password files
+ * that this host lacks.
+ */
 export const take: Run = async (session, files) => {
   const passwords = parseMessage(PackedPasswords, await pipedLine(), 'the copy of the passwords');
   for (const [index, file] of files.entries()) {
@@ -63,6 +66,7 @@ export const take: Run = async (session, files) => {
   }
 };
 
+/** Writes a password file with its mode and owner, unless it exists and is not empty. */
 async function store(
   file: string,
   password: PackedPassword,

@@ -12,6 +12,10 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
 
+/**
+ * Prints the paths of the password files that the services in a directory name, by default this host's services. Leaves
+ * out files inside that directory.
+ */
 export const run: Run = async (session, [named, ...skipped]) => {
   const directory = resolve(named ?? (await readConfig(session)).runner.servicesDirectory);
   if (!existsSync(directory)) throw refused(`${directory} does not exist`);
@@ -20,7 +24,10 @@ export const run: Run = async (session, [named, ...skipped]) => {
     if (!file.startsWith(`${directory}/`)) session.terminal.out(`${file}\n`);
 };
 
-/** The existing files that these settings name. A koi-service.yaml with a mistake names none. */
+/**
+ * Returns the existing files that the services in `directory` name in the settings that `isWanted` selects. Services in
+ * `skipped`, and those with an invalid koi-service.yaml, are ignored.
+ */
 export async function namedFiles(
   directory: string,
   isWanted: (setting: string, names: AgentTraits['names']) => boolean,

@@ -11,7 +11,7 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 
-/** The other hosts may start much later, as on a busy machine. */
+/** How long a trial lasts at most by default. The other hosts may start much later, as on a busy machine. */
 const TRIAL_MAX: Duration = 30_000;
 const CONNECT_MAX: Duration = 3_000;
 const RETRY_EVERY: Duration = 200;
@@ -21,13 +21,17 @@ const PLACE = { address: v.string(), port: v.number() };
 const PortTrial = v.object({
   name: v.string(),
   peers: v.array(v.object({ name: v.string(), ...PLACE })),
-  /** It ends when the callers' addresses have connected, or else at the limit. */
+  /** Where this host listens, until all `callers` have connected or the time limit is reached. */
   listener: v.optional(v.object({ ...PLACE, callers: v.array(v.string()) })),
   limit: v.optional(v.number()),
 });
 
 export type PortTrial = v.InferOutput<typeof PortTrial>;
 
+/**
+ * Tries to connect to a peer until `end` is aborted. Returns an empty list on success, otherwise a list with the
+ * reason.
+ */
 async function whyUnreachable(
   { name, address, port }: PortTrial['peers'][number],
   end: AbortSignal,
@@ -49,6 +53,7 @@ async function whyUnreachable(
   return [`port ${port} of ${name} at ${address}: ${why}`];
 }
 
+/** Listens on the trial's port until all callers have connected, or `end` is aborted. */
 async function answerCallers({ listener }: PortTrial, end: AbortSignal): Promise<void> {
   if (listener === undefined) return;
   const { address, port, callers } = listener;
@@ -73,14 +78,17 @@ async function answerCallers({ listener }: PortTrial, end: AbortSignal): Promise
     );
     await all.promise;
   } catch (error) {
-    // Then the server itself answers.
+    // If the port is in use, the real server answers the callers.
     if (!hasCode(error, 'EADDRINUSE')) throw error;
   } finally {
     server.close();
   }
 }
 
-/** Throws with each port that this host does not reach. */
+/**
+ * Tests whether this host can connect to each peer's TCP port, and meanwhile listens for the peers' own tests. Rejects
+ * with each port that it does not reach in time.
+ */
 export async function tryPort(trial: PortTrial): Promise<undefined> {
   const end = AbortSignal.timeout(trial.limit ?? TRIAL_MAX);
   const [, ...faults] = await Promise.all([
@@ -92,4 +100,7 @@ export async function tryPort(trial: PortTrial): Promise<undefined> {
     throw refused(lines.join('\n'), 'open that port between the hosts in their firewalls');
 }
 
+/**
+ * `try-port TRIAL`: tests the TCP ports of other hosts as the JSON argument describes, and fails if one is unreachable.
+ */
 export const run: Run = (_, [json = '']) => tryPort(parseMessage(PortTrial, json, 'the request'));

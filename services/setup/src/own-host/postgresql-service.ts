@@ -12,15 +12,17 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
 
+/** A service of this host that uses an agent. */
 export interface AgentService {
   readonly name: string;
+  /** The path of its koi-service.yaml. */
   readonly file: string;
   /** The directory of its agent. */
   readonly agent: string;
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** The first service with this agent. */
+/** Returns this host's first service that uses the agent, or undefined if there is none. */
 export async function serviceWith(
   agent: string,
   { runner: { servicesDirectory } }: Config,
@@ -42,6 +44,10 @@ export async function serviceWith(
   return undefined;
 }
 
+/**
+ * Reads this host's record of its current or last major upgrade. Returns undefined if it has none, and throws if the
+ * file is invalid.
+ */
 export function storedUpgrade(): Upgrade | undefined {
   if (!existsSync(UPGRADE_FILE)) return undefined;
   try {
@@ -51,6 +57,7 @@ export function storedUpgrade(): Upgrade | undefined {
   }
 }
 
+/** Prints as JSON the name of this host's PostgreSQL service, PgBouncer's pause limit, and the stored major upgrade. */
 export const run: Run = async (session) => {
   const config = await readConfig(session);
   const limit = (await serviceWith('pgbouncer', config))?.variables['KOI_SET_PAUSE_LIMIT'];

@@ -1,17 +1,17 @@
 // Removes secrets from the logs in a report: those that koi knows, and what looks like one.
 export const HIDDEN = '(hidden)';
 
-/** A shorter text would hide ordinary words and numbers, too. */
+/** The minimum length of a secret. A shorter text would hide ordinary words and numbers, too. */
 const SECRET_MIN = 4;
 
-/** The JSON of a report needs these words. */
+/** Booleans are never secrets: the JSON of a report needs these words. */
 const SWITCH = /^(true|false)$/;
 
 const SECRET_WORD = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)|secret|token)`;
 const SECRET_NAME = String.raw`(?:${SECRET_WORD}|[\w.-]*(?:pass|pwd|key|auth))`;
 const VALUE = String.raw`(?:\\?"[^"\n]*"|'[^'\n]*'|[^\s"',\]}\\]+)`;
 
-/** Each has the part that stays in its first group. */
+/** Patterns of text that looks like a secret. Each has the part that stays in its first group. */
 const PATTERNS = [
   /(-----BEGIN [A-Z ]*PRIVATE KEY-----)[^-]*/g,
   /(\b[a-z][a-z0-9+]*:\/\/[^\s:/@"']*:)[^\s"']*(?=@)/gi,
@@ -29,8 +29,8 @@ const PATTERNS = [
 ];
 
 /**
- * The secrets in a file of passwords or variables: each line, and its value after `=`, after libpq's four fields, or in
- * a TSIG key.
+ * Returns the possible secrets in the text of a file of passwords or variables: each line, and its value after `=`,
+ * after libpq's four fields, or in a TSIG key.
  */
 export function secretsIn(text: string): readonly string[] {
   // A line that starts with # may be a comment, or a password.
@@ -46,8 +46,8 @@ export function secretsIn(text: string): readonly string[] {
 }
 
 /**
- * Hides values of settings that a program has repeated, whole or in part. Most are ordinary words, so only whole words
- * are replaced, and none of `harmless`.
+ * Returns the text with "(hidden)" for these values of settings, which a program may have logged whole or in part. Most
+ * are ordinary words, so only whole words are replaced, and none of `harmless`.
  */
 export function withoutValues(
   text: string,
@@ -69,6 +69,10 @@ export function withoutValues(
   return text.replace(new RegExp(String.raw`(?<![\w-])(?:${choice})(?![\w-])`, 'g'), HIDDEN);
 }
 
+/**
+ * Returns the text with "(hidden)" for each of the known secrets, and for anything that looks like a password, token or
+ * private key.
+ */
 export function withoutSecrets(text: string, secrets: readonly string[]): string {
   // Logs have them as strings of JSON.
   const forms = secrets.flatMap((secret) => [secret, JSON.stringify(secret).slice(1, -1)]);

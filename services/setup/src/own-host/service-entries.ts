@@ -10,6 +10,10 @@ export interface ServiceEntry {
   readonly path: string;
 }
 
+/**
+ * Lists the name and relative path of each service in a services directory and in its groups, without reading its
+ * files. `below` is a group's subdirectory, for the recursion.
+ */
 export function serviceEntries(directory: string, below = ''): readonly ServiceEntry[] {
   return readdirSync(join(directory, below))
     .toSorted()

@@ -37,11 +37,11 @@ export type ServiceTree = Readonly<Record<string, TreeFile>>;
 /** The files of a service that koi reads. Any others may be a host's own. */
 export const OF_KOI: readonly string[] = [...ACTIONS, 'dry-run', SERVICE_FILE];
 
-/** Of git, editors and merge tools. */
+/** The names of files from git, editors and merge tools, which are not copied. */
 const LITTER =
   /^\.git(ignore|attributes|keep|modules)?$|^\.DS_Store$|~$|^#.*#$|^\.#|^\..*\.sw.$|\.(orig|rej|bak)$/;
 
-/** No path leaves the two directories, not even through a link of the tree itself. */
+/** Whether a path stays inside `services/` or `agents/`. It may not lead through a link of the tree itself either. */
 function staysInside(path: string, tree: object): boolean {
   const parts = path.split('/');
   return (
@@ -53,17 +53,26 @@ function staysInside(path: string, tree: object): boolean {
   );
 }
 
+/**
+ * Parses the files of services from JSON. Throws if the JSON is invalid, or a path would leave the services and agents
+ * directories.
+ */
 export function parseTree(json: string): ServiceTree {
   return parseMessage(Tree, json, 'the copy of the services');
 }
 
-/** Where a path of the tree is, for this services directory. */
+/**
+ * Converts a path of a `ServiceTree` (`services/…` or `agents/…`) into the path on disk, for this services directory.
+ */
 export function placeOf(directory: string, path: string): string {
   const [top, ...rest] = path.split('/');
   return join(top === 'agents' ? localAgentsOf(directory) : directory, ...rest);
 }
 
-/** `withholds`: whether the secrets in services are left out. */
+/**
+ * Reads the files of the services in a directory, and of the local agents that they use. With `withholds`, files that
+ * may have secrets are listed without their content.
+ */
 export async function readTree(directory: string, withholds = false): Promise<ServiceTree> {
   const tree: Record<string, TreeFile> = {};
   const visit = (path: string, isInPrivate: boolean) => {
@@ -85,20 +94,27 @@ export async function readTree(directory: string, withholds = false): Promise<Se
   };
   for (const { path } of serviceEntries(directory)) {
     visit(`services/${path}`, false);
-    // It is meant for one host.
+    // The file `disabled` is meant for one host.
     delete tree[`services/${path}/disabled`];
   }
   for (const folder of await namedAgents(directory, [])) visit(`agents/${basename(folder)}`, false);
   return tree;
 }
 
+/**
+ * Whether two entries are links with the same target, or files with the same content and executable bit. A withheld
+ * file equals nothing.
+ */
 export function isSameFile(one: TreeFile, other: TreeFile | undefined): boolean {
   if (one.kind === 'link') return other?.kind === 'link' && one.target === other.target;
   if (one.kind !== 'file' || other?.kind !== 'file') return false;
   return one.base64 === other.base64 && one.isExecutable === other.isExecutable;
 }
 
-/** A private executable is taken for the work of a strict umask. */
+/**
+ * Returns the permission bits with which a file is written: 755 if it is executable, else 600 if it is private, else
+ * 644. A private executable is taken for the work of a strict umask.
+ */
 export function modeOf({ isExecutable, isPrivate }: TreeFile & { kind: 'file' }): number {
   if (isExecutable) return 0o755;
   return isPrivate ? 0o600 : 0o644;

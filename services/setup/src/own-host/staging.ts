@@ -9,6 +9,10 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { unpackClaimed } from './claimed-directory.ts';
 import { serviceEntries } from './service-entries.ts';
 
+/**
+ * Returns the staging directory in which copied services wait before they go live: the services directory with `.new`
+ * appended.
+ */
 export function stageOf({ runner }: Config): string {
   return `${runner.servicesDirectory}.new`;
 }
@@ -32,6 +36,10 @@ export const stageServices: Run = async (session, skipped) => {
   }
 };
 
+/**
+ * Returns the staging directory in which copied agents wait before they go live: the local agents' directory with
+ * `.new` appended.
+ */
 export function agentStageOf({ runner }: Config): string {
   return `${localAgentsOf(runner.servicesDirectory)}.new`;
 }

@@ -11,9 +11,13 @@ import { claimDirectory, removeClaimed } from './claimed-directory.ts';
 import { differs, keepCopy, merge } from './merge-files.ts';
 import { agentStageOf } from './staging.ts';
 
-/** Unlike a service, an agent has the same files on all hosts. */
+/** Whether a file is removed if the new agent lacks it. Unlike a service, an agent has the same files on all hosts. */
 const isManaged = (name: string) => name !== PYTHON_CACHE;
 
+/**
+ * Moves the staged agents into this host's agents directory, and keeps the old files of changed ones in a `.old`
+ * directory.
+ */
 export const run: Run = async (session) => {
   const config = await readConfig(session);
   const [stage, live] = [agentStageOf(config), localAgentsOf(config.runner.servicesDirectory)];

@@ -11,9 +11,13 @@ import { serviceEntries } from './service-entries.ts';
 import { OF_KOI } from './service-tree.ts';
 import { stageOf } from './staging.ts';
 
-/** These files go if the new service lacks them. */
+/** Whether a file is removed if the new service lacks it. */
 const isOfKoi = (name: string) => OF_KOI.includes(name);
 
+/**
+ * Moves the staged services into this host's services directory. With --delete it removes the other services, except
+ * the skipped ones. The old files of changed and removed services are kept in a `.old` directory.
+ */
 export const run: Run<{ delete?: boolean }> = async (session, skipped, options) => {
   const config = await readConfig(session);
   const [stage, live] = [stageOf(config), config.runner.servicesDirectory];

@@ -6,7 +6,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { isMap, isNode, isScalar, parseDocument, type YAMLMap } from 'yaml';
 import { TIME_KEYS, type WantedTimes } from './wanted-times.ts';
 
-/** Offsets in the text. */
+/** The offsets of a key and its value in the YAML text. */
 interface Entry {
   readonly start: number;
   readonly keyEnd: number;
@@ -14,7 +14,11 @@ interface Entry {
   readonly end: number;
 }
 
-/** `removed`: the single times that would have overridden the preset, as in "masterLease: 9s". */
+/**
+ * Returns the `text` of a koi.yaml with the wanted times in its `timing` section, and the single times that were
+ * `removed` since they would have overridden the preset, as in "masterLease: 9s". Throws if the edit would change other
+ * settings.
+ */
 export function withTimes(written: string, wanted: WantedTimes, file: string) {
   const before = contentOf(written, file);
   const spare = TIME_KEYS.filter((key) => key in before.timing && !(key in wanted));
@@ -46,6 +50,7 @@ function hasContent(text: string, file: string, expected: ReturnType<typeof cont
   }
 }
 
+/** Returns the text with the wanted keys set in `timing`, and the `spare` ones removed. */
 function edit(text: string, wanted: WantedTimes, spare: readonly string[]): string {
   const pairs = Object.entries(wanted);
   if (!mapAt(text, ['timing'])?.items.length) {

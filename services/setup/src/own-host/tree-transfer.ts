@@ -25,7 +25,10 @@ export const pack: Run = async (session) => {
   await new Promise((resolve) => process.stdout.write(`${JSON.stringify(tree)}\n`, resolve));
 };
 
-/** Other files get another directory, so a colleague's dry run cannot replace those of a running copy. */
+/**
+ * Returns the directory on a host that receives uploaded services with this digest. Other contents get another
+ * directory, so a colleague's dry run cannot replace the files of a running copy.
+ */
 export function uploadOf({ runner }: Config, digest: string): string {
   return `${runner.servicesDirectory}.upload-${digest.slice(0, 12)}`;
 }
@@ -55,7 +58,10 @@ export const receive: Run = async (session, [digest = '']) => {
   }
 };
 
-/** git knows neither owners nor readers. So a file that the host has already keeps both. */
+/**
+ * Sets the mode of an uploaded file. git stores neither owners nor read permissions, so a file that the host already
+ * has at `live` keeps both.
+ */
 function setRights(place: string, mode: number, live: string): void {
   const isDirectory = lstatSync(place).isDirectory();
   const found = existsSync(live) ? lstatSync(live) : undefined;

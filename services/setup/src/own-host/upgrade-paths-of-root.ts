@@ -1,15 +1,17 @@
-// The two paths that root looks at in a step of a major upgrade. It follows no link that postgres can make (A1).
+// Checks the two paths that root accesses in a step of a major upgrade. Root follows no link that postgres can make
+// (A1).
 import { lstatSync, readlinkSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { ForeignLinkError, GuardedPath } from '@koi/lib/config/guarded-path';
 import { refused } from '@koi/lib/terminal/command-failure';
 
-/** As the kernel allows. */
+/** The maximum number of symbolic links in one path, as in the kernel. */
 const LINKS_MAX = 40;
 
 /**
- * Whether a path leads into what another user than root owns. The search ends there, since that user decides the rest.
- * postgres chooses the new data directory, and root would create a missing one for postgres, wherever it is.
+ * Whether a path passes through an existing entry that another user than root owns. The search follows only root's
+ * links, and ends at that entry, since its owner controls the rest. This matters because postgres chooses the new data
+ * directory, and root would create a missing one for postgres, wherever it is.
  */
 export function leavesRoot(path: string, links = 0): boolean {
   const names = path.split('/');
@@ -29,7 +31,10 @@ export function leavesRoot(path: string, links = 0): boolean {
   return false;
 }
 
-/** The file that root rewrites for a service. Throws if somebody else could redirect a link on the way to it. */
+/**
+ * Returns a guarded handle on a service's koi-service.yaml, which root rewrites. The caller must dispose of it. Throws
+ * if another user could redirect a link on the way to the file.
+ */
 export function serviceFileAt(path: string): GuardedPath {
   try {
     return new GuardedPath(resolve(path));

@@ -26,6 +26,7 @@ import { type AgentService, serviceWith, storedUpgrade } from './postgresql-serv
 import { leavesRoot, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
+/** Stores the upgrade on this host. Throws if the stored one is not at the `expected` number and stage. */
 async function store(upgrade: Upgrade, expected: string): Promise<void> {
   const stored = storedUpgrade();
   if (standingOf(stored) !== expected)
@@ -34,6 +35,7 @@ async function store(upgrade: Upgrade, expected: string): Promise<void> {
     await replaceFile(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, { mode: 0o644 });
 }
 
+/** Has koi-agent take the step as postgres, with this process's input and output. Returns whether it has succeeded. */
 async function runAgent(config: Config, service: AgentService, request: string): Promise<boolean> {
   const directory = `/run/koi-${config.cluster}-${config.name}-${service.name}`;
   const { settings } = await readAgent(service.agent);
@@ -55,6 +57,7 @@ async function runAgent(config: Config, service: AgentService, request: string):
   return code === 0;
 }
 
+/** Writes the layout settings that differ into the service's koi-service.yaml. */
 async function writeSettings(service: AgentService, wanted: LayoutSettings): Promise<void> {
   const changed = LAYOUT_SETTINGS.filter(
     (name) => (wanted[name] ?? '') !== service.variables[variableOf({ name })],
@@ -76,13 +79,20 @@ async function writeSettings(service: AgentService, wanted: LayoutSettings): Pro
   });
 }
 
-/** The settings that the service has after this step; undefined if it does not change them. */
+/**
+ * Returns the layout settings that the host's PostgreSQL service must have after this upgrade step, or undefined if the
+ * step does not change them.
+ */
 export function settingsAfter(request: UpgradeRequest, host: string): LayoutSettings | undefined {
   if (request.step === 'adopt') return request.move.nextSettings;
   if (request.step === 'open') return request.upgrade.moves[host]?.nextSettings;
   return request.step === 'undo' ? request.upgrade.moves[host]?.oldSettings : undefined;
 }
 
+/**
+ * Takes one step of a major upgrade on this host, as the JSON argument requests: stores the stage, runs koi-agent or
+ * the watcher, and updates the service's settings.
+ */
 export const run: Run = async (session, [text = '']) => {
   const request = parseMessage(StepRequest, text, 'the request', misused);
   if ('upgrade' in request) await store(request.upgrade, request.expected);
@@ -98,7 +108,7 @@ export const run: Run = async (session, [text = '']) => {
   }
   const service = await serviceWith('postgresql', config);
   if (service === undefined) throw refused('this host has no service with the agent postgresql');
-  // A refusal must not come only while clients wait.
+  // Check the service's file in the first step: a later refusal would come while clients wait.
   if ('version' in request) serviceFileAt(service.file)[Symbol.dispose]();
   if (!(await runAgent(config, service, text))) return EXIT.REFUSED;
   const settings = settingsAfter(request, config.name);

@@ -33,7 +33,10 @@ const LOG = '/run/koi-upgrade.log';
 
 const LOOK_EVERY: Duration = 1_000;
 
-/** Replaces an earlier watcher. The process gets a session of its own, so it outlives the command and its login. */
+/**
+ * Starts this host's watcher, the background process that restores a primary if the upgrade command falls silent. It
+ * replaces an earlier watcher, and gets a session of its own, so it outlives the command and its login.
+ */
 export async function startWatcher(watch: Watch, { name }: Config): Promise<void> {
   const request: StepRequest = { step: 'watch', watch, token: randomUUID() };
   writeFileSync(pulseFileOf(watch, name), request.token ?? '');
@@ -59,6 +62,9 @@ function runWords([program = '', ...words]: readonly string[]) {
   });
 }
 
+/**
+ * Asks the cluster for the state of the database's group. Undefined if there is no answer, no leader or no such group.
+ */
 async function askGroup({ group: name }: Watch): Promise<WatchedGroup | undefined> {
   const { out } = await runWords(['koi-admin', 'get-cluster', '-o', 'json']);
   if (!out.startsWith('{')) return undefined;
@@ -81,7 +87,11 @@ function orderOf(
   );
 }
 
-/** `say` gets each line for the log. */
+/**
+ * Runs the watcher's loop: if the upgrade command stops touching the pulse file, takes the steps that give the database
+ * a primary again. Ends when nothing is left to do, or when that file no longer has this watcher's `token`. `say` gets
+ * each line for the log.
+ */
 export async function watchUpgrade(
   watch: Watch,
   token: string,

@@ -19,10 +19,12 @@ type TimeKey = (typeof TIME_KEYS)[number];
 /** The keys of the section `timing`, with their values as koi.yaml has them. */
 export type WantedTimes = Readonly<{ preset: string } & Partial<Record<TimeKey, string>>>;
 
-/** Such a value needs no quotes in YAML. */
+/** The form of a time's value. Such a value needs no quotes in YAML. */
 const VALUE = /^\d[\d.]*( ?[a-z%]+)?$/i;
 
-/** Reads PRESET [KEY=VALUE ...]. */
+/**
+ * Parses the arguments PRESET [KEY=VALUE ...] into the wanted protocol times. Throws a usage error if they are invalid.
+ */
 export function readTimes([preset = '', ...settings]: readonly string[]): WantedTimes {
   if (!PRESET_NAMES.some((name) => name === preset))
     throw misused(`${preset} is not a preset`, `name one first: ${PRESET_NAMES.join(', ')}`);
@@ -43,11 +45,15 @@ export function readTimes([preset = '', ...settings]: readonly string[]): Wanted
   return { preset, ...own };
 }
 
+/** Returns the times as the arguments PRESET [KEY=VALUE ...], which `readTimes` parses. */
 export function wordsOf({ preset, ...own }: WantedTimes): readonly string[] {
   return [preset, ...Object.entries(own).map(([key, value]) => `${key}=${value}`)];
 }
 
-/** The times that the daemons would read. Throws if they would refuse them with so many electors. */
+/**
+ * Resolves a preset and its overrides into all protocol times, as the daemons would. Throws a usage error if they would
+ * refuse these times with so many electors.
+ */
 export function resolveTimes(timing: WantedTimes, electorCount: number): ProtocolTimes {
   const electors = Array.from({ length: electorCount }, (_, index) => ({
     name: `host${index}`,
@@ -62,17 +68,17 @@ export function resolveTimes(timing: WantedTimes, electorCount: number): Protoco
   }
 }
 
-/** The times in which two sets differ. */
+/** Returns the names of the protocol times in which two sets differ. */
 export function differingKeys(one: ProtocolTimes, other: ProtocolTimes): readonly TimeKey[] {
   return TIME_KEYS.filter((key) => writeTime(one, key) !== writeTime(other, key));
 }
 
-/** As one word of a command. */
+/** Formats the value of one protocol time as one word of a command, such as "500ms" or "3%". */
 export function writeTime(times: ProtocolTimes, key: TimeKey): string {
   return (key === 'drift' ? percent(times.drift) : writeDuration(times[key])).replace(' ', '');
 }
 
-/** The shortest way to type these times. */
+/** Returns the shortest way to type these times: the nearest preset, and the single times that differ from it. */
 export function spellTimes(times: ProtocolTimes): WantedTimes {
   const distance = (name: keyof typeof PRESETS) => differingKeys(PRESETS[name], times).length;
   const [preset = 'default'] = PRESET_NAMES.toSorted((a, b) => distance(a) - distance(b));

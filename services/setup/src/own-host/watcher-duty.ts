@@ -9,13 +9,13 @@ import {
   type Watch,
 } from '@koi/lib/services/major-upgrade';
 
-/** Several pulses in a row must be missing. */
+/** How long the command may be silent before a watcher acts. Several pulses in a row must be missing. */
 export const SILENCE_MAX: Duration = 15_000;
 
-/** Until then only the old primary is promoted, so its stage decides the version. */
+/** Up to this length of the silence only the old primary is promoted, so its stage decides the version. */
 export const CANDIDATE_MAX: Duration = SILENCE_MAX + 12_000;
 
-/** Later an administrator may be at work. */
+/** The length of the silence after which a watcher gives up, since an administrator may be at work by then. */
 export const WATCH_MAX: Duration = 300_000;
 
 export interface WatchedGroup {
@@ -26,18 +26,20 @@ export interface WatchedGroup {
   readonly heard: readonly string[];
 }
 
+/** What a watcher knows when it decides. */
 export interface WatcherView {
   readonly host: string;
   readonly votes: boolean;
-  /** At least SILENCE_MAX. */
+  /** How long the command has been silent: at least SILENCE_MAX. */
   readonly silentFor: Duration;
   readonly stored: Upgrade | undefined;
-  /** The standing of the last step that this watcher has completed. */
+  /** The upgrade's number and stage after the last step that this watcher has completed. */
   readonly taken: string | undefined;
   /** Undefined: nobody leads, or this host does not vote and so cannot ask. */
   readonly group: WatchedGroup | undefined;
 }
 
+/** A watcher's next action. */
 export type Duty =
   | { readonly kind: 'wait' | 'end' | 'elect' | 'promote' }
   | { readonly kind: 'step'; readonly request: Extract<UpgradeRequest, { upgrade: Upgrade }> };
@@ -49,12 +51,16 @@ function stepTo(stage: Upgrade['stage'], step: UpgradeStep, own: Upgrade): Duty 
   return { kind: 'step', request: { step, upgrade: { ...own, stage }, expected: standingOf(own) } };
 }
 
-/** Undefined while the database waits for the end of the manual mode that the command has begun. */
+/**
+ * Returns undefined while the group is still in the manual mode that the command has begun. Otherwise the watcher ends,
+ * or waits if it votes and nobody leads.
+ */
 function unlessPaused(watch: Watch, { group, votes }: WatcherView): Duty | undefined {
   if (group === undefined) return votes ? WAIT : END;
   return group.manual && group.epoch === watch.epoch ? undefined : END;
 }
 
+/** Decides in a forward upgrade: first this host's own step, then a promotion or an election. */
 function inUpgrade(watch: Watch, view: WatcherView, own: Upgrade | undefined): Duty {
   const { host, silentFor, taken, group } = view;
   if (own !== undefined && standingOf(own) !== taken) {
@@ -68,7 +74,10 @@ function inUpgrade(watch: Watch, view: WatcherView, own: Upgrade | undefined): D
   return unlessPaused(watch, view) ?? { kind: isPatient ? 'promote' : 'elect' };
 }
 
-/** As the command does, the way back stores `returning` before it accepts the loss. So nobody accepts a second one. */
+/**
+ * Decides in a rollback that loses writes. As the command does, the host with the old data stores `returning` before it
+ * accepts the loss. So nobody accepts a second one.
+ */
 function onTheWayBack(watch: Watch, view: WatcherView, own: Upgrade | undefined): Duty {
   const isDue = own?.stage === 'going-back' || own?.stage === 'returning';
   if (own === undefined || !isDue || view.host !== watch.candidate) return END;
@@ -80,6 +89,10 @@ function onTheWayBack(watch: Watch, view: WatcherView, own: Upgrade | undefined)
     : stepTo('going-back', 'undo', own);
 }
 
+/**
+ * Decides what a watcher does next while the upgrade command is silent: wait, end, take a step on its own host, promote
+ * the candidate, or let the leader elect.
+ */
 export function dutyOf(watch: Watch, view: WatcherView): Duty {
   if (view.silentFor > WATCH_MAX) return END;
   const own = view.stored?.number === watch.number ? view.stored : undefined;

@@ -52,12 +52,12 @@ export function makeKey(): string {
   return privateKey.export({ format: 'pem', type: 'pkcs8' }).toString();
 }
 
-/** The validity of a certificate that is made now. */
+/** Returns the validity period of a certificate that is made now: from a day ago until `lifetime` from now. */
 export function validFor(lifetime: Duration, now: WallTime): Validity {
   return { from: now - BACKDATED, until: now + lifetime };
 }
 
-/** Makes the certificate of a cluster's CA, which signs itself. */
+/** Makes the self-signed certificate of a cluster's CA for this private key. Returns it as PEM. */
 export async function certifyAuthority(
   cluster: string,
   key: string,
@@ -78,7 +78,7 @@ export function clusterOfAuthority({ ca, subject }: X509Certificate): string | u
   return ca && subject.startsWith(start) ? subject.slice(start.length) : undefined;
 }
 
-/** Makes a certificate for a host or a user, signed by the CA. */
+/** Makes a certificate for a host or a user, signed by the CA. Returns it as PEM. */
 export async function issueCertificate(
   authority: CertifiedKey,
   { cluster, name, roles, key, validity }: CertificateRequest,

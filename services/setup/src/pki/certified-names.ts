@@ -7,6 +7,10 @@ import { PKI_DIRECTORY } from './pki-session.ts';
 /** Names without characters that are special in a shell. Those with a dot in front are replaced ones. */
 const PLAIN = /^[A-Za-z0-9][\w.-]*$/;
 
+/**
+ * Returns the hosts and users that have a certificate, for the shell's completion of a `node` argument. Empty for other
+ * arguments, or if the directory cannot be read.
+ */
 export const namesFor: Names = async (_session, placeholder, { directory = PKI_DIRECTORY }) => {
   if (placeholder !== 'node') return [];
   // An error message would disturb the command line that the user is typing.

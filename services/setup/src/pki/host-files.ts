@@ -19,7 +19,10 @@ interface BundledFile {
   readonly text?: string;
 }
 
-/** `config`: the text of koi.yaml; undefined: the host keeps its own. */
+/**
+ * Returns a tar archive with a host's TLS files, to unpack in /etc/koi. `config`: the text of a koi.yaml to include;
+ * undefined: the host keeps its own.
+ */
 export function packBundle(host: HostMaterial, config: string | undefined, now: WallTime): Buffer {
   const root = { mode: PUBLIC_MODE, user: 'root', group: DAEMON };
   const files: BundledFile[] = [
@@ -64,7 +67,7 @@ function tarEntry({ path, mode, user, group, text = '' }: BundledFile, now: Wall
   return [header, content, Buffer.alloc(filling)];
 }
 
-/** Throws if `installHostFiles` would have to overwrite files. */
+/** Throws if the `tls` directory in this folder is not empty, so that `installHostFiles` never overwrites keys. */
 export function refuseInstalled(folder: string): void {
   const tls = join(folder, dirname(HOST_FILES.key));
   if (!existsSync(tls) || readdirSync(tls).length === 0) return;
@@ -74,7 +77,7 @@ export function refuseInstalled(folder: string): void {
   );
 }
 
-/** Unpacks the files of this host next to koi.yaml. */
+/** Writes this host's key, certificate and trusted CAs into `tls/` in the folder of koi.yaml. */
 export function installHostFiles(folder: string, material: HostMaterial, now: WallTime): void {
   const input = packBundle(material, undefined, now);
   const { error, status, stderr } = spawnSync('tar', ['-x', '-p', '-C', folder], { input });

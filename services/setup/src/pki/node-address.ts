@@ -39,7 +39,10 @@ export function requireName(text: string): void {
   throw misused(`"${text}" is not a name: ${must}`);
 }
 
-/** Parses `NAME`, `NAME=ADDRESS` or `NAME=ADDRESS:PORT`. */
+/**
+ * Parses `NAME`, `NAME=ADDRESS` or `NAME=ADDRESS:PORT`. An address without a port gets the electors' default one.
+ * Throws a usage error if the text is invalid.
+ */
 export function readNode(text: string): WantedNode {
   const [name = '', ...rest] = text.split('=');
   requireName(name);
@@ -53,7 +56,10 @@ export function readNode(text: string): WantedNode {
   return { name, address };
 }
 
-/** Resolves the names of all nodes that have no address yet. */
+/**
+ * Returns all nodes with their host:port, and resolves the names of those that have no address yet. Throws if a name
+ * does not resolve, or two nodes have the same address.
+ */
 export async function resolveNodes(
   wanted: readonly WantedNode[],
   network: Network = REAL_NETWORK,
@@ -104,7 +110,7 @@ async function ownAddress(name: string, others: readonly string[], network: Netw
   );
 }
 
-/** This host's address in the network of `model`, with the same port. */
+/** Returns, as host:port, the address from which this host reaches the host:port `model`, with the port of `model`. */
 export async function ownAddressLike(model: string): Promise<string> {
   const own = await REAL_NETWORK.sourceTo(hostOf(model));
   return `${isIPv6(own) ? `[${own}]` : own}${model.slice(model.lastIndexOf(':'))}`;

@@ -26,7 +26,7 @@ tls:
 
 const NAME_KEYS: ReadonlySet<unknown> = new Set(['cluster', 'name']);
 
-/** The package's koi.yaml says that it configures nothing, and has an example. */
+/** Matches the comment in the package's koi.yaml, which says that the file configures nothing, and has an example. */
 const PACKAGED_COMMENT =
   /^# The configuration of koi-elector.*\n(#.*\n)+?#.*10\.0\.0\.3:42012.*\n/m;
 
@@ -45,7 +45,7 @@ export async function readClusterText(file: string) {
   return { text, empty };
 }
 
-/** Reads the configuration of an existing cluster. */
+/** Reads and parses the koi.yaml of an existing cluster. Throws if it is missing, empty or invalid. */
 export async function readClusterFile(file: string): Promise<ClusterFile> {
   const { text, empty } = await readClusterText(file);
   if (!empty) return { file, text, config: parseConfig(text, file, hostname()) };
@@ -55,7 +55,10 @@ export async function readClusterFile(file: string): Promise<ClusterFile> {
   );
 }
 
-/** The configuration of a new cluster. `before`: the comments of an existing file, which are kept at the end. */
+/**
+ * Returns the text of the koi.yaml for a new cluster with these electors. `name` is this host's, if known. `before`:
+ * the comments of an existing file, which are kept at the end.
+ */
 export function writeClusterText(
   cluster: string,
   name: string | undefined,
@@ -87,8 +90,8 @@ export function writeClusterText(
 }
 
 /**
- * Adds a missing `tls` section at the end of a configuration, without a change to the existing text. Throws if that is
- * impossible, or if the section names other files.
+ * Returns the text of a koi.yaml with a `tls` section: a missing one is appended, without a change to the existing
+ * text. Throws if that is impossible, or if the section names other files than koi-setup's.
  */
 export function completeClusterText(file: string, text: string): string {
   const present = contentOf(text);
@@ -120,8 +123,8 @@ function namesHostFiles(file: string, tls: unknown): boolean {
 }
 
 /**
- * The configuration for another host or a user, with its name and the TLS files of a bundle. It has none of this host's
- * own addresses to listen on, and not its mode or its priorities.
+ * Adapts this host's koi.yaml for another host or a user, and returns the text: with that name and the TLS files of a
+ * bundle, and without this host's own listen addresses, mode and priorities. A reader gets no `notify` section.
  */
 export function textForNode(
   { file, text, config }: ClusterFile,
@@ -162,7 +165,10 @@ export function textForNode(
   return adapted;
 }
 
-/** A passive host's `differs` names the services that it lacks. Otherwise that list is right for every host. */
+/**
+ * Removes the runner settings that apply only to this host. That includes `differs` on a passive host, where it names
+ * the services that the host lacks. Otherwise that list is right for every host.
+ */
 function removeOwnRole(document: Document, { runner }: Config): void {
   const section = document.get('runner');
   if (!isMap(section)) return;
@@ -171,12 +177,12 @@ function removeOwnRole(document: Document, { runner }: Config): void {
   if (section.items.length === 0) document.delete('runner');
 }
 
-/** Whether only one host can listen on an address. */
+/** Whether a listen address is specific to one host: it is set, and is neither a wildcard nor loopback. */
 export function isOwnAddress(address: string | undefined): address is string {
   return address !== undefined && !isWildcard(address) && !isLoopback(address);
 }
 
-/** These mean all addresses of a host, so they are right for every host. */
+/** Whether an address means all addresses of a host, so that it is right for every host. */
 function isWildcard(address: string | undefined): boolean {
   return ['0.0.0.0', '::'].includes(hostOf(address));
 }

@@ -58,6 +58,7 @@ export interface Pki {
   readonly nodes: readonly CertifiedNode[];
 }
 
+/** Reads the certificates of the CAs, hosts and users in a PKI directory. Throws if it has no CA of koi. */
 export function readPki(directory: string): Pki {
   const file = join(directory, 'ca.pem');
   const [newest, ...older] = readAuthorities(file).map((pem) => readCertificate(pem, file, 'ca'));
@@ -74,6 +75,7 @@ export function readPki(directory: string): Pki {
   return { directory, cluster, authorities: [newest, ...older], nodes };
 }
 
+/** Returns the certificate of the named host or user. Throws if it has none. */
 export function nodeOf({ nodes, directory }: Pki, name: string): CertifiedNode {
   const node = nodes.find((one) => one.name === name);
   if (node !== undefined) return node;
@@ -90,8 +92,8 @@ function readKeyFile(file: string): string {
 }
 
 /**
- * Makes the directory, with a CA and certificates for these hosts, under a temporary name. `beforeRename` runs
- * when it is complete.
+ * Creates a PKI directory with a new CA and certificates for these hosts, and returns its contents. It is built under a
+ * temporary name, and renamed when it is complete and `beforeRename` has succeeded.
  */
 export async function createPki(
   directory: string,
@@ -115,7 +117,10 @@ export async function createPki(
   return readPki(directory);
 }
 
-/** Makes a CA, which signs from now on. Hosts also trust the `older` ones. Returns the changed directory. */
+/**
+ * Makes and stores a CA, which signs from now on. The `older` CA certificates, as PEM, stay trusted. Returns the new
+ * contents of the directory.
+ */
 export async function addAuthority(
   directory: string,
   cluster: string,
@@ -139,7 +144,7 @@ export async function writeAuthorities(
 
 type Roles = readonly Identity['role'][];
 
-/** Makes the first key and certificate for a host or a user. */
+/** Makes and stores the first key and certificate for a host or a user. Returns the new entry. */
 export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTime) {
   const key = makeKey();
   const certificate = await certify(pki, name, roles, key, now);
@@ -152,7 +157,10 @@ export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTim
   return readNode(dirname(folder), pki.cluster, name);
 }
 
-/** Makes a new certificate for a host or a user, for the existing key or a new one. */
+/**
+ * Replaces the stored certificate of a host or a user by a new one with the same roles, for the existing key or a new
+ * one.
+ */
 export async function renewNode(pki: Pki, node: CertifiedNode, newKey: boolean, now: WallTime) {
   const folder = dirname(node.keyFile);
   const key = newKey ? makeKey() : readKeyFile(node.keyFile);
@@ -176,6 +184,7 @@ function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTim
   return issueCertificate(authority, { cluster: pki.cluster, name, roles, key, validity });
 }
 
+/** Returns the date on which a certificate expires, as YYYY-MM-DD in UTC. */
 export function lastDayOf({ x509 }: StoredCertificate): string {
   return x509.validToDate.toISOString().slice(0, 10);
 }
@@ -224,7 +233,10 @@ export interface HostMaterial extends CertifiedKey {
   readonly ca: string;
 }
 
-/** Reads the TLS files of one host. */
+/**
+ * Returns a host's certificate, its private key and the trusted CAs from the PKI directory, as PEM. Throws if one is
+ * missing.
+ */
 export function hostMaterial(pki: Pki, name: string): HostMaterial {
   const { pem, keyFile } = nodeOf(pki, name);
   const ca = pki.authorities.map((authority) => authority.pem).join('');

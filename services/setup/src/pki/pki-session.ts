@@ -11,16 +11,18 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 /** The default of --directory. */
 export const PKI_DIRECTORY = '/etc/koi/pki';
 
+/** The paths on which a `pki` command works: the PKI directory and koi.yaml. */
 export interface PkiPlace {
   readonly directory: string;
   readonly config: string;
 }
 
-/** What the user should do next, with the command lines to type. */
+/** Returns an instruction for a command's output: what the user should do next, with the command lines to type. */
 export function step(text: string, ...commands: readonly string[]) {
   return { text, commands };
 }
 
+/** What a `pki` command prints: sentences on what it has made, and the user's next steps. */
 export interface PkiOutcome {
   readonly made: readonly string[];
   readonly next: readonly ReturnType<typeof step>[];
@@ -71,7 +73,10 @@ export function ownNameAmong(names: readonly string[], own = hostname()): string
   return [own, own.replace(/\..*$/, '')].find((name) => names.includes(name));
 }
 
-/** The command line of another `koi-setup pki` command for the same files. */
+/**
+ * Returns a quoted `koi-setup pki` command line with these words, for the user to type. It has --directory and --config
+ * if they are not the defaults.
+ */
 export function pkiCommand({ directory, config }: PkiPlace, ...words: readonly string[]): string {
   const places = [
     ...(directory === PKI_DIRECTORY ? [] : ['--directory', directory]),
@@ -80,7 +85,9 @@ export function pkiCommand({ directory, config }: PkiPlace, ...words: readonly s
   return ['koi-setup', 'pki', ...words, ...places].map(quotePath).join(' ');
 }
 
-/** The command line that copies a bundle to its host. */
+/**
+ * Returns the shell line that sends the certificate bundle of `name` to `host` over ssh, and unpacks it in /etc/koi.
+ */
 export function copyCommand(place: PkiPlace, name: string, host = name, ...options: string[]) {
   return `${pkiCommand(place, 'bundle', name, ...options)} | ssh root@${host} tar -x -C /etc/koi`;
 }

@@ -4,6 +4,10 @@ import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
 import { type Database, moveOf } from './upgrade-plan.ts';
 import { type AdoptionWork, type Step, untilReady } from './upgrade-steps.ts';
 
+/**
+ * Returns the plan of `--adopt`, for data that an administrator has converted on `primary`: stop the services, switch
+ * all hosts to the new version, and promote that host. `identity` is the cluster's identifier for the database.
+ */
 export function adoptionSteps(
   { service, names, group: { group } }: Database,
   { primary, moves, version }: Pick<Upgrade, 'primary' | 'moves' | 'version'>,
@@ -32,7 +36,10 @@ export function adoptionSteps(
   ];
 }
 
-/** What is left when the converted data have been promoted. */
+/**
+ * Returns the steps after adopted data have been promoted: list the administrator's remaining tasks, and wait until
+ * these hosts are ready.
+ */
 export function afterAdoption(names: readonly string[]): readonly Step[] {
   return [
     {
@@ -47,7 +54,10 @@ export function afterAdoption(names: readonly string[]): readonly Step[] {
   ];
 }
 
-/** Resolves with sentences for people. */
+/**
+ * Takes one step of an adoption: stops the hosts' services, or switches the hosts to the new version and starts them
+ * again. Resolves with notes for the user.
+ */
 export async function adoptData(
   hosts: UpgradeHosts,
   work: AdoptionWork,

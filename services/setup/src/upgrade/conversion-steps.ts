@@ -21,6 +21,7 @@ function answering({ stored }: KnownHosts, names: readonly string[]): readonly s
   return names.filter((name) => stored.has(name));
 }
 
+/** Returns a remark for each host of the upgrade that does not answer, with the command to type when it is back. */
 function leftOut({ absent }: KnownHosts, upgrade: Upgrade, option: string): readonly Step[] {
   return [...absent]
     .filter(([name]) => name in upgrade.moves)
@@ -29,6 +30,10 @@ function leftOut({ absent }: KnownHosts, upgrade: Upgrade, option: string): read
     );
 }
 
+/**
+ * Returns the step that starts a watcher on each host, which restores a primary if the command is interrupted. The step
+ * fails if a host in `needed` gets none.
+ */
 export function watchStep(upgrade: Upgrade, needed: readonly string[] = []): Step {
   const isGoingBack = upgrade.stage === 'going-back';
   return {
@@ -44,7 +49,10 @@ function versionStep(upgrade: Upgrade, side: Side): Step {
   return { kind: 'require-version', title: 'checks the version of the primary', upgrade, side };
 }
 
-/** The steps while clients wait, up to the last moment at which going back loses nothing. */
+/**
+ * Returns the first part of an upgrade's plan: prepare, demote the primary, convert its data, and link the standbys'.
+ * Clients wait from the demotion on. It ends at the last moment at which going back loses nothing.
+ */
 export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly Step[] {
   const { primary, inSync, moves, service, version } = upgrade;
   const standbys = inSync.filter((name) => name !== primary);
@@ -85,7 +93,10 @@ export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly S
   ];
 }
 
-/** Makes the new version the primary. */
+/**
+ * Returns the steps that start the new version on the hosts in sync, promote it, and then bring the other hosts along.
+ * Steps that the hosts have completed are left out.
+ */
 export function openSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   const { primary, wayBack, inSync, service, version } = stored;
   const upgrade: Upgrade = { ...stored, stage: 'open' };
@@ -128,7 +139,10 @@ export function openSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   ];
 }
 
-/** What follows while clients work again. */
+/**
+ * Returns the steps after the new version takes writes: make statistics, list the administrator's remaining tasks, and
+ * wait until the hosts are ready.
+ */
 export function tendSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   const { wayBack, openedAt, moves } = stored;
   const upgrade: Upgrade = { ...stored, stage: 'upgraded' };
@@ -154,6 +168,10 @@ export function tendSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   ];
 }
 
+/**
+ * Returns the plan that rolls an upgrade back to the old version. If the new one may have taken writes, these are lost.
+ * Throws if the only host with the old data is needed and does not answer.
+ */
 export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   const { service, wayBack, inSync, openedAt } = stored;
   const isLossy = openedAt !== undefined;
@@ -163,7 +181,8 @@ export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
       hosts.absent.get(wayBack) ?? `${wayBack} is gone`,
       `only ${wayBack} has the old data`,
     );
-  // A command that still goes forward needs these, so it fails here or there.
+  // The hosts in sync come first. A concurrent command that still goes forward needs them, so one of the two commands
+  // fails.
   const due = hostsBefore('returning', stored, hosts.stored).toSorted(
     (one, other) => Number(inSync.includes(other)) - Number(inSync.includes(one)),
   );
@@ -209,6 +228,10 @@ export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   ];
 }
 
+/**
+ * Returns the plan of `--finish`: give up the rollback, upgrade the host that has kept the old data, and remove the old
+ * version's files everywhere. Throws if a host of the upgrade does not answer.
+ */
 export function finishSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   const { number, version } = stored;
   const [absent] = [...hosts.absent].filter(([name]) => name in stored.moves);

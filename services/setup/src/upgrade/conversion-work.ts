@@ -24,11 +24,16 @@ function compareEnds(
   return { identical, differences };
 }
 
+/**
+ * Takes the steps of an upgrade from its preparation to the stage `open`, and keeps their findings for the next ones.
+ */
 export class Conversion {
+  /** Once this is set, `take` refuses further steps. */
   isCancelled = false;
   readonly #hosts: UpgradeHosts;
   readonly #wall: () => WallTime;
   #found: Partial<Pick<Upgrade, 'end' | 'stage' | 'openedAt'>> = {};
+  /** The standbys that have exactly the primary's data, and so can link them. */
   #identical: readonly string[] = [];
 
   constructor(hosts: UpgradeHosts, wall: () => WallTime) {
@@ -41,7 +46,7 @@ export class Conversion {
     return { ...planned, ...this.#found };
   }
 
-  /** Resolves with sentences for people. */
+  /** Takes one step on the hosts. Resolves with notes for the user. */
   async take(work: ConversionWork): Promise<readonly string[]> {
     if (this.isCancelled) throw refused('the command was interrupted');
     const hosts = this.#hosts;
@@ -70,6 +75,7 @@ export class Conversion {
     }
   }
 
+  /** Stops the primary and the standbys, and compares their shutdown checkpoints. */
   async #compare(upgrade: Upgrade, standbys: readonly string[], needsStandby: boolean) {
     const { primary } = upgrade;
     const { end, notes } = await this.#hosts.take(primary, 'stop', upgrade);
@@ -82,6 +88,7 @@ export class Conversion {
     return [...notes, ...differences.map((text) => `${text}: it gets a copy`)];
   }
 
+  /** Sends the patch to the identical standbys. Throws if the group has left manual mode or the old primary's epoch. */
   async #link(upgrade: Upgrade, epoch: bigint) {
     const [group] = await Promise.all([
       this.#hosts.group(upgrade.service),
@@ -93,6 +100,7 @@ export class Conversion {
     return this.#identical.map((name) => `${name} has the new data`);
   }
 
+  /** Stores the stage `open` on the primary, then on the standbys. */
   async #noteOpen(upgrade: Upgrade, standbys: readonly string[]) {
     const openedAt = `${new Date(this.#wall()).toISOString().slice(0, 19).replace('T', ' ')} UTC`;
     this.#found = { ...this.#found, stage: 'open', openedAt };

@@ -5,6 +5,10 @@ import { CommitPolicy, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
 
+/**
+ * Returns the state of the group that has this database service, with its hosts in sync, and whether the master has
+ * promoted the service (`isServed`). Throws if no group has it.
+ */
 export function groupWith(service: string, cluster: Cluster) {
   const group = groupsIn(cluster).find(
     ({ runners, replicated }) =>
@@ -26,12 +30,16 @@ export function groupWith(service: string, cluster: Cluster) {
 
 export type DatabaseGroup = ReturnType<typeof groupWith>;
 
+/** Whether the master runs this service with `synchronous: strict`, so that every commit needs a standby. */
 export function isStrict({ runners, master }: DatabaseGroup, service: string): boolean {
   const own = runners.find(({ name }) => name === master)?.services;
   return own?.find(({ name }) => name === service)?.replication?.commits === CommitPolicy.STRICT;
 }
 
-/** Undefined if the services of all these hosts are down. */
+/**
+ * Returns a sentence that names the first of these hosts that has not stopped yet, or undefined if the services of all
+ * are down.
+ */
 export function whyNotStopped(
   { runners, master }: DatabaseGroup,
   names: readonly string[],

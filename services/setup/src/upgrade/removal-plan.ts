@@ -1,4 +1,4 @@
-// Says what an upgrade removes on each host, and refuses an adoption that would replace other data. It is pure.
+// Describes what an upgrade removes on each host, and refuses an adoption that would replace other data. It is pure.
 import type { Removal, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { EARLIER_RELEASE } from '../own-host/earlier-release.ts';
@@ -6,7 +6,7 @@ import { notesOf } from './upgrade-hosts.ts';
 
 type Answers = ReadonlyMap<string, UpgradeAnswer>;
 
-/** An archive that has failed for days lacks thousands of files. */
+/** How many kept files are named for one reason. An archive that has failed for days lacks thousands of files. */
 const NAMED_MAX = 20;
 
 function sizeOf(bytes: number): string {
@@ -25,14 +25,17 @@ function keptIn({ kept }: Removal): readonly string[] {
 
 function describeEach(answers: Answers, describe: (removal: Removal) => readonly string[]) {
   const described = [...answers].map(([name, { removal }]): [string, UpgradeAnswer] => {
-    // That release would empty the directories without a look.
+    // An earlier release reports no removal, and would empty the directories without checking them.
     if (removal === undefined) throw refused(`${name} ${EARLIER_RELEASE}`);
     return [name, { notes: [...describe(removal)] }];
   });
   return notesOf(new Map(described));
 }
 
-/** `start` begins each sentence. Throws if a host has not told what it would remove. */
+/**
+ * Returns sentences on which old files each host would remove and keep. `start` follows the hosts' names in each.
+ * Throws if a host has not reported that, as with an earlier release.
+ */
 export function describeRemoval(answers: Answers, start = ''): readonly string[] {
   return describeEach(answers, (removal) =>
     [
@@ -42,11 +45,15 @@ export function describeRemoval(answers: Answers, start = ''): readonly string[]
   );
 }
 
+/** Returns sentences on which old files each host has kept, and why. Throws if a host has not reported that. */
 export function describeKept(answers: Answers): readonly string[] {
   return describeEach(answers, keptIn);
 }
 
-/** Throws if the copy of the adopted data would replace the databases of another server. */
+/**
+ * Throws if a host's new data directory has a user's databases that are neither the adopted data of `primary` nor
+ * managed by koi. The copy of the adopted data would replace them.
+ */
 export function requireReplaceable(
   answers: Answers,
   primary: string,

@@ -10,7 +10,10 @@ import type { SwitchWork } from './upgrade-steps.ts';
 
 type WorkOf<Kind> = Extract<SwitchWork, { kind: Kind }>;
 
-/** For a host for which clients do not wait. If its data cannot be linked, the agent copies the primary. */
+/**
+ * Switches a host to the new version while clients already work. If its data cannot be linked, the agent copies the
+ * primary. Resolves with a note on which of the two happens.
+ */
 async function bringAlong(hosts: UpgradeHosts, name: string, upgrade: Upgrade) {
   const { end } = await hosts.take(name, 'stop', upgrade);
   const isLinked = end === upgrade.end && hosts.facts.has(upgrade.primary);
@@ -21,6 +24,7 @@ async function bringAlong(hosts: UpgradeHosts, name: string, upgrade: Upgrade) {
   return [`${name} copies the primary, unless it has the new data${failure ? `: ${failure}` : ''}`];
 }
 
+/** Has the way back keep its old data, brings the remaining hosts along, and stores the stage `upgraded`. */
 async function noteUpgraded(hosts: UpgradeHosts, work: WorkOf<'note-upgraded'>) {
   const { upgrade, keeper, ready, later } = work;
   if (keeper !== undefined) await hosts.take(keeper, 'keep', upgrade);
@@ -46,7 +50,7 @@ async function undo(hosts: UpgradeHosts, { upgrade, names, demotes }: WorkOf<'un
   return notesOf(answers);
 }
 
-/** `refusal`: the message if there is none. */
+/** Returns the host on which the service is promoted. Throws with the message `refusal` if there is none. */
 async function primaryOf(hosts: UpgradeHosts, service: string, refusal: string): Promise<string> {
   const { master, isServed } = await hosts.group(service);
   if (!isServed) throw refused(refusal, '`koi-admin why` shows the cause');
@@ -70,7 +74,10 @@ async function requireVersion(hosts: UpgradeHosts, { upgrade, side }: WorkOf<'re
   );
 }
 
-/** Resolves with sentences for people. */
+/**
+ * Takes one step after the conversion: one that switches hosts to the new data or back to the old ones, checks or tends
+ * the primary, or removes the old data. Resolves with notes for the user.
+ */
 export async function switchData(
   hosts: UpgradeHosts,
   work: SwitchWork,
@@ -79,7 +86,7 @@ export async function switchData(
   const { service } = upgrade;
   switch (work.kind) {
     case 'open':
-      // No host may start it while another would still go back without asking.
+      // No host may start the new version while another would still go back without asking.
       await hosts.takeOnAll(work.unaware, 'note', upgrade);
       await hosts.takeOnAll(work.names, 'open', upgrade);
       await hosts.order({ kind: 'reconfigure-all' });

@@ -1,28 +1,32 @@
 // Decides what the command does, from what the administrator asks and what the hosts have stored. It is pure.
 import { STAGES, type Stage, type Upgrade } from '@koi/lib/services/major-upgrade';
 
+/** What the administrator has asked for. */
 export type Wish = 'upgrade' | 'finish' | 'go-back';
 
+/** What the command does. `open` continues an upgrade whose data are converted. */
 export type Course =
   | { readonly kind: 'begin'; readonly number: number }
   | { readonly kind: 'open' | 'go-back' | 'finish'; readonly upgrade: Upgrade }
   | { readonly kind: 'nothing'; readonly text: string }
   | { readonly kind: 'refuse'; readonly text: string; readonly remedy: string };
 
-/** What each host that answers has stored. */
+/** The upgrade record of each host that answers; undefined for a host that has none. */
 export type Stored = ReadonlyMap<string, Upgrade | undefined>;
 
 function rankOf(stage: Stage): number {
   return STAGES.indexOf(stage);
 }
 
-/** The newest upgrade, as the host has it that has come furthest. */
+/**
+ * Returns the record of the newest upgrade from the host with the latest stage, or undefined if no host has stored one.
+ */
 export function furthestOf(stored: Stored): Upgrade | undefined {
   const all = [...stored.values()].filter((one) => one !== undefined);
   return all.toSorted((a, b) => b.number - a.number || rankOf(b.stage) - rankOf(a.stage))[0];
 }
 
-/** Those of an upgrade's hosts that answer, and have not reached a stage of it. */
+/** Returns the upgrade's hosts that answer, and have not reached this stage of it yet. */
 export function hostsBefore(stage: Stage, upgrade: Upgrade, stored: Stored): readonly string[] {
   return Object.keys(upgrade.moves).filter((host) => {
     const own = stored.get(host);
@@ -32,17 +36,20 @@ export function hostsBefore(stage: Stage, upgrade: Upgrade, stored: Stored): rea
   });
 }
 
+/** Returns the hosts that have stored exactly this stage of the upgrade. */
 export function hostsAt(stage: Stage, upgrade: Upgrade, stored: Stored): readonly string[] {
   return [...stored].flatMap(([host, own]) =>
     own?.number === upgrade.number && own.stage === stage ? host : [],
   );
 }
 
+/** One of the two PostgreSQL versions of an upgrade. */
 export type Side = 'old' | 'next';
 
 /**
- * The version of a primary, as long as no host has stored that the upgrade goes back. A host stores `open` before it
- * starts new data, and never starts old ones afterwards. Undefined: that host does not answer.
+ * Returns whether the host `primary` runs the 'old' or the 'next' version, or undefined if it does not answer. Valid as
+ * long as no host has stored that the upgrade goes back: a host stores `open` before it starts new data, and never
+ * starts old ones afterwards.
  */
 export function sideOf(primary: string, upgrade: Upgrade, stored: Stored): Side | undefined {
   if (!stored.has(primary)) return undefined;
@@ -51,10 +58,12 @@ export function sideOf(primary: string, upgrade: Upgrade, stored: Stored): Side 
     : 'next';
 }
 
+/** Returns the command line `koi-setup upgrade-postgresql VERSION` with an option, for messages. */
 export function commandOf({ version }: Pick<Upgrade, 'version'>, option = ''): string {
   return `koi-setup upgrade-postgresql ${version} ${option}`.trim();
 }
 
+/** Decides what the command does if no upgrade is under way. */
 function afterTheEnd(wish: Wish, last: Upgrade | undefined): Course {
   if (wish === 'upgrade') return { kind: 'begin', number: (last?.number ?? 0) + 1 };
   if (last === undefined)
@@ -68,7 +77,10 @@ function afterTheEnd(wish: Wish, last: Upgrade | undefined): Course {
   return { kind: 'refuse', text, remedy };
 }
 
-/** If the watchers have promoted the old version, the new one has taken no writes, and the upgrade goes back. */
+/**
+ * Returns the record that decides the course: the furthest one. If the watchers have promoted the old version, the new
+ * one has taken no writes, so the record counts as `released`, and the upgrade goes back.
+ */
 function decisiveOf(stored: Stored, primary: string | undefined): Upgrade | undefined {
   const upgrade = furthestOf(stored);
   if (upgrade?.stage !== 'open' || primary === undefined) return upgrade;
@@ -76,7 +88,10 @@ function decisiveOf(stored: Stored, primary: string | undefined): Upgrade | unde
   return isOvertaken ? { ...upgrade, stage: 'released', openedAt: undefined } : upgrade;
 }
 
-/** `primary`: the host whose server takes writes now. */
+/**
+ * Decides from the request and the hosts' stored stages what the upgrade command does: begin, continue (`open`), go
+ * back, finish, nothing, or refuse. `primary`: the host whose server takes writes now.
+ */
 export function courseOf(wish: Wish, version: number, stored: Stored, primary?: string): Course {
   const upgrade = decisiveOf(stored, primary);
   const hasEnded = upgrade?.stage === 'finished' || upgrade?.stage === 'gone-back';

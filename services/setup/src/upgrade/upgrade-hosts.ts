@@ -29,13 +29,16 @@ import { ANSWER_MAX, type Host, overSsh, type Said } from '../hosts/shell-host.t
 import type { Order } from '../own-host/admin-orders.ts';
 import { type DatabaseGroup, groupWith } from './database-group.ts';
 
-/** Clients may be waiting, and ssh itself would wait for a dead host for hours. */
+/** ssh options that notice a dead host in seconds. Clients may be waiting, and by default ssh would wait for hours. */
 const IMPATIENT = ['ConnectTimeout=10', 'ServerAliveInterval=2', 'ServerAliveCountMax=5'];
 
-/** Statistics take long, and must not delay the way back. */
+/** The steps that do not take the host's lock. Statistics take long, and must not delay the way back. */
 const UNLOCKED = ['tend', 'watch'];
 
-/** Waits for all, so that no step is still under way when another one fails. */
+/**
+ * Runs `work` for all hosts in parallel, and returns the results by host. If any fails, throws one failure with all
+ * messages, but only after all have ended, so that no step is still under way.
+ */
 export async function onAll<Value>(
   names: readonly string[],
   work: (name: string) => Promise<Value>,
@@ -49,7 +52,7 @@ export async function onAll<Value>(
   return new Map(results.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
 }
 
-/** Each note once, with the hosts that have it. */
+/** Returns each distinct note in the hosts' answers once, after the hosts that have it: "a, b: note". */
 export function notesOf(answers: ReadonlyMap<string, UpgradeAnswer>): readonly string[] {
   const all = [...answers].flatMap(([host, { notes }]) => notes.map((note) => ({ host, note })));
   return [...Map.groupBy(all, ({ note }) => note)].map(
@@ -57,10 +60,11 @@ export function notesOf(answers: ReadonlyMap<string, UpgradeAnswer>): readonly s
   );
 }
 
+/** Sends the requests and orders of a major upgrade to the hosts, and tracks which stage each has stored. */
 export class UpgradeHosts {
-  /** Of the hosts that have answered the last look. */
+  /** The facts of each host that answered when all were last asked. */
   readonly facts = new Map<string, UpgradeFacts>();
-  /** The others, each with the reason. */
+  /** The hosts that did not answer, each with the reason. */
   readonly absent: Map<string, string>;
   readonly #executor: Requester;
   readonly #hosts: ReadonlyMap<string, Host>;
@@ -90,6 +94,7 @@ export class UpgradeHosts {
     return new Map([...this.facts].map(([name, { upgrade }]) => [name, upgrade]));
   }
 
+  /** Asks all hosts for their PostgreSQL service and stored upgrade, and updates `facts` and `absent`. */
   async look(): Promise<void> {
     const answers = await onAll([...this.#hosts.keys()], (name) =>
       this.#executor.request({
@@ -131,7 +136,7 @@ export class UpgradeHosts {
     return failures;
   }
 
-  /** The watchers of these hosts then do what is left, and end. */
+  /** Stops the pulse to these hosts, by default to all. Their watchers then take any remaining steps, and end. */
   endPulses(names: readonly string[] = [...this.#pulses.keys()]): void {
     for (const name of names) {
       this.#pulses.get(name)?.();
@@ -143,7 +148,7 @@ export class UpgradeHosts {
     return await answerTo(this.#executor, this.#addressed(name, request), UpgradeAnswer);
   }
 
-  /** The host stores the upgrade first. */
+  /** Has a host store the upgrade's record, and then take the step. */
   take(name: string, step: UpgradeStep, upgrade: Upgrade): Promise<UpgradeAnswer> {
     return this.request(name, this.#storing(name, step, upgrade));
   }
@@ -152,7 +157,9 @@ export class UpgradeHosts {
     return onAll(names, (name) => this.take(name, step, upgrade));
   }
 
-  /** Sends the old primary's new files to a standby. That host's own stage stays as it is. */
+  /**
+   * Sends the old primary's new files to a standby, which links its data. The old primary's own stage stays as it is.
+   */
   async link(name: string, upgrade: Upgrade): Promise<void> {
     const own = this.facts.get(upgrade.primary)?.upgrade ?? upgrade;
     const pack = this.#addressed(upgrade.primary, this.#storing(upgrade.primary, 'pack', own));
@@ -160,19 +167,19 @@ export class UpgradeHosts {
     answerFrom(name, await this.#executor.pipe(pack, link), UpgradeAnswer);
   }
 
-  /** Runs koi-admin on a host that votes. */
+  /** Runs koi-admin on a host that votes, and returns its result, also after a refusal. */
   admin(order: Order): Promise<Said> {
     const viewer = this.#viewer;
     return patiently(this.#executor.clock, () => this.#executor.order(viewer, order));
   }
 
-  /** Throws if the order is refused. */
+  /** Runs koi-admin on a host that votes. Throws if the order is refused. */
   async order(order: Order): Promise<void> {
     const said = await this.admin(order);
     if (!said.succeeded) throw refused(said.errors || said.out, ...(said.hints ?? []));
   }
 
-  /** Undefined: nobody leads. */
+  /** Returns the cluster's state, or undefined if the asked host does not answer or nobody leads. */
   async cluster(): Promise<Cluster | undefined> {
     const cluster = await this.#executor.cluster(this.#viewer);
     // The next question goes to another host, in case this one has died.
@@ -180,7 +187,7 @@ export class UpgradeHosts {
     return cluster?.leader === '' ? undefined : cluster;
   }
 
-  /** Throws if nobody leads. */
+  /** Returns the state of the group that has the service. Throws if nobody leads. */
   async group(service: string): Promise<DatabaseGroup> {
     const cluster = await this.cluster();
     if (cluster === undefined)
@@ -192,7 +199,10 @@ export class UpgradeHosts {
     return groupWith(service, cluster);
   }
 
-  /** What the cluster calls its database: the first word of the text that the last primary has stored. */
+  /**
+   * Asks a host for the cluster's identifier of the database: the first word of the value that the last primary has
+   * stored.
+   */
   async identity(name: string, service: string): Promise<string> {
     const { out } = await this.#executor.order(this.#host(name), { kind: 'local' });
     const values = out
@@ -210,6 +220,7 @@ export class UpgradeHosts {
     );
   }
 
+  /** The voting host on which koi-admin runs. */
   get #viewer(): Host {
     const voters = this.#voters.filter((name) => this.facts.has(name));
     const name = voters[this.#turn % voters.length];
@@ -224,13 +235,17 @@ export class UpgradeHosts {
     return host;
   }
 
+  /** Builds a step's request with the stage that the host is expected to have, and records the new stage in `facts`. */
   #storing(name: string, step: UpgradeStep, upgrade: Upgrade): UpgradeRequest {
     const facts = this.facts.get(name);
     this.facts.set(name, { ...facts, upgrade });
     return { step, upgrade, expected: standingOf(facts?.upgrade) };
   }
 
-  /** pg_upgrade may take hours, and so may the wait for its lock. ssh notices a host that dies meanwhile. */
+  /**
+   * Builds the `upgrade-step` call for a host. It has no time limit: pg_upgrade may take hours, and so may the wait for
+   * its lock. ssh notices a host that dies meanwhile.
+   */
   #addressed(name: string, body: StepRequest): Request {
     const locks = !UNLOCKED.includes(body.step);
     return { host: this.#host(name), command: ['upgrade-step'], body, locks, limit: 'none' };

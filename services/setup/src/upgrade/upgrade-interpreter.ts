@@ -1,4 +1,4 @@
-// Gives the steps of a major upgrade their meaning. It is the same code for real hosts and for hosts in memory.
+// Carries out the steps of a major upgrade. It is the same code for real hosts and for hosts in memory.
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -27,7 +27,7 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     this.#hosts = hosts;
   }
 
-  /** The commands of a step depend on the answers of the hosts. */
+  /** Returns no command line to print for a step, since its commands depend on the answers of the hosts. */
   commandOf(): undefined {
     return undefined;
   }
@@ -89,8 +89,8 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
   }
 
   /**
-   * Resolves with what is missing. The order ends manual mode in the same commit as it accepts a loss. So a command
-   * that is typed again never accepts a second one.
+   * Tries once to get a primary. Resolves with what is still missing, or undefined if there is one. The order ends
+   * manual mode in the same commit as it accepts a loss. So a command that is typed again never accepts a second one.
    */
   async #serve(work: Serve): Promise<string | undefined> {
     const { service, candidates, acceptsLoss } = work;

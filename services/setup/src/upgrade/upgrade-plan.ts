@@ -11,17 +11,21 @@ import { describeRemoval } from './removal-plan.ts';
 import { commandOf } from './upgrade-course.ts';
 import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
 
-/** What the steps take besides the conversion of the schema. */
+/** The estimated duration of the steps besides the conversion of the schema. */
 const STEPS_TAKE: Duration = 12_000;
 
+/** The PostgreSQL service to upgrade. */
 export interface Database {
   readonly service: string;
-  /** All hosts that have it. */
+  /** All hosts that have the service. */
   readonly names: readonly string[];
   readonly group: DatabaseGroup;
 }
 
-/** Throws unless every host with the database answers. */
+/**
+ * Finds the cluster's PostgreSQL service, with its hosts and its group. Throws if there is none, or a host with the
+ * database does not answer.
+ */
 export function databaseIn(cluster: Cluster, hosts: UpgradeHosts): Database {
   const own = [...hosts.facts].flatMap(([name, { service }]) => (service ? { name, service } : []));
   const service = own[0]?.service;
@@ -41,6 +45,10 @@ export function databaseIn(cluster: Cluster, hosts: UpgradeHosts): Database {
   return { service, names: own.filter(isRunner).map(({ name }) => name), group };
 }
 
+/**
+ * Throws unless an upgrade can begin: no maintenance, no rolling restart, a serving primary, and all hosts of the
+ * database ready.
+ */
 export function requireCalm(cluster: Cluster, { service, names, group }: Database): void {
   if (cluster.maintenance)
     throw refused('maintenance is on', '`koi-admin maintenance off` ends it');
@@ -55,7 +63,10 @@ export function requireCalm(cluster: Cluster, { service, names, group }: Databas
   }
 }
 
-/** By default the standby in sync that koi would promote last. */
+/**
+ * Returns the host that keeps the old data for a rollback: the `named` one, or by default the standby in sync that koi
+ * would promote last. Empty for "none". Throws if no suitable standby exists, or the named one is not suitable.
+ */
 export function chooseWayBack({ service, group }: Database, named: string | undefined): string {
   if (named === 'none') return '';
   const { master, inSync, runners } = group;
@@ -77,6 +88,10 @@ export function chooseWayBack({ service, group }: Database, named: string | unde
   return wayBack;
 }
 
+/**
+ * Collects each host's old and new directories and settings from the answers, by host. Hosts that have reported none
+ * are left out.
+ */
 export function movesIn(
   answers: ReadonlyMap<string, UpgradeAnswer>,
 ): Record<string, VersionChange> {
@@ -85,12 +100,14 @@ export function movesIn(
   );
 }
 
+/** Returns a host's old and new directories and settings. Throws if it has not reported them. */
 export function moveOf(moves: Upgrade['moves'], name: string): VersionChange {
   const move = moves[name];
   if (move === undefined) throw refused(`${name} has not told where its data are`);
   return move;
 }
 
+/** Returns sentences on where the new version's programs, data and configuration are on each host. */
 export function describeMoves(moves: Upgrade['moves']): readonly string[] {
   const sentence = ({ next }: VersionChange) =>
     `PostgreSQL ${next.version} runs from ${next.bin}, ` +
@@ -100,6 +117,10 @@ export function describeMoves(moves: Upgrade['moves']): readonly string[] {
   );
 }
 
+/**
+ * Returns sentences on how long nobody can write, and what clients notice. `rehearsal`: the duration of the trial
+ * restore.
+ */
 function describePause(hosts: UpgradeHosts, rehearsal: Duration): readonly string[] {
   const estimate = Math.ceil((STEPS_TAKE + rehearsal) / 5_000) * 5_000;
   const stop =
@@ -116,6 +137,10 @@ function describePause(hosts: UpgradeHosts, rehearsal: Duration): readonly strin
   ];
 }
 
+/**
+ * Returns the lines that show the user what an upgrade will do: the new paths, each host's part, the expected pause,
+ * the risks, and what `--finish` removes.
+ */
 export function describePlan(
   upgrade: Upgrade,
   answers: ReadonlyMap<string, UpgradeAnswer>,

@@ -84,6 +84,7 @@ export type UpgradeWork =
 
 export type Step = StepOf<UpgradeWork>;
 
+/** Returns the step that waits until these hosts are ready. */
 export function untilReady(names: Names): Step {
   const title = `waits until ${names.join(', ')} ${names.length === 1 ? 'is' : 'are'} ready`;
   return { kind: 'await-ready', title, names };

@@ -14,14 +14,14 @@ import { copyConfiguration, dropUnknownSettings } from './next-configuration.ts'
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
 import { foundIn } from './version-files.ts';
 
-/** A package may have created an empty database in the new data directory. */
+/** Whether a data directory has a user's databases or tables. A package may have created an empty database there. */
 function hasUserObjects(data: string): boolean {
   const base = join(data, 'base');
   const files = namesIn(base).flatMap((database) => namesIn(join(base, database)));
   return hasDatabases(data) || files.some((name) => Number(name) >= FIRST_USER_OBJECT);
 }
 
-/** Rejects unless the new data have something of a user. */
+/** Rejects unless the new version's data directory has readable data with a user's databases or tables. */
 export async function checkConverted({ next }: UpgradedHost): Promise<void> {
   const remedy =
     'Convert the old primary to that directory, or name yours with data: in the service';
@@ -31,7 +31,10 @@ export async function checkConverted({ next }: UpgradedHost): Promise<void> {
     throw new Error(`${next.data} has no database and no table. ${remedy}`);
 }
 
-/** What a user has in the new data directory. */
+/**
+ * Returns the system identifier of the data in the new version's directory, and whether koi manages them. Undefined if
+ * they have no database or table of a user.
+ */
 export function userDataIn(host: UpgradedHost): UpgradeAnswer['found'] {
   const { next } = host;
   if (!hasUserObjects(next.data)) return undefined;
@@ -40,7 +43,12 @@ export function userDataIn(host: UpgradedHost): UpgradeAnswer['found'] {
   return { system: foundIn(next).system ?? '', isManaged };
 }
 
-/** `identity`: only on the host with the converted data. koi has stopped the service. */
+/**
+ * Hands the new version's data directory to the agent, after an administrator's own pg_upgrade. koi has stopped the
+ * service. `identity`, the identifier of the cluster's database, is given only on the host with the converted data;
+ * other hosts mark their data as broken, so that they copy. Resolves with notes on the configuration, if it had to be
+ * copied.
+ */
 export async function adoptConverted(
   host: UpgradedHost,
   identity: string | undefined,

@@ -1,13 +1,13 @@
-// Looks at files that other people have named. A name need not be UTF-8, so a path here has one character for each
-// byte, as the text of a configuration file has.
+// Reads files and directories whose names koi has not chosen. A name need not be UTF-8, so a path here is a byte path:
+// a string with one character for each byte, like the text of a configuration file.
 import { accessSync, constants, lstatSync, readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 
-/** As the kernel allows. */
+/** The maximum number of symbolic links in one path, as in the kernel. */
 const LINKS_MAX = 40;
 
-/** For postgres, and so for the server, there is nothing at such a path. */
+/** The errors that mean that for postgres, and so for the server, there is nothing at a path. */
 const OUT_OF_REACH = [
   'ENOENT',
   'ENOTDIR',
@@ -17,15 +17,22 @@ const OUT_OF_REACH = [
   'ERR_INVALID_ARG_VALUE',
 ];
 
+/**
+ * Converts a string with one character for each byte (Latin-1) into those bytes, as calls of the file system need them.
+ */
 export function bytesOf(path: string): Buffer {
   return Buffer.from(path, 'latin1');
 }
 
-/** The path for people. */
+/**
+ * Decodes a byte path (one character for each byte) as UTF-8, for messages and for functions that take ordinary
+ * strings.
+ */
 export function shown(path: string): string {
   return bytesOf(path).toString();
 }
 
+/** Returns the result of a file operation, or undefined if the path is missing or inaccessible. */
 function ifReachable<Value>(look: () => Value): Value | undefined {
   try {
     return look();
@@ -35,27 +42,34 @@ function ifReachable<Value>(look: () => Value): Value | undefined {
   }
 }
 
-/** Of a link itself. */
+/**
+ * Returns the `lstat` of a path, so a symbolic link is not followed. Undefined if the path is missing or inaccessible.
+ */
 export function statusOf(path: string) {
   return ifReachable(() => lstatSync(bytesOf(path), { bigint: true }));
 }
 
+/** Returns the sorted paths of a directory's direct entries. Empty if it is missing or inaccessible. */
 export function pathsBelow(directory: string): readonly string[] {
   const names = ifReachable(() => readdirSync(bytesOf(directory), 'latin1')) ?? [];
   return names.toSorted().map((name) => join(directory, name));
 }
 
+/** Returns the target of a symbolic link as it is written, without resolving it. */
 export function targetOf(link: string): string {
   return readlinkSync(bytesOf(link), 'latin1');
 }
 
-/** Empty unless the path leads to a file that postgres may read. */
+/**
+ * Returns a file's content, with one character for each byte. Empty unless the path leads to a regular file that
+ * postgres may read.
+ */
 export function contentOf(path: string): string {
   if (!statusOf(resolved(path))?.isFile()) return '';
   return ifReachable(() => readFileSync(bytesOf(path), 'latin1')) ?? '';
 }
 
-/** `rights`: as for access(2). */
+/** Whether this process has these access(2) rights on the path; by default, whether it may read it. */
 export function permits(path: string, rights: number = constants.R_OK): boolean {
   try {
     accessSync(bytesOf(path), rights);
@@ -65,7 +79,10 @@ export function permits(path: string, rights: number = constants.R_OK): boolean 
   }
 }
 
-/** Each link that the kernel follows for this path, and then the path without links. It need not exist. */
+/**
+ * Returns each symbolic link that the kernel follows for this absolute path, and last the resolved path. The path need
+ * not exist.
+ */
 export function trailOf(path: string): readonly string[] {
   const links: string[] = [];
   const left = path.split('/');
@@ -81,6 +98,7 @@ export function trailOf(path: string): readonly string[] {
   return [...links, at];
 }
 
+/** Returns an absolute path with all its symbolic links resolved. Unlike for realpath(3), it need not exist. */
 export function resolved(path: string): string {
   return trailOf(path).at(-1) ?? path;
 }

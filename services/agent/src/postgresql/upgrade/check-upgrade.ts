@@ -22,10 +22,12 @@ import { tablespacesOf } from './version-files.ts';
 const answerMax: Duration = 30_000;
 const MEGABYTE = 2 ** 20;
 
-/** For an empty database with its WAL. */
+/** The free disk space that an empty database needs, with its WAL. */
 const ROOM_LEAST = 200 * MEGABYTE;
 
-/** Without koi's own: koi__wal_HOST, and koi_HOST for the same hosts. */
+/**
+ * Lists the permanent replication slots of a type, without koi's own: koi__wal_HOST, and koi_HOST for the same hosts.
+ */
 const SLOTS = textsFrom(
   `select slot_name from pg_replication_slots where slot_type = $1 and not temporary and slot_name !~ '^koi__wal_'
     and slot_name not in (select 'koi_' || substr(slot_name, 10) from pg_replication_slots
@@ -40,8 +42,9 @@ const HAS_UNLOGGED = whether(
 );
 
 /**
- * The schema of a delayed or paused replica proves nothing, since that host copies the primary afterwards. It may still
- * have what the primary has dropped, and its replay holds the locks of a change until the commit is due.
+ * Asks whether this is a delayed or paused replica. Its schema proves nothing, since that host copies the primary
+ * afterwards. It may still have what the primary has dropped, and its replay holds the locks of a change until the
+ * commit is due.
  */
 const IS_HELD_BACK = whether(
   `case when pg_is_in_recovery()
@@ -62,7 +65,10 @@ async function bytesIn(...paths: readonly string[]): Promise<number> {
   return Number(/(\d+)\s+total\s*$/.exec(await outputOf('du', ['-scb', ...paths]))?.[1]);
 }
 
-/** The restore below would not notice an extension without a library. */
+/**
+ * Rejects if the new version lacks an extension that a database uses. The trial restore would not notice a missing
+ * extension that has no library.
+ */
 async function requireExtensions(host: UpgradedHost, address: LocalAddress): Promise<void> {
   const available = await withLocal(address, answerMax, (one) => one.ask(AVAILABLE));
   for (const [database, names] of await host.askDatabases(host.old, EXTENSIONS)) {
@@ -75,7 +81,9 @@ async function requireExtensions(host: UpgradedHost, address: LocalAddress): Pro
   }
 }
 
-/** pg_upgrade refuses these without naming them. */
+/**
+ * Rejects with the names of the prepared transactions, if there are any. pg_upgrade refuses them without naming them.
+ */
 async function requireNoPrepared(host: UpgradedHost): Promise<void> {
   const names = await host.withServer(host.old, answerMax, (one) => one.ask(PREPARED));
   if (names.length === 0) return;
@@ -85,7 +93,9 @@ async function requireNoPrepared(host: UpgradedHost): Promise<void> {
   );
 }
 
-/** What the conversion loses besides, as sentences. */
+/**
+ * Returns warnings about what the conversion loses: replication slots, subscriptions and the rows of unlogged tables.
+ */
 async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
   const { old } = host;
   const [physical, logical, subscriptions] = await host.withServer(old, answerMax, async (one) => [
@@ -117,7 +127,11 @@ async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
   );
 }
 
-/** Rejects with the cause and its remedy. Nothing of the trial is left. */
+/**
+ * Rehearses the major upgrade on this host with a trial server of the new version, while the old one runs. Resolves
+ * with warnings, the duration of the schema's restore, and the old files that would be removed. Rejects with the cause
+ * and its remedy if the upgrade would fail. Removes the trial's files in either case.
+ */
 export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Promise<UpgradeAnswer> {
   const { old, next } = host;
   if (isPrimary) await requireNoPrepared(host);

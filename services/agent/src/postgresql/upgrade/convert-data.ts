@@ -22,14 +22,17 @@ const SLOT_DATABASES = textsFrom(
   `select distinct database from pg_replication_slots where slot_type = 'logical'`,
 );
 
-/** pg_upgrade has made them anew in the same way, after it has checked that their clients have read everything. */
+/**
+ * Drops and recreates a database's logical slots. pg_upgrade has recreated them in the same way, after checking that
+ * their clients have read everything.
+ */
 const RENEW_SLOTS = `do $$ declare slot record; begin
   for slot in select * from pg_replication_slots where database = current_database() loop
     perform pg_drop_replication_slot(slot.slot_name);
     perform pg_create_logical_replication_slot(slot.slot_name, slot.plugin, false, slot.two_phase, slot.failover);
   end loop; end $$`;
 
-/** pg_upgrade begins with timeline 1 again. */
+/** Moves the converted data back to the old timeline, since pg_upgrade starts at timeline 1 again. */
 async function continueTimeline(host: UpgradedHost, timeline: number): Promise<void> {
   const { old, next } = host;
   const { checkpoint, segmentBytes } = await controlOf(next);
@@ -45,6 +48,10 @@ async function continueTimeline(host: UpgradedHost, timeline: number): Promise<v
   });
 }
 
+/**
+ * Converts the stopped primary's data with pg_upgrade, and writes the patch for the standbys. The new data start as a
+ * standby until koi promotes them. Rejects if the old data have changed since their shutdown.
+ */
 export async function convertData(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
   if (end === undefined || (await endOf(host)) !== end)

@@ -18,9 +18,13 @@ import { emptyNext, moveWal, syncHost } from './next-data.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 import { tablespacesOf } from './version-files.ts';
 
+/** The file in the patch that lists the relations to link. */
 const LINKS = 'koi.links';
 
-/** A connection may break without an end, and no other step could follow on this host. */
+/**
+ * How long the patch's stream may be silent. A connection may break without closing, and no other step could then
+ * follow on this host.
+ */
 const silenceMax: Duration = 20_000;
 
 /** A relation's file: its number, its fork and its segment. */
@@ -52,6 +56,10 @@ function entriesIn(host: UpgradedHost, directory: string): readonly string[] {
   });
 }
 
+/**
+ * Writes patch.tar into the work directory: the files that pg_upgrade has created, and the list of the relations that
+ * it has linked. A standby builds its new data from that patch with `applyPatch`.
+ */
 export async function writePatch(host: UpgradedHost): Promise<void> {
   const { data } = host.next;
   const packed: string[] = [];
@@ -76,7 +84,7 @@ export async function writePatch(host: UpgradedHost): Promise<void> {
   await rm(join(data, LINKS));
 }
 
-/** Unpacks the standard input. */
+/** Extracts the patch from the standard input into `data`. Rejects if it stalls or is incomplete. */
 async function unpack(data: string): Promise<void> {
   const tar = spawn('tar', ['--extract', '--touch', '--directory', data], {
     stdio: ['pipe', 'inherit', 'inherit'],
@@ -96,6 +104,7 @@ async function unpack(data: string): Promise<void> {
     throw new Error('the new files of the primary have not arrived');
 }
 
+/** Moves the unpacked tablespace directories into this host's tablespaces, and links them in pg_tblspc. */
 async function placeTablespaces({ old, next }: UpgradedHost): Promise<void> {
   for (const [name, path] of tablespacesOf(old)) {
     const [link, space] = [join(next.data, 'pg_tblspc', name), shown(path)];
@@ -105,7 +114,10 @@ async function placeTablespaces({ old, next }: UpgradedHost): Promise<void> {
   }
 }
 
-/** A standby's files of a relation may have other sizes than the primary's, and it may lack the maps. */
+/**
+ * Hard-links this host's old files of the relations into the new data. They may have other sizes than the primary's,
+ * and a standby may lack the free space and visibility maps.
+ */
 function linkRelations(host: UpgradedHost, relations: readonly string[]): void {
   for (const [directory, own] of Map.groupBy(relations, dirname)) {
     const [from, to] = [oldPathOf(directory, host), join(host.next.data, directory)];
@@ -117,7 +129,10 @@ function linkRelations(host: UpgradedHost, relations: readonly string[]): void {
   }
 }
 
-/** Makes the new data from the old ones and the patch on the standard input. The old ones do not change. */
+/**
+ * Builds a standby's new data from its old data and the primary's patch on the standard input. The old data do not
+ * change. Rejects unless they are identical to the old primary's.
+ */
 export async function applyPatch(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
   if (end === undefined || (await endOf(host)) !== end)

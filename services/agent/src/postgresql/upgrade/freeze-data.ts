@@ -13,23 +13,28 @@ import { whether } from '../server/questions.ts';
 import { partOf } from '../server/server-parts.ts';
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
 
-/** Clients wait meanwhile. */
+/**
+ * How long the archiver may continue after the shutdown. This limit and the next two are short, because clients wait
+ * meanwhile.
+ */
 const archiveMax: Duration = 3_000;
 const lastFileMax: Duration = 10_000;
 const replayMax: Duration = 5_000;
 
-/** The server stops next anyway, and a query could hold up its replay. */
+/** Ends all client sessions. The server stops next anyway, and a query could hold up its replay. */
 const END_QUERIES = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and application_name <> 'koi-agent'`;
 
+/** Writes the hold file that keeps the agent from starting, sealing or promoting the old data during the upgrade. */
 export async function holdOld({ old }: UpgradedHost, { version }: Upgrade): Promise<void> {
   const remedy = `If the command has ended, type it again: koi-setup upgrade-postgresql ${version}`;
   await writeHold(old.data, 'held', `the server stays down for a major upgrade. ${remedy}`);
 }
 
 /**
- * Two servers with the same text have the same tables: the last record of each is the same shutdown of the same
- * primary. Undefined if the server has not shut down in order, or its data are not koi's.
+ * Returns a text that identifies the old data's shutdown checkpoint: LSN, timeline, system identifier and use of
+ * checksums. Two servers with the same text have the same tables, since the last record of each is the same shutdown of
+ * the same primary. Undefined if the server has not shut down cleanly at that checkpoint, or its data are not koi's.
  */
 export async function endOf({ old }: UpgradedHost): Promise<string | undefined> {
   const control = await readControl(old);
@@ -43,7 +48,11 @@ export async function endOf({ old }: UpgradedHost): Promise<string | undefined> 
   return `${lsnOf(checkpoint.offset)} in timeline ${checkpoint.history} of ${identity}, ${checksums} checksums`;
 }
 
-/** koi has demoted it, so at most its archiver still runs. */
+/**
+ * Ends the remaining processes of the old primary. koi has demoted it, so at most its archiver still runs, which gets
+ * some seconds to finish. Resolves with the shutdown checkpoint as `end`, and a note if the archive lacks WAL. Rejects
+ * if the shutdown was not clean.
+ */
 export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> {
   const { old } = host;
   if (!(await controlOf(old)).isShutDown)
@@ -63,6 +72,11 @@ export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> 
   return { end: await endOf(host), notes: left.length === 0 ? [] : [gap] };
 }
 
+/**
+ * Lets a standby replay up to the primary's shutdown, then stops it and keeps the agent from restarting it. Resolves
+ * with its shutdown checkpoint as `end`, for a comparison with the primary's. Does nothing if the agent has the new
+ * data already.
+ */
 export async function freezeStandby(host: UpgradedHost, upgrade: Upgrade): Promise<UpgradeAnswer> {
   const { old, run } = host;
   if (host.isOpen) return { notes: [] };
@@ -73,7 +87,7 @@ export async function freezeStandby(host: UpgradedHost, upgrade: Upgrade): Promi
       await session.run(END_QUERIES);
       const hasReplayed = whether('pg_last_wal_replay_lsn() > $1::pg_lsn');
       const last = upgrade.end?.split(' ')[0] ?? '0/0';
-      // If it is too slow, its end differs.
+      // A standby that is too slow reports another `end` than the primary.
       await becomesTrue(() => session.ask(hasReplayed, [last]), {
         limit: replayMax,
         signal: ALONE.signal,

@@ -17,7 +17,10 @@ function readClaim(host: UpgradedHost): Claim | undefined {
   return { data, systems, isFilling: words.includes(FILLING) };
 }
 
-/** `words`: the lines after the directory. */
+/**
+ * Records durably, in the work directory, that the new data directory is koi's own. `words` are the further lines of
+ * that claim file: the system identifiers of the data that koi has put there, and `filling` while it does so.
+ */
 export async function writeClaim(host: UpgradedHost, words: readonly string[] = []): Promise<void> {
   await mkdir(host.work, { recursive: true, mode: 0o700 });
   await replaceDurably(host.inWork('claim'), `${[host.next.data, ...words].join('\n')}\n`);
@@ -35,17 +38,27 @@ function evidenceOf(host: UpgradedHost): NextEvidence {
   };
 }
 
+/**
+ * Throws unless koi may empty the new version's data directory: any data in it must be made by koi, and not yet used by
+ * its servers.
+ */
 export function requireOwnNext(host: UpgradedHost): void {
   const refusal = whyNextStays(evidenceOf(host));
   if (refusal !== undefined) throw new Error(refusal);
 }
 
-/** Whether an earlier attempt has left the directories of this version. Its work directory alone does not say which. */
+/**
+ * Whether an earlier attempt has left the new version's directories, and koi may remove them. The existence of the work
+ * directory alone does not say for which version that attempt was.
+ */
 export function isClaimed(host: UpgradedHost): boolean {
   return readClaim(host)?.data === host.next.data && whyNextStays(evidenceOf(host)) === undefined;
 }
 
-/** `fill` puts data into the empty directory. */
+/**
+ * Runs `fill`, which puts data into the empty new data directory. Updates the claim file before and after, so that koi
+ * recognises the data as its own even after an interruption.
+ */
 export async function fillNext(host: UpgradedHost, fill: () => Promise<unknown>): Promise<void> {
   const systems = readClaim(host)?.systems ?? [];
   await writeClaim(host, [...systems, FILLING]);

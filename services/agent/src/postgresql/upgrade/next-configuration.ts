@@ -38,7 +38,10 @@ const SELDOM_COPIED = /^(pg_\w+(\.d)?|backup_\w+|postmaster\.\w+|\w+\.signal)$/;
 
 const UNKNOWN = /unrecognized configuration parameter "([\w.]+)" in file "([^"]+)" line (\d+)/g;
 
-/** The entries of a data directory that belong to its host, such as postgresql.auto.conf and certificates. */
+/**
+ * Returns the names of a data directory's entries that belong to its host and not to the database, such as
+ * postgresql.auto.conf and certificates.
+ */
 export function hostFilesIn(data: string): readonly string[] {
   const names = pathsBelow(data).map((path) => basename(path));
   return names.filter((name) => !MADE_IN.data.test(name) && !NEVER_COPIED.test(name));
@@ -101,7 +104,10 @@ async function copyEntries(
   return notes;
 }
 
-/** The copy of a link leads to the file that the old version reads, so koi cannot change the paths in it. */
+/**
+ * Throws if a linked pg_hba.conf or pg_ident.conf has a relative include that would lead elsewhere from the new
+ * directory. The copy of a link leads to the file that the old version reads, so koi cannot change the paths in it.
+ */
 function requireMovableRules({ old, next }: UpgradedHost): void {
   for (const file of allRuleFilesOf(old)) {
     const root = [old.configuration, old.data].find((one) => isWithin(file, one));
@@ -116,7 +122,11 @@ function requireMovableRules({ old, next }: UpgradedHost): void {
   }
 }
 
-/** Copies nothing if the configuration is in the data directory. Resolves with sentences for people. */
+/**
+ * Copies the old version's configuration directory to the new one's, and adapts the paths in its files. Existing
+ * entries stay. Copies nothing if the configuration is in the data directory. Resolves with notes on copies that differ
+ * from their originals.
+ */
 export async function copyConfiguration(host: UpgradedHost): Promise<readonly string[]> {
   const { old, next } = host;
   requireMovableRules(host);
@@ -133,7 +143,10 @@ export async function copyConfiguration(host: UpgradedHost): Promise<readonly st
   return await copyEntries(host, old.configuration, names, next.configuration);
 }
 
-/** Replaces those that initdb has made. Resolves with sentences for people. */
+/**
+ * Copies this host's own files, such as postgresql.auto.conf and certificates, from the old data directory to the new
+ * one, replacing those that initdb has made. Resolves with notes on copies that differ from their originals.
+ */
 export async function copyHostFiles(host: UpgradedHost): Promise<readonly string[]> {
   const { old, next } = host;
   for (const name of hostFilesIn(next.data))
@@ -148,7 +161,10 @@ export async function copyHostFiles(host: UpgradedHost): Promise<readonly string
   return await copyEntries(host, old.data, hostFilesIn(old.data).filter(isNeeded), next.data);
 }
 
-/** Turns settings that the new version no longer has into comments. Resolves with a sentence for each. */
+/**
+ * Comments out the settings that the new version no longer has, in its copy of the configuration. Resolves with a note
+ * for each. Rejects if the new version refuses the configuration for another reason.
+ */
 export async function dropUnknownSettings({ next }: UpgradedHost): Promise<readonly string[]> {
   const main = join(next.configuration, 'postgresql.conf');
   const notes: string[] = [];

@@ -27,7 +27,9 @@ const Locale = v.object({
   locale: v.nullable(v.string()),
 });
 
-/** The column for ICU's locale has another name from PostgreSQL 17 on. */
+/**
+ * Asks for the encoding and locale of template0. The column for ICU's locale has another name from PostgreSQL 17 on.
+ */
 const LOCALE: Question<v.InferOutput<typeof Locale>> = {
   answer: Locale,
   text: `select json_build_object('encoding', pg_encoding_to_char(encoding), 'collate', datcollate, 'ctype', datctype,
@@ -37,7 +39,10 @@ const LOCALE: Question<v.InferOutput<typeof Locale>> = {
 
 const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
 
-/** If the old WAL is on another disk, the new WAL goes there too, under a name like that of a copy's. */
+/**
+ * Returns the directory for the new WAL, or undefined if the old pg_wal is not a link. If the old WAL is on another
+ * disk, the new WAL goes there too, under a name like that of a copy's.
+ */
 function nextWal({ old, next }: UpgradedHost): string | undefined {
   const wal = linkedWal(old);
   return wal && shown(wal).replace(/(\/koi\.\d+)?$/, `/koi.${next.version}`);
@@ -49,6 +54,10 @@ function partsOfNext(host: UpgradedHost): readonly string[] {
   return [...parts, nextWal(host) ?? []].flat();
 }
 
+/**
+ * Moves the new data's pg_wal to the disk of the old WAL, and leaves a link. Does nothing if the old pg_wal is not a
+ * link, or the new one already is.
+ */
 export async function moveWal(host: UpgradedHost): Promise<void> {
   const [wal, link] = [nextWal(host), join(host.next.data, 'pg_wal')];
   if (wal === undefined || linkedWal(host.next) !== undefined) return;
@@ -69,7 +78,10 @@ async function empty(directory: string): Promise<void> {
     if (name !== 'lost+found') await removeTree(join(directory, name));
 }
 
-/** A directory stays if it has other entries, is a link or a mount point, or if postgres may not remove it. */
+/**
+ * Removes an empty directory. It stays, without an error, if it has entries, is a link or a mount point, or if postgres
+ * may not remove it.
+ */
 export async function removeIfEmpty(directory: PathLike): Promise<void> {
   const reasons = ['ENOTEMPTY', 'ENOTDIR', 'EBUSY', 'EACCES', 'EPERM', 'ENOENT'];
   await rmdir(directory).catch((error) => {
@@ -77,6 +89,10 @@ export async function removeIfEmpty(directory: PathLike): Promise<void> {
   });
 }
 
+/**
+ * Removes a version's data and configuration directories, and their parents that are named after the version, if they
+ * are empty.
+ */
 export async function removeEmptyDirectories({
   data,
   configuration,
@@ -93,7 +109,11 @@ async function removeMarks({ data }: Layout): Promise<void> {
   await removeHold(data);
 }
 
-/** Removes new data that koi has made, and that none of its servers has used. Their configuration stays. */
+/**
+ * Leaves the new version with an empty data directory: kills its processes, and removes its data, also on other disks.
+ * A separate configuration directory stays. Rejects unless koi has made these data, and none of its servers has used
+ * them.
+ */
 export async function emptyNext(host: UpgradedHost): Promise<void> {
   const { next } = host;
   requireOwnNext(host);
@@ -133,8 +153,9 @@ function requireUpgradable({ old, next }: UpgradedHost): void {
 }
 
 /**
- * Makes the directories of the new version koi's own, and copies the configuration. Resolves with sentences about
- * that. Rejects if they are in use.
+ * Reserves the new version's directories for koi, and copies the configuration. Removes the leftovers of an earlier
+ * attempt first. Resolves with notes on the copy. Rejects if the directories have other files, or the layout cannot be
+ * upgraded.
  */
 export async function claimNext(host: UpgradedHost): Promise<readonly string[]> {
   const { next } = host;
@@ -158,7 +179,10 @@ export async function claimNext(host: UpgradedHost): Promise<readonly string[]> 
   return await copyConfiguration(host);
 }
 
-/** Creates an empty database like the old one, with this host's files. Resolves with sentences about these. */
+/**
+ * Runs the new version's initdb with the old one's locale, checksums and WAL segment size, and copies this host's
+ * configuration files into the new data. Resolves with notes on changed files and dropped settings.
+ */
 export async function createNext(host: UpgradedHost): Promise<readonly string[]> {
   const { old, next } = host;
   const { hasChecksums, segmentBytes } = await controlOf(old);

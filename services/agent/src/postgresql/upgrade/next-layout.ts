@@ -26,14 +26,20 @@ function renumbered(path: string, from: number, to: number): string {
   return path.replace(new RegExp(`^(.*\\D)${from}(?!\\d)`), (_, start) => `${start}${to}`);
 }
 
-/** The first of these paths for which the version has to change, or else the old path with the version at its end. */
+/**
+ * Returns possible paths for the new version, best first: the old path and its real path with the version replaced,
+ * then the real path with the version appended.
+ */
 function candidatesFor(old: string, from: number, to: number): readonly string[] {
   const paths = [old, realPathOf(old)];
   const changed = paths.map((path) => renumbered(path, from, to));
   return [...changed.filter((path) => !paths.includes(path)), `${realPathOf(old)}-${to}`];
 }
 
-/** Links need one file system, and koi's marks a directory that postgres may write. */
+/**
+ * Chooses the new data directory, or throws. Hard links need the old data's file system, and koi's marks need a parent
+ * directory that postgres may write.
+ */
 function nextData(old: Layout, version: number): string {
   const { dev } = statSync(old.data);
   const found = candidatesFor(old.data, old.version, version).find((path) => {
@@ -58,7 +64,10 @@ function nextConfiguration(old: Layout, version: number, data: string): string {
   throw new Error(`postgres cannot create ${paths[0]}. Type: install -d -o postgres ${paths[0]}`);
 }
 
-/** The same file in the new layout. One outside of the old directories serves both versions. */
+/**
+ * Translates a path below the old configuration or data directory into the new layout. Any other path serves both
+ * versions, and is returned unchanged.
+ */
 export function movedPath(path: string, old: Layout, next: Omit<Layout, 'rules'>): string {
   const key = (['configuration', 'data'] as const).find((one) => path.startsWith(`${old[one]}/`));
   return key === undefined ? path : `${next[key]}${path.slice(old[key].length)}`;
@@ -84,13 +93,18 @@ function layoutOf({ data, configuration, rules, bin, version }: Places): Layout 
   throw new Error(`a path may have letters, digits and /._+- here, and no /../, unlike: ${odd}`);
 }
 
+/** Returns the layout settings that are not empty. */
 function given(settings: Pick<PostgresqlSettings, keyof LayoutSettings>): LayoutSettings {
   const { cluster, programs, data, configuration } = settings;
   const entries = Object.entries({ cluster, programs, data, configuration });
   return Object.fromEntries(entries.filter(([, value]) => value !== ''));
 }
 
-/** `programs`: as the administrator has named them. If the settings have that version already, nothing moves. */
+/**
+ * Returns this host's old and new directories for an upgrade to `version`, with the service's settings for each.
+ * Changes nothing. `programs` is the directory of the new binaries, if the administrator has named one. If the service
+ * has that version already, old and new are the same. Rejects if programs or a suitable place are missing.
+ */
 export async function planMove(
   settings: PostgresqlSettings,
   version: number,

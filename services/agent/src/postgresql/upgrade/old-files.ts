@@ -62,7 +62,10 @@ interface Finding {
   bytes: number;
 }
 
-/** In the order of their removal: the files that lead to others go last, so an interrupted removal can continue. */
+/**
+ * Returns the old version's directories in the order of their removal. The files that lead to others go last, so an
+ * interrupted removal can continue.
+ */
 function rootsOf(old: Layout): readonly Root[] {
   const [wal, data, configuration] = [
     linkedWal(old),
@@ -83,6 +86,7 @@ function idOf(path: string): string {
   return `${status?.dev}:${status?.ino}`;
 }
 
+/** Returns the names of the old WAL files that the archive lacks. */
 function unarchivedIn({ data }: Layout, end: string | undefined): readonly string[] {
   const segments = pathsBelow(join(data, 'pg_wal')).filter((one) =>
     SEGMENT_NAME.test(basename(one)),
@@ -109,6 +113,7 @@ function evidenceOf({ old, next }: UpgradedHost, end: string | undefined): Remov
   };
 }
 
+/** Walks one old directory, and sorts its entries into those to remove and those to keep. */
 function examine(
   root: Root,
   roots: readonly Root[],
@@ -141,6 +146,7 @@ function examine(
   return finding;
 }
 
+/** Finds the removable files in each old directory. There are none if the data belong to another database now. */
 function findSpare(host: UpgradedHost, end: string | undefined): readonly Finding[] {
   const { old } = host;
   const roots = rootsOf(old);
@@ -157,6 +163,7 @@ function findSpare(host: UpgradedHost, end: string | undefined): readonly Findin
   return roots.map((root) => examine(root, roots, evidence, mounts));
 }
 
+/** Summarises the findings for the user. Leaves out kept paths that are expected, such as koi's marks. */
 function removalOf({ old, next }: UpgradedHost, findings: readonly Finding[]): Removal {
   const marks = [old, next].map(({ data }) => `${resolved(data)}.koi`);
   const isNews = (path: string) =>
@@ -174,7 +181,10 @@ function removalOf({ old, next }: UpgradedHost, findings: readonly Finding[]): R
   };
 }
 
-/** Changes nothing. `end`: the text of the old primary's shutdown. */
+/**
+ * Returns what `removeOld` would remove and keep of the old version's files, without changing anything. `end` is the
+ * text of the old primary's shutdown checkpoint.
+ */
 export function previewRemoval(host: UpgradedHost, end: string | undefined): Removal {
   return removalOf(host, findSpare(host, end));
 }
@@ -189,6 +199,10 @@ async function removeSpare({ root, spare }: Finding): Promise<void> {
   if (isOwn) await removeIfEmpty(bytesOf(root.path));
 }
 
+/**
+ * Removes the old version's unneeded files from the tablespaces only. `end` is the text of the old primary's shutdown
+ * checkpoint, which identifies the old database.
+ */
 export async function removeFromTablespaces(
   host: UpgradedHost,
   end: string | undefined,
@@ -197,6 +211,11 @@ export async function removeFromTablespaces(
     if (finding.root.kind === 'tablespace') await removeSpare(finding);
 }
 
+/**
+ * Removes the old version's unneeded data, WAL and configuration, and the work directory. Resolves with what was
+ * removed, and what was kept and why. Rejects if a server runs in the old data. `end` is the text of the old primary's
+ * shutdown checkpoint.
+ */
 export async function removeOld(host: UpgradedHost, end: string | undefined): Promise<Removal> {
   const { old } = host;
   const findings = findSpare(host, end);

@@ -1,4 +1,4 @@
-// Runs pg_upgrade, and tells why it has failed.
+// Runs pg_upgrade, and reports why it has failed.
 import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
@@ -12,7 +12,9 @@ import type { UpgradedHost } from './upgraded-host.ts';
 
 const LINES_MAX = 12;
 
-/** pg_upgrade learns that the old server runs by starting another one, which fails on its lock file. */
+/**
+ * A harmless error: pg_upgrade learns that the old server runs by starting another one, which fails on its lock file.
+ */
 const EXPECTED = /"postmaster\.pid" already exists/;
 
 async function optionsOf(host: UpgradedHost, layout: Layout): Promise<string> {
@@ -20,7 +22,10 @@ async function optionsOf(host: UpgradedHost, layout: Layout): Promise<string> {
   return [...settings].map(([name, value]) => `-c ${name}=${value}`).join(' ');
 }
 
-/** It names the objects that it refuses, and the errors of its servers, only in files. koi removes these next. */
+/**
+ * Returns the relevant lines of pg_upgrade's output files. Only these name the objects that it refuses and the errors
+ * of its servers, and koi removes them next.
+ */
 function findingsIn(data: string): readonly string[] {
   const directory = join(data, 'pg_upgrade_output.d');
   if (namesIn(directory).length === 0) return [];
@@ -34,7 +39,10 @@ function findingsIn(data: string): readonly string[] {
   });
 }
 
-/** `check` works next to the running server, and changes nothing. */
+/**
+ * Runs `pg_upgrade --link`, and rejects with its findings if it fails. The mode `check` works next to the running
+ * server, and changes nothing.
+ */
 export async function runPgUpgrade(host: UpgradedHost, mode: 'check' | 'convert'): Promise<void> {
   const { old, next, settings } = host;
   const words = [

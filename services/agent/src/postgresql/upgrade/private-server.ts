@@ -15,24 +15,34 @@ import { untranslatedVariables } from '../server/server-variables.ts';
 import { argumentsOf } from '../steps/start-server.ts';
 import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
 
-/** It only names the socket, in a directory of postgres alone. */
+/** The port of the private servers. It only names their socket, in a directory that only postgres can enter. */
 export const PRIVATE_PORT = 50_432;
 
 const startMax: Duration = 120_000;
 
-/** For PostgreSQL's programs: no default of a role or a database may end or refuse their statements. */
+/**
+ * The environment for PostgreSQL's client programs, so that no default of a role or a database can end or refuse their
+ * statements.
+ */
 export const UNLIMITED = {
   PGOPTIONS:
     '-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_read_only=off',
 };
 
+/**
+ * Returns the directory for the sockets of the upgrade's temporary servers, and creates it if needed. Only postgres can
+ * enter it.
+ */
 export function privateSockets({ run }: UpgradedHost): string {
   const directory = run.pathOf('upgrade');
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   return directory;
 }
 
-/** Standbys may replay what these servers write, so the settings that concern the WAL stay as they were. */
+/**
+ * Returns the command-line settings for a temporary server of the upgrade, on the old or the new data, and writes its
+ * pg_hba.conf. Standbys may replay what these servers write, so the settings that concern the WAL stay as they were.
+ */
 export async function privateSettings(host: UpgradedHost, layout: Layout): Promise<ServerSettings> {
   const rules = join(privateSockets(host), 'pg_hba.conf');
   replaceText(rules, 'local all postgres peer\n');
@@ -73,7 +83,10 @@ export async function privateSettings(host: UpgradedHost, layout: Layout): Promi
   ]);
 }
 
-/** Runs a server with the new data during `work`, in the mode in which pg_upgrade does: without background work. */
+/**
+ * Starts a temporary server on the new data, calls `work` with its private socket's address, stops it, and resolves
+ * with the result of `work`. The server runs in pg_upgrade's mode, without background work.
+ */
 export async function withPrivateServer<Value>(
   host: UpgradedHost,
   work: (address: LocalAddress) => Promise<Value>,

@@ -24,10 +24,13 @@ import { privateSockets } from './private-server.ts';
 import { ALONE, shutDown, type UpgradedHost } from './upgraded-host.ts';
 import { foundIn, partsInTablespaces, tablespacesOf } from './version-files.ts';
 
-/** koi-runner reads its services every ten seconds. */
+/** How long to wait until the agent uses the new data. koi-runner reads its services every ten seconds. */
 const switchMax: Duration = 30_000;
 
-/** pg_upgrade gives this name to the file of data that share their tables with newer ones. No server starts then. */
+/**
+ * pg_upgrade gives this name to the control file of data that share their tables with newer ones. No server starts
+ * then.
+ */
 const DISABLED = 'global/pg_control.old';
 const CONTROL = 'global/pg_control';
 
@@ -37,6 +40,9 @@ async function renameControl({ data }: Layout, from: string, to: string): Promis
   await syncPath(join(data, 'global'));
 }
 
+/**
+ * Marks the data `from` as replaced by `to`, so that the agent reports them as stopped and does not start them again.
+ */
 async function replace({ run }: UpgradedHost, from: Layout, to: Layout): Promise<void> {
   const text =
     `${to.data} replaces ${from.data}, but the service still names PostgreSQL ${from.version}: ` +
@@ -47,7 +53,10 @@ async function replace({ run }: UpgradedHost, from: Layout, to: Layout): Promise
   run.forgetData();
 }
 
-/** Without complete new data, the agent copies the next primary. */
+/**
+ * Hands the new version's data to the agent, and marks the old data as replaced. Removes the old files in tablespaces.
+ * If this host has no complete new data, they are marked as broken, so that the agent copies the next primary.
+ */
 export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
   // An earlier release repeats this step after it has removed the old data, and the directory of their hold.
@@ -57,7 +66,7 @@ export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<vo
     await writeMark(next.data, { state: 'good', role: 'standby' }, ALONE);
   } else if (!host.isOpen) {
     await emptyNext(host);
-    // The copy keeps these.
+    // The later copy of the primary keeps these files.
     await copyHostFiles(host);
     await dropUnknownSettings(host);
     await moveWal(host);
@@ -73,6 +82,10 @@ export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<vo
   await replace(host, old, next);
 }
 
+/**
+ * Makes this host the way back: writes a hold file, so that the agent leaves the old data stopped and untouched for a
+ * rollback.
+ */
 export async function keepOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<void> {
   const text =
     `this host keeps the data of PostgreSQL ${old.version} from ${upgrade.openedAt} as the way back, ` +
@@ -80,7 +93,10 @@ export async function keepOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<
   await writeHold(old.data, 'held', text);
 }
 
-/** Rejects unless the old data could become the primary. */
+/**
+ * Rejects unless this host's old data are intact, so that a rollback could make them the primary. `end` is the text of
+ * the old primary's shutdown checkpoint.
+ */
 export async function checkWayBack({ old }: UpgradedHost, end: string | undefined): Promise<void> {
   const spaces = [...tablespacesOf(old).values()];
   const wal = join(old.data, 'pg_wal');
@@ -105,9 +121,9 @@ function hasOpened(host: UpgradedHost): boolean {
 }
 
 /**
- * Gives the old data back to the agent. No server of koi has run with the new data, so the tables are as they were.
- * pg_upgrade has added WAL to the old primary's. If that host is promoted, its standbys replay these records, and
- * otherwise the agent rewinds it.
+ * Aborts the upgrade on this host: removes the unused new data, and lets the agent start the old data again. No server
+ * of koi has run with the new data, so the tables are as they were. pg_upgrade has added WAL to the old primary's data.
+ * If that host is promoted, its standbys replay these records, and otherwise the agent rewinds it.
  */
 export async function releaseOld(host: UpgradedHost): Promise<void> {
   const { old } = host;
@@ -125,7 +141,10 @@ export async function releaseOld(host: UpgradedHost): Promise<void> {
   await removeHold(old.data);
 }
 
-/** The new data stay, since they may have writes that somebody wants to save. */
+/**
+ * Stops the new version's server, and marks its data as replaced by the old ones. The new data stay, since they may
+ * have writes that somebody wants to save.
+ */
 async function abandonNext(host: UpgradedHost): Promise<void> {
   const { old, next } = host;
   await replace(host, next, old);
@@ -135,6 +154,10 @@ async function abandonNext(host: UpgradedHost): Promise<void> {
   await removeTree(host.work);
 }
 
+/**
+ * Returns this host to the old version's data. New data that the agent never had are removed. Otherwise their server is
+ * stopped and they stay, and the answer's notes tell the administrator what to remove.
+ */
 export async function undoUpgrade(host: UpgradedHost): Promise<UpgradeAnswer> {
   const { old, next } = host;
   if (!hasOpened(host)) {
@@ -152,6 +175,10 @@ export async function undoUpgrade(host: UpgradedHost): Promise<UpgradeAnswer> {
   return { notes: [kept, ...(spaces === '' ? [] : [blocked])] };
 }
 
+/**
+ * Waits until the agent uses the new data, then removes the old version's files. Resolves with what was removed and
+ * kept. Rejects if the agent has not switched in time.
+ */
 export async function cleanOld(host: UpgradedHost, { end }: Upgrade): Promise<UpgradeAnswer> {
   const { next, run } = host;
   const hasSwitched = () => placesIn(run.read('places'))?.data === next.data;

@@ -1,4 +1,4 @@
-// What a new primary needs after a major upgrade: statistics, and a look at its extensions and its archive.
+// What a new primary needs after a major upgrade: statistics, and a check of its extensions and its archive.
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
@@ -34,6 +34,9 @@ async function makeStatistics(host: UpgradedHost): Promise<void> {
   }
 }
 
+/**
+ * Tests the archiving with a WAL switch. Returns the advice to take a new base backup, and a warning if the test fails.
+ */
 async function archiveNotes({ old, next }: UpgradedHost, session: Session) {
   const backup = `take a new base backup: the earlier ones restore only PostgreSQL ${old.version}`;
   const [command] = await session.ask(ARCHIVING);
@@ -51,7 +54,10 @@ async function archiveNotes({ old, next }: UpgradedHost, session: Session) {
   return [...(works ? [] : [fails]), backup];
 }
 
-/** Resolves with what is left to do. */
+/**
+ * Rebuilds the planner's statistics on the upgraded primary, and checks its extensions and WAL archiving. Resolves with
+ * notes on what the administrator still has to do.
+ */
 export async function tendUpgraded(host: UpgradedHost): Promise<UpgradeAnswer> {
   const { next } = host;
   await makeStatistics(host);

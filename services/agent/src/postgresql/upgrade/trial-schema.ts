@@ -11,7 +11,10 @@ import { textsFrom } from '../server/questions.ts';
 import { UNLIMITED } from './private-server.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 
-/** A migration that holds a lock must not make the command hang without a word. */
+/**
+ * The options of every dump. They limit the wait for locks, so that a migration with a lock cannot make the command
+ * hang silently.
+ */
 const SCHEMA = ['--binary-upgrade', '--no-tablespaces', '--lock-wait-timeout=30s'];
 
 /** initdb has made these, so their dumps drop them first. */
@@ -21,6 +24,7 @@ const OTHER_COLLATIONS = textsFrom(
   'select datname from pg_database where datallowconn and datcollversion <> pg_database_collation_actual_version(oid)',
 );
 
+/** Pipes one dump of the running server into the trial server. Rejects if either side fails. */
 async function restorePart(
   host: UpgradedHost,
   { sockets, port }: LocalAddress,
@@ -55,7 +59,10 @@ async function restorePart(
   if (dumpCode !== 0) throw new Error(`the schema cannot be read: ${dumpErrors.trim()}`);
 }
 
-/** Resolves with the risks that the trial server shows, as sentences. */
+/**
+ * Restores the running server's roles and schemas into the trial server at `address`, and rejects if the new version
+ * refuses them. Resolves with a warning if the version of a collation differs, otherwise with an empty list.
+ */
 export async function restoreSchema(
   host: UpgradedHost,
   address: LocalAddress,

@@ -3,6 +3,10 @@ import { existsSync } from 'node:fs';
 import { unitProperty } from '../../io/server-unit.ts';
 import type { RunFiles } from '../server/run-files.ts';
 
+/**
+ * Returns a warning for each of the administrator's systemd drop-ins for the old PostgreSQL unit that the unit of
+ * `version` lacks.
+ */
 export function dropInNotes(run: Pick<RunFiles, 'read'>, version: number): readonly string[] {
   return unitProperty(run, 'DropInPaths')
     .split(' ')

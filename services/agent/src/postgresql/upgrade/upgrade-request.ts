@@ -38,7 +38,10 @@ type Work = (
   isPrimary: boolean,
 ) => Promise<UpgradeAnswer> | Promise<void>;
 
-/** Everything that takes time, and need not make clients wait. */
+/**
+ * Does the slow work before the clients have to wait: creates the new directories, makes a checkpoint, and syncs the
+ * disks.
+ */
 async function prepare(host: UpgradedHost, _: Upgrade, isPrimary: boolean): Promise<void> {
   await claimNext(host);
   await createNext(host);
@@ -94,7 +97,10 @@ async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial
   return { ...(await checkUpgrade(host, request.isPrimary)), move };
 }
 
-/** `directory`: the resident agent's own. */
+/**
+ * Takes the upgrade step in the variable AGENT_REQUEST, and prints its answer as JSON. A failure goes to standard
+ * error, with exit code 1. `directory` is the resident agent's run directory.
+ */
 export async function answerRequest(directory: string): Promise<void> {
   try {
     const text = process.env['AGENT_REQUEST'] ?? '';

@@ -15,17 +15,22 @@ import { textsFrom } from '../server/questions.ts';
 import type { RunFiles } from '../server/run-files.ts';
 import type { Question, Session } from '../server/session.ts';
 
-/** A checkpoint of a large server takes minutes. */
+/** The time limit for a checkpoint or a shutdown. On a large server these take minutes. */
 export const CHECKPOINT_MAX: Duration = 1_800_000;
 
 const answerMax: Duration = 30_000;
 
-/** A database that was dropped only in part has this limit. */
+/**
+ * Lists the databases that accept connections. A database that was dropped only in part has the connection limit -2.
+ */
 const DATABASES = textsFrom(
   'select datname from pg_database where datallowconn and datconnlimit <> -2 order by 1',
 );
 
-/** Nothing interrupts a step but the end of its process, and no step of root is at hand. */
+/**
+ * The `Task` of an upgrade step, which runs outside the resident agent. Only the end of its process interrupts it, and
+ * it has neither a lease nor root's steps.
+ */
 export const ALONE: Task = {
   signal: new AbortController().signal,
   say: () => {},
@@ -45,6 +50,10 @@ type WorkFile =
   | 'patch.tar'
   | 'patch.list';
 
+/**
+ * This host during a major upgrade: the layouts of the `old` and the `next` version, the work directory, and access to
+ * the running server.
+ */
 export class UpgradedHost {
   readonly old: Layout;
   readonly next: Layout;
@@ -58,7 +67,7 @@ export class UpgradedHost {
     this.run = run;
   }
 
-  /** It exists from the first check to the end of the upgrade. */
+  /** The path of the upgrade's work directory. It exists from the first check to the end of the upgrade. */
   get work(): string {
     return `${this.old.data}.koi-upgrade`;
   }
@@ -68,15 +77,17 @@ export class UpgradedHost {
     return readMark(this.next.data, false).state !== 'none';
   }
 
+  /** Returns the path of a file in the work directory. */
   inWork(name: WorkFile): string {
     return join(this.work, name);
   }
 
+  /** Whether this file exists in the work directory. */
   has(name: WorkFile): boolean {
     return existsSync(this.inWork(name));
   }
 
-  /** Uses a connection to the server that koi runs. */
+  /** Calls `work` with a session on the server that koi runs. */
   async withServer<Value>(
     { version }: Layout,
     limit: Duration,
@@ -91,7 +102,7 @@ export class UpgradedHost {
     return this.withServer(layout, answerMax, (one) => one.ask(DATABASES));
   }
 
-  /** The answer of each database. */
+  /** Runs a query in each database. Resolves with the answers by the database's name. */
   async askDatabases<Answer>(
     layout: Layout,
     question: Question<Answer>,
@@ -102,20 +113,24 @@ export class UpgradedHost {
     return answers;
   }
 
-  /** The words by which one of PostgreSQL's programs reaches that server. */
+  /** The arguments by which one of PostgreSQL's client programs reaches the server that koi runs. */
   get connection(): readonly string[] {
     const { sockets, port } = this.settings;
     return ['--host', sockets, '--port', `${port}`, '--username', 'postgres', '--no-password'];
   }
 }
 
+/** Reads the pg_control file of a version's data. Rejects if it cannot be read. */
 export async function controlOf(layout: Layout): Promise<Control> {
   const control = await readControl(layout);
   if (control !== undefined) return control;
   throw new Error(`PostgreSQL ${layout.version} cannot read ${layout.data}/global/pg_control`);
 }
 
-/** A fast shutdown of the server with these data, if one runs. */
+/**
+ * Stops the server with these data by a fast shutdown, if one runs, and waits for its end. Rejects if it does not stop
+ * in time.
+ */
 export async function shutDown({ data }: Layout): Promise<void> {
   const postmaster = postmasterOf(data);
   if (postmaster === undefined) return;

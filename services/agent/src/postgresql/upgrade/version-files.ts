@@ -20,7 +20,9 @@ export function tablespacesOf({ data }: Layout): ReadonlyMap<string, string> {
   return new Map(links.map((link) => [basename(link), resolved(link)]));
 }
 
-/** Each version has directories of its own in a tablespace. */
+/**
+ * Returns this version's subdirectories (PG_VERSION_*) in the given tablespace directories. Each version has its own.
+ */
 export function partsInTablespaces(
   spaces: Iterable<string>,
   { version }: Layout,
@@ -29,12 +31,16 @@ export function partsInTablespaces(
   return [...spaces].flatMap(pathsBelow).filter((path) => form.test(path));
 }
 
+/** Returns the directory to which pg_wal leads if it is a symbolic link, otherwise undefined. */
 export function linkedWal({ data }: Layout): string | undefined {
   const link = join(data, 'pg_wal');
   return statusOf(link)?.isSymbolicLink() ? resolved(link) : undefined;
 }
 
-/** pg_controldata cannot read the control file under the name that pg_upgrade gives it. */
+/**
+ * Returns the major version and the system identifier of the data in a layout, each undefined if it cannot be read.
+ * Reads the control file directly, since pg_controldata cannot read it under the name that pg_upgrade gives it.
+ */
 export function foundIn({ data }: Layout): FoundData {
   const control = join(data, 'global/pg_control');
   const bytes = bytesOf(contentOf(control) || contentOf(`${control}.old`));
@@ -46,13 +52,17 @@ export function foundIn({ data }: Layout): FoundData {
   };
 }
 
+/** A server's configuration, as read from its files. */
 export interface Configured {
   /** The files that the server reads, and the directories that they include. */
   readonly files: readonly string[];
-  /** All of them, also those that a later line overrides. */
+  /** All parameters in these files, also those that a later line overrides. */
   readonly parameters: readonly Parameter[];
 }
 
+/**
+ * Reads a version's postgresql.conf and postgresql.auto.conf with their includes. Returns the paths and all parameters.
+ */
 export function configurationOf({ configuration, data }: Layout): Configured {
   const files = new Set<string>();
   const parameters: Parameter[] = [];
@@ -73,7 +83,7 @@ export function configurationOf({ configuration, data }: Layout): Configured {
   return { files: [...files], parameters };
 }
 
-/** pg_hba.conf and pg_ident.conf, at their usual places and at those that the configuration names. */
+/** Returns the paths of pg_hba.conf and pg_ident.conf: their usual ones, and those that the configuration names. */
 export function ruleFilesOf(layout: Layout, { parameters }: Configured): readonly string[] {
   const named = parameters.filter(({ name }) => name === 'hba_file' || name === 'ident_file');
   return [
@@ -83,7 +93,9 @@ export function ruleFilesOf(layout: Layout, { parameters }: Configured): readonl
   ];
 }
 
-/** The same, with the files and directories that they include. */
+/**
+ * Returns the paths of a version's pg_hba.conf and pg_ident.conf, and of all files and directories that they include.
+ */
 export function allRuleFilesOf(layout: Layout): readonly string[] {
   const files = new Set<string>();
   const read = (file: string, depth: number) => {
@@ -99,6 +111,7 @@ export function allRuleFilesOf(layout: Layout): readonly string[] {
   return [...files];
 }
 
+/** Returns all paths below a directory, without descending into base, global, pg_wal and pg_xact. */
 function allBelow(directory: string): readonly string[] {
   return pathsBelow(directory).flatMap((path) => [
     path,
@@ -108,7 +121,10 @@ function allBelow(directory: string): readonly string[] {
   ]);
 }
 
-/** Everything that the server of this version may use, with each link on the way there. */
+/**
+ * Returns the existing paths that this version's server may use, with each symbolic link on the way to them: its
+ * directories, its configuration, and the files that its settings name.
+ */
 export function pathsUsedBy(layout: Layout): ReadonlySet<string> {
   const { data, configuration } = layout;
   const configured = configurationOf(layout);
