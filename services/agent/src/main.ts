@@ -17,7 +17,10 @@ const EXIT_USAGE = 64;
 
 const [, program = '', name = '', directory = '', user = ''] = process.argv;
 
-/** By the agent's name. Each is loaded only when it is chosen, so that an agent runs no other driver's code. */
+/**
+ * The entry points, by the program's first argument. Each imports its code only when it is chosen, so that an agent
+ * runs no other driver's code.
+ */
 const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
   postgresql: async () =>
     serve(POSTGRES_DECISIONS, (await import('./postgresql/database.ts')).Postgres),
@@ -82,6 +85,7 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
   },
 };
 
+/** Starts the resident agent of a database: opens its socket, drops root privileges, and answers koi-runner's calls. */
 async function serve<Snapshot, Step extends AnyStep, Findings, Memory extends CallMemory>(
   decisions: Decisions<Snapshot, Step, Findings, Memory>,
   Kind: new (agent: Agent, directory: string) => NoInfer<Database<Snapshot, Step, Findings>>,
@@ -100,6 +104,7 @@ async function serve<Snapshot, Step extends AnyStep, Findings, Memory extends Ca
   new Resident(link, own, decisions, (agent) => new Kind(agent, directory)).run();
 }
 
+/** Whether this program's file has been removed, or the agent of an earlier release has taken its place. */
 function isUninstalled(): boolean {
   // After a downgrade, the scripts have started an agent of their own, with its FIFOs in this directory.
   if (existsSync(`${directory}.link`)) return true;
@@ -112,6 +117,7 @@ function isUninstalled(): boolean {
   }
 }
 
+/** Prints how koi-agent is started, and exits with a usage error. */
 function refuseUsage(): never {
   writeSync(2, 'koi-agent is started by the scripts of an agent: see koi-service(7)\n');
   process.exit(EXIT_USAGE);

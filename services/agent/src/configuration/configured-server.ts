@@ -15,19 +15,21 @@ export const Need = v.object({
 
 export type Need = v.InferOutput<typeof Need>;
 
-/** A sentence for people. If a package of the primary would mend the fault, it comes with that. */
+/** A problem, as a message for the user. It includes the name of a package if installing that package would fix it. */
 export type Fault = string | { readonly text: string; readonly package: string };
 
-/** The fault of a host that lacks a need, with its remedy. */
+/** Returns the fault for a host that lacks `need`: `cause`, and advice to install it, with its package if known. */
 export function lackOf(need: Need | undefined, cause: string): Fault {
   if (!need?.package) return `${cause}: install it as on the primary`;
   return { text: `${cause}: install the package ${need.package}`, package: need.package };
 }
 
+/** Returns the fault's message for the user. */
 export function sentenceOf(fault: Fault): string {
   return typeof fault === 'string' ? fault : fault.text;
 }
 
+/** Returns the names of the packages whose installation would fix these faults, without duplicates. */
 export function packagesFor(faults: readonly Fault[]): string[] {
   return [...new Set(faults.flatMap((fault) => (typeof fault === 'string' ? [] : fault.package)))];
 }
@@ -38,32 +40,37 @@ export interface Stage {
   readonly tree: Tree;
   /** The host's data will be replaced by a copy of the primary's. */
   readonly isNew: boolean;
-  /** Certificates are missing. That is reported already, or they come with the data: so the trial goes without TLS. */
+  /**
+   * Certificates are missing, so the files are checked without TLS. Either their absence has been reported already, or
+   * they will arrive with the data.
+   */
   readonly lacksFiles: boolean;
 }
 
+/** This host's database server, as far as `koi-setup copy-config` needs to know it. */
 export interface ConfiguredServer {
   readonly rules: SettingRules;
+  /** The service's setting `differs`: the settings and files that are meant to differ between hosts. */
   readonly differs: readonly string[];
-  /** `isRoots`: the database's user has had no say in the path. */
+  /** The top-level configuration files. `isRoots` is true if the database's user could not influence the path. */
   readonly roots: readonly (Root & { readonly isRoots: boolean })[];
-  /** The same on all hosts that can share files. */
+  /** The server's version, in a form that is equal on all hosts that can share configuration files. */
   readonly version: string;
-  /** Relative paths of certificates start here. */
+  /** The data directory. Relative paths of certificates start here. */
   readonly data: string;
-  /** koi writes nothing into a data directory that still waits for its copy. */
+  /** Whether the data directory still waits for its copy. koi writes nothing into it meanwhile. */
   readonly awaitsData?: boolean;
-  /** The copy of the data brings all files in that directory. */
+  /** Whether a copy of the data includes all files in the data directory. */
   readonly copiesFiles?: boolean;
   /** Whether a server with this configuration opens the file that a setting of the kind `file` names. */
   opensFile(line: Line, tree: Tree): boolean;
-  /** On the primary. */
+  /** Lists the extensions, libraries, locales and tablespaces that the server uses. Called on the primary. */
   needs?(tree: Tree): Promise<readonly Need[]>;
-  /** What clients would miss after a takeover by this host. */
+  /** Returns a fault for each thing that clients would miss after a takeover by this host. */
   lacking?(tree: Tree, needs: readonly Need[]): Promise<readonly Fault[]>;
-  /** Why a server would not start with these files. Its own program judges them. */
+  /** Returns the reasons why a server would not start with the staged files. The server's own program checks them. */
   mistakes(stage: Stage, needs: readonly Need[]): Promise<readonly Fault[]>;
-  /** Resolves with what still needs a restart. */
+  /** Reloads the configuration if the server can. Resolves with notes on the changes that still need a restart. */
   reload(tree: Tree): Promise<readonly string[]>;
 }
 

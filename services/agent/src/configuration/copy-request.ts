@@ -12,6 +12,10 @@ type FindServer = (request: CopyRequest) => Promise<ConfiguredServer>;
 
 const OTHER_RELEASE = 'the hosts have different releases of koi: install the same on all';
 
+/**
+ * Performs the requested step: packs this host's files, reloads the server, or compares and installs the primary's
+ * files.
+ */
 async function answerOf(
   request: CopyRequest,
   server: ConfiguredServer,
@@ -31,6 +35,10 @@ async function answerOf(
   return { findings, forRoot: [...(await putInPlace(comparison))] };
 }
 
+/**
+ * Reads one `copy-config` request from koi-setup, performs it on the server that `findServer` returns, and writes the
+ * answer.
+ */
 export function answerCopyRequest(findServer: FindServer): Promise<void> {
   return answerSetup(CopyRequest, async (request) => answerOf(request, await findServer(request)));
 }

@@ -26,6 +26,7 @@ function unreadable(path: string): Error {
   );
 }
 
+/** The real file system. Its methods throw if a path is unreadable, or a file is larger than 1 MiB. */
 export const DISK: Disk = {
   textOf(path) {
     const found = statSync(path, { throwIfNoEntry: false });
@@ -42,7 +43,10 @@ export const DISK: Disk = {
   },
 };
 
-/** Whether only root can change what a path leads to. The path need not exist, but has no loop of links. */
+/**
+ * Whether only root can change the file at `path`, and every directory and link that leads to it. The path need not
+ * exist, but must have no loop of links. `isLast` is false in the recursive calls for parent directories.
+ */
 export function onlyRootChanges(path: string, isLast = true): boolean {
   if (path === '/') return true;
   if (!onlyRootChanges(dirname(path), false)) return false;
@@ -54,7 +58,10 @@ export function onlyRootChanges(path: string, isLast = true): boolean {
   return (found.mode & OTHERS_WRITE) === 0 || (!isLast && (found.mode & STICKY) !== 0);
 }
 
-/** A new text goes to the target of a link, so that the link stays. A removal takes the link itself. */
+/**
+ * Returns the real path at which to write or remove a file. A write goes to the target of a symbolic link, so that the
+ * link stays. A removal deletes the link itself.
+ */
 export function placeOf(path: string, isRemoved: boolean): string {
   if (existsSync(path) && !isRemoved) return realpathSync(path);
   return existsSync(dirname(path)) ? join(realpathSync(dirname(path)), basename(path)) : path;
@@ -65,7 +72,10 @@ export function mayFill(directory: string): boolean {
   return existsSync(directory) ? mayAccess(directory, 'write') : mayFill(dirname(directory));
 }
 
-/** `time`: by the wall clock, in milliseconds. A directory stands for the files that were removed from it. */
+/**
+ * Returns the paths of the tree's files that were modified after `time` (wall clock, in milliseconds). If there are
+ * none, returns the modified directories instead: files may have been removed from them.
+ */
 export function changedSince({ files, directories }: Tree, time: number): readonly string[] {
   const newer = (paths: readonly string[]) => paths.filter((path) => writtenAt(path) > time);
   const changed = newer(files.map(({ path }) => path));

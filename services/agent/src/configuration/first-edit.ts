@@ -4,10 +4,13 @@ import type { RootChange } from '@koi/lib/services/configuration-copy';
 import { onlyRootChanges, placeOf } from './disk-files.ts';
 import { putInPlace } from './take-source.ts';
 
-/** Without a mode, the file keeps its own. */
+/** A file's old and new text. Without `mode`, the file keeps its permissions. */
 type Edit = Pick<RootChange, 'path' | 'before' | 'after'> & { readonly mode?: number };
 
-/** Each path must follow from the service's settings. Resolves with the changes that only root can make. */
+/**
+ * Applies the edits that this user is allowed to make, and resolves with the rest, which only root can make. Each path
+ * must be derived from the service's settings.
+ */
 export async function editFiles(edits: readonly Edit[]): Promise<RootChange[]> {
   const changes = edits.map((edit) => ({
     ...edit,

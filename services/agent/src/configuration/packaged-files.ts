@@ -3,7 +3,7 @@ import { hash } from 'node:crypto';
 import { readFileSync, realpathSync } from 'node:fs';
 import { runProgram } from '../io/programs.ts';
 
-/** Empty if no package has the file. */
+/** Returns the name of the dpkg or rpm package that owns the file, or an empty string if none does. */
 export async function packageOf(path: string): Promise<string> {
   const debian = await runProgram('dpkg-query', ['--search', path]);
   if (debian.succeeded) return /^([\w.+-]+)[:,]/m.exec(debian.out)?.[1] ?? '';

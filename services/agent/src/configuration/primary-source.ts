@@ -1,4 +1,4 @@
-// What the primary tells another host of its configuration.
+// The description of its configuration that the primary sends to another host.
 import { statSync } from 'node:fs';
 import { BlockList, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
@@ -15,6 +15,7 @@ const SourceFile = v.object({
   hasRootsGroup: v.boolean(),
 });
 
+/** The primary's configuration files, with its version, its IP addresses and the software that it needs. */
 export const Source = v.object({
   version: v.string(),
   roots: v.record(v.string(), v.string()),
@@ -26,7 +27,7 @@ export const Source = v.object({
 
 export type Source = v.InferOutput<typeof Source>;
 
-/** A1: whether only root can have chosen a file's path and text. */
+/** Whether only root can have chosen the file's path and text, and those of all files that include it (A1). */
 export function isRootsFile(path: string, tree: Tree, { roots }: ConfiguredServer): boolean {
   const chain = [...(tree.namedBy.get(path) ?? []), path];
   const isNamed = roots.some((root) => root.isRoots && root.path === chain[0]);
@@ -39,6 +40,10 @@ function ownAddresses() {
   );
 }
 
+/**
+ * Collects this host's configuration files, addresses and needs for sending to another host. Throws if an include
+ * cannot be followed.
+ */
 export async function packSource(server: ConfiguredServer): Promise<Source> {
   const tree = readTree(server.roots, DISK);
   if (tree.faults.length > 0) throw new Error(tree.faults.join('\n'));
@@ -57,6 +62,7 @@ export async function packSource(server: ConfiguredServer): Promise<Source> {
   };
 }
 
+/** Returns an in-memory `Disk` that contains the files that the primary has sent. */
 export function diskOf({ files, directories }: Source): Disk {
   return {
     textOf: (path) => files.find((one) => one.path === path)?.text,
@@ -68,7 +74,10 @@ export function diskOf({ files, directories }: Source): Disk {
   };
 }
 
-/** The first address of the primary in each network, and that of this host. A further one may be a virtual address. */
+/**
+ * Maps the primary's IP addresses to this host's addresses in the same subnets. Only the primary's first address in
+ * each subnet is mapped, since a further one may be a virtual address.
+ */
 export function counterpartsOf({ addresses }: Source): ReadonlyMap<string, string> {
   const familyOf = (address: string) => (isIPv4(address) ? 'ipv4' : 'ipv6');
   const pairs = addresses.flatMap((there) => {

@@ -18,6 +18,7 @@ const MANAGED = /^\s*[#;].*\b(ansible|puppet|chef|saltstack|by salt)\b/im;
 
 const NO_FILES = 'koi has found no configuration file on the primary';
 
+/** The result of `compareWith`: findings for the user, the directories to create, and the files to change. */
 export interface Comparison {
   readonly findings: Findings;
   readonly directories: readonly string[];
@@ -28,6 +29,7 @@ function isInData(path: string, { data }: ConfiguredServer): boolean {
   return path.startsWith(`${data}/`);
 }
 
+/** Returns why a new standby keeps its own files (a tool manages one, or somebody has edited one), or undefined. */
 async function whyKept(changes: readonly Change[]): Promise<string | undefined> {
   for (const { path, before, hasOwnLines } of changes) {
     if (MANAGED.test(before ?? '')) return `a tool manages ${path}`;
@@ -36,6 +38,7 @@ async function whyKept(changes: readonly Change[]): Promise<string | undefined> 
   return undefined;
 }
 
+/** Adds to a planned change the file's real path, its permissions and whether root may write it. */
 function placed(change: Change, next: Tree, source: Source, server: ConfiguredServer): RootChange {
   const { before, after } = change;
   const path = placeOf(change.path, after === undefined);
@@ -52,7 +55,10 @@ function placed(change: Change, next: Tree, source: Source, server: ConfiguredSe
   };
 }
 
-/** Root replaces a file of this user, too, if it is in a directory of root. */
+/**
+ * Returns why neither this user nor root may write the file, or undefined if one of them may. Root also replaces a file
+ * of this user that is in a directory of root.
+ */
 function whyNotWritable({ path, isRoots }: RootChange): string | undefined {
   const { username, uid } = userInfo();
   if (mayFill(dirname(path)) || isRoots) return undefined;
@@ -72,6 +78,9 @@ function missingFiles(next: Tree, server: ConfiguredServer) {
     .filter(({ value, path }) => value !== '' && !mayAccess(path, 'read'));
 }
 
+/**
+ * Returns the faults that forbid the copy: the plan's own, or else missing certificates and the server's complaints.
+ */
 async function obstaclesTo(
   { next, obstacles }: CopyPlan,
   source: Source,
@@ -104,6 +113,11 @@ function faultFindings(obstacles: readonly Fault[], lacking: readonly Fault[]) {
   };
 }
 
+/**
+ * Compares this host's configuration with the primary's (`source`), without changing it. Returns the file changes that
+ * a copy would make, and findings for the user: differences, obstacles and missing software. Throws if the servers'
+ * versions differ, or if the primary has no files and this host is not new.
+ */
 export async function compareWith(
   source: Source,
   server: ConfiguredServer,
@@ -169,7 +183,10 @@ export async function compareWith(
   return { findings, directories, changes };
 }
 
-/** Resolves with the changes that only root can make. */
+/**
+ * Creates the directories and applies the file changes that this user is allowed to make. Resolves with the rest, which
+ * only root can make. Throws if a file no longer has its expected old text.
+ */
 export async function putInPlace({
   directories,
   changes,

@@ -10,6 +10,7 @@ import { INI, POOLER_RULES } from './core/syntax.ts';
 import { readUserFiles } from './files.ts';
 import { tryIni } from './trial.ts';
 
+/** Lets PgBouncer check the staged files, and returns their mistakes. Checks nothing if certificates are missing. */
 async function tryFiles(settings: PgbouncerSettings, stage: Stage): Promise<readonly string[]> {
   if (stage.lacksFiles) return [];
   const configuration = `${stage.directory}${settings.configuration}`;
@@ -28,6 +29,10 @@ async function tryFiles(settings: PgbouncerSettings, stage: Stage): Promise<read
   return mistake === undefined ? [] : [mistake];
 }
 
+/**
+ * Describes this host's PgBouncer for `koi-setup copy-config`: its files, and how to check them. Throws if
+ * pgbouncer.ini is missing.
+ */
 export async function findPooler({ service }: CopyRequest): Promise<ConfiguredServer> {
   const settings = settingsOf(PGBOUNCER_SETTINGS, service.settings);
   const { configuration: file, differs, program } = settings;

@@ -30,11 +30,14 @@ export interface ConsoleDriver {
 }
 
 interface ConsoleConnection extends ConsoleDriver {
-  /** They stay the same for as long as the process runs. */
+  /** Caches the names of the settings that a reload cannot change. They stay the same while the process runs. */
   fixedSettings?: readonly string[];
 }
 
-/** `started` is the configuration with which the process was started: a reload does not move its socket. */
+/**
+ * Connects to PgBouncer's admin console over its Unix socket. `started` is the configuration with which the process was
+ * started, since a reload does not move the socket. `onEnd` is called when the connection fails or is closed.
+ */
 export async function openConsole(
   started: PoolerIni,
   onEnd: () => void,
@@ -51,14 +54,14 @@ export async function openConsole(
     client.connection.stream.destroy();
     onEnd();
   };
-  // A command that an error concerns is rejected with it.
+  // The error also rejects the command that it affects.
   client.on('error', onEnd);
   signal.addEventListener('abort', close);
   await client.connect();
   return { query: async (text) => (await client.query(text)).rows, close };
 }
 
-/** After any error, the next command connects again. */
+/** Runs a command, and closes the connection after any error, so that the next command connects again. */
 async function ask(connection: ConsoleDriver, text: string): Promise<unknown> {
   try {
     return await connection.query(text);
@@ -68,6 +71,7 @@ async function ask(connection: ConsoleDriver, text: string): Promise<unknown> {
   }
 }
 
+/** A client of PgBouncer's admin console that keeps its connection open. */
 export class PoolerConsole {
   readonly #kept: KeptConnection<ConsoleConnection>;
 
@@ -80,7 +84,7 @@ export class PoolerConsole {
     return this.#kept.use(answerMax, (connection) => ask(connection, text));
   }
 
-  /** Succeeds also if nothing is paused. */
+  /** Resumes one database, or all. Also succeeds if nothing is paused. */
   async resume(database?: string): Promise<void> {
     await this.send('RESUME', database).catch((error: unknown) => {
       // All errors of the console have the same code.

@@ -40,7 +40,7 @@ const stopMax: Duration = 5_000;
 interface LastCall extends MasterNews, PgbouncerSettings {
   /** The directory of the user's pgbouncer.ini. */
   readonly directory: string;
-  /** The master's. */
+  /** The master's epoch. */
   readonly epoch: string;
 }
 
@@ -124,6 +124,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     };
   }
 
+  /** Asks PgBouncer for its state, its pools and the changes that need a restart. */
   async #look(): Promise<Pick<PoolerSnapshot, 'pooler' | 'pending'>> {
     const stopped = {
       pooler: { kind: 'stopped', failedStart: this.#failedStart },
@@ -147,6 +148,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     }
   }
 
+  /** Opens a TCP connection to each server port of the host to which clients are sent. Rejects if one fails. */
   async #tryTarget(): Promise<void> {
     for (const port of this.#accepted.serverPorts) {
       const socket = connect(port, this.#run.read('target'));
@@ -182,6 +184,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     }
   }
 
+  /** Checks the user's files and puts them into force, or records why they are refused. */
   async #loadFiles(task: Task): Promise<void> {
     const { configuration: file, directory } = this.#settings;
     const { ini: written, stamp, failure } = readUserFiles(file);
@@ -202,7 +205,10 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     }
   }
 
-  /** Resolves with PgBouncer's complaint, if it has one. */
+  /**
+   * Writes the configuration with `address` as the primary, and reloads a running PgBouncer. Resolves with its
+   * complaint, if any.
+   */
   async #reload(ini: PoolerIni, address: string): Promise<string | undefined> {
     writeIni(this.#run, 'pgbouncer.ini', ini.pointedAt(address));
     try {
@@ -215,8 +221,10 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     }
   }
 
+  /** Sends clients to `address`, ends the pause, and disconnects the clients of the `stuck` databases. */
   async #point(address: string, stuck: readonly string[], task: Task): Promise<void> {
-    // A complaint about a certificate does not concern the hosts. And before 1.25 a failed reload has none.
+    // A complaint may only concern a certificate, and before 1.25 a failed reload gives none. So the hosts are checked
+    // below.
     const complaint = await this.#reload(this.#accepted, address);
     if (complaint !== undefined) task.say(complaint);
     const following = (await this.#console.databases()).filter(({ name }) =>

@@ -12,6 +12,7 @@ import { usersIn } from './core/differences.ts';
 import { type IniLine, PoolerIni, statementsIn } from './core/ini.ts';
 import { bytesOfLine, linesInBytes } from './ini-bytes.ts';
 
+/** The agent's state files for PgBouncer, which a boot removes. */
 export type PoolerRun = BootFiles<
   /** Exists from `start` to `stop`. */
   | 'wanted'
@@ -20,12 +21,12 @@ export type PoolerRun = BootFiles<
   | 'started'
   /** The stamp of the files that are in force. */
   | 'stamp'
-  /** What PgBouncer skips in them. */
+  /** PgBouncer's warnings about the parts of these files that it skips. */
   | 'skipped'
   | 'copies'
   | 'pgbouncer.ini'
   | 'trial.ini'
-  /** The number of the process. agents/pgbouncer/call reads it, too. */
+  /** PgBouncer's process ID. agents/pgbouncer/call reads it, too. */
   | 'server'
   /** The host to which clients are sent, and the epoch in which it was master then. */
   | 'target'
@@ -36,7 +37,7 @@ export type PoolerRun = BootFiles<
   | 'killed'
 >;
 
-/** As in PgBouncer. */
+/** The deepest nesting of includes, as in PgBouncer. */
 const INCLUDES_MAX = 10;
 
 const Lines = v.array(v.object({ place: v.string(), text: v.string() }));
@@ -49,7 +50,10 @@ export interface UserFiles {
   readonly failure: string | undefined;
 }
 
-/** `pathOf` finds a file that the line at a place includes. */
+/**
+ * Reads the statements of an ini file, each with its FILE:LINE, and expands `%include` recursively. `pathOf` resolves
+ * an included path. Throws if a file is unreadable, or the includes are nested too deeply.
+ */
 export function linesOf(
   file: string,
   pathOf: (included: string, place: string) => string,
@@ -77,6 +81,10 @@ function requireReadable(file: string, prefix: string): void {
   );
 }
 
+/**
+ * Reads the user's pgbouncer.ini with its includes, and checks that the files that it names are readable. The result
+ * has a stamp for detecting changes. An error is returned in `failure`, with an empty configuration.
+ */
 export function readUserFiles(file: string): UserFiles {
   try {
     requireReadable(file, '');
@@ -94,6 +102,7 @@ export function readUserFiles(file: string): UserFiles {
   }
 }
 
+/** Replaces the file `name` in the agent's run directory with these lines, in their original encoding. */
 export function writeIni(
   run: PoolerRun,
   name: 'pgbouncer.ini' | 'trial.ini',
@@ -105,18 +114,28 @@ export function writeIni(
   );
 }
 
+/**
+ * Reads a configuration that the agent has saved: the last `accepted` one, or the one with which PgBouncer was
+ * `started`. It is empty if none is saved.
+ */
 export function storedIni(run: PoolerRun, name: 'accepted' | 'started'): PoolerIni {
   return new PoolerIni(v.parse(Lines, JSON.parse(run.read(name) || '[]')));
 }
 
-/** A copy of a file with rules would not find the lists of names that it includes. */
+/**
+ * The settings whose files koi copies. Files of access rules are left out: a copy would not find the lists of names
+ * that it includes.
+ */
 const COPIED = /^(auth|(client|server)_tls_\w+)_file$/;
 
-/** Copies the files of passwords and certificates, since each switchover reloads them. */
+/**
+ * Copies the files of passwords and certificates into the run directory, since each switchover reloads them. Returns
+ * the configuration with the paths of the copies. Relative paths start at `directory`.
+ */
 export function withCopies(ini: PoolerIni, directory: string, run: PoolerRun): PoolerIni {
   mkdirSync(run.pathOf('copies'), { recursive: true });
   return ini.withValues((key, value) => {
-    // A later heading may have set it back, and then nobody has checked the file.
+    // A later heading may have reset the setting, and then nobody has checked the file.
     if (!COPIED.test(key) || value === '' || value !== ini.settings.get(key)) return value;
     const content = readFileSync(resolve(directory, value));
     const copy = join(run.pathOf('copies'), `${key}.${hash('sha256', content)}`);
@@ -125,11 +144,15 @@ export function withCopies(ini: PoolerIni, directory: string, run: PoolerRun): P
   });
 }
 
-/** `ini` names a copy of its auth_file, if it has one. */
+/**
+ * Returns the user names in the configuration's auth_file, or none if it has no such file. `ini` must name koi's copy
+ * of that file.
+ */
 export function readUsers(ini: PoolerIni): readonly string[] {
   return usersIn(textOf(ini.settings.get('auth_file') ?? '') ?? '');
 }
 
+/** Deletes the copies of password and certificate files (see `withCopies`) that `ini` no longer names. */
 export function removeOtherCopies(ini: PoolerIni, run: PoolerRun): void {
   const copies = namesIn(run.pathOf('copies')).map((name) => join(run.pathOf('copies'), name));
   for (const copy of ini.unnamed(copies)) rmSync(copy);

@@ -4,6 +4,10 @@ import { isUtf8 } from 'node:buffer';
 /** Halves of surrogate pairs stand for the bytes of a line that is not UTF-8. No text has them alone. */
 const STAND_IN = 0xdc00;
 
+/**
+ * Splits a file's bytes into lines of text. In a line that is not UTF-8, each byte above 127 becomes a lone surrogate,
+ * which `bytesOfLine` turns back into that byte.
+ */
 export function linesInBytes(bytes: Buffer): readonly string[] {
   return bytes
     .toString('latin1')
@@ -17,6 +21,7 @@ export function linesInBytes(bytes: Buffer): readonly string[] {
     });
 }
 
+/** Encodes a line as UTF-8, and restores the original bytes that `linesInBytes` has replaced with lone surrogates. */
 export function bytesOfLine(line: string): Buffer {
   const parts = line.split(/([\udc80-\udcff])/u);
   return Buffer.concat(

@@ -16,7 +16,7 @@ import { INI, USERS } from './core/syntax.ts';
 /** With md5, PgBouncer uses SCRAM for each user that has such a hash. */
 const FIRST_SETTINGS = { pool_mode: 'transaction', auth_type: 'md5' };
 
-/** An included file is somebody's work, whatever it has. */
+/** Returns the port in a pgbouncer.ini, and whether somebody has configured it: it has a database, or any include. */
 function poolerIn(ini: string): FoundPooler {
   const statements = ini.split('\n').flatMap(statementsIn);
   const { port, databases } = new PoolerIni(statements.map((text) => ({ place: '', text })));
@@ -24,7 +24,7 @@ function poolerIn(ini: string): FoundPooler {
   return { port, isConfigured: databases.length > 0 || includes };
 }
 
-/** It admits clients to all databases of the primary. */
+/** Returns `ini` with the first settings added. They admit clients to all databases of the primary. */
 function firstIni(ini: string, usersFile: string): string {
   const settings = { ...FIRST_SETTINGS, auth_file: usersFile };
   const added = Object.entries(settings).map(([name, value]) => `${name} = ${value}`);
@@ -36,7 +36,7 @@ function firstIni(ini: string, usersFile: string): string {
     .replace(/^\[pgbouncer\].*$/m, (heading) => [heading, ...added].join('\n'));
 }
 
-/** Users that somebody has entered stay. */
+/** Returns the text of an auth_file with the logins added. Users that it already has stay unchanged. */
 function withLogins(users: string, logins: Logins): string {
   const quoted = (text: string) => `"${text.replaceAll('"', '""')}"`;
   const known = USERS.linesIn(users);
@@ -48,6 +48,11 @@ function withLogins(users: string, logins: Logins): string {
   return [...known, ...added].map(({ text }) => `${text}\n`).join('');
 }
 
+/**
+ * Answers a request of `koi-setup add-service`. The step `configure` writes the first pgbouncer.ini and userlist.txt
+ * unless PgBouncer is configured already, and returns the edits that need root. Any other step returns the port and
+ * whether PgBouncer is configured.
+ */
 export async function answerInventory({
   step,
   service,

@@ -8,7 +8,10 @@ import { becomesTrue } from '../io/waiting.ts';
 import type { PoolerConsole } from './console.ts';
 import type { PoolerRun } from './files.ts';
 
-/** SIGHUP reloads, which undoes the limits below, and SIGUSR2 resumes. */
+/**
+ * The shell script that ends a pause at its limit. SIGHUP reloads, which undoes the connection limits below, and
+ * SIGUSR2 resumes.
+ */
 const EXPIRY = `sleep "$1"
 grep -qaF "$3" "/proc/$2/cmdline" && kill -s HUP "$2" && kill -s USR2 "$2"
 rm -f "$0"
@@ -29,6 +32,7 @@ export class PoolerPause {
     return this.#run.has('paused') || this.#run.has('killed');
   }
 
+  /** Pauses the PgBouncer with the process ID `pooler`, for at most `limit`. */
   async begin(pooler: number, limit: Duration, signal: AbortSignal): Promise<void> {
     const words = [
       this.#run.pathOf('paused'),
@@ -55,7 +59,10 @@ export class PoolerPause {
     await this.#console.send('SHOW VERSION');
   }
 
-  /** Comes after a reload. `stuck`: the databases whose clients are disconnected, for which there must be no pause. */
+  /**
+   * Lets held clients continue; call it after a reload. The clients of the `stuck` databases are disconnected, which
+   * requires that the pause has ended.
+   */
   async end(stuck: readonly string[]): Promise<void> {
     if (this.#run.has('paused') || stuck.length > 0) await this.#console.resume();
     const killed = [...new Set([...this.#run.lines('killed'), ...stuck])];
@@ -67,7 +74,7 @@ export class PoolerPause {
     this.forget();
   }
 
-  /** For a pooler that holds nobody any more. */
+  /** Cancels the pause's timer and removes its state files, once the pooler holds no clients any more. */
   forget(): void {
     this.#endExpiry();
     this.#run.remove('paused', 'killed');

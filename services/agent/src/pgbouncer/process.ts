@@ -31,13 +31,16 @@ export class PoolerProcess {
     this.#console = poolerConsole;
   }
 
-  /** Undefined if it does not run. Another process may have its number by now, but not its file. */
+  /**
+   * PgBouncer's process ID, or undefined if it does not run. The ID may have been reused, so the command line must name
+   * koi's file.
+   */
   get id(): number | undefined {
     const id = Number(this.#run.read('server'));
     return processText(id, 'cmdline').includes(this.#run.pathOf('pgbouncer.ini')) ? id : undefined;
   }
 
-  /** What takes effect only after its restart. */
+  /** Returns the changes that need a restart: names of settings, and "the new release" if the program was replaced. */
   async pending({ settings }: PoolerIni): Promise<readonly string[]> {
     const started = storedIni(this.#run, 'started').settings;
     const keys = (await this.#console.fixedSettings()).filter(
@@ -48,7 +51,7 @@ export class PoolerProcess {
       : keys;
   }
 
-  /** Resolves when it answers. */
+  /** Starts PgBouncer, and waits up to 10 s for it to answer. Rejects with its complaint if it exits meanwhile. */
   async start(ini: PoolerIni, { program, directory, signal, onExit }: Launch): Promise<void> {
     await requireFreePort(ini);
     const { settings, lines } = ini;
@@ -73,7 +76,7 @@ export class PoolerProcess {
     throw new Error(complaintsIn(errors).join('; ') || 'it ends at once, and its log says why');
   }
 
-  /** Open transactions have `patience` to end. */
+  /** Stops PgBouncer. Open transactions may finish within `patience`, and then it is killed. */
   async stop(patience: Duration, signal: AbortSignal): Promise<void> {
     this.#console.close();
     for (const [name, limit] of [
@@ -88,7 +91,9 @@ export class PoolerProcess {
   }
 }
 
-/** PgBouncer would only log a warning, and run without that address. */
+/**
+ * Throws if a listen address cannot be bound. PgBouncer itself would only log a warning, and run without that address.
+ */
 async function requireFreePort(ini: PoolerIni): Promise<void> {
   const { settings, port } = ini;
   if (ini.isOn('so_reuseport')) return;

@@ -9,7 +9,7 @@ import { PoolerIni } from './core/ini.ts';
 import { primaryAddress } from './core/primary-address.ts';
 import { linesOf } from './files.ts';
 
-/** Under systemd such a path would start in another directory. */
+/** Returns the refusal of a relative path, which would start in another directory under systemd. */
 function relativePath(place: string): Failure {
   return refused(`${place} has a relative path`, 'write the whole path');
 }

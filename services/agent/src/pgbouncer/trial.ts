@@ -9,12 +9,16 @@ import { type PoolerRun, writeIni } from './files.ts';
 const NO_USER = 'koi:trial';
 
 export interface Verdict {
-  /** With its place in the user's files, as far as PgBouncer tells it. */
+  /** Why the configuration is refused, with the place in the user's files if PgBouncer reports it. */
   readonly mistake?: string;
   /** PgBouncer's warnings, such as those of rules that it does not understand. */
   readonly skipped?: string;
 }
 
+/**
+ * Validates a configuration by a trial run of PgBouncer that opens no socket. Resolves with `mistake` if koi or
+ * PgBouncer refuses it, and otherwise with PgBouncer's warnings in `skipped`.
+ */
 export async function tryIni(
   ini: PoolerIni,
   {

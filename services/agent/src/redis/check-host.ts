@@ -12,13 +12,17 @@ import { unansweredBy } from './session.ts';
 
 const connectMax = 1_000;
 
+/**
+ * Checks the host before a start of Redis. Throws if the password is empty, or the configuration or data directory is
+ * unreadable. Logs warnings about settings that will not work as written.
+ */
 export function inspectHost({ settings }: RedisInstance, task: Task): void {
   const { password, passwordFile, configuration: file, port } = settings;
   if (typedPasswordOf(settings) === '')
     throw new Error(`${passwordFile} has no password in its first line`);
   if (!mayAccess(file, 'read')) throw new Error(`${userInfo().username} cannot read ${file}`);
   const configuration = configurationIn(file);
-  // Without a look at the files, koi might start an empty server, which would overwrite them.
+  // If koi cannot see the files, it might start an empty server, which would overwrite them.
   if (!mayAccess(configuration.directory, 'read')) {
     throw new Error(
       `${userInfo().username} cannot read the directory ${configuration.directory}: ` +
@@ -36,7 +40,7 @@ export function inspectHost({ settings }: RedisInstance, task: Task): void {
   }
 }
 
-/** Whoever has the port is not told the password. */
+/** Whether another program listens on the server's port. The test sends no password. */
 async function isPortTaken(instance: RedisInstance): Promise<boolean> {
   using connection = instance.newConnection(instance.endpoint);
   return await within(connectMax, connection.connect()).then(
@@ -45,6 +49,10 @@ async function isPortTaken(instance: RedisInstance): Promise<boolean> {
   );
 }
 
+/**
+ * Returns the data files that the server would find at its start, and records how recent they are in the run file
+ * `start-point`. Throws if another server uses the port or the directory.
+ */
 export async function inspectDisk(instance: RedisInstance, task: Task): Promise<DiskData> {
   const { port, configuration: file, isConfigurationNamed } = instance.settings;
   if (await isPortTaken(instance)) {

@@ -15,7 +15,10 @@ import { type RedisConnection, unlessRefused } from './session.ts';
 const answerMax: Duration = 5_000;
 const askEvery: Duration = 20;
 
-/** T2: a full /run stops only a promotion that would endanger the data of another host. */
+/**
+ * Records the promotion in a run file. A full /run stops only a promotion that would endanger the data of another host
+ * (T2).
+ */
 function notePromotion({ run }: RedisInstance, promotion: Promotion, task: Task): void {
   try {
     run.write('promotion', promotionText(promotion));
@@ -25,6 +28,10 @@ function notePromotion({ run }: RedisInstance, promotion: Promotion, task: Task)
   }
 }
 
+/**
+ * Records the promotion, ends any client pause, and makes the local server a master. Throws `Declined` if the lease has
+ * ended.
+ */
 export async function promote(
   instance: RedisInstance,
   promotion: Promotion,
@@ -44,11 +51,17 @@ export async function promote(
   run.remove('loaded', 'foreign', 'writable');
 }
 
-/** Subscribers, too: a replica sends them nothing while it has no master, and they would not notice that. */
+/**
+ * Disconnects the server's ordinary clients and its subscribers. A replica without a master sends subscribers nothing,
+ * and they would not notice.
+ */
 export async function dropClients(own: Pick<RedisConnection, 'send'>): Promise<void> {
   await Promise.all(['normal', 'pubsub'].map((type) => own.send('CLIENT', 'KILL', 'TYPE', type)));
 }
 
+/**
+ * Makes the local server a read-only replica that follows nobody, disconnects its clients, and ends any client pause.
+ */
 export async function demote(
   { connection }: RedisInstance,
   patience: Duration,
@@ -64,6 +77,10 @@ export async function demote(
   await unlessAborted(connection.use(patience, work), signal);
 }
 
+/**
+ * Records in the run files where the server's data come from: koi's cluster, a foreign server, or clients' writes to a
+ * replica.
+ */
 export function noteOrigin(
   { run }: RedisInstance,
   { origin }: Extract<RedisStep, { kind: 'note-origin' }>,
@@ -72,7 +89,10 @@ export function noteOrigin(
   else run.write(origin === 'foreign' ? 'foreign' : 'writable');
 }
 
-/** A master starts a new history. In a transaction, no client can write to it meanwhile. */
+/**
+ * Gives the replica a new replication ID, so that its next sync is a full copy, and records its data as foreign. It
+ * makes the server a master and then a replica of nobody in one transaction, so no client can write meanwhile.
+ */
 export async function dropHistory({ connection, run }: RedisInstance): Promise<void> {
   const commands = [
     ['REPLICAOF', 'NO', 'ONE'],
@@ -87,6 +107,7 @@ export async function dropHistory({ connection, run }: RedisInstance): Promise<v
   run.remove('writable');
 }
 
+/** Disconnects the replicas that are connected to the local server from these IP addresses. */
 export async function dropReplicas(
   { connection }: RedisInstance,
   addresses: readonly string[],
@@ -96,6 +117,7 @@ export async function dropReplicas(
     if (addresses.includes(address)) await connection.send('CLIENT', 'KILL', 'ID', id);
 }
 
+/** Adds the configured password, both as filed and as typed, to those that the server accepts for koi's user. */
 async function acceptPassword({ connection, settings }: RedisInstance): Promise<void> {
   const forms = new Set([settings.password, typedPasswordOf(settings)]);
   // An empty password would let everybody in.
@@ -104,6 +126,10 @@ async function acceptPassword({ connection, settings }: RedisInstance): Promise<
   await connection.send('ACL', 'SETUSER', settings.user || 'default', ...rules);
 }
 
+/**
+ * Makes the server also accept the password as people type it: without the byte-order mark or Windows line end of its
+ * file. Logs advice if the server refuses the command.
+ */
 export async function giveTypedPassword(instance: RedisInstance, task: Task): Promise<void> {
   await acceptPassword(instance).catch((error: unknown) => {
     unlessRefused(error);
@@ -112,6 +138,10 @@ export async function giveTypedPassword(instance: RedisInstance, task: Task): Pr
   });
 }
 
+/**
+ * Makes the running server accept the new password from the password file, and use it to log in to its master. The old
+ * password stays valid.
+ */
 export async function givePassword(instance: RedisInstance, task: Task): Promise<void> {
   const { connection, settings, run } = instance;
   const { password, passwordFile } = settings;
@@ -123,7 +153,10 @@ export async function givePassword(instance: RedisInstance, task: Task): Promise
   task.say(`gives the server the new password in ${passwordFile}`);
 }
 
-/** Only one of the two commands fits the script, and Redis 6.2 has only the first. */
+/**
+ * Kills the running Lua script or function. Only one of the two commands applies to it, and Redis 6.2 has only the
+ * first.
+ */
 export async function endScript({ connection }: RedisInstance): Promise<void> {
   await connection
     .send('SCRIPT', 'KILL')
@@ -132,6 +165,10 @@ export async function endScript({ connection }: RedisInstance): Promise<void> {
     );
 }
 
+/**
+ * Makes the server rewrite its append-only file, and waits for the end. Throws if the rewrite fails or exceeds
+ * `patience`.
+ */
 export async function writeAof(
   { connection }: RedisInstance,
   patience: Duration,

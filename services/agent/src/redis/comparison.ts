@@ -16,22 +16,26 @@ import { type RedisConnection, ServerError, unlessRefused } from './session.ts';
 
 const compareEvery: Duration = 20_000;
 
-/** So that koi is ready soon after the remedy. */
+/** The shorter interval while a difference would turn clients away, so that koi is ready soon after the remedy. */
 const differingEvery: Duration = 4_000;
 
 const answerMax: Duration = 4_000;
 
 const Texts = v.array(v.string());
 
-/** Each starts with: name, NAME, ver, NUMBER. */
+/** The answer to MODULE LIST. Each entry starts with: name, NAME, ver, NUMBER. */
 const Modules = v.array(v.looseTuple([v.string(), v.string(), v.string(), v.number()]));
 
-/** A server that is busy refuses only for the moment, and leaving its answer out would hide a known difference. */
+/**
+ * Turns a refused command into undefined, but rethrows BUSY and LOADING. They are temporary, and leaving the answer out
+ * would hide a known difference.
+ */
 function unlessLacking(error: unknown): undefined {
   if (error instanceof ServerError && ['BUSY', 'LOADING'].includes(error.code)) throw error;
   return unlessRefused(error);
 }
 
+/** Sends a command, and returns its answer. Undefined if the server refuses it, or the answer does not match `form`. */
 async function answerTo<Answer>(
   connection: RedisConnection,
   form: v.GenericSchema<unknown, Answer>,
@@ -44,7 +48,10 @@ async function answerTo<Answer>(
   return success ? output : undefined;
 }
 
-/** The list has a renamed command under its old name, but the server knows nothing about that name. */
+/**
+ * Returns the commands that the server offers, or undefined if it cannot list them. COMMAND LIST has a renamed command
+ * under its old name, so COMMAND INFO has to confirm each name.
+ */
 async function commandsOf(connection: RedisConnection): Promise<ReadonlySet<string> | undefined> {
   const listed = await answerTo(connection, Texts, 'COMMAND', 'LIST');
   const names = listed?.filter((name) => !name.includes('|')).toSorted();
@@ -66,10 +73,14 @@ async function categoriesOf(
 }
 
 interface Described extends RedisProfile {
-  /** The commands change only with this. */
+  /** Identifies the server's process and its modules. The set of commands changes only with them. */
   readonly start: string;
 }
 
+/**
+ * Asks a server for its version, settings, users, modules and commands. Reuses the commands of `before` if they cannot
+ * have changed.
+ */
 async function describe(
   connection: RedisConnection,
   host: string,
@@ -97,6 +108,7 @@ async function describe(
   };
 }
 
+/** Returns the path of the server's TLS certificate if it is in use and has expired, otherwise undefined. */
 async function expiredFileOf({ config }: RedisProfile): Promise<string | undefined> {
   const name = config?.get('tls-cert-file');
   if (!name || config?.get('tls-port') === '0') return undefined;
@@ -104,7 +116,7 @@ async function expiredFileOf({ config }: RedisProfile): Promise<string | undefin
   return certificate?.isExpired ? certificate.file : undefined;
 }
 
-/** With one master. */
+/** The periodic comparison of this host's server with one master. */
 export class RedisComparison {
   readonly master: string;
   readonly #instance: RedisInstance;
@@ -126,7 +138,7 @@ export class RedisComparison {
     return { ...result, failure: lastAttempt?.failure?.why };
   }
 
-  /** It does not start before the replica follows: a takeover comes first. */
+  /** Starts a comparison if one is due. None starts before the replica follows: a takeover comes first. */
   refresh(isLinked: boolean): void {
     const { invocation, settings } = this.#instance;
     const { master, isSealing } = invocation;

@@ -12,7 +12,7 @@ import { NOBODY, type ServerSettings } from './core/snapshot.ts';
 const LOOPBACK = /^-?(\*|0\.0\.0\.0|127\.0\.0\.1|localhost)$/;
 
 export interface Configuration {
-  /** With one character for each byte. */
+  /** The directives, with one character for each byte. */
   readonly lines: readonly ConfigurationLine[];
   /** The directory with the server's files, with links resolved. */
   readonly directory: string;
@@ -20,7 +20,10 @@ export interface Configuration {
   get(name: string): string | undefined;
 }
 
-/** The running server does not need a file that cannot be read, and Redis itself complains at its next start. */
+/**
+ * Returns the result of `read`, or `fallback` after a system error. The running server does not need an unreadable
+ * file, and Redis itself complains at its next start.
+ */
 function orElse<Value>(fallback: Value, path: string, read: (path: Buffer) => Value): Value {
   try {
     return read(Buffer.from(path, 'latin1'));
@@ -36,36 +39,40 @@ const FILES: ConfigurationFiles = {
   realPathOf: (path) => orElse(path, path, (bytes) => realpathSync.native(bytes, 'latin1')),
 };
 
-/** The text of which each character is a byte in UTF-8. */
+/** Decodes as UTF-8 a string that has one character for each byte. */
 export function decoded(bytes: string): string {
   return Buffer.from(bytes, 'latin1').toString();
 }
 
-/** A file with those that it includes. */
+/** Reads and parses a Redis configuration file with those that it includes. Unreadable files count as empty. */
 export function configurationIn(file: string): Configuration {
   const { lines, directory } = configurationLinesIn(Buffer.from(file).toString('latin1'), FILES);
   const values = new Map(lines.map((line) => [line.name, decoded(line.values.join(' '))]));
   return { lines, directory: decoded(directory), get: (name) => values.get(name) };
 }
 
+/** Whether the configuration turns the append-only file on. */
 export function wantsAof(configuration: Configuration): boolean {
   return configuration.get('appendonly')?.toLowerCase() === 'yes';
 }
 
-/** Otherwise the server logs to its output, which goes to koi's log. */
+/** Whether the server has a log file of its own. Otherwise it logs to its output, which goes to koi's log. */
 export function hasOwnLog(configuration: Configuration): boolean {
   const output = /^(|\/dev\/std(out|err)|\/(dev|proc\/self)\/fd\/[12])$/;
   return !output.test(configuration.get('logfile') ?? '');
 }
 
-/** A text as one word of redis.conf. People can still read a usual path or password. */
+/** Quotes and escapes a text as one word of redis.conf. A usual path or password stays readable. */
 export function quoted(text: string): string {
   const escaped = (byte: string) => `\\x${byte.charCodeAt(0).toString(16).padStart(2, '0')}`;
   const bytes = Buffer.from(text).toString('latin1');
   return `"${bytes.replace(/[^\w./+=-]/g, escaped)}"`;
 }
 
-/** koi's settings follow the host's own. They are in no file, since they have the password. */
+/**
+ * Returns the configuration with which koi starts the server: an include of the host's file, followed by koi's own
+ * settings. The text is never written to a file, since it contains the password.
+ */
 export function configurationText(settings: ServerSettings, writesAof: boolean): string {
   const configuration = configurationIn(settings.configuration);
   const bind = configuration.get('bind') ?? '* -::*';

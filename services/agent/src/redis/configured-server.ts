@@ -35,7 +35,10 @@ function usesTls(tree: Tree): boolean {
   return hasPort || lastValue(tree, 'tls-replication')?.toLowerCase() === 'yes';
 }
 
-/** Redis has no option that checks a file. So a server starts without data, without a port and without a master. */
+/**
+ * Returns the reasons why Redis would not start with the staged files, or none. Redis has no option that checks a file,
+ * so this starts a server without data, port or master.
+ */
 async function tryFiles(
   { program }: RedisSettings,
   file: string,
@@ -88,6 +91,7 @@ async function tryFiles(
   return [`Redis does not start with the configuration: ${why}`];
 }
 
+/** Asks the running server for its settings, and returns notes on the changes in the files that need a restart. */
 async function restartsOf({ port, user }: RedisSettings, password: string, tree: Tree) {
   using connection = new RedisConnection(socketDriverFor({ address: '127.0.0.1', port }, () => {}));
   try {
@@ -111,6 +115,10 @@ async function restartsOf({ port, user }: RedisSettings, password: string, tree:
   });
 }
 
+/**
+ * Describes this host's Redis for `koi-setup copy-config`: its files, and how to check them. Throws if the
+ * configuration file is missing.
+ */
 export async function findRedis({ service, password }: CopyRequest): Promise<ConfiguredServer> {
   const settings = settingsOf(REDIS_SETTINGS, service.settings);
   const file = settings.configuration || packagedConfigurationOf(settings.program);

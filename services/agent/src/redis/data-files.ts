@@ -6,17 +6,17 @@ import { type Configuration, decoded, hasOwnLog } from './configuration.ts';
 import { type DataFile, type DiskData, type DiskPoint, FILE_NAMES } from './core/disk-data.ts';
 import { publicErrors, publicLogLine } from './core/public-texts.ts';
 
-/** A file without keys is shorter. */
+/** A data file without keys has fewer bytes than this. */
 const EMPTY_MAX = 4_096;
 
 /** The last warnings are looked for in so many bytes at the end of the log. */
 const LOG_END = 262_144;
 const WARNINGS = 5;
 
-/** In milliseconds. */
+/** The allowance for Redis' coarser clock, in milliseconds. */
 const CLOCK_TICK = 20;
 
-/** A negative start counts from the end. */
+/** Reads up to `length` bytes of a file. A negative `start` counts from the end. */
 function partOf(file: string, start: number, length: number): Buffer {
   const descriptor = openSync(file, 'r');
   try {
@@ -28,7 +28,10 @@ function partOf(file: string, start: number, length: number): Buffer {
   }
 }
 
-/** Without keys, a dump selects no database, and a log has no command. */
+/**
+ * Whether a dump or append-only file may contain keys. Without keys, a dump selects no database, and a log has no
+ * command.
+ */
 function hasData(file: string): boolean {
   const stats = statSync(file, { throwIfNoEntry: false });
   if (!stats?.isFile()) return false;
@@ -44,7 +47,10 @@ function dataFileOf(path: string, files: readonly string[]): DataFile {
   };
 }
 
-/** The field `ctime` at its beginning: a byte for the type, and four for the seconds. Commands have none. */
+/**
+ * Returns when the writing of a dump began, in wall-clock milliseconds, or undefined if unknown. Its field `ctime` has
+ * a byte for the type, and four for the seconds. A file of commands has no such field.
+ */
 function startOf(dump: string): number | undefined {
   if (!mayAccess(dump, 'read')) return undefined;
   const bytes = partOf(dump, 0, EMPTY_MAX);
@@ -58,6 +64,7 @@ function pathsIn(directory: string): readonly string[] {
     : [];
 }
 
+/** Returns any dump or append-only file with data in the directory or directly below it, except temporary files. */
 function unusedFileIn(directory: string): string | undefined {
   const paths = pathsIn(directory);
   const files = [
@@ -69,6 +76,10 @@ function unusedFileIn(directory: string): string | undefined {
 
 type Names = Pick<Configuration, 'directory' | 'get'>;
 
+/**
+ * Returns the settings that locate the data files, by name: `dir`, and the names of the dump and the append-only files.
+ * Defaults are filled in.
+ */
 export function fileSettingsIn({ directory, get }: Names): ReadonlyMap<string, string> {
   const names = Object.entries(FILE_NAMES).map(
     ([name, usual]) => [name, get(name) ?? usual] as const,
@@ -76,7 +87,10 @@ export function fileSettingsIn({ directory, get }: Names): ReadonlyMap<string, s
   return new Map([['dir', directory], ...names]);
 }
 
-/** Redis 6.2 has a single log file, which later versions move to a directory with several. */
+/**
+ * Returns the paths of the append-only file: the single file of Redis 6.2, and the parts that later versions keep in a
+ * directory.
+ */
 function aofFilesOf({ directory, get }: Names) {
   const single = join(directory, get('appendfilename') ?? FILE_NAMES.appendfilename);
   const paths = pathsIn(join(directory, get('appenddirname') ?? FILE_NAMES.appenddirname));
@@ -86,7 +100,10 @@ function aofFilesOf({ directory, get }: Names) {
   };
 }
 
-/** Each rewrite starts a part with a higher number. A single file then starts with a dump, which has its time. */
+/**
+ * Returns the end of the append-only file as "GENERATION.SIZE", or undefined if there is none. Each rewrite starts a
+ * part with a higher number. A single file starts with a dump instead, whose time is the generation.
+ */
 function aofPositionOf(names: Names): string | undefined {
   const { single, parts } = aofFilesOf(names);
   const [last = { file: single, number: (startOf(single) ?? 0) / 1_000 }] = parts
@@ -100,14 +117,20 @@ function aofPositionOf(names: Names): string | undefined {
   return size === undefined ? undefined : `${last.number}.${isUnordered ? 0 : size}`;
 }
 
-/** How far the data of a running server are. */
+/**
+ * Returns how recent a running server's data are: the present time in seconds, and the end of its append-only file if
+ * it writes one. After a restart, koi compares the files on disk with this point.
+ */
 export function pointOf(names: Names, writesAof: boolean): DiskPoint {
   // Redis reads a coarser clock, and its next dump must not seem older.
   const time = Math.floor((Date.now() - CLOCK_TICK) / 1_000);
   return { time, aofPosition: writesAof ? aofPositionOf(names) : undefined };
 }
 
-/** `usual`: the package's directory, in which the data may be, too. */
+/**
+ * Inspects the configured dump and append-only file: whether they have keys, and how recent they are. Also searches for
+ * any other data file in the data directory, and in `usual`, the package's directory.
+ */
 export function diskDataOf(configuration: Configuration, usual: string | undefined): DiskData {
   const { directory } = configuration;
   const dump = join(directory, configuration.get('dbfilename') ?? FILE_NAMES.dbfilename);
@@ -124,7 +147,10 @@ function endOf(file: string): string {
   return isFile ? partOf(file, -LOG_END, LOG_END).toString('latin1') : '';
 }
 
-/** `errors` has the server's error output. Its log adds nothing if it goes to koi's log anyway. */
+/**
+ * Returns the last five warnings of the server's log file and the last five messages in the file `errors`, its error
+ * output, without secrets. The log is left out if it goes to koi's log anyway.
+ */
 export function lastWarnings(configuration: Configuration, errors: string): readonly string[] {
   const file = resolve(configuration.directory, configuration.get('logfile') ?? '');
   const log = hasOwnLog(configuration) ? endOf(file) : '';

@@ -25,6 +25,7 @@ import { RedisObserver } from './observer.ts';
 import { askPeer, askPeers, isReachable, waitForReplicas } from './peers.ts';
 import { startServer, stopServer, tellErrors } from './process.ts';
 
+/** A step that returns no findings. */
 type Change = Exclude<
   RedisStep,
   {

@@ -22,6 +22,7 @@ function hashesIn(rules: readonly string[]): readonly string[] {
     .filter((rule) => rule.startsWith('#'));
 }
 
+/** Reads the ACL users and their password hashes from the configuration `file`, or from the aclfile that it names. */
 export function filedUsers(file: string): FiledUsers {
   const configuration = configurationIn(file);
   const named = configuration.get('aclfile') ?? '';
@@ -32,7 +33,10 @@ export function filedUsers(file: string): FiledUsers {
   return { aclFile, hashes: new Map(users) };
 }
 
-/** Why a server that starts with these files would not demand koi's password, with the remedy. */
+/**
+ * Returns why a server that starts with these files would not require koi's password, with the remedy. Undefined if it
+ * would.
+ */
 export function whyOtherPassword(
   file: string,
   { user, password, passwordFile }: Readonly<Record<'user' | 'password' | 'passwordFile', string>>,

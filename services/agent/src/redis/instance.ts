@@ -47,11 +47,14 @@ export interface ServerProcess {
   readonly group: number;
   /** As in /proc, such as S; undefined if it has ended. */
   readonly state: string | undefined;
-  /** Another process has its number by now. */
+  /** Whether another process has reused its ID. */
   readonly isReplaced: boolean;
 }
 
-/** Undefined if there is no such process. No other process with the same number has the same start time. */
+/**
+ * Reads a process's state, process group and start time from /proc, or returns undefined if it does not exist. The
+ * start time distinguishes processes that have had the same ID.
+ */
 export function statOf(id: number): { state: string; group: number; start: string } | undefined {
   const text = processText(id, 'stat');
   // The name is in parentheses, and may have spaces and parentheses.
@@ -59,11 +62,15 @@ export function statOf(id: number): { state: string; group: number; start: strin
   return text === '' ? undefined : { state, group: Number(group), start: rest[16] ?? '' };
 }
 
+/** Whether a process state from /proc means zombie or dead. */
 export function hasEnded(state: string): boolean {
   return state === 'Z' || state === 'X';
 }
 
-/** Distributions use one name for the user and the files. Older packages of Red Hat's family have no directory. */
+/**
+ * Returns the path of the distribution's configuration file for a server program, such as /etc/redis/redis.conf.
+ * Distributions use one name for the user and the files. Older packages of Red Hat's family have no directory.
+ */
 export function packagedConfigurationOf(program: string): string {
   const name = basename(program).replace(/-server$/, '');
   const usual = `/etc/${name}/${name}.conf`;
@@ -71,6 +78,7 @@ export function packagedConfigurationOf(program: string): string {
   return existsSync(usual) || !existsSync(`/etc/${name}.conf`) ? usual : `/etc/${name}.conf`;
 }
 
+/** Parses the service's settings, and adds the password. The configuration file defaults to that of the package. */
 export function serverSettingsIn(values: unknown, password: string): ServerSettings {
   const settings = settingsOf(REDIS_SETTINGS, values);
   const { configuration, program } = settings;
@@ -107,7 +115,7 @@ export class RedisInstance {
     );
   }
 
-  /** To this host's server or to a peer. It is not connected yet. */
+  /** Creates a connection to this host's server or to a peer. It is not connected yet. */
   newConnection(endpoint: Endpoint, onEnd = () => {}): RedisConnection {
     return new RedisConnection(this.#driverFor(endpoint, onEnd));
   }
@@ -131,7 +139,10 @@ export class RedisInstance {
     return this.call.invocation;
   }
 
-  /** While the password file is empty or cannot be read, the server keeps its password. */
+  /**
+   * The settings of the last call. While the password file is empty or unreadable, they have the server's present
+   * password, except in `start`.
+   */
   get settings(): ServerSettings {
     const { settings, invocation } = this.call;
     const keepsPassword = settings.password === '' && invocation.action !== 'start';
@@ -142,13 +153,13 @@ export class RedisInstance {
     return { address: '127.0.0.1', port: this.settings.port };
   }
 
-  /** With the password that the server was last given. */
+  /** koi's login, with the password that the server was last given. */
   get login(): Login {
     const { user, password } = this.settings;
     return { user, password: this.run.read('password') || password };
   }
 
-  /** The one that koi has started and not stopped. */
+  /** The server process that koi has started and not stopped, if any. It may have ended by itself. */
   get process(): ServerProcess | undefined {
     const [, id, start, group] =
       /^([1-9]\d*) (\d+) ([1-9]\d*)$/m.exec(this.run.read('server')) ?? [];

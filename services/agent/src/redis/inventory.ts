@@ -39,7 +39,10 @@ function lineOf({ lines }: Configuration, name: string) {
   return lines.findLast((line) => line.name === name);
 }
 
-/** A `-` only makes an address optional. Undefined: the server listens on all. */
+/**
+ * Returns the addresses in `bind`, without the `-` that makes one optional. Undefined if it is not set: the server
+ * listens on all.
+ */
 function boundBy(configuration: Configuration): readonly string[] | undefined {
   return lineOf(configuration, 'bind')?.values.map((address) => address.replace(/^-/, ''));
 }
@@ -48,7 +51,10 @@ function isLocalOnly(configuration: Configuration): boolean {
   return reachOf(boundBy(configuration) ?? ['*']) === 0;
 }
 
-/** What the clients of a server without a password lose. koi's `requirepass` has no effect on a user in the files. */
+/**
+ * Returns the warning that clients of a server without a password will be locked out. Empty if the files define the
+ * user, since koi's `requirepass` has no effect then.
+ */
 function lostAccess({ configuration, passwordFile }: ServerSettings): readonly string[] {
   const { aclFile, hashes } = filedUsers(configuration);
   if (aclFile !== '' || hashes.has('default')) return [];
@@ -56,7 +62,10 @@ function lostAccess({ configuration, passwordFile }: ServerSettings): readonly s
   return [`the server has no password, and gets one: ${remedy}`];
 }
 
-/** `list`: the answer to ACL LIST. */
+/**
+ * Returns a warning for each user or password that exists only in memory, and that a restart would lose. `list` is the
+ * answer to ACL LIST.
+ */
 function lostUsers({ configuration }: ServerSettings, list: unknown): readonly string[] {
   const { aclFile, hashes } = filedUsers(configuration);
   const lost = [...usersIn(Array.isArray(list) ? list.map(String) : [])].filter(
@@ -106,7 +115,7 @@ async function askServer(
   };
 }
 
-/** Undefined: no server runs there. */
+/** Asks the running server what data it has. Undefined if no server runs at the endpoint. */
 async function contentsInMemory(
   endpoint: Endpoint,
   settings: ServerSettings,
@@ -139,7 +148,7 @@ function contentsOnDisk(settings: ServerSettings, configuration: Configuration):
   return { data: 'own', contents: ['saved keys'], losses };
 }
 
-/** Undefined: nothing listens where the configuration says. */
+/** Returns the server's configured address or socket, or undefined if nothing listens there. */
 function endpointOf(configuration: Configuration, port: number, ports: readonly number[]) {
   const socket = configuration.get('unixsocket');
   if (configuration.get('port') === '0' && socket) {
@@ -150,7 +159,10 @@ function endpointOf(configuration: Configuration, port: number, ports: readonly 
   return ports.includes(port) ? { address: address ?? '127.0.0.1', port } : undefined;
 }
 
-/** Files that koi cannot read may have keys. */
+/**
+ * Returns a message if the configuration or the data directory is unreadable, otherwise undefined. Unreadable files may
+ * have keys.
+ */
 function whyUnreadable(file: string, directory: string): string | undefined {
   const { username } = userInfo();
   if (!mayAccess(file, 'read'))
@@ -200,7 +212,10 @@ async function findServer(
   return { servers: [server], versions: [version] };
 }
 
-/** Other addresses than loopback are somebody's choice, and stay. */
+/**
+ * Edits `bind` to all addresses if it has only loopback, and returns the edits that need root. Other addresses are
+ * somebody's choice, and stay.
+ */
 async function openToNetwork(path: string, configuration: Configuration) {
   const before = textOf(path, 'latin1');
   if (before === undefined) throw new Error(`${path} does not exist: install the server's package`);
@@ -212,6 +227,10 @@ async function openToNetwork(path: string, configuration: Configuration) {
   ]);
 }
 
+/**
+ * Answers a request of `koi-setup add-service`. The step `secrets` returns the configured password, and `configure`
+ * opens a loopback-only configuration to the network. Any other step describes the installed server and its data.
+ */
 export async function answerInventory({
   step,
   service,

@@ -15,7 +15,10 @@ import type { RedisInstance } from './instance.ts';
 import { RedisProbes } from './probes.ts';
 import { unansweredBy } from './session.ts';
 
-/** The rules wait longer where that is right, and see meanwhile whether the server's process runs. */
+/**
+ * How long one observation waits. The rules wait longer where that is right, and see meanwhile whether the server's
+ * process runs.
+ */
 const answerMax: Duration = 1_000;
 const sampleEvery: Duration = 100;
 
@@ -34,10 +37,10 @@ function unreachedMasterIn(text: string): RedisSnapshot['unreachedMaster'] {
 export class RedisObserver {
   readonly #instance: RedisInstance;
   readonly #probes: RedisProbes;
-  /** A probe, since a look must not wait for a disk that hangs. */
+  /** Whether the disk has room for a dump. It is a probe, since an observation must not wait for a disk that hangs. */
   readonly #room = new RepeatedProbe(() => this.#hasRoom());
   #config: ReadonlyMap<string, string> | undefined;
-  /** The first of the looks in a row that have found the process stalled. */
+  /** The first of the consecutive observations that have found the process stalled. */
   #stall: { readonly since: Instant; readonly why: string } | undefined;
 
   constructor(instance: RedisInstance) {
@@ -81,7 +84,10 @@ export class RedisObserver {
     };
   }
 
-  /** The server reports the paths of its files, unless it lacks the command CONFIG. */
+  /**
+   * Returns how recent the running server's data are. The paths of the files come from the server, unless it lacks the
+   * command CONFIG.
+   */
   async point(): Promise<DiskPoint> {
     const { connection, settings } = this.#instance;
     const { writesAof } = await connection.use(answerMax, (own) => own.ask());
@@ -90,6 +96,7 @@ export class RedisObserver {
     return pointOf(names ?? configurationIn(settings.configuration), writesAof);
   }
 
+  /** Queries the server, with a shorter timeout if its process was already stalled, and tracks the stall. */
   async #lookInTime(usual: Duration): Promise<RedisServer> {
     const { invocation } = this.#instance;
     const before = this.#stall;
@@ -101,10 +108,11 @@ export class RedisObserver {
       return server;
     }
     this.#stall ??= { since: now(), why: server.why };
-    // The length of a shortened look would mislead.
+    // Keep the first message: the timeout of a shortened query would mislead.
     return { ...server, why: this.#stall.why };
   }
 
+  /** Queries the server's state and settings, and samples meanwhile whether its process is stalled. */
   async #look(patience: Duration): Promise<RedisServer> {
     const instance = this.#instance;
     if (instance.process?.state === undefined)
@@ -129,7 +137,10 @@ export class RedisObserver {
     }
   }
 
-  /** After an error, as for a directory that is gone, the server tries to save and so reports the cause itself. */
+  /**
+   * Whether a dump would fit, or undefined if unknown. An error, as for a directory that is gone, counts as false: the
+   * server then tries to save, and reports the cause itself.
+   */
   get #knownRoom(): boolean | undefined {
     const failure = this.#room.result?.failure;
     if (failure === undefined) return this.#room.value;

@@ -9,7 +9,7 @@ import { type Login, type RedisConnection, unansweredBy } from './session.ts';
 const answerMax: Duration = 2_000;
 const askEvery: Duration = 10;
 
-/** An election waits for this. */
+/** The timeout of `askPeers`. It is short, since an election waits for the answers. */
 const comparisonMax: Duration = 1_000;
 
 /** A pause outlasts the wait for the replicas by so much. The demotion ends it. */
@@ -37,7 +37,10 @@ export async function withConnection<Value>(
   return await within(limit, all());
 }
 
-/** A server that takes no writes is asked again until it does, for as long as `patience`. */
+/**
+ * Returns the state (INFO) of another host's server, or why it does not answer. While that server is still a replica,
+ * it is asked again for up to `patience`.
+ */
 export async function askPeer(
   instance: RedisInstance,
   { address, patience }: Extract<RedisStep, { kind: 'ask-peer' }>,
@@ -57,6 +60,7 @@ export async function askPeer(
   );
 }
 
+/** Whether the server at `source` accepts a TCP connection within 2 s. It does not log in. */
 export async function isReachable(
   instance: RedisInstance,
   { source }: Extract<RedisStep, { kind: 'reach-peer' }>,
@@ -70,6 +74,10 @@ export async function isReachable(
   return await unlessAborted(attempt, signal);
 }
 
+/**
+ * Asks the members' servers in parallel, for up to a second. Returns by host name each server's state (INFO), or why it
+ * does not answer. Members without a known address are left out.
+ */
 export async function askPeers(
   instance: RedisInstance,
   { members }: Extract<RedisStep, { kind: 'ask-peers' }>,
@@ -88,6 +96,10 @@ export async function askPeers(
   return new Map(await unlessAborted(Promise.all(answers), signal));
 }
 
+/**
+ * Waits up to `patience` until the replicas have reached the local server's present offset. With `pausesWrites`, it
+ * first pauses clients' writes. Returns that offset, and the names of the replicas that are still behind.
+ */
 export async function waitForReplicas(
   instance: RedisInstance,
   { replicas, pausesWrites, patience }: Extract<RedisStep, { kind: 'wait-for-replicas' }>,

@@ -13,7 +13,7 @@ const probeEvery: Duration = 5_000;
 
 const FIRST_RESULT_MAX: FirstResultMax = { usual: 300, inSeal: 0 };
 
-/** What koi and the replicas send. */
+/** The commands that koi and the replicas send, and for which koi's user needs the rights. */
 const COMMANDS = [
   ['REPLICAOF', 'NO', 'ONE'],
   ['CLIENT', 'PAUSE', '1', 'WRITE'],
@@ -59,7 +59,10 @@ export class RedisProbes {
     return { client, rights, logins, master, comparison: this.#comparison?.result };
   }
 
-  /** If somebody has changed the server's passwords, the last results say nothing. */
+  /**
+   * Starts the probes and the comparison that are due, and waits briefly for first results. A change of the server's
+   * passwords invalidates the last results.
+   */
   async refresh({ config, isLinked }: Answering): Promise<void> {
     const { invocation, login } = this.#instance;
     this.#compare(isLinked);
@@ -113,7 +116,10 @@ export class RedisProbes {
     }
   }
 
-  /** Resolves with whether the server can tell. */
+  /**
+   * Checks that koi's user may run the commands of a takeover, and throws a `Refusal` if not. Resolves with false if
+   * the server cannot check that.
+   */
   async #tryRights(): Promise<boolean> {
     const user = this.#instance.login.user || 'default';
     // Redis 6.2 cannot try a command without running it, and ACL may be renamed.
@@ -127,7 +133,10 @@ export class RedisProbes {
     return true;
   }
 
-  /** No takeover needs ACL. But the rule that forbids it, such as -@admin, may forbid more. */
+  /**
+   * Checks the rights by sending invalid commands, if the user may not run ACL. No takeover needs ACL, but the rule
+   * that forbids it, such as -@admin, may forbid more.
+   */
   async #tryWithoutAcl(): Promise<boolean> {
     for (const words of VOID_COMMANDS) {
       const answer = await this.#replyTo(words);
@@ -136,6 +145,7 @@ export class RedisProbes {
     return true;
   }
 
+  /** Sends a command, and returns the server's reply or error as text. */
   #replyTo(words: readonly string[]): Promise<string> {
     return this.#instance.connection.send(...words).then(String, (error: unknown) => {
       if (!(error instanceof ServerError)) throw error;

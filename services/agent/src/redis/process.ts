@@ -15,14 +15,20 @@ import { LEFT_OUT, QUOTING_LINE } from './core/public-texts.ts';
 import { lastWarnings } from './data-files.ts';
 import { hasEnded, type RedisInstance, statOf } from './instance.ts';
 
-/** Without its configuration Redis would start, too, and take writes. So it starts only once that is in the pipe. */
+/**
+ * The shell command that starts Redis once its configuration is in the pipe. Without a configuration Redis would start
+ * too, and take writes.
+ */
 const LAUNCH = 'read -r _ && exec setpriv --no-new-privs -- "$0" -';
 
 /** For a server that writes to koi's log. The filter is in its process group, and so outlives the agent. */
 const FILTERED_LAUNCH = `${LAUNCH} > >(exec sed -uE "$1")`;
 const FILTER = `\\%${QUOTING_LINE}%Ic ${LEFT_OUT}`;
 
-/** A server that still runs is killed first. */
+/**
+ * Starts Redis as a replica without a master, and records its process. Does not wait until it answers. A server that
+ * still runs is killed first.
+ */
 export async function startServer(
   instance: RedisInstance,
   writesAof: boolean,
@@ -45,7 +51,7 @@ export async function startServer(
   });
   await once(server, 'spawn');
   server.once('exit', () => agent.wake());
-  // The next look finds a server that has ended before it has read everything.
+  // If the server ends before it has read everything, the next observation notices that.
   server.stdin?.on('error', () => {});
   try {
     const id = server.pid ?? 0;
@@ -59,7 +65,10 @@ export async function startServer(
   }
 }
 
-/** Only a group that still exists needs the search of all processes, since its members may all have ended. */
+/**
+ * Whether a process group has a live process. If the group exists, all processes are searched, since its members may
+ * all be zombies.
+ */
 function hasMembers(group: number): boolean {
   try {
     process.kill(-group, 0);
@@ -71,7 +80,10 @@ function hasMembers(group: number): boolean {
   return stats.some((stat) => stat?.group === group && !hasEnded(stat.state));
 }
 
-/** Resolves only if none of its processes is left. */
+/**
+ * Stops the server with SIGTERM, kills its process group after `patience` (at once if that is 0), and removes its run
+ * files. Rejects if a process survives.
+ */
 export async function stopServer(
   instance: RedisInstance,
   patience: Duration,
@@ -95,6 +107,7 @@ export async function stopServer(
   run.remove('server', 'loaded', 'password', 'old-password', 'errors');
 }
 
+/** Copies the server's last warnings and errors to koi's log. */
 export function tellErrors({ settings, run }: RedisInstance, task: Task): void {
   const configuration = configurationIn(settings.configuration);
   for (const line of lastWarnings(configuration, run.pathOf('errors'))) task.say(line);

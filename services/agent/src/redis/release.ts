@@ -24,10 +24,13 @@ import { serverSettingsIn } from './instance.ts';
 import { LocalConnection } from './local-session.ts';
 import { RedisConnection, socketDriverFor } from './session.ts';
 
-/** By default the agent gives the last dump three minutes, and then kills the server. */
+/**
+ * The longest time that the trial dump may take. By default the agent gives the final dump three minutes, and then
+ * kills the server.
+ */
 const dumpMax: Duration = 90_000;
 
-/** For a dump or a new log of any size. */
+/** How long koi waits for a dump or a new log of any size. */
 const savingMax: Duration = 3_600_000;
 
 async function untilSaved(isSo: () => Promise<boolean>): Promise<void> {
@@ -79,7 +82,10 @@ export class RedisRelease implements ReleasedServer {
     return { ...found, settings: bind ? { bind } : {} };
   }
 
-  /** The data have to outlast a restart, even if the server usually saves nothing. This dump proves that they can. */
+  /**
+   * Proves with a dump that the server can save its data, and turns saving on. The data have to outlast a restart, even
+   * if the server usually saves nothing.
+   */
   async prepare(): Promise<undefined> {
     const isIdle = () => this.#info().then((info) => !info.isSaving && !info.isRewritingAof);
     await untilSaved(isIdle);
@@ -135,7 +141,7 @@ export class RedisRelease implements ReleasedServer {
     return this.#info().then(({ isLinked }) => linkResult(isLinked), notYet);
   }
 
-  /** False if the server has just begun a dump, a copy or a new log by itself. */
+  /** Starts a background save. Returns false if the server has just begun a dump, a copy or a new log by itself. */
   async #beginDump(): Promise<boolean> {
     try {
       await this.#connection.use(answerMax, (one) => one.send('BGSAVE'));

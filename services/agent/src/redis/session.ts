@@ -25,13 +25,16 @@ export interface Login {
   readonly password: string;
 }
 
-/** For `catch`: a command that the server refuses has no answer, while any other error stays one. */
+/** A `catch` handler that turns an error reply of the server into undefined, and rethrows any other error. */
 export function unlessRefused(error: unknown): undefined {
   if (!(error instanceof ServerError)) throw error;
   return undefined;
 }
 
-/** The same only for a command that is renamed or forbidden. A server that is busy now has the command. */
+/**
+ * Like `unlessRefused`, but only for a command that is renamed or forbidden. A server that is only busy does have the
+ * command.
+ */
 function unlessWithheld(error: unknown): undefined {
   if (error instanceof ServerError && /^(NOPERM|ERR unknown command)/.test(error.message))
     return undefined;
@@ -47,6 +50,10 @@ function silenceOf(error: unknown): Silence {
   return error.message.startsWith('ERR max number of clients') ? 'full' : 'error';
 }
 
+/**
+ * Converts the error of a connection or command to the state of a server that does not answer, with its cause
+ * classified.
+ */
 export function unansweredBy(error: unknown): Unanswered {
   return { kind: 'silent', silence: silenceOf(error), why: messageOf(error), isStalled: false };
 }
@@ -62,7 +69,11 @@ export interface Driver {
 /** `onEnd` is called when the server has closed the socket. */
 export type DriverFor = (endpoint: Endpoint, onEnd: () => void) => Driver;
 
-/** Not `createClient`, which makes a class with all commands for each new address: that takes 20 MB each time. */
+/**
+ * Creates a Redis client for the endpoint, not yet connected, that never reconnects. `onEnd` is called when its socket
+ * fails or the server closes it. It avoids `createClient`, which makes a class with all commands for each new address,
+ * at 20 MB each time.
+ */
 export function socketDriverFor({ address, port }: Endpoint, onEnd: () => void): Driver {
   // A server from before koi may have only a Unix socket.
   const place =
@@ -113,7 +124,7 @@ export class RedisConnection implements Disposable {
     }
   }
 
-  /** The server's state. */
+  /** Returns the server's state: its answer to INFO, and whether it refuses writes. */
   async ask(): Promise<Answer> {
     const [text, refusal] = await Promise.all([this.send('INFO'), this.#refusal()]);
     const info = typeof text === 'string' ? infoIn(text) : undefined;
@@ -121,7 +132,7 @@ export class RedisConnection implements Disposable {
     return { ...info, refusal };
   }
 
-  /** Its settings; undefined without the command CONFIG. */
+  /** Returns all settings of the server, or undefined if the command CONFIG is renamed or forbidden. */
   async config(): Promise<ReadonlyMap<string, string> | undefined> {
     const words = await this.send('CONFIG', 'GET', '*').catch(unlessWithheld);
     if (!Array.isArray(words)) return undefined;
@@ -132,7 +143,10 @@ export class RedisConnection implements Disposable {
     );
   }
 
-  /** A server that cannot save its data says so in its answer to PING. Its other errors there are no faults. */
+  /**
+   * Returns the MISCONF error with which a server that cannot save answers PING, or undefined. Its other error replies
+   * are not faults.
+   */
   async #refusal(): Promise<string | undefined> {
     try {
       await this.send('PING');

@@ -11,12 +11,13 @@ function mayReplace(path: string, isRemoved = false): boolean {
   return mayFill(dirname(placeOf(path, isRemoved)));
 }
 
+/** Encodes a text as UTF-8, and returns a string with one character for each byte. */
 export function bytesOf(text: string): string {
   return Buffer.from(text).toString('latin1');
 }
 
 export class ReleasedFiles {
-  /** Root changes them after the step. */
+  /** The changes that this user may not make. Root makes them after the step. */
   readonly forRoot: FileForRoot[] = [];
 
   /** For `inspect`: makes the hand-back fail early if nobody could write this file. */
@@ -24,7 +25,7 @@ export class ReleasedFiles {
     if (!mayReplace(path)) this.forRoot.push({ path, text });
   }
 
-  /** A file that exists keeps its mode. */
+  /** Writes a file, or leaves that to root. A file that exists keeps its mode. */
   async write(path: string, text: string, { isSecret = false } = {}): Promise<void> {
     if (textOf(path, 'latin1') === text) return;
     const mode = statSync(path, { throwIfNoEntry: false })?.mode ?? (isSecret ? 0o600 : 0o644);

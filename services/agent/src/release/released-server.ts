@@ -27,7 +27,7 @@ export interface ReleasedServer {
   configure(): Promise<StepResult>;
   /** Runs when all files are in place, and systemd has started the server, unless that is parked. */
   finish?(): Promise<StepResult>;
-  /** Nothing is missing if a follower is connected to its primary. */
+  /** Checks that a follower is connected to its primary. The result has `missing` until it is. */
   follows?(): Promise<StepResult>;
 }
 
@@ -38,6 +38,10 @@ function explainSilence(error: unknown): never {
   throw refused(`the server gives ${error.message}`, 'type the command again when it answers');
 }
 
+/**
+ * Reads one hand-back request from koi-setup, runs its step with the class that `kinds` loads for the database, and
+ * writes the answer. The answer includes the file changes that are left to root.
+ */
 export function answerReleaseRequest(
   kinds: Readonly<Record<ReleaseRequest['service']['agent'], () => Promise<ServerKind>>>,
 ): Promise<void> {
@@ -49,11 +53,15 @@ export function answerReleaseRequest(
   });
 }
 
-/** Root does not read a file behind another user's link. Then this process tries with its own rights. */
+/**
+ * Returns the service's password from the request, or else from the first line of its password file. Root does not read
+ * a file behind another user's link, so this process then tries with its own rights.
+ */
 export function passwordOf({ password, service }: ReleaseRequest): string {
   return password ?? firstLineOf(`${service.settings['passwordFile']}`);
 }
 
+/** Returns the error that refuses a hand-back because koi has not found this host's server since the boot. */
 export function notFound({ host }: ReleaseRequest): Failure {
   return refused(
     'koi has not found the server since the boot',
@@ -61,12 +69,15 @@ export function notFound({ host }: ReleaseRequest): Failure {
   );
 }
 
-/** The result of `follows`. */
+/**
+ * Returns the result of the step `follows`: undefined (success) if the replica is connected, otherwise a `missing`
+ * message.
+ */
 export function linkResult(isLinked: boolean): StepResult {
   return isLinked ? undefined : { missing: 'it is not connected' };
 }
 
-/** For an error that may pass. */
+/** Converts an error that may be temporary to a result that means "not finished yet", with its message in `missing`. */
 export function notYet(error: unknown): StepResult {
   return { missing: messageOf(error) };
 }

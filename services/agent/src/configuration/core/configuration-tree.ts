@@ -1,8 +1,9 @@
 // A server's configuration files with all that they include. A text has one character for each byte, so every encoding
 // survives a copy.
 
+/** A directive that includes another file or a directory. */
 export interface Include {
-  /** As it is written. */
+  /** The path as written in the directive; it may be relative. */
   readonly path: string;
   readonly syntax: Syntax;
   /** Only for a directory: whether the server reads an entry. */
@@ -10,25 +11,26 @@ export interface Include {
   readonly isOptional?: boolean;
 }
 
+/** One parsed line of a configuration file. */
 export interface Line {
-  /** Without its line end. */
+  /** The original text, without its line end. */
   readonly text: string;
-  /** What it sets, in lower case. Empty for a comment, a blank line and a heading. */
+  /** The name of the setting, in lower case. Empty for a comment, a blank line and a heading. */
   readonly name: string;
   readonly value: string;
-  /** For people: without passwords and comments. */
+  /** The text to show to users: without passwords and comments. */
   readonly shown: string;
-  /** That of its section, such as `[mysqld]`. */
+  /** The heading of the line's section, such as `[mysqld]`. */
   readonly heading?: string;
   readonly includes?: readonly Include[];
-  /** It belongs before all other lines. */
+  /** Whether the line must come before all other lines. */
   readonly isFirst?: boolean;
 }
 
-/** One kind of file. */
+/** The parser for one format of configuration file. */
 export interface Syntax {
   linesIn(text: string): readonly Line[];
-  /** For a file that is not made of lines. */
+  /** Joins parsed lines into a file's text. Only needed for a format that is not made of lines. */
   textOf?(lines: readonly Line[]): string;
   /** The server resolves a relative include from its working directory, which koi cannot know in advance. */
   readonly needsAbsolutePaths?: boolean;
@@ -36,16 +38,17 @@ export interface Syntax {
 
 /** A file at which the server starts to read. It need not exist. */
 export interface Root {
-  /** The same on all hosts, while the path may differ. */
+  /** Identifies the file across hosts, on which its path may differ. */
   readonly role: string;
   readonly path: string;
   readonly syntax: Syntax;
 }
 
+/** Read access to configuration files, real or in memory. */
 export interface Disk {
-  /** Undefined if there is no such file. */
+  /** Returns the file's text, or undefined if there is no such file. */
   textOf(path: string, syntax: Syntax): string | undefined;
-  /** Undefined if there is no such directory. */
+  /** Returns the names of the directory's entries, or undefined if there is no such directory. */
   namesIn(directory: string): readonly string[] | undefined;
 }
 
@@ -60,20 +63,23 @@ export interface PlacedLine extends Line {
   readonly place: string;
 }
 
+/** A server's whole configuration: its top-level files and everything that they include. */
 export interface Tree {
-  /** Each comes after the files that it includes. */
+  /** Each file comes after the files that it includes. */
   readonly files: readonly TreeFile[];
   readonly directories: readonly string[];
   /** The lines that set something, in the order in which the server reads them. */
   readonly lines: readonly PlacedLine[];
-  /** For each path that was looked at: the files that lead to it, from its root on. */
+  /** For each path that was tried: the chain of files that include it, starting with the top-level file. */
   readonly namedBy: ReadonlyMap<string, readonly string[]>;
+  /** A message for each include that could not be followed. */
   readonly faults: readonly string[];
 }
 
-/** These need no escapes in any kind of file. */
+/** Matches paths that need no escapes in any file format. */
 const PLAIN_PATH = /^[\w/.+=~ -]+$/;
 
+/** Joins parsed lines into the text of a file in this syntax. */
 export function textOfLines(syntax: Syntax, lines: readonly Line[]): string {
   return syntax.textOf?.(lines) ?? lines.map(({ text }) => `${text}\n`).join('');
 }
@@ -84,14 +90,17 @@ export function splitLines(text: string, end: RegExp = /\n/): readonly string[] 
   return lines.at(-1) === '' ? lines.slice(0, -1) : lines;
 }
 
+/** Returns a `Line` that has this text and sets nothing, such as a comment or a blank line. */
 export function remark(text: string): Line {
   return { text, name: '', value: '', shown: '' };
 }
 
+/** Returns the part of an absolute path before its last slash. */
 export function directoryOf(path: string): string {
   return path.slice(0, path.lastIndexOf('/'));
 }
 
+/** Returns `path` as an absolute path without `.` and `..`. A relative path starts at `directory`. */
 export function resolved(directory: string, path: string): string {
   const parts: string[] = [];
   for (const part of (path.startsWith('/') ? path : `${directory}/${path}`).split('/')) {
@@ -101,10 +110,15 @@ export function resolved(directory: string, path: string): string {
   return `/${parts.join('/')}`;
 }
 
+/** Returns the value of the last line that sets `name`, or undefined if no line does. */
 export function lastValue({ lines }: Pick<Tree, 'lines'>, name: string): string | undefined {
   return lines.findLast((line) => line.name === name)?.value;
 }
 
+/**
+ * Reads and parses the top-level configuration files and everything that they include. A missing top-level file is
+ * skipped. Includes that cannot be followed are listed in the result's `faults`.
+ */
 export function readTree(roots: readonly Root[], disk: Disk): Tree {
   const files = new Map<string, TreeFile>();
   const namedBy = new Map<string, readonly string[]>();
@@ -150,6 +164,7 @@ export function readTree(roots: readonly Root[], disk: Disk): Tree {
   return { files: [...files.values()], directories: [...directories], lines, namedBy, faults };
 }
 
+/** Returns why koi does not follow an include with this path, or undefined if it does. */
 function whyNotFollowed({ path }: Include, { needsAbsolutePaths }: Syntax): string | undefined {
   if (!PLAIN_PATH.test(path))
     return 'koi follows only paths of letters, digits, spaces and /._+=~-: rename the file';
@@ -158,7 +173,10 @@ function whyNotFollowed({ path }: Include, { needsAbsolutePaths }: Syntax): stri
     : undefined;
 }
 
-/** The text of a copy that is below `prefix`, together with the files that it includes. */
+/**
+ * Returns the file's text with `prefix` put before each absolute include path, so that a copy of the file below the
+ * directory `prefix` includes the other copies there.
+ */
 export function textBelow(prefix: string, { text, syntax }: TreeFile): string {
   const lines = syntax.linesIn(text).map((line) => {
     const paths = (line.includes ?? []).map(({ path }) => path).filter((one) => one[0] === '/');

@@ -21,28 +21,36 @@ export interface CopyFacts extends Omit<Hosts, 'own' | 'primary'> {
   readonly primaryDisk: Disk;
 }
 
+/** The planned creation, replacement or removal of one file. */
 export interface Change {
   readonly path: string;
-  /** Undefined: the file does not exist. */
+  /** The file's old and new text. Undefined means that the file does not exist. */
   readonly before: string | undefined;
   readonly after: string | undefined;
-  /** The path on the primary, if that has the file. */
+  /** The file's path on the primary, or undefined if the primary has no such file. */
   readonly origin: string | undefined;
   readonly difference: readonly string[];
-  /** Somebody has written a line into the present file, unless the package has shipped it so. */
+  /**
+   * Whether the present file has shared settings other than known defaults. They are somebody's edits, unless the
+   * package ships them.
+   */
   readonly hasOwnLines: boolean;
 }
 
 export interface CopyPlan {
   /** In an order in which no file includes one that is still missing. */
   readonly changes: readonly Change[];
+  /** This host's configuration after the changes. */
   readonly next: Tree;
-  /** About the settings that this host keeps, although the primary has other values. Without paths and the like. */
+  /**
+   * Notes on the settings that this host keeps, although the primary has other values. Per-host settings such as paths
+   * are left out.
+   */
   readonly notes: readonly string[];
   readonly obstacles: readonly string[];
 }
 
-/** Hosts may have their files in different directories. */
+/** Translates a path on the primary to this host's path. Hosts may have their files in different directories. */
 function ownPathOf(path: string, { roots, primaryRoots }: CopyFacts): string {
   const root = roots.find(({ role }) => primaryRoots[role] === path);
   if (root !== undefined) return root.path;
@@ -53,6 +61,9 @@ function ownPathOf(path: string, { roots, primaryRoots }: CopyFacts): string {
   return moved[0] ?? path;
 }
 
+/**
+ * Returns the change that gives one file the primary's settings, or undefined if it needs none or `differs` names it.
+ */
 function changeOf(
   path: string,
   syntax: Syntax,
@@ -78,10 +89,15 @@ function changeOf(
   return { path, before, after, origin, difference, hasOwnLines };
 }
 
+/** Returns all values of a setting as one string, for comparison. */
 function valuesOf({ lines }: Tree, name: string): string {
   return JSON.stringify(lines.filter((line) => line.name === name).map(({ value }) => value));
 }
 
+/**
+ * Computes the file changes that give this host the primary's configuration while it keeps its per-host settings. The
+ * plan also lists the obstacles to the copy. Nothing is written.
+ */
 export function planCopy(facts: CopyFacts): CopyPlan {
   const { roots, disk, primaryRoots, primaryDisk } = facts;
   const primary = readTree(

@@ -2,10 +2,11 @@
 import { reachOf } from '../../core/rules/differences.ts';
 import { type Line, lastValue, type Tree } from './configuration-tree.ts';
 
+/** Determines whether a setting is copied from the primary. A `shared` setting is, unless `differs` names it. */
 export type SettingKind =
-  /** It belongs to one host, or koi decides it. */
+  /** The setting belongs to one host, or koi decides it. */
   | 'host'
-  /** It must fit the data, so only a host that gets a copy of these may take it. */
+  /** The setting must fit the data, so only a host that gets a copy of the data may take it. */
   | 'data'
   /** It names a certificate or a key. A host that has none of its own takes the primary's path. */
   | 'file'
@@ -20,14 +21,16 @@ export interface SettingRules {
   isDefault?(line: Line): boolean;
 }
 
+/** The facts about this host and the primary that decide which settings this host keeps. */
 export interface Hosts {
   readonly rules: SettingRules;
   readonly own: Pick<Tree, 'lines'>;
   readonly primary: Pick<Tree, 'lines'>;
-  /** The service's setting. */
+  /** The service's setting `differs`: the names that are meant to differ between hosts. */
   readonly differs: readonly string[];
+  /** Whether this host's data will be replaced by a copy of the primary's. */
   readonly isNew: boolean;
-  /** For each address of the primary: that of this host in the same network. */
+  /** Maps each address of the primary to this host's address in the same network. */
   readonly addresses: ReadonlyMap<string, string>;
 }
 
@@ -42,10 +45,12 @@ function addressesIn(tree: Hosts['own'], name: string): readonly string[] {
   return [...(lastValue(tree, name) ?? '').matchAll(ADDRESS)].map(([, , address = '']) => address);
 }
 
+/** Whether the address is neither a loopback address nor a wildcard. */
 function isSpecific(address: string): boolean {
   return reachOf([address]) === 1 && !WILDCARD.test(address);
 }
 
+/** Whether this host keeps its own list of listen addresses in the setting `name`. */
 function keepsAddresses(name: string, { own, primary, isNew, addresses }: Hosts): boolean {
   const given = addressesIn(primary, name);
   if (given.some((address) => isSpecific(address) && !addresses.has(address))) return true;
@@ -54,12 +59,16 @@ function keepsAddresses(name: string, { own, primary, isNew, addresses }: Hosts)
   return addressesIn(own, name).some(isSpecific);
 }
 
-/** The name of a line may have a first word that says what it is, as in `user alice`. */
+/**
+ * Whether `differs` lists this setting or file as an intended difference. Case is ignored, and `-` equals `_`. In a
+ * name such as `user alice`, the first word is ignored too.
+ */
 export function isDeclared(name: string, differs: readonly string[]): boolean {
   const plain = (word: string) => word.toLowerCase().replaceAll('-', '_');
   return differs.some((word) => plain(word) === plain(name.slice(name.indexOf(' ') + 1)));
 }
 
+/** Whether this host keeps its own value of the setting `name` when it copies the primary's configuration. */
 export function keepsOwn(name: string, hosts: Hosts): boolean {
   const { rules, own, differs, isNew } = hosts;
   if (name === '') return false;
@@ -80,7 +89,7 @@ export function keepsOwn(name: string, hosts: Hosts): boolean {
   }
 }
 
-/** What to do if a host's own list lacks an address of the primary's, such as a virtual one. */
+/** Returns advice if this host's list lacks an address of the primary's, such as a virtual one; otherwise undefined. */
 function addressNote(name: string, { own, primary, addresses }: Hosts): string | undefined {
   const present = addressesIn(own, name);
   const lacking = addressesIn(primary, name)
@@ -92,7 +101,10 @@ function addressNote(name: string, { own, primary, addresses }: Hosts): string |
   return `does not get ${lacking.join(', ')} in ${name}. If clients need that, ${remedy}`;
 }
 
-/** `names`: the settings that a host keeps, although the primary has other values. */
+/**
+ * Returns notes that tell the user which settings this host keeps, and which listen addresses it therefore lacks.
+ * `names` are the kept settings for which the primary has other values.
+ */
 export function keptNotes(names: readonly string[], hosts: Hosts): readonly string[] {
   if (names.length === 0) return [];
   const lists = names.filter(
@@ -104,7 +116,10 @@ export function keptNotes(names: readonly string[], hosts: Hosts): readonly stri
   ];
 }
 
-/** A line of the primary, as this host takes it. */
+/**
+ * Returns a line of the primary with the listen addresses in its text replaced by this host's. Lines of other settings
+ * are returned unchanged.
+ */
 export function withOwnAddresses(line: Line, { rules, addresses }: Hosts): Line {
   if (rules.kindOf(line.name) !== 'address') return line;
   const own = (_: string, mark: string, address: string) =>

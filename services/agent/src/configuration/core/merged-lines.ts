@@ -5,12 +5,13 @@ function isSameSetting(one: Line, other: Line): boolean {
   return one.name === other.name && one.heading === other.heading;
 }
 
+/** Returns the index of the first include, or the number of lines if there is none. */
 function firstInclude(lines: readonly Line[]): number {
   const index = lines.findIndex(({ includes }) => includes !== undefined);
   return index < 0 ? lines.length : index;
 }
 
-/** Each added line gets its section, and the lines after it keep theirs. */
+/** Returns `lines` with `added` inserted at `index`. Adds headings so that every line stays in its section. */
 function inserted(lines: readonly Line[], index: number, added: readonly Line[]): readonly Line[] {
   const around = lines[index - 1]?.heading;
   const opening = (heading: string | undefined, present: string | undefined) =>
@@ -24,7 +25,10 @@ function inserted(lines: readonly Line[], index: number, added: readonly Line[])
   return lines.toSpliced(index, 0, ...within, ...closing);
 }
 
-/** A kept line takes the place of the primary's. Without one, it stays on its side of the includes. */
+/**
+ * Returns the primary's lines, with this host's own lines in place of those for which `isKept` is true. A kept line
+ * that has no counterpart on the primary stays on its side of the includes.
+ */
 export function mergedLines(
   primary: readonly Line[],
   own: readonly Line[],

@@ -1,7 +1,11 @@
-// Says what a server that cannot reload its files has yet to read.
+// Tells the user which changes of the configuration files take effect only after a restart.
 import type { PlacedLine } from './configuration-tree.ts';
 import { shownValue } from './line-difference.ts';
 
+/**
+ * Returns a note that a restart will change a setting from its `running` value to the value in the files (`filed`).
+ * Secrets are hidden.
+ */
 export function restartNote(name: string, running: string, filed: string): string {
   const [now, next] = [running, filed].map((value) => shownValue(name, value) || 'empty');
   return `${name} is ${now}, and becomes ${next} with \`koi-admin restart\``;
@@ -13,10 +17,14 @@ export interface RunningServer {
   /** The lines whose values the server reports in the same form. */
   readonly lines: readonly PlacedLine[];
   readonly running: ReadonlyMap<string, string>;
-  /** Gives equal values the same text. */
+  /** Normalises a value, so that equal values have the same text. */
   plain(value: string): string;
 }
 
+/**
+ * Returns notes for the user on what needs a restart: one for each setting whose running value differs from the files,
+ * and one that names the changed files. Empty if no file has changed since the server's start.
+ */
 export function restartNotes({ changed, lines, running, plain }: RunningServer): readonly string[] {
   if (changed.length === 0) return [];
   const filed = new Map(lines.map(({ name, value }) => [name, value]));

@@ -3,7 +3,9 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Invocation } from '../facts/invocation.ts';
 
-/** A later leader needs a few statuses. */
+/**
+ * How long a leader may keep no in-sync set before it counts as an earlier release. A later one needs a few statuses.
+ */
 const setWaitMax: Duration = 30_000;
 
 interface SetWait {
@@ -11,7 +13,10 @@ interface SetWait {
   readonly now: Instant;
 }
 
-/** The memory after one more look. Before the first master, no leader has a set. */
+/**
+ * Returns since when the leader has kept no in-sync set, to be remembered for the next decision. Undefined if it has a
+ * set, asks this host to seal, or there has been no master yet: no leader has a set before the first master.
+ */
 export function withoutSetSince(
   { inSync, isSealing, value }: Invocation,
   { memory, now }: SetWait,
@@ -20,7 +25,10 @@ export function withoutSetSince(
   return memory.withoutSetSince ?? now;
 }
 
-/** Undefined unless the leader has kept no set for too long. It only explains: no promise rests on it. */
+/**
+ * Returns advice to upgrade all hosts if the leader has kept no in-sync set for 30 s, and otherwise undefined. The text
+ * only explains: no guarantee depends on it.
+ */
 export function earlierLeaderText({ memory, now }: SetWait): string | undefined {
   if (now - (memory.withoutSetSince ?? now) < setWaitMax) return undefined;
   return (
@@ -29,7 +37,10 @@ export function earlierLeaderText({ memory, now }: SetWait): string | undefined 
   );
 }
 
-/** Why a host declines if only an in-sync set could show that it has everything. */
+/**
+ * Returns the message with which a host declines a promotion if there is no in-sync set to show that it has every
+ * commit.
+ */
 export function whyNoSet(situation: SetWait): string {
   return earlierLeaderText(situation) ?? 'koi does not know yet which hosts are in sync';
 }

@@ -1,7 +1,7 @@
 // What MariaDB and MySQL do for hosts that still run the scripts of 05514e2, and for servers of earlier releases.
 import type { Duration } from '@koi/lib/base/time';
 
-/** The first lines of the file `places`, in their order. That release wrote only the first five. */
+/** The options in the first lines of the file `places`, in their order. 05514e2 wrote only the first five. */
 export const PLACE_OPTIONS = [
   'datadir',
   'socket',
@@ -12,14 +12,20 @@ export const PLACE_OPTIONS = [
   'init-file',
 ];
 
-/** It reads this table of MySQL on other hosts. */
+/** The grant for a MySQL table that 05514e2 reads on other hosts. */
 export const EARLIER_PEER_GRANT =
   "grant select on performance_schema.replication_connection_status to koi@'%'";
 
-/** As the receiver of a copy, it looks for the last file twice a second, and gives up when its request ends. */
+/**
+ * The time that 05514e2 needs to notice the end of a copy that it receives. It polls for the last file twice a second,
+ * and gives up when its request ends.
+ */
 export const earlierReceiverNeeds: Duration = 1_000;
 
-/** c33d94e set no options on MariaDB's accounts koi-HOST. They have koi's password, and only REPLICATION SLAVE. */
+/**
+ * An SQL condition that recognises MariaDB's accounts koi-HOST as c33d94e created them, without options. They have
+ * koi's password, and only REPLICATION SLAVE.
+ */
 export const EARLIER_CONFIRMER = `json_value(priv, '$.access') = 1 << 19
   and json_value(priv, '$.authentication_string') = (select json_value(priv, '$.authentication_string')
     from mysql.global_priv where host = 'localhost' and user = 'koi')`;

@@ -7,7 +7,10 @@ export const FLAG_FILES = ['fitted', 'vain', 'former-slot', 'unarchived', 'inher
 
 export type FlagFile = (typeof FLAG_FILES)[number];
 
-/** `textOf`: undefined if there is no such file. */
+/**
+ * Parses the agent's flags from the separate files in which earlier releases stored them. `textOf` returns a file's
+ * text, or undefined if there is no such file.
+ */
 export function flagsInFiles(textOf: (name: FlagFile) => string | undefined) {
   const settings = [...(textOf('fitted') ?? '').matchAll(/^#?(\w+)=(.*)$/gm)];
   const errors = (textOf('vain') ?? '').split('\n');
@@ -21,8 +24,9 @@ export function flagsInFiles(textOf: (name: FlagFile) => string | undefined) {
 }
 
 /**
- * The host in follow.conf, as in "primary_conninfo = 'host=192.0.2.1 …' # a # epoch 7". 05514e2 has noted no name
- * there, and ef68232 no epoch either.
+ * Parses follow.conf, and returns the host that the standby follows with its epoch, or undefined if the text names no
+ * host. The line looks like "primary_conninfo = 'host=192.0.2.1 …' # a # epoch 7". 05514e2 wrote no name there, and
+ * ef68232 no epoch either.
  */
 export function sourceIn(text: string, members: readonly Member[]) {
   const [, address, name, epoch] =
@@ -33,8 +37,9 @@ export function sourceIn(text: string, members: readonly Member[]) {
 }
 
 /**
- * ef68232 has put into koi's postgresql.conf what is on the command line now: the server's places, and the `fixed`
- * settings. Its server needs these lines until it restarts.
+ * Returns the lines of koi's postgresql.conf (`text`) whose settings koi now passes on the command line: `hba_file`,
+ * port, socket directories and the `fixed` settings. ef68232 wrote them into the file, and a server that it started
+ * needs them until it restarts.
  */
 export function commandLineIn(text: string, fixed: Iterable<string>): string {
   const names = ['hba_file', 'port', 'unix_socket_directories', ...fixed];
@@ -42,12 +47,15 @@ export function commandLineIn(text: string, fixed: Iterable<string>): string {
   return lines.map((line) => `${line}\n`).join('');
 }
 
-/** 05514e2 has ruled out a delay on the server's command line, where only a restart changes it. */
+/**
+ * Whether the server's command line sets `recovery_min_apply_delay`, so that only a restart can change it. 05514e2
+ * ruled out a delay in this way.
+ */
 export function hasFixedDelay(commandLine: ReadonlyMap<string, string>): boolean {
   return commandLine.has('recovery_min_apply_delay');
 }
 
-/** Up to 05514e2, koi's line in pg_hba.conf has admitted its role from any address. */
+/** Whether a line of pg_hba.conf is the rule that koi wrote up to 05514e2, which admits its role from any address. */
 export function isOpenRule(line: string): boolean {
   return /^host(ssl)? all,replication koi all scram-sha-256$/.test(line);
 }

@@ -9,11 +9,17 @@ interface StoredList {
   readonly followers: readonly string[];
 }
 
+/**
+ * Whether the list in the stored value names this host, as master or as a replica that keeps up. False without a list.
+ */
 export function isListedInSync(list: StoredList | undefined, { host }: Invocation): boolean {
   return list !== undefined && [list.master, ...list.followers].includes(host);
 }
 
-/** A replica that seals passes the list on to a leader that has no set yet. */
+/**
+ * Returns the stored list of hosts as a `replicas` report, or an empty object if the leader has an in-sync set. A
+ * replica that seals passes the list on to the leader in this way.
+ */
 export function listedHosts(
   { master, followers }: StoredList,
   { inSync }: Invocation,

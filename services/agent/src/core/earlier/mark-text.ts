@@ -5,12 +5,15 @@ import type { Mark, MarkState } from '../facts/mark.ts';
 const STATES = ['first', 'good', 'diverged', 'rewound', 'outdated', 'broken'] as const;
 const ROLES = ['standby', 'primary', 'by-hand'] as const;
 
-/** All releases store diverged data as "astray". */
+/** Returns the word that is stored for a state. All releases store `diverged` as "astray". */
 function wordOf(state: MarkState): string {
   return state === 'diverged' ? 'astray' : state;
 }
 
-/** `text`: undefined if there is no file. */
+/**
+ * Parses the text of the file DATA.koi. A missing file (undefined) gives the state `none`, and an unknown state
+ * `broken`.
+ */
 export function markIn(text: string | undefined): Mark {
   if (text === undefined) return { state: 'none' };
   const [first, second = ''] = text.split('\n');
@@ -23,7 +26,7 @@ export function markIn(text: string | undefined): Mark {
   };
 }
 
-/** The second line may be empty. */
+/** Formats a mark as the two lines of the file DATA.koi: the state, then role and history. The second may be empty. */
 export function markLines({ state, role, history }: Mark): readonly [string, string] {
   return [wordOf(state), [role, history].filter((word) => word !== undefined).join(' ')];
 }

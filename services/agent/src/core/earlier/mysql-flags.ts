@@ -4,9 +4,9 @@
 export interface Flags {
   /** koi has started the server, and has not stopped it. */
   readonly isStarted: boolean;
-  /** It runs, but does not know yet what its relay log or its copy has. */
+  /** The server runs, but does not know yet which transactions its relay log or its copy contains. */
   readonly isUnprepared: boolean;
-  /** The epoch in which koi has made it writable, until koi ends that. */
+  /** The epoch in which koi has made the server writable, until koi revokes that. */
   readonly writableIn: number | undefined;
   /** The last promotion or demotion that koi has begun, until the server starts again or follows somebody. */
   readonly roleChange: { readonly to: 'primary' | 'standby'; readonly epoch: number } | undefined;
@@ -16,9 +16,9 @@ export interface Flags {
   readonly source:
     | { readonly host: string; readonly address: string; readonly epoch: number | undefined }
     | undefined;
-  /** The standby has every commit that it has confirmed. A power cut may take some, and takes this flag. */
+  /** The standby has every commit that it has confirmed. A power cut may lose some, and also clears this flag. */
   readonly isRelayLogComplete: boolean;
-  /** The transactions in the relay log, while the server itself does not tell them. */
+  /** The transactions in the relay log, while the server itself does not report them. */
   readonly received: string | undefined;
   /** The position at which the standby has failed to execute its relay log, and has fetched that again. */
   readonly refetchedAt: string | undefined;
@@ -28,13 +28,16 @@ export interface Flags {
   readonly shutOut: readonly string[];
 }
 
-/** Without a text there is no file. */
+/**
+ * The name of a flag's file, and the conversion between value and text. An undefined text means that there is no file.
+ */
 interface FlagFile<Value> {
   readonly name: string;
   valueIn(text: string | undefined): Value;
   textOf(value: Value): string | undefined;
 }
 
+/** Describes a boolean flag that is true if its file exists. */
 function existence(name: string): FlagFile<boolean> {
   return { name, valueIn: (text) => text !== undefined, textOf: (isSo) => (isSo ? '' : undefined) };
 }

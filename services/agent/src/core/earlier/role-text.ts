@@ -4,25 +4,29 @@ import type { Mark } from '../facts/mark.ts';
 
 const ROLES = ['standby', 'primary', 'copied', 'broken'] as const;
 
+/** The contents of the file koi.role. */
 export interface Role {
   readonly cluster: string;
   /** `copied`: no server has run with these data yet. `broken`: only a new copy helps. */
   readonly role: (typeof ROLES)[number];
-  /** Empty if they have followed nobody since they were a primary's, or a copy. */
+  /**
+   * The host that the data have last followed. Empty if they have followed none since they were a primary's, or copied.
+   */
   readonly source: string;
   /** Why a standby needs a copy although its server can run: it has diverged, or somebody has written to it. */
   readonly divergence: 'diverged' | 'by-hand' | undefined;
   /** The last transaction that the server had written itself when it became a standby. */
   readonly own: bigint | undefined;
-  /** Up to this one, those that it has written since have changed no data. */
+  /** The server's own transactions after `own`, up to this number, have changed no data. */
   readonly harmless: bigint;
 }
 
+/** Returns the contents of a new koi.role, with no replication source and no divergence. */
 export function newRole(cluster: string, role: Role['role']): Role {
   return { cluster, role, source: '', divergence: undefined, own: undefined, harmless: 0n };
 }
 
-/** Undefined if the data are not koi's. */
+/** Parses the text of koi.role. Returns undefined if it is missing or invalid: the data are then not koi's. */
 export function roleIn(text: string | undefined): Role | undefined {
   const [first = '', second = ''] = (text ?? '').split('\n');
   const [cluster = '', word, source = ''] = first.split(' ');
@@ -41,10 +45,12 @@ export function roleIn(text: string | undefined): Role | undefined {
   };
 }
 
+/** Formats the two lines of the file koi.role. */
 export function roleText({ cluster, role, source, divergence, own, harmless }: Role): string {
   return `${cluster} ${role} ${source}\n${divergence ?? '-'} ${own ?? '-'} ${harmless}\n`;
 }
 
+/** Converts the contents of MySQL's koi.role to the `Mark` (state and role of the data) that the common rules use. */
 export function markOf({ role, divergence }: Role): Mark {
   if (role === 'broken') return { state: 'broken' };
   if (divergence !== undefined)
@@ -52,6 +58,7 @@ export function markOf({ role, divergence }: Role): Mark {
   return { state: 'good', ...(role !== 'copied' && { role }) };
 }
 
+/** Returns the contents of koi.role, updated to record the mark's state and role. */
 export function withMark(before: Role, { state, role }: Mark): Role {
   if (state === 'broken') return { ...before, role: 'broken' };
   if (state === 'diverged')

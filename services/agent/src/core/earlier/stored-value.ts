@@ -19,7 +19,10 @@ function wordsOf(value: string): readonly string[] {
   return value.replace(/ ended=.*$/s, '').split(' ');
 }
 
-/** Undefined if there has been no primary yet. */
+/**
+ * Parses the value that the last primary has stored in the cluster. Undefined if it is empty: there has been no primary
+ * yet.
+ */
 export function clusterIdentityIn(value: string): ClusterIdentity | undefined {
   if (value === '') return undefined;
   const [database = '', history = '', epoch = ''] = wordsOf(value);
@@ -28,7 +31,10 @@ export function clusterIdentityIn(value: string): ClusterIdentity | undefined {
   return { database, history: Number(history), epoch: Number(epoch) };
 }
 
-/** The leader's set. While it keeps none: the hosts that the value lists, which may be nobody. */
+/**
+ * Returns the leader's in-sync set. If the leader keeps none, returns a set of the hosts that the stored value lists,
+ * which may be empty.
+ */
 export function inSyncOf({ inSync, value }: Invocation): InSync {
   if (inSync !== undefined) return inSync;
   const [, , , mode, ...hosts] = wordsOf(value);
@@ -37,6 +43,10 @@ export function inSyncOf({ inSync, value }: Invocation): InSync {
   return { commits: mode === 'off' ? 'off' : 'available', members: isList ? hosts : [], next: [] };
 }
 
+/**
+ * Formats the value that a primary stores in the cluster, such as "7012345678901234567 3 12 sync =". While the leader
+ * keeps no in-sync set, the hosts in sync are listed instead of "=".
+ */
 export function valueText(
   { database, history, epoch }: ClusterIdentity,
   invocation: Invocation,
@@ -47,7 +57,10 @@ export function valueText(
   return `${start} ${invocation.commits === 'off' ? 'off' : 'sync'} ${hosts}`;
 }
 
-/** A standby that seals passes the list on to a leader that has no set yet. */
+/**
+ * Returns the hosts that the stored value lists as a `replicas` report, or an empty object if it lists none or the
+ * leader has an in-sync set. A standby that seals passes the list on to the leader in this way.
+ */
 export function listedReplicas(invocation: Invocation): Pick<Reports, 'replicas'> {
   const { commits, members } = inSyncOf(invocation);
   if (invocation.inSync !== undefined || members.length === 0) return {};

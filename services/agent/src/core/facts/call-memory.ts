@@ -10,17 +10,19 @@ export interface Outcome<Step extends AnyStep = AnyStep> {
   readonly step: Step;
   /** Why the step has failed. */
   readonly failure?: string;
-  /** It has failed before it changed anything that matters, so another host may be promoted without a failure here. */
+  /**
+   * The step failed before it changed anything that matters, so another host may be promoted without a failure here.
+   */
   readonly isHarmless?: boolean;
-  /** How long it has taken. */
+  /** How long the step took. */
   readonly duration?: Duration;
 }
 
 export interface CallMemory<Result extends Outcome = Outcome> {
-  /** The present call, and the steps that it has taken. */
+  /** When the present call started, and the outcomes of the steps that it has taken. */
   readonly startedAt: Instant;
   readonly outcomes: readonly Result[];
-  /** What the last status has logged. */
+  /** The message of the last status, which the next status does not log again. */
   readonly said?: string | undefined;
 }
 
@@ -38,6 +40,7 @@ export interface CallFacts<Memory extends CallMemory> {
   readonly elapsed: Duration;
 }
 
+/** Bundles the arguments for the rules, and adds the time since the start of the call. */
 export function callFactsOf<Memory extends CallMemory>(
   invocation: Invocation,
   memory: Memory,
@@ -46,10 +49,12 @@ export function callFactsOf<Memory extends CallMemory>(
   return { invocation, memory, now, elapsed: now - memory.startedAt };
 }
 
+/** Returns the memory for a call that starts at `now`: without the step outcomes of the previous call. */
 export function atCallStart<Memory extends CallMemory>(memory: Memory, now: Instant): Memory {
   return { ...memory, startedAt: now, outcomes: [] };
 }
 
+/** Returns the memory with a step's outcome appended. */
 export function withOutcome<Memory extends CallMemory>(
   memory: Memory,
   outcome: Memory['outcomes'][number],
@@ -57,7 +62,10 @@ export function withOutcome<Memory extends CallMemory>(
   return { ...memory, outcomes: [...memory.outcomes, outcome] };
 }
 
-/** How exactly this step has ended, if the call has taken it. */
+/**
+ * Returns the latest outcome of this step, with equal arguments, in the present call. Undefined if the call has not
+ * taken it.
+ */
 export function outcomeOf<Result extends Outcome>(
   { memory }: InCall<Result>,
   step: Result['step'],
@@ -65,6 +73,7 @@ export function outcomeOf<Result extends Outcome>(
   return memory.outcomes.findLast((outcome) => deepEqual(outcome.step, step));
 }
 
+/** Returns the outcome of the present call's last step of this kind, or undefined if it has taken none. */
 export function lastOutcome<Result extends Outcome>(
   { memory }: InCall<Result>,
   kind: Result['step']['kind'],

@@ -2,7 +2,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { Prevented } from '@koi/lib/protocol/service-health';
 
-/** The last result of something that is tried again and again. */
+/** The latest result of a periodic test, such as a login or a write to the disk. */
 export interface Probe {
   readonly triedAt: Instant;
   readonly failure?: {
@@ -14,7 +14,7 @@ export interface Probe {
     readonly hasWaited?: boolean;
     /** Clients use all connections of that server. */
     readonly isFull?: true;
-    /** The login has succeeded, and the server has only refused a question. */
+    /** The login has succeeded, and the server has only refused a query. */
     readonly isWithheld?: true;
   };
 }
@@ -28,6 +28,7 @@ export interface Probes {
   readonly logins: ReadonlyMap<string, Probe>;
 }
 
+/** The result of one readiness check, as a status reports it. */
 export interface Check {
   readonly name: string;
   /** A warning does not concern a takeover. */
@@ -35,11 +36,12 @@ export interface Check {
   readonly triedAt: Instant;
   /** The cause and its remedy. */
   readonly text: string;
+  /** The check has not passed only because it has not been tried, or not lately. */
   readonly untried?: true;
   readonly prevents?: Prevented;
 }
 
-/** It has passed unless there is a `failure`. */
+/** Builds a check's result: passed if `failure` is undefined, and otherwise `severity` with `failure` as its text. */
 export function checkOf(
   name: string,
   severity: 'warning' | 'failed',
@@ -61,6 +63,7 @@ export interface Bytes {
   readonly total: number | undefined;
 }
 
+/** The progress of a rewind or a copy. */
 export interface Repair {
   /** What it does, such as "copies the data of a". */
   readonly activity: string;

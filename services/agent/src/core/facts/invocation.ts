@@ -32,6 +32,7 @@ export interface Needed {
   readonly isLast: boolean;
 }
 
+/** The arguments of one call from koi-runner: the action, the state of the cluster, and the common settings. */
 export interface Invocation {
   readonly action: Action;
   readonly host: string;
@@ -40,13 +41,14 @@ export interface Invocation {
   readonly state: string;
   readonly isPromoted: boolean;
   readonly epoch: number;
-  /** Only if it is another host, and its address is known. */
+  /** The master, if it is another host and its address is known. */
   readonly master: Master | undefined;
   /** Why a service is demoted or stopped, such as `planned` or `failure`. */
   readonly reason: string;
   readonly timeLimit: Duration;
-  /** The configuration sets that limit, so the call cannot ask for more. */
+  /** Whether the configuration sets `timeLimit`, so that the call cannot ask for more. */
   readonly isTimeFixed?: boolean;
+  /** Whether the leader asks this host to seal: to stop following the last primary, and to report its position. */
   readonly isSealing: boolean;
   /** Undefined while the leader keeps no set. `inSyncOf` then knows which hosts count. */
   readonly inSync: InSync | undefined;
@@ -69,7 +71,7 @@ export function isMaster({ invocation }: { readonly invocation: Invocation }): b
   return invocation.isPromoted && invocation.state === 'master';
 }
 
-/** The other hosts, as far as koi knows their addresses. */
+/** Returns the other hosts of the cluster whose addresses koi knows. */
 export function otherMembers({ members, host }: Invocation): readonly Member[] {
   return members.filter(({ name, address }) => name !== host && address !== '');
 }

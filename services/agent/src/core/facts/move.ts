@@ -1,4 +1,4 @@
-// What a decision says: do this step, look again in a moment, or end the call with this code and these reports.
+// The result of a decision: take a step, observe again in a moment, or end the call with an exit code and reports.
 import type { Duration } from '@koi/lib/base/time';
 import type { CommitPolicy, ReadReplicaState } from '@koi/lib/protocol/in-sync-set';
 import type { Check, Repair } from './check.ts';
@@ -16,6 +16,7 @@ export const EXIT = {
 
 export type Ending = keyof typeof EXIT;
 
+/** A standby's replication lag. */
 export interface Lag {
   readonly host: string;
   /** How many bytes it does not have on disk, and how many it has not replayed. */
@@ -41,21 +42,24 @@ export interface Reports {
   readonly isSetInForce?: boolean;
   readonly acceptsLoss?: boolean;
   readonly readReplica?: ReadReplicaState;
+  /** The value to store in the cluster. */
   readonly keep?: string;
+  /** The settings that need a restart. */
   readonly pending?: readonly string[];
   readonly lags?: readonly Lag[];
   readonly takeover?: Takeover;
   readonly checks?: readonly Check[];
   readonly progress?: Repair;
-  /** Nothing is under way, so the next status can wait. */
+  /** How long the next status can wait, since nothing is under way. */
   readonly rest?: Duration;
   readonly asksStatus?: boolean;
 }
 
+/** The move that ends a call. */
 export interface End {
   readonly kind: 'end';
   readonly ending: Ending;
-  /** For the log. A status says it only if the one before has not. */
+  /** A message for the log. A status logs it only if it differs from that of the previous status. */
   readonly say?: string;
   readonly reports?: Reports;
 }
@@ -65,6 +69,7 @@ export interface AnyStep {
   readonly kind: string;
 }
 
+/** What a call does next: take a step, wait and observe again, or end. `say` is a message for the log. */
 export type Move<Step extends AnyStep> =
   | {
       readonly kind: 'step';

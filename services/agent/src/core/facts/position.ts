@@ -6,7 +6,7 @@ export interface Position {
   readonly offset: bigint;
 }
 
-/** The form in which koi compares positions. */
+/** Formats a position as "HISTORY.OFFSET", the form in which koi compares positions. */
 export function positionText({ history, offset }: Position): string {
   return `${history}.${offset}`;
 }

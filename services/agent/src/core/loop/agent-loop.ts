@@ -10,19 +10,26 @@ import type { AnyStep, End, Move } from '../facts/move.ts';
 import type { AgentEffect, AgentInput, CallOrder, Failure, WorkResult } from './loop-events.ts';
 import { gistOf } from './status-gist.ts';
 
+/** The interval at which the agent observes the server between calls. */
 export const WATCHES_EVERY: Duration = 1_000;
 
-/** How long a look waits for the server. Actions that stop it need no answer. */
+/** How long an observation waits for the server. Actions that stop the server need no answer, and wait less. */
 const ANSWERS_WITHIN: Duration = 3_000;
 const ANSWERS_BEFORE_STOP_WITHIN: Duration = 200;
 
-/** An interrupted call that has not ended by then may still change something, so the process ends instead. */
+/**
+ * The time in which an interrupted call must end. Otherwise the process exits, since the call may still change
+ * something.
+ */
 export const UNWINDS_WITHIN: Duration = 2_000;
 
-/** After a pause of this process its timer is due first, although a result may be waiting. */
+/**
+ * The extra time for an interrupted call after this process was paused: the timer fires first, although a result may be
+ * waiting.
+ */
 const WAKES_WITHIN: Duration = 10;
 
-/** Without a server, a job or a call for so long, koi-runner is gone or has removed the service. */
+/** The agent exits after this time without a server, a job or a call: koi-runner is gone or has removed the service. */
 export const IDLE_MAX: Duration = 30_000;
 
 /** The inputs from lib/src/loop/loop.ts. */
@@ -47,6 +54,7 @@ const READ_ONLY: ReadonlySet<Work<never, never>['kind']> = new Set(['watch', 'lo
 
 type Effects<Call, Step> = readonly AgentEffect<Call, Step>[];
 
+/** The agent's state machine. It turns calls and the results of its work into effects, and does no I/O itself. */
 export class AgentLoop<
   Call extends CallOrder,
   Snapshot,
@@ -59,15 +67,16 @@ export class AgentLoop<
   /** The last invocation that the database has got, and the last snapshot. */
   #invocation: Invocation | undefined;
   #snapshot: Snapshot | undefined;
-  /** The gist of the last call, if that was a status. */
+  /** The `gistOf` the last answer, if that call was a status. */
   #told: string | undefined;
   /** The call whose answer koi-runner waits for. Work for any other call is interrupted. */
   #call: Call | undefined;
   #work: Work<Call, Step> | undefined;
-  /** The number of the present work. A result with another one is that of an abandoned look. */
+  /** The number of the present work. A result with another number belongs to an abandoned observation. */
   #ticket = 0;
   /** The steps of root that jobs wait for, oldest first. */
   readonly #rootRequests: number[] = [];
+  /** When the process exits unless the work of an interrupted call has ended. */
   #unwoundBy = NEVER;
   #watchAt: Instant;
   #calledAt: Instant;
@@ -86,6 +95,7 @@ export class AgentLoop<
     return earliest(this.#watchAt, this.#unwoundBy, pausesUntil);
   }
 
+  /** Handles one input, and returns the effects to carry out, in order. */
   step(
     input: AgentInput<Call, Snapshot, Findings> | ClockInput,
     now: Instant,
@@ -127,13 +137,14 @@ export class AgentLoop<
     return [...effects, { kind: 'check-dismissal' }, ...this.#watch(now)];
   }
 
-  /** Returns the ticket of the work. */
+  /** Records the work as the present one, and returns its ticket. */
   #beginWork(work: Work<Call, Step>): number {
     this.#work = work;
     this.#ticket += 1;
     return this.#ticket;
   }
 
+  /** Whether the present work may change something, so that a new call has to wait for its end. */
   get #mayChange(): boolean {
     return this.#work !== undefined && !READ_ONLY.has(this.#work.kind);
   }
@@ -146,7 +157,10 @@ export class AgentLoop<
     return this.#snapshot !== undefined && this.#decisions.hasServer(this.#snapshot);
   }
 
-  /** koi runs one script at a time, so nobody waits for an earlier call when the next one comes. */
+  /**
+   * Closes the present call without an answer. koi runs one script at a time, so nobody waits for it once the next call
+   * arrives.
+   */
   #closeCall(): Effects<Call, Step> {
     const call = this.#call;
     this.#call = undefined;
@@ -161,7 +175,7 @@ export class AgentLoop<
   }
 
   #beginCall(call: Call): Effects<Call, Step> {
-    // A new process would have to begin a copy anew, so that ends first.
+    // A new process would have to restart a running copy, so this process stays until the copy ends.
     if (call.isProgramReplaced && !this.#hasJob) return this.#leave();
     return [{ kind: 'assign', ticket: this.#beginWork({ kind: 'assign', call }), call }];
   }
@@ -172,7 +186,7 @@ export class AgentLoop<
     return [];
   }
 
-  /** A call has done its last work. */
+  /** Records that a call's last work has ended. */
   #endWork(now: Instant): void {
     this.#work = undefined;
     this.#unwoundBy = NEVER;
@@ -184,6 +198,7 @@ export class AgentLoop<
     this.#endWork(now);
   }
 
+  /** Closes the present call, and ends the process in an orderly way. */
   #leave(): Effects<Call, Step> {
     this.#isOver = true;
     return [...this.#closeCall(), { kind: 'leave' }];
@@ -195,7 +210,7 @@ export class AgentLoop<
     if (result.kind === 'observed') this.#snapshot = result.snapshot;
     if (work.kind === 'watch') {
       this.#work = undefined;
-      // After a failed look the status meets the same error, and reports it.
+      // After a failed observation the status meets the same error, and reports it.
       const isQuiet =
         result.kind === 'observed' && this.#isQuiet(result.snapshot, work.invocation, now);
       return isQuiet ? [] : [{ kind: 'ask-status' }];
@@ -221,7 +236,7 @@ export class AgentLoop<
     }
   }
 
-  /** Work that has succeeded counts, even if its call is interrupted. */
+  /** Records the result of work that has succeeded, even if its call was interrupted. */
   #recordSuccess(
     work: Work<Call, Step>,
     result: WorkResult<Snapshot, Findings>,
@@ -236,7 +251,7 @@ export class AgentLoop<
     }
   }
 
-  /** What a call does between its invocation and its first look. */
+  /** Starts what follows the invocation: the dry run, a pending step of root, or else the call's first observation. */
   #prepare(call: Call, now: Instant): Effects<Call, Step> {
     if (call.isDryRun) {
       return [{ kind: 'dry-run', ticket: this.#beginWork({ kind: 'dry-run', call }), call }];
@@ -270,7 +285,10 @@ export class AgentLoop<
     }
   }
 
-  /** A11: after a decline koi-runner gives the lease back without a demotion. After a failure it stops the server. */
+  /**
+   * Turns a declined promotion into a failure if the server may take writes (A11). After a decline koi-runner releases
+   * the lease without a demotion. After a failure it stops the server.
+   */
   #withoutFalseDecline({ invocation }: Call, move: Move<Step>, snapshot: Snapshot): Move<Step> {
     const declines =
       invocation.action === 'promote' && move.kind === 'end' && move.ending === 'declined';
@@ -330,15 +348,22 @@ export class AgentLoop<
     return [...saying(call, refusal), { kind: 'answer', call, end }, ...this.#leave()];
   }
 
-  /** A6: a fault of the agent is none of the database, and koi does without the agent. */
+  /**
+   * Ends the call with a fault of the agent. That is not a fault of the database, and koi continues without the agent
+   * (A6).
+   */
   #fail(call: Call, { cause, isSystemError }: Failure, now: Instant): Effects<Call, Step> {
     this.#endCall(now);
-    // A file that cannot be read would stop the next process, too. After anything else, that one looks anew.
+    // An unreadable file would stop the next process too. After any other error this process ends, and a new one tries
+    // again.
     this.#isOver = !isSystemError;
     return [{ kind: 'fail', call, cause, isFatal: this.#isOver }];
   }
 
-  /** Between calls the agent only looks: koi may be in maintenance. */
+  /**
+   * Observes the server between calls, or exits after a long idle time. It takes no step, since koi may be in
+   * maintenance.
+   */
   #watch(now: Instant): Effects<Call, Step> {
     if (this.#work !== undefined) return [];
     if (this.#invocation === undefined || !(this.#hasServer || this.#hasJob)) {
@@ -354,7 +379,7 @@ export class AgentLoop<
     try {
       const before = atCallStart(this.#memory, now);
       const { move, memory } = this.#decisions.decide(snapshot, invocation, before, now);
-      // Nobody has heard what this status would say.
+      // The message of this trial status was not logged, so it must not be remembered.
       this.#memory = { ...memory, said: before.said };
       return move.kind === 'end' && gistOf(move) === this.#told;
     } catch {
@@ -364,6 +389,7 @@ export class AgentLoop<
   }
 }
 
+/** Returns how long an observation for this action waits for the server, and whether it is thorough. */
 function lookFor(action: Action): { readonly patience: Duration; readonly isThorough: boolean } {
   const isStopping = action === 'demote' || action === 'stop' || action === 'failed';
   return {
@@ -372,6 +398,7 @@ function lookFor(action: Action): { readonly patience: Duration; readonly isThor
   };
 }
 
+/** Returns the effect that logs `text`, or no effect if there is no text. */
 function saying<Call>(call: Call, text: string | undefined): Effects<Call, never> {
   return text === undefined ? [] : [{ kind: 'say', call, text }];
 }

@@ -22,7 +22,7 @@ export interface Failure {
 
 /** How an effect with a ticket has ended. Each gets exactly one result, even after an interruption. */
 export type WorkResult<Snapshot, Findings> =
-  /** Of `assign`, `take-root-step` and `dry-run`. */
+  /** The result of `assign`, `take-root-step` and `dry-run`. */
   | { readonly kind: 'done' }
   | { readonly kind: 'observed'; readonly snapshot: Snapshot }
   | { readonly kind: 'performed'; readonly findings: Findings | undefined }
@@ -81,7 +81,7 @@ export type AgentEffect<Call, Step> =
   /** Ends the call without an answer, and interrupts its step. */
   | { readonly kind: 'close'; readonly call: Call }
   | { readonly kind: 'ask-status' }
-  /** Leads to the input `dismissed` if that is so. */
+  /** Checks whether this process was replaced or uninstalled. If so, the input `dismissed` follows. */
   | { readonly kind: 'check-dismissal' }
   /** Tells koi-runner that the end of this process needs no status, and ends it. */
   | { readonly kind: 'leave' }

@@ -1,7 +1,10 @@
 // Tells whether a status has news for koi.
 import type { End } from '../facts/move.ts';
 
-/** The same for two statuses of which koi need not hear the second one early. */
+/**
+ * Returns a fingerprint of the significant parts of a status result. When it changes between calls, the agent asks
+ * koi-runner for an early status.
+ */
 export function gistOf({ ending, reports = {} }: End): string {
   const { takeover, checks = [] } = reports;
   return JSON.stringify([

@@ -5,14 +5,17 @@ import { inSyncOf } from '../earlier/stored-value.ts';
 import { type Check, checkOf, type Probe, type Probes } from '../facts/check.ts';
 import type { Invocation } from '../facts/invocation.ts';
 
-/** An older result proves nothing. */
+/** The age after which a probe's success no longer counts. */
 const probeAgeMax: Duration = 60_000;
 
-/** A host that restarts is silent for a while, and one that has died leaves the hosts in sync within this time. */
+/**
+ * How long a silent peer is tolerated. A host that restarts is silent for a while, and a dead one leaves the in-sync
+ * set within this time.
+ */
 const silenceMax: Duration = 10_000;
 
 interface Result {
-  /** Absent: now. */
+  /** When the check was tried. The default is now. */
   readonly triedAt?: Instant;
   /** The cause and its remedy. */
   readonly failure: string | undefined;
@@ -21,14 +24,17 @@ interface Result {
   readonly isWarning?: boolean;
 }
 
-/** A check that follows from the facts of this look. */
+/** A check that is computed from the present snapshot. */
 interface ByFacts<Facts> {
-  /** Absent: always. */
+  /** Whether the check applies. By default it always does. */
   readonly applies?: (facts: Facts) => boolean;
   readonly failure: (facts: Facts) => Result['failure'];
 }
 
-/** A check that has the time of a probe, or finds out on the way whether it applies. Undefined: it does not. */
+/**
+ * A check that has the time of a probe, or finds out on the way whether it applies. `result` returns undefined if it
+ * does not.
+ */
 interface ByResult<Facts> {
   readonly result: (facts: Facts) => Result | undefined;
 }
@@ -45,6 +51,7 @@ function resultBy<Facts>(rule: CheckRule<Facts>, facts: Facts): Result | undefin
   return rule.applies?.(facts) === false ? undefined : { failure: rule.failure(facts) };
 }
 
+/** Evaluates a table of check rules, and returns a result for each rule that applies. */
 export function checksBy<Facts>(
   rules: readonly CheckRule<Facts>[],
   facts: NoInfer<Facts>,
@@ -66,6 +73,10 @@ export function checksBy<Facts>(
   });
 }
 
+/**
+ * Converts a probe to a check result. It fails with the text from `explain` if the probe has failed, and as untried if
+ * there is no probe or its success is more than a minute old.
+ */
 export function resultOf(
   probe: Probe | undefined,
   now: Instant,
@@ -79,6 +90,7 @@ export function resultOf(
   return { triedAt, failure: 'has not been tried lately', untried: true };
 }
 
+/** Returns the result of the check that this host's server accepts a new connection. */
 export function clientResult({ client }: Pick<Probes, 'client'>, now: Instant): Result {
   return resultOf(client, now, (why) => `a new connection fails: ${why}`);
 }
@@ -88,13 +100,21 @@ export function isFull({ probes }: { readonly probes: Pick<Probes, 'client'> }):
   return probes.client?.failure?.isFull === true;
 }
 
-/** The hosts that this one may have to follow, or to fetch commits from. */
+/**
+ * Returns the other hosts that this one may have to follow or fetch commits from: the master, and the present and
+ * proposed hosts in sync.
+ */
 export function peersOf(invocation: Invocation): readonly string[] {
   const { members, next } = inSyncOf(invocation);
   const hosts = new Set([...members, ...next, invocation.master?.name ?? invocation.host]);
   return [...hosts].filter((host) => host !== invocation.host);
 }
 
+/**
+ * Returns the result of the check that this host can log in to its peers: the most serious failure, or else the oldest
+ * success. Peers that have been silent only briefly are ignored, and so is a master without free connections. Undefined
+ * if no peer is left to check.
+ */
 export function loginResult(situation: {
   readonly invocation: Invocation;
   readonly probes: Pick<Probes, 'logins'>;

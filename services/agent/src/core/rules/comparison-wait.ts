@@ -4,17 +4,24 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 
 export interface ComparisonWait {
   readonly time: Duration;
-  /** The comparison after which it counts. */
+  /** The time of the last comparison, from which `time` counts. */
   readonly madeAt: Instant | undefined;
-  /** The last look, if that has found a primary. */
+  /** The time of the last observation, if it found a primary. */
   readonly countedAt: Instant | undefined;
 }
 
 export const NO_WAIT: ComparisonWait = { time: 0, madeAt: undefined, countedAt: undefined };
 
-/** Looks are a second apart. In a longer gap this host's server was silent or stopped, which other checks report. */
+/**
+ * The most that one observation adds. Observations are a second apart: in a longer gap this host's server was silent or
+ * stopped, which other checks report.
+ */
 const stepMax: Duration = 5_000;
 
+/**
+ * Returns the updated count of how long a standby has not been compared with its primary. The count grows only while
+ * there is a primary, and restarts at zero after a new comparison (a changed `madeAt`).
+ */
 export function waitAfter(
   before: ComparisonWait,
   { madeAt, hasPrimary }: { readonly madeAt: Instant | undefined; readonly hasPrimary: boolean },

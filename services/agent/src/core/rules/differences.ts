@@ -12,10 +12,11 @@ export interface Difference {
   readonly remedy: string;
 }
 
+/** The state of a standby's periodic comparison with its primary. */
 export interface Comparison {
-  /** The last known ones. They stay if a later attempt fails. */
+  /** The last known differences. They stay if a later attempt fails. */
   readonly differences: readonly Difference[];
-  /** Of the last complete comparison with this primary; undefined before the first. */
+  /** The time of the last complete comparison with this primary; undefined before the first. */
   readonly madeAt: Instant | undefined;
   /** Why the last attempt has failed, in whole or in part. */
   readonly failure?: string | undefined;
@@ -28,14 +29,14 @@ export interface Comparison {
 export interface Intentions {
   /** The setting `differs`. */
   readonly differs: readonly string[];
-  /** It never takes over, so it gets only the warning. */
+  /** A read replica never takes over, so its differences are only warnings. */
   readonly isReadReplica: boolean;
 }
 
 export const SERVES_CLIENTS = 'serves-same-clients';
 export const SAME_SETTINGS = 'same-settings';
 
-/** The remedy for whatever the primary's configuration files have. */
+/** The remedy for a difference in the configuration files. */
 export const COPY_CONFIG = 'Type koi-setup copy-config';
 
 /** The same for a server that cannot reload. A value that was only set at run time is in no file. */
@@ -44,42 +45,54 @@ export const COPY_AND_RESTART =
 
 const NO_RESULT = 'no attempt has had a result for a minute, as the other checks may explain';
 
-/** Comparisons are at most 20 s apart. */
+/** The age up to which a comparison counts as current. Comparisons are at most 20 s apart. */
 const currentMax: Duration = 30_000;
 
-/** Long enough for a new standby, and for a primary that is busy for half a minute. */
+/**
+ * The time without a comparison after which a check warns. It suffices for a new standby, and for a primary that is
+ * busy for half a minute.
+ */
 const uncomparedMax: Duration = 60_000;
 
-/** A check has little room, and its remedy must not be cut off. */
+/**
+ * Limits on a value's length and on the number of names. A check has little room, and its remedy must not be cut off.
+ */
 const VALUE_MAX = 60;
 const NAMES_MAX = 4;
 
+/** Truncates a text to at most `max` characters. A truncated text ends with "...". */
 export function shortened(text: string, max = VALUE_MAX): string {
   return text.length > max ? `${text.slice(0, max - 3)}...` : text;
 }
 
-/** As in "a, b and 3 more". */
+/** Joins the first `max` names and counts the rest, as in "a, b and 3 more". */
 export function listed(names: readonly string[], max: number): string {
   const more = names.length > max ? ` and ${names.length - max} more` : '';
   return `${names.slice(0, max).join(', ')}${more}`;
 }
 
-/** As in "port is 1 here, and 2 on a". Only for public values. */
+/**
+ * Describes a setting that differs from the primary's, as in "port is 1 here, and 2 on a". Only for values that are not
+ * secret.
+ */
 export function bothValues(name: string, here: string, there: string, primary: string): string {
   const shown = (value: string) => (value === '' ? 'empty' : shortened(value));
   return `${name} is ${shown(here)} here, and ${shown(there)} on ${primary}`;
 }
 
 /**
- * On how many addresses of the network a server listens. Each host has its own ones, so only their number can be
- * compared. A wildcard of IPv6 alone admits no client of IPv4.
+ * Counts the distinct listen addresses other than loopback. Returns infinity for `*` or `0.0.0.0`, but not for the IPv6
+ * wildcard, which admits no IPv4 client. Each host has its own addresses, so only their number can be compared.
  */
 export function reachOf(addresses: readonly string[]): number {
   if (addresses.includes('*') || addresses.includes('0.0.0.0')) return Number.POSITIVE_INFINITY;
   return new Set(addresses.filter((one) => !/^((ip6-)?localhost|127\..*|::1|)$/i.test(one))).size;
 }
 
-/** `name`: the setting in which both servers have the address. */
+/**
+ * Returns the difference to report if this server could not bind an address that both servers have in the setting
+ * `name`.
+ */
 export function unboundAddress(name: string, address: string, primary: string): Difference {
   const sysctl = `net.${address.includes(':') ? 'ipv6' : 'ipv4'}.ip_nonlocal_bind`;
   return {
@@ -90,17 +103,18 @@ export function unboundAddress(name: string, address: string, primary: string): 
   };
 }
 
-/** Digits are compared as numbers, so 1.9 is older than 1.10. */
+/** Whether `version` is older than `than`. Digits are compared as numbers, so 1.9 is older than 1.10. */
 export function isOlder(version: string, than: string): boolean {
   const padded = (text: string) => text.replace(/\d+/g, (digits) => digits.padStart(12, '0'));
   return padded(version) < padded(than);
 }
 
+/** Whether the standby has gone for a minute or more without a comparison while its primary was up. */
 export function isOverdue({ uncomparedFor }: Pick<Comparison, 'uncomparedFor'>): boolean {
   return uncomparedFor >= uncomparedMax;
 }
 
-/** The first difference in full, and the names of the others. */
+/** Describes the first difference in full, and names the others. Undefined if there are none. */
 function describe([first, ...others]: readonly Difference[]): string | undefined {
   if (first === undefined) return undefined;
   const text = `${first.text}. ${first.remedy}, or add ${first.name} to the setting differs`;
@@ -108,7 +122,11 @@ function describe([first, ...others]: readonly Difference[]): string | undefined
   return names.length === 0 ? text : `${text}. Further differences: ${listed(names, NAMES_MAX)}`;
 }
 
-/** A known difference fails at once. A missing comparison never passes, but only warns: it predicts nothing. */
+/**
+ * Turns a standby's comparison with its primary into up to two checks. `serves-same-clients` fails at once for a
+ * difference that would turn clients away, and `same-settings` warns of the others. Differences that `differs` names
+ * are ignored. A missing comparison never passes, but only warns: it predicts nothing.
+ */
 export function differenceChecks(
   comparison: Comparison,
   { differs, isReadReplica }: Intentions,

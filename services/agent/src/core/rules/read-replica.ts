@@ -4,23 +4,32 @@ import type { Duration } from '@koi/lib/base/time';
 import { inSyncOf } from '../earlier/stored-value.ts';
 import type { Invocation } from '../facts/invocation.ts';
 
+/** Whether the settings name this host as a read replica. `isReadReplica` tells whether that has taken effect. */
 export function isNamedReplica({ readReplicas, host }: Invocation): boolean {
   return readReplicas.includes(host);
 }
 
-/** Whether this host only follows: nothing depends on it, and it must not be chosen. */
+/**
+ * Whether this host works as a read replica: it is named as one, is not promoted, and is neither in sync nor proposed
+ * to be. Nothing depends on it then, and it must not become master.
+ */
 export function isReadReplica(invocation: Invocation): boolean {
   if (!isNamedReplica(invocation) || invocation.isPromoted) return false;
   const { members, next } = inSyncOf(invocation);
   return ![...members, ...next].includes(invocation.host);
 }
 
-/** Whether this host must not be promotable, even while it is in sync: an earlier leader knows only exit codes. */
+/**
+ * Whether this host must not report itself as promotable: it is named as a read replica, and is not the only host in
+ * sync. This applies even while it is in sync, since a leader of an earlier release knows only exit codes.
+ */
 export function isKeptFromRole(invocation: Invocation): boolean {
   return isNamedReplica(invocation) && inSyncOf(invocation).members.join() !== invocation.host;
 }
 
-/** By how much this host's server has to replay late now. */
+/**
+ * Returns the replay delay that this host's server should have now: the configured one for a read replica, otherwise 0.
+ */
 export function wantedDelay(invocation: Invocation): Duration {
   return isReadReplica(invocation) ? invocation.delay : 0;
 }

@@ -4,6 +4,7 @@ import { type Check, checkOf } from '../facts/check.ts';
 import type { Invocation } from '../facts/invocation.ts';
 import { isNamedReplica, isReadReplica } from './read-replica.ts';
 
+/** Returns why the settings for read replicas do not take effect, or undefined if they do. */
 function faultOfSettings(invocation: Invocation): string | undefined {
   const { readReplicas, members, host, isPromoted } = invocation;
   if (isNamedReplica(invocation) && !isReadReplica(invocation))
@@ -15,7 +16,7 @@ function faultOfSettings(invocation: Invocation): string | undefined {
   return `${cause}: correct the name, or add the host`;
 }
 
-/** What a named host does as long as the cluster depends on it. */
+/** Returns the end of the warning: what a host that is named as a read replica does while the cluster depends on it. */
 function meanwhile({ host, isPromoted, inSync, commits }: Invocation): string {
   if (isPromoted)
     return "and will be one when another host is master. If that is not meant, remove it from the service's file";
@@ -25,7 +26,10 @@ function meanwhile({ host, isPromoted, inSync, commits }: Invocation): string {
   return `but is still in sync: it works as a standby, without a delay, until ${until}`;
 }
 
-/** Only a warning: a takeover works all the same. */
+/**
+ * Returns the check `read-replicas`, or no check if none are configured. It warns if this host cannot be a read replica
+ * yet although it is named as one, or if the primary finds an unknown name. A takeover works all the same.
+ */
 export function replicaChecks(invocation: Invocation, triedAt: number): readonly Check[] {
   if (invocation.readReplicas.length === 0) return [];
   return [checkOf('read-replicas', 'warning', faultOfSettings(invocation), triedAt)];

@@ -4,7 +4,10 @@ import { type InCall, type Outcome, outcomeOf } from '../facts/call-memory.ts';
 import type { AnyStep, End, Ending, Move, Reports } from '../facts/move.ts';
 import type { Rule } from './rule-table.ts';
 
-/** The step, unless the call has already taken it. So no call repeats a step that does not help. */
+/**
+ * Returns a move that takes `step` and logs `say`, or undefined if this call has already taken the step. So no call
+ * repeats a step that does not help.
+ */
 export function once<const Step extends AnyStep>(
   situation: InCall<Outcome>,
   step: Step,
@@ -14,20 +17,22 @@ export function once<const Step extends AnyStep>(
   return { kind: 'step', step, ...(say !== undefined && { say }) };
 }
 
-/** Looks again in a moment, unless the call has already taken `limit`. */
+/** Returns a move that waits a moment before the next observation, or undefined once the call has run for `limit`. */
 export function waitUpTo(
   { elapsed }: { readonly elapsed: Duration },
   limit: Duration,
 ): Move<never> | undefined {
   if (elapsed >= limit) return undefined;
-  // What does not happen at once is worth fewer looks.
+  // Poll less often if the condition was not met at once.
   return { kind: 'wait', duration: elapsed < 300 ? 10 : 50 };
 }
 
+/** Returns the move that ends the call with the exit code `ending`, an optional log message and optional reports. */
 export function end(ending: Ending, say?: string, reports?: Reports): End {
   return { kind: 'end', ending, ...(say !== undefined && { say }), ...(reports && { reports }) };
 }
 
+/** Returns a rule that fails the call if one of its steps has failed for which `isNeeded` is true. */
 export function stepFailed(isNeeded: (step: AnyStep) => boolean): Rule<InCall<Outcome>, never> {
   return {
     name: 'step-failed',

@@ -2,28 +2,34 @@
 import type { Action } from '@koi/lib/base/service-action';
 import type { AnyStep, Move } from '../facts/move.ts';
 
-/** `Result` is a move, except in the tables by which a database's job decides about data. */
+/** One row of a rule table. `Result` is a move, except in the tables by which a database's job decides about data. */
 export interface NamedRule<Facts, Result> {
   /** Users see it in the log and in `koi-admin why`. */
   readonly name: string;
   /** One sentence for the page of the rules: when it applies, and what follows. */
   readonly about: string;
-  /** Undefined if the rule does not apply. */
+  /** Returns the rule's decision, or undefined if the rule does not apply. */
   readonly move: (facts: Facts) => Result | undefined;
 }
 
-/** It fits into the table of each database whose situation has what it reads, and whose steps include its own. */
+/**
+ * A rule that decides a call's next move. It fits into the table of each database whose situation has the facts that it
+ * reads, and whose steps include its own.
+ */
 export interface Rule<Situation, Step extends AnyStep> extends NamedRule<Situation, Move<Step>> {
   /** The only kind of server to which it applies. */
   readonly server?: string;
 }
 
-/** An action for which the agent has no script needs no table. */
+/** The rules for each action. An action for which the agent has no script needs no table. */
 export type Tables<Situation, Step extends AnyStep> = Readonly<
   Partial<Record<Action, readonly Rule<Situation, Step>[]>>
 >;
 
-/** The name of the rule that decides, and its move. The last rule of a table has to apply always. */
+/**
+ * Returns the name and the move of the first rule that applies. Throws if none does, so a table's last rule must always
+ * apply.
+ */
 export function firstRule<Facts, Result>(
   rules: readonly NamedRule<Facts, Result>[],
   facts: Facts,
@@ -41,7 +47,10 @@ interface WithServer {
 
 type WithAnyServer<Situation> = Omit<Situation, 'server'> & WithServer;
 
-/** Makes rules that need a server of this kind fit into a table. They apply to no other server. */
+/**
+ * Wraps rules so that they apply only while the server is of this kind, such as `standby`, and fit into a table for any
+ * server.
+ */
 export function ofServer<Situation extends WithServer, Step extends AnyStep>(
   kind: Situation['server']['kind'],
   rules: readonly Rule<Situation, Step>[],

@@ -26,6 +26,10 @@ interface Rulebook<Snapshot, Step extends AnyStep> {
   readonly checksOf: (situation: Snapshot & Context) => readonly Check[];
 }
 
+/**
+ * Builds the `Decisions` that the agent's loop needs from the rule tables and checks of a database with synchronous
+ * commits.
+ */
 export function decisionsBy<Snapshot extends CommonSnapshot, Step extends AnyStep>(
   rulebook: Rulebook<Snapshot, Step>,
 ): Decisions<Snapshot, Step, Findings, CommonMemory> {
@@ -42,6 +46,7 @@ export function decisionsBy<Snapshot extends CommonSnapshot, Step extends AnySte
   };
 }
 
+/** Updates the memory from the snapshot, and returns the move of the action's first rule that applies. */
 function decide<Snapshot extends CommonSnapshot, Step extends AnyStep>(
   { dbms, tables, checksOf }: Rulebook<Snapshot, Step>,
   snapshot: Snapshot,

@@ -8,7 +8,7 @@ import type { PoolerSnapshot } from './snapshot.ts';
 /** A primary that has just died is not the pooler's fault, and koi notices that within this time. */
 const unreachableMax: Duration = 1_500;
 
-/** Longer than a failover at default times. */
+/** How long clients may wait without a server before a check warns. It is longer than a failover at default times. */
 const unservedMax: Duration = 5_000;
 
 interface Facts extends PoolerSnapshot {
@@ -16,7 +16,7 @@ interface Facts extends PoolerSnapshot {
   readonly now: Instant;
 }
 
-/** Of a pooler that answers. */
+/** The checks of a pooler that answers. */
 const CHECKS: readonly CheckRule<Facts>[] = [
   { name: 'answers', failure: () => undefined },
   {
@@ -56,6 +56,10 @@ const CHECKS: readonly CheckRule<Facts>[] = [
   },
 ];
 
+/**
+ * Returns the checks for PgBouncer's status, or only the failed check `answers` if it is down or silent. `unservedFor`
+ * is how long clients have waited without a server connection.
+ */
 export function poolerChecksOf(
   seen: PoolerSnapshot,
   unservedFor: Duration,
@@ -70,6 +74,10 @@ export function poolerChecksOf(
   return [checkOf('answers', 'failed', failure, now, 'serving')];
 }
 
+/**
+ * Returns a message if a pool has waiting clients and no busy server connection. Undefined if none has, if koi itself
+ * holds the clients, or if PgBouncer does not answer.
+ */
 export function whyUnserved({ pooler, isPaused }: PoolerSnapshot): string | undefined {
   if (pooler.kind !== 'answering' || isPaused) return undefined;
   const pool = pooler.pools.find(({ busy, waiting }) => busy === 0 && waiting > 0);
@@ -77,6 +85,7 @@ export function whyUnserved({ pooler, isPaused }: PoolerSnapshot): string | unde
   return pool && `clients of ${pool.user} in ${pool.database} get no server: ${cause}`;
 }
 
+/** Returns why clients cannot reach the primary through this pooler, or undefined if no lasting fault is known. */
 function whyUnreached(
   { service, primary, target, reach }: PoolerSnapshot,
   now: Instant,

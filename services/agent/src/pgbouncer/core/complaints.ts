@@ -2,7 +2,7 @@
 // a password, and everybody can read koi's checks. So koi repeats only the words that are known to be harmless.
 import type { IniLine } from './ini.ts';
 
-/** The part that matches is repeated. */
+/** Patterns for complaints that contain no secret. Only the part that matches is repeated. */
 const HARMLESS = [
   /^syntax error in (configuration|connection string|user settings)/,
   /^(unrecognized (connection|user) parameter|invalid (port|pool mode)|unknown section)/,
@@ -21,9 +21,13 @@ const HARMLESS = [
 const LEFT_OUT =
   'a complaint that may quote a password, which PgBouncer prints if you start it by hand';
 
-/** Its time, its process and its level. */
+/** A line of PgBouncer's log: time, process ID, level and text. The last two are captured. */
 const LOG_LINE = /^\d\S+ \S+ \S+ \[\d+\] ([A-Z]+) (.*)$/s;
 
+/**
+ * Returns the part of a PgBouncer error message that is known to contain no password, or a placeholder if the message
+ * is unknown.
+ */
 export function publicComplaint(text: string): string {
   // The name is one that PgBouncer knows, or that of a database or a user.
   const [, name] = /^invalid value .* for parameter (\w+) in configuration /s.exec(text) ?? [];
@@ -31,14 +35,17 @@ export function publicComplaint(text: string): string {
   return HARMLESS.map((form) => form.exec(text)?.[0]).find(Boolean) ?? LEFT_OUT;
 }
 
-/** PgBouncer's complaints in its output. The reasons for which it ends quote no line. */
+/**
+ * Extracts the warnings and errors from PgBouncer's output, without parts that may contain a password. Fatal errors are
+ * kept whole, since they quote no line.
+ */
 export function complaintsIn(output: string): readonly string[] {
   const lines = output.split('\n').filter((line) => line !== '');
   const logged = lines.flatMap((line) => {
     const [, level, text = ''] = LOG_LINE.exec(line) ?? [];
     return level === undefined ? [] : [{ level, text }];
   });
-  // Then the program has not got as far as its files.
+  // Without any log line, the program has not got as far as reading its files.
   if (logged.length === 0) return lines.filter((line) => !line.includes('='));
   return logged.flatMap(({ level, text }) => {
     if (level === 'FATAL') return [text];
@@ -46,7 +53,10 @@ export function complaintsIn(output: string): readonly string[] {
   });
 }
 
-/** Names the line that PgBouncer has refused in a file of these lines; undefined if its output names none. */
+/**
+ * Returns a message with the FILE:LINE that PgBouncer has refused and its complaint, or undefined if `output` names no
+ * line. `lines` are those of the file that PgBouncer has read.
+ */
 export function refusedLineIn(output: string, lines: readonly IniLine[]): string | undefined {
   const [, number] = / ERROR .* in configuration \(.*:(\d+)\)/.exec(output) ?? [];
   const line = lines[Number(number) - 1];

@@ -31,10 +31,10 @@ const startEvery: Duration = 3_000;
 /** PgBouncer has one thread: if it does not answer koi, it serves nobody. */
 const silenceMax: Duration = 10_000;
 
-/** The agent asks for a status as soon as something changes. */
+/** The time between two statuses. The agent asks for one earlier if something changes. */
 const rest: Duration = 10_000;
 
-/** The share of its time for which `before-switchover` waits. The rest is for saying who was too slow. */
+/** The share of its time limit for which `before-switchover` waits. The rest is for reporting the open transactions. */
 const DRAIN_SHARE = 0.9;
 
 type PoolerRule = Rule<PoolerSituation, PoolerStep>;
@@ -45,6 +45,7 @@ const FOLLOW_THE_PRIMARY: PoolerRule = {
   move: follow,
 };
 
+/** The rules that `start` and `status` share: they keep PgBouncer running, configured and pointed at the primary. */
 const UPKEEP: readonly PoolerRule[] = [
   {
     name: 'restart-a-silent-pooler',
@@ -131,6 +132,10 @@ const TABLES: Tables<PoolerSituation, PoolerStep> = {
   ],
 };
 
+/**
+ * Ends a status with the checks. The master stores a description of its configuration, and other hosts compare theirs
+ * with it.
+ */
 function report(situation: PoolerSituation): PoolerMove {
   const { pending, memory, now, invocation, isConfigured, ini, users, differs } = situation;
   const checks = poolerChecksOf(situation, now - (memory.unservedSince ?? now), now);
@@ -150,11 +155,13 @@ function report(situation: PoolerSituation): PoolerMove {
   return end('ok', undefined, { checks: [...checks, ...compared], pending, rest });
 }
 
+/** Ends the call with the first failure of its steps, or with success. */
 function endByOutcomes({ memory }: PoolerSituation): PoolerMove {
   const failure = memory.outcomes.find((one) => one.failure !== undefined)?.failure;
   return end(failure === undefined ? 'ok' : 'failed', failure);
 }
 
+/** Returns the move that points PgBouncer at the primary and ends a pause, or undefined if that is not due. */
 function follow(situation: PoolerSituation): PoolerMove | undefined {
   const { pooler, primary, target, isPaused, isNewEpoch, memory } = situation;
   if (
@@ -176,6 +183,7 @@ function follow(situation: PoolerSituation): PoolerMove | undefined {
   };
 }
 
+/** Returns the next move of `before-switchover`: pause PgBouncer, then wait for open transactions to end. */
 function drain(situation: PoolerSituation): PoolerMove {
   const { pooler, invocation, isPaused } = situation;
   if (pooler.kind === 'stopped') return end('ok');

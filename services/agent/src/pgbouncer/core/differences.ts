@@ -10,7 +10,7 @@ import {
 } from '../../core/rules/differences.ts';
 import type { PoolerIni } from './ini.ts';
 
-/** The value in the cluster is one line, as in `listen_port 6432;database shop;user app`. */
+/** One item of the value in the cluster, which is a line such as `listen_port 6432;database shop;user app`. */
 type Fact = readonly [kind: string, value: string];
 
 /** koi stores 1024 bytes for a service. Further names are not compared. */
@@ -20,7 +20,7 @@ const DEFAULTS = { client_tls_sslmode: 'disable', auth_type: 'md5', max_client_c
 
 const MASTER = "the master's pooler";
 
-/** The names in an auth_file. */
+/** Returns the user names in the text of an auth_file. */
 export function usersIn(text: string): readonly string[] {
   return [...text.matchAll(/^[ \t]*"((?:[^"\n]|"")*)"/gm)].map(([, name = '']) =>
     name.replaceAll('""', '"'),
@@ -43,7 +43,10 @@ function settingsOf(ini: PoolerIni): readonly Fact[] {
   ];
 }
 
-/** Empty if the pooler serves only its own host. */
+/**
+ * Returns the description of this pooler that the master stores in the cluster, as in `listen_port 6432;database
+ * shop;user app`. It has at most 1,000 characters, and is empty if the pooler serves only its own host.
+ */
 export function poolerValueOf(ini: PoolerIni, users: readonly string[]): string {
   if (listensOn(ini) === 'loopback') return '';
   const named = (kind: string, names: readonly string[]) =>
@@ -57,11 +60,15 @@ export function poolerValueOf(ini: PoolerIni, users: readonly string[]): string 
   return text.slice(0, text.lastIndexOf(';', VALUE_MAX));
 }
 
-/** What clients need: nothing, TLS, or also a certificate. For them, verify-ca and verify-full are the same. */
+/**
+ * Ranks what a `client_tls_sslmode` demands of clients: nothing (-1), TLS (0), or also a certificate (1). For clients,
+ * verify-ca and verify-full are the same.
+ */
 function tlsDemandOf(mode: string): number {
   return ['require', 'verify'].findIndex((start) => mode.startsWith(start));
 }
 
+/** Whether a setting's value `own`, in place of the master's `wanted`, would turn clients away. */
 function turnsAway(name: string, own: string, wanted: string): boolean {
   if (name === 'listen_addr') return own !== 'all addresses';
   if (name === 'max_client_conn') return Number(own) < Number(wanted);
@@ -70,6 +77,10 @@ function turnsAway(name: string, own: string, wanted: string): boolean {
   return name === 'listen_port';
 }
 
+/**
+ * Returns how this pooler differs from the master's: other settings, and missing databases and users. `value` is the
+ * master's description from `poolerValueOf`.
+ */
 export function poolerDifferences(
   ini: PoolerIni,
   users: readonly string[],

@@ -18,15 +18,18 @@ interface Entry extends IniLine {
 /** After one failed login, as in any failover, PgBouncer would not try again for 15 s. */
 const LOGIN_RETRY = 'server_login_retry = 0.1';
 
-/** The pooler runs as its user from the start, so it could not change to one. */
+/**
+ * The settings that koi's copy leaves out. koi sets the first itself. The pooler starts as its user, so it could not
+ * change to another.
+ */
 const REPLACED = ['server_login_retry', 'user'];
 
 /** The directory of a socket that does not exist: clients wait, instead of reaching a standby on this host. */
 const NO_PRIMARY = '/koi-knows-no-primary';
 
 /**
- * The statements in a line: a heading may have more behind it. Only ASCII has white space for PgBouncer, but koi also
- * drops a byte-order mark.
+ * Splits a line of pgbouncer.ini into trimmed statements: none for a comment or blank line, and several if a heading
+ * has more after it. PgBouncer trims only ASCII white space, but koi also drops a byte-order mark.
  */
 export function statementsIn(line: string): readonly string[] {
   const text = line.replaceAll(/^[\ufeff \t-\r]+|[ \t-\r]+$/g, '');
@@ -35,7 +38,7 @@ export function statementsIn(line: string): readonly string[] {
   return heading === undefined ? [text] : [heading, ...statementsIn(rest)];
 }
 
-/** As strtol(3), for which a leading 0 means octal. */
+/** Parses an integer like strtol(3), for which a leading 0 means octal. */
 function integerIn(text: string): number {
   return /^0\d/.test(text) ? Number.parseInt(text, 8) : Number(text);
 }
@@ -65,14 +68,16 @@ function isDatabase({ section, key }: Entry): boolean {
   return section === 'databases' && key !== '';
 }
 
+/** Whether the entry is a database without `host=`, which koi points at the primary. */
 function followsPrimary(entry: Entry): boolean {
   return isDatabase(entry) && parameterOf(entry, 'host') === undefined;
 }
 
+/** A parsed pgbouncer.ini, with its includes expanded. */
 export class PoolerIni {
   readonly lines: readonly IniLine[];
   readonly #entries: readonly Entry[];
-  /** The last line of each. Every look asks for the database of each pool. */
+  /** The last line of each database, by name. Every observation looks up the database of each pool. */
   readonly #databases: ReadonlyMap<string, Entry>;
 
   constructor(lines: readonly IniLine[]) {
@@ -81,7 +86,7 @@ export class PoolerIni {
     this.#databases = new Map(this.#entries.filter(isDatabase).map((entry) => [entry.key, entry]));
   }
 
-  /** The section [pgbouncer]. Each such heading sets all settings back, except the file of the users. */
+  /** The settings of the section [pgbouncer]. Each such heading resets all settings except auth_file. */
   get settings(): ReadonlyMap<string, string> {
     const start = this.#entries.findLastIndex(({ text }) => text.startsWith('[pgbouncer]'));
     const own = this.#entries.filter(
@@ -140,7 +145,7 @@ export class PoolerIni {
     return this.settings.get('server_tls_sslmode')?.toLowerCase() === 'verify-full';
   }
 
-  /** The same with other values in the section [pgbouncer]. */
+  /** Returns a copy in which `change` has replaced each value of the section [pgbouncer]. */
   withValues(change: (key: string, value: string) => string): PoolerIni {
     return new PoolerIni(
       this.#entries.map(({ place, text, section, key, value }) => ({
@@ -150,6 +155,7 @@ export class PoolerIni {
     );
   }
 
+  /** Returns a copy without these settings of the section [pgbouncer]. */
   without(...settings: readonly string[]): PoolerIni {
     return new PoolerIni(
       this.#entries.filter(
@@ -171,7 +177,7 @@ export class PoolerIni {
     return isUsable && entry !== undefined && followsPrimary(entry);
   }
 
-  /** Why koi cannot work with it, although PgBouncer could. */
+  /** Why koi cannot use this configuration although PgBouncer could, or undefined if it can. */
   get objection(): string | undefined {
     if (!this.#entries.some(followsPrimary))
       return 'no database follows the primary: write one without "host=" below [databases], or "* =" for all';
@@ -195,7 +201,10 @@ export class PoolerIni {
       );
   }
 
-  /** The lines for PgBouncer. `address` is empty if no primary is known. */
+  /**
+   * Returns the lines with which PgBouncer runs: each database without a host gets `address`, and [pgbouncer] gets
+   * `ownSetting`. `address` is empty if no primary is known.
+   */
   pointedAt(address: string, ownSetting = LOGIN_RETRY): readonly IniLine[] {
     return this.#entries.flatMap((entry) => {
       const { place, text, section, key } = entry;

@@ -8,7 +8,10 @@ export interface MasterNews {
   readonly masterPromoted: readonly string[];
 }
 
-/** Undefined until the database is promoted: a standby would let clients in, too, and refuse their writes. */
+/**
+ * Returns the host to which PgBouncer sends its clients: the master's address, or its name if TLS verifies names.
+ * Undefined until the database is promoted there: a standby would admit clients too, and refuse their writes.
+ */
 export function primaryAddress(
   { master, masterPromoted }: MasterNews,
   { service, tlsDomain }: { readonly service: string; readonly tlsDomain: string },

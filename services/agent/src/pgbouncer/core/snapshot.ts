@@ -10,7 +10,7 @@ export interface Pool {
   readonly isSessionMode: boolean;
   /** How many of its server connections wait for the server or belong to a client. */
   readonly busy: number;
-  /** How many clients wait for one. */
+  /** How many clients wait for a server connection. */
   readonly waiting: number;
 }
 
@@ -32,7 +32,7 @@ export interface PoolerSnapshot {
   readonly refusal: string | undefined;
   /** Whether any files were accepted since the start. */
   readonly isConfigured: boolean;
-  /** What PgBouncer skips in them; empty: nothing. */
+  /** PgBouncer's warnings about parts of the accepted files that it skips; empty if there are none. */
   readonly skipped: string;
   readonly sessionPools: readonly string[];
   /** The files that are in force, and the users in their auth_file. */
@@ -50,6 +50,7 @@ export interface PoolerSnapshot {
   readonly target: string;
   /** Whether the master has another epoch than when clients were sent there. */
   readonly isNewEpoch: boolean;
+  /** The last attempt to open a TCP connection to `target`. */
   readonly reach: Probe | undefined;
   /** Whether koi holds clients. */
   readonly isPaused: boolean;

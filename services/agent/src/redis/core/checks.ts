@@ -19,7 +19,10 @@ import { whyOutdated } from './restarted-data.ts';
 import { followersOf, keepsUp, masterToFollow, type RedisSituation } from './situation.ts';
 import type { Answering } from './snapshot.ts';
 
-/** A short pause is harmless. Redis drops what it has not applied when its master ends. */
+/**
+ * How long a replica may leave received writes unapplied. A short pause is harmless, but Redis drops such writes when
+ * its master ends.
+ */
 const stuckMax: Duration = 1_900;
 
 export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
@@ -99,7 +102,8 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
     },
   },
   {
-    // Only the master sees all replicas. A failure on them would also make them less eligible than it.
+    // Only the master sees all replicas. A failed check on the replicas would also make them less eligible than the
+    // master.
     name: 'has-spare-replica',
     result: (situation) => {
       const { minReplicasToWrite } = situation.settings;
@@ -175,6 +179,10 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
   },
 ];
 
+/**
+ * Returns the checks for a Redis status, including the comparison with the master. A stopped server has none, and a
+ * silent one only the failed check `answers`.
+ */
 export function redisChecksOf(situation: RedisSituation): readonly Check[] {
   const { server, now, probes, settings, invocation } = situation;
   if (server.kind === 'stopped') return [];

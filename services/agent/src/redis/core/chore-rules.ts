@@ -12,10 +12,14 @@ import {
 } from './situation.ts';
 import { type Answering, NOBODY } from './snapshot.ts';
 
-/** Each attempt forks the server. */
+/** The shortest interval between koi's trial saves. Each one forks the server. */
 const saveEvery: Duration = 5_000;
 
-/** Corrects the first of these settings that the server knows, and has with another value. */
+/**
+ * Returns a move that sets the first of the `wanted` settings that has another value on the server, or undefined if
+ * none is left. It skips settings that the server does not know, or that this call has tried. `explain` gives the log
+ * message.
+ */
 export function correct(
   situation: RedisSituation<Answering>,
   wanted: Iterable<readonly [string, string]>,
@@ -31,7 +35,7 @@ function putsBack(name: string): string {
   return `somebody has changed ${name}, which koi decides: koi puts it back`;
 }
 
-/** Whether the server is told to follow one that is not koi's. */
+/** Whether the server is configured to replicate from a server that is not koi's. */
 function hasForeignSource(situation: RedisSituation<Answering>): boolean {
   const { server, invocation, settings, lastSource } = situation;
   const { source } = server;

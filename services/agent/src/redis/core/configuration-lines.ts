@@ -30,6 +30,7 @@ const WORD = /([^ \t\r"']*)(?:"((?:\\.|[^"\\])*)"|'((?:\\'|[^'])*)')|[^ \t\r]+/g
 
 const ESCAPES: Readonly<Record<string, string>> = { n: '\n', r: '\r', t: '\t', b: '\b', a: '\x07' };
 
+/** Splits a line of redis.conf into words, and resolves quotes and escapes as Redis does. */
 export function wordsOf(text: string): readonly string[] {
   return [...text.matchAll(WORD)].map(([word, start, double, single]) => {
     if (single !== undefined) return `${start}${single.replaceAll("\\'", "'")}`;
@@ -43,7 +44,10 @@ function unescaped(text: string): string {
   );
 }
 
-/** The start directory is that of the agent: the root. */
+/**
+ * Parses a Redis configuration file with its includes. Returns all directives in order, and the final working
+ * directory. Relative paths start at `/`, the agent's directory, until a `dir` changes that.
+ */
 export function configurationLinesIn(file: string, files: ConfigurationFiles): ConfigurationLines {
   const lines: ConfigurationLine[] = [];
   let directory = '/';
@@ -64,7 +68,10 @@ export function configurationLinesIn(file: string, files: ConfigurationFiles): C
   return { lines, directory };
 }
 
-/** Redis joins the files of a pattern first, so a last line without a line end continues in the next file. */
+/**
+ * Parses the directives of these files. Redis joins the files of a pattern first, so a last line without a line end
+ * continues in the next file.
+ */
 function linesOf(paths: readonly string[], files: ConfigurationFiles) {
   const joined: { readonly place: string; text: string }[] = [];
   for (const path of paths) {
@@ -85,7 +92,7 @@ function linesOf(paths: readonly string[], files: ConfigurationFiles) {
   });
 }
 
-/** As glob(3), which knows neither braces nor `**`. */
+/** Expands a pattern to sorted paths like glob(3), which knows neither braces nor `**`. */
 function pathsOf(pattern: string, files: ConfigurationFiles): readonly string[] {
   if (!/[*?[]/.test(pattern)) return [pattern];
   let paths = [''];
@@ -99,6 +106,7 @@ function pathsOf(pattern: string, files: ConfigurationFiles): readonly string[] 
   return paths.toSorted();
 }
 
+/** Whether a file name matches a glob(3) pattern with `*`, `?` and `[…]`. A wildcard does not match a leading dot. */
 export function matches(name: string, pattern: string): boolean {
   if (name.startsWith('.') && !pattern.startsWith('.')) return false;
   const literal = (character: string) =>

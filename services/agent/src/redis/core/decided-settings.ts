@@ -1,15 +1,22 @@
-// The settings of Redis that koi decides. A start has them after the host's own, and each look compares them (A3).
+// The settings of Redis that koi decides. At a start they override the host's own, and each status compares them (A3).
 import type { ServerSettings } from './snapshot.ts';
 
-/** Redis 6.2 does not know it. Without it, a replica that cannot save ends itself. */
+/** The setting that keeps a replica from exiting when it cannot save. Redis 6.2 does not know it. */
 export const SURVIVE_FULL_DISK = ['replica-ignore-disk-write-errors', 'yes'] as const;
 
-/** With these a replica logs in to its master. */
+/**
+ * Returns the Redis settings with which a replica logs in to its master: `masterauth`, and `masteruser` if a user is
+ * configured.
+ */
 export function loginSettings({ password, user }: ServerSettings): ReadonlyMap<string, string> {
   const settings = new Map([['masterauth', password]]);
   return user === '' ? settings : settings.set('masteruser', user);
 }
 
+/**
+ * Returns the replication settings that koi enforces on every server, by name, such as `replica-read-only` and
+ * `min-replicas-to-write`.
+ */
 export function roleSettings({ minReplicasToWrite }: ServerSettings): ReadonlyMap<string, string> {
   return new Map([
     ['replica-read-only', 'yes'],
@@ -23,7 +30,10 @@ export function roleSettings({ minReplicasToWrite }: ServerSettings): ReadonlyMa
   ]);
 }
 
-/** Editors of Windows add a byte-order mark and a line end. Hosts and scripts send these, and people do not. */
+/**
+ * Returns the password as a person would type it: without the byte-order mark and carriage return that Windows editors
+ * add. Hosts and scripts do send those characters.
+ */
 export function typedPasswordOf({ password }: ServerSettings): string {
   return password.replaceAll(/^\ufeff|\r$/g, '');
 }

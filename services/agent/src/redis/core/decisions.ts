@@ -39,16 +39,22 @@ const TABLES: Tables<RedisSituation, RedisStep> = {
 /** The time between two statuses of a settled server. The agent asks for one as soon as something changes. */
 const rest: Duration = 10_000;
 
+/** The changes that need a restart, for each state of the password. */
 const PENDING = {
   given: [],
   new: ['the new password'],
   both: ['the end of the old password'],
 } as const;
 
+/** Returns the value with the time since which it has not changed. */
 function steady(before: SteadyValue | undefined, value: bigint, now: Instant): SteadyValue {
   return before?.value === value ? before : { value, since: now };
 }
 
+/**
+ * Chooses the next move of a call for Redis, by the first rule of the action's table that applies. Returns the move,
+ * the rule's name and the updated memory.
+ */
 export function decideRedis(
   snapshot: RedisSnapshot,
   invocation: Invocation,

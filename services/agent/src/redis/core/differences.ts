@@ -18,9 +18,12 @@ export interface RedisProfile {
   /** The lines of ACL LIST. */
   readonly users: readonly string[] | undefined;
   readonly userNames?: readonly string[] | undefined;
-  /** With their versions. */
+  /** The version of each loaded module, by name. */
   readonly modules: ReadonlyMap<string, number> | undefined;
-  /** Those that it knows by their usual names. Their new names are secrets, and no server reports them. */
+  /**
+   * The commands that the server knows by their usual names. The new names of renamed commands are secrets, and no
+   * server reports them.
+   */
   readonly commands: ReadonlySet<string> | undefined;
 }
 
@@ -34,7 +37,7 @@ export interface RedisPair {
   readonly expiredFile: string | undefined;
   /** The numeric addresses in its bind, except loopback and the hosts' own. */
   readonly movable?: readonly string[];
-  /** Those of them that this server has skipped. */
+  /** The addresses of `movable` that this server has not bound. */
   readonly unbound?: readonly string[];
 }
 
@@ -47,13 +50,16 @@ const OF_ONE_HOST = [
 
 const OWN_SETTING = new RegExp(`^(${OF_ONE_HOST.join('|')})$`);
 
-/** A module's setting may be a password. */
+/** Matches the settings whose values may be shown. A module's setting has a dot, and may be a password. */
 const PUBLIC_NAMES = /^[^.]*$/;
 
-/** With less of these, clients are refused or get errors. */
+/** The limits for which a lower value than the master's makes clients fail. */
 const LIMITS = ['maxclients', 'databases', 'proto-max-bulk-len', 'client-query-buffer-limit'];
 
-/** Without a value, Redis 6.2 listens everywhere. A hyphen makes an address optional. */
+/**
+ * Splits a value of `bind` into addresses, without the hyphen that makes one optional. An empty value gives `*`, since
+ * Redis 6.2 then listens everywhere.
+ */
 export function addressesIn(bind = ''): readonly string[] {
   return (bind || '*').split(' ').map((address) => address.replace(/^-/, ''));
 }
@@ -62,6 +68,7 @@ function reachOfBind(bind: string): number {
   return reachOf(addressesIn(bind));
 }
 
+/** Whether a setting's value `own`, in place of the master's `wanted`, would turn clients away. */
 function turnsAway(name: string, own: string, wanted: string, { here }: RedisPair): boolean {
   if (LIMITS.includes(name)) return Number(own) < Number(wanted);
   const isOn = (other: string) => (here.config?.get(other) ?? '0') !== '0';
@@ -162,6 +169,10 @@ function certificateDifferences({ expiredFile, master }: RedisPair): readonly Di
   return [{ name: 'tls-cert-file', turnsAway: true, text, remedy }];
 }
 
+/**
+ * Returns how this replica differs from its master in users, modules, commands, settings and bound addresses, and
+ * reports an expired certificate.
+ */
 export function redisDifferences(pair: RedisPair): readonly Difference[] {
   const modules = moduleDifferences(pair);
   return [

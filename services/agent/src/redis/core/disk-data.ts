@@ -26,16 +26,19 @@ export const FILE_NAMES = {
   appenddirname: 'appendonlydir',
 } as const;
 
-/** Redis itself decides by `appendonly` alone: without a log it starts empty, and then overwrites the dump. */
+/**
+ * Whether the server should start from its append-only file rather than its dump, judged by which has the newer data.
+ * Redis itself decides by `appendonly` alone: without a log it starts empty, and then overwrites the dump.
+ */
 export function loadsAof({ dump, aof }: DiskData, wantsAof: boolean): boolean {
   if (!aof.hasData) return wantsAof && dump.writtenAt === undefined;
   const appendedAt = aof.writtenAt ?? 0;
   if (!dump.hasData || appendedAt > (dump.writtenAt ?? 0)) return true;
-  // If the dump was started after the last write to the log, this was no longer in use, or both have the same data.
+  // If the dump was started after the last write to the log, the log was no longer in use, or both have the same data.
   return wantsAof && (dump.startedAt === undefined || appendedAt > dump.startedAt + 1_000);
 }
 
-/** How far a host's data are. Points of different hosts cannot be compared. */
+/** How recent a host's data are. Points of different hosts cannot be compared. */
 export interface DiskPoint {
   /** In seconds of the wall clock. */
   readonly time: number;
@@ -43,7 +46,10 @@ export interface DiskPoint {
   readonly aofPosition: string | undefined;
 }
 
-/** How far the data are that a server loads from this disk. */
+/**
+ * Returns how recent the data are that a server would load from this disk: their time, and the position of the
+ * append-only file unless the server would skip newer writes in it.
+ */
 export function startPointOf(disk: DiskData, wantsAof: boolean): DiskPoint {
   const { dump, aof } = disk;
   const [dumpedAt, appendedAt] = [dump.startedAt ?? 0, aof.writtenAt ?? 0];
@@ -54,18 +60,22 @@ export function startPointOf(disk: DiskData, wantsAof: boolean): DiskPoint {
   };
 }
 
-/** The date of a log counts only if there is no position to compare: a copy of an old one has a new date. */
+/**
+ * Whether the data that a server has loaded (`start`) are at least as recent as `point`. The date of an append-only
+ * file counts only if there is no position to compare: a copy of an old file has a new date.
+ */
 export function hasReached(start: DiskPoint, isFromAof: boolean, point: DiskPoint): boolean {
   if (point.aofPosition === undefined) return start.time >= point.time;
   if (compareServiceData(start.aofPosition ?? '', point.aofPosition) >= 0) return true;
   return !isFromAof && start.time >= point.time;
 }
 
-/** Such as 1700000000, or 1700000000/3.4096 with a log. */
+/** Formats a point as "1700000000", or as "1700000000/3.4096" if it has a position in the append-only file. */
 export function pointText({ time, aofPosition }: DiskPoint): string {
   return aofPosition === undefined ? `${time}` : `${time}/${aofPosition}`;
 }
 
+/** Parses "TIME" or "TIME/AOF-POSITION", as `pointText` writes it. Undefined for any other text. */
 export function pointIn(text: string): DiskPoint | undefined {
   const [, time, aofPosition] = /^(\d{1,15})(?:\/(\d{1,19}\.\d{1,19}))?$/.exec(text) ?? [];
   return time === undefined ? undefined : { time: Number(time), aofPosition };

@@ -6,7 +6,7 @@ const KEY_ACCESSES = ['rdb_changes_since_last_save', 'keyspace_hits', 'keyspace_
 
 type Fields = ReadonlyMap<string, string>;
 
-/** Undefined if the text is no answer of Redis. */
+/** Parses a server's answer to INFO. Undefined if the text has no valid role, and so is not an answer of Redis. */
 export function infoIn(text: string): Info | undefined {
   const fields = fieldsIn(text.split('\r\n'), ':');
   const role = fields.get('role');
@@ -62,7 +62,7 @@ export function infoIn(text: string): Info | undefined {
   };
 }
 
-/** The number of a server's clients, and the size of its keys. */
+/** Extracts the number of connected clients and the size of the data set from an answer to INFO. */
 export function usageIn(text: string): { readonly clients: number; readonly bytes: number } {
   const fields = fieldsIn(text.split('\r\n'), ':');
   const numberOf = (name: string) => Number(wholeIn(fields, name) ?? 0);
@@ -78,6 +78,7 @@ function fieldsIn(parts: readonly string[], separator: string): Fields {
   );
 }
 
+/** Returns a field as a non-negative integer, or undefined if it is missing or has another form. */
 function wholeIn(fields: Fields, name: string): bigint | undefined {
   const text = fields.get(name) ?? '';
   return /^\d{1,19}$/.test(text) ? BigInt(text) : undefined;
@@ -94,7 +95,7 @@ function replicaIn(line: string): Replica {
   };
 }
 
-/** A copy that is sent without a file has no known size. */
+/** Reads the progress of a load or a copy from two fields. A copy that is sent without a file has no known total. */
 function bytesIn(fields: Fields, done: string, total: string): Bytes {
   return {
     done: Number(wholeIn(fields, done) ?? 0),

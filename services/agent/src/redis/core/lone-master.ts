@@ -1,5 +1,5 @@
-// A master whose last standby has fallen behind stores how far its data were then, and gets them onto its disk. After a
-// restart, restarted-data.ts so knows whether its files have all that this standby has.
+// A master whose last standby has fallen behind stores how recent its data were then, and gets them onto its disk.
+// After a restart, restarted-data.ts can so tell whether its files have all that this standby has.
 
 import { lastOutcome } from '../../core/facts/call-memory.ts';
 import { isMaster } from '../../core/facts/invocation.ts';
@@ -20,7 +20,10 @@ function isAlone(situation: RedisSituation<Answering>): boolean {
   return !hasOtherInSync(situation) && followersOf(situation).length === 0;
 }
 
-/** The point for the value in the cluster. */
+/**
+ * Returns how recent the master's data were when it lost its last standby, for the value in the cluster. Undefined
+ * while it has a standby, or until that point is determined.
+ */
 export function aloneAtOf(situation: RedisSituation<Answering>): DiskPoint | undefined {
   const { clusterValue, invocation } = situation;
   if (!isAlone(situation)) return undefined;
@@ -28,7 +31,10 @@ export function aloneAtOf(situation: RedisSituation<Answering>): DiskPoint | und
   return stored ?? lastOutcome(situation, 'find-point')?.point;
 }
 
-/** A host that is copying the data needs no point, and a dump would delay it. */
+/**
+ * Whether a standby that has had the data is left behind. A host that is copying the data does not count: it needs no
+ * point, and a dump would delay it.
+ */
 function hasLeftStandby(situation: RedisSituation<Answering>): boolean {
   const { clusterValue, invocation } = situation;
   return invocation.members.some(

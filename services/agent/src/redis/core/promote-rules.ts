@@ -22,7 +22,11 @@ import type { Answering, Unanswered } from './snapshot.ts';
 const answerMax: Duration = 2_000;
 const promotionMax: Duration = 5_000;
 
-/** T2: a script on a replica only reads, so it gives way. */
+/**
+ * Returns a move that kills the Lua script that blocks the server, and then moves that wait for its end. Undefined if
+ * no script blocks it, the kill has failed, or the call has taken 2 s. A script on a replica only reads, so it gives
+ * way to a takeover (T2).
+ */
 export function endScriptForTakeover(situation: RedisSituation<Unanswered>): RedisMove | undefined {
   if (situation.server.silence !== 'busy') return undefined;
   if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
@@ -30,7 +34,10 @@ export function endScriptForTakeover(situation: RedisSituation<Unanswered>): Red
   return once(situation, { kind: 'end-script' }, why) ?? waitUpTo(situation, answerMax);
 }
 
-/** T2: the server's readers give way to the application. If that fails, the server stays promoted. */
+/**
+ * Returns a move that disconnects the readers of a full server, to make room for the application (T2). If that fails,
+ * the server stays promoted.
+ */
 function admitClients(situation: RedisSituation<Answering>): RedisMove | undefined {
   const why = 'the server has no connection left for the application: koi disconnects its readers';
   // The other hosts take the last connections.
@@ -38,17 +45,21 @@ function admitClients(situation: RedisSituation<Answering>): RedisMove | undefin
   return isFull ? once(situation, { kind: 'drop-clients' }, why) : undefined;
 }
 
-/** koi's demand was for the first promotion in this epoch. */
+/** Whether this epoch has had a promotion already. The position that koi demands applies only to the first. */
 function isRepeated({ clusterValue, invocation }: RedisSituation): boolean {
   return clusterValue?.epoch === invocation.epoch;
 }
 
-/** koi demands position 0 if an administrator has accepted the loss of all data. */
+/**
+ * Whether the promotion requires the cluster's data: there has been a master, and no loss is accepted. koi demands
+ * position 0 if an administrator has accepted the loss of all data.
+ */
 function needsData(situation: RedisSituation): boolean {
   const isWaived = situation.needed?.data === '0' && !isRepeated(situation);
   return situation.clusterValue !== undefined && !isWaived && !acceptsLoss(situation);
 }
 
+/** Whether the server may lack writes up to the position that koi demands. */
 function lacksWrites(situation: RedisSituation<Answering>): boolean {
   const { needed, invocation, server } = situation;
   if (needed === undefined || needed.data === '0') return false;
@@ -58,6 +69,7 @@ function lacksWrites(situation: RedisSituation<Answering>): boolean {
   return offset === undefined || server.offset < BigInt(offset);
 }
 
+/** Makes a rule that declines the promotion if `why` returns a reason. */
 function objection(
   name: string,
   about: string,

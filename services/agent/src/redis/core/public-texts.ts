@@ -33,7 +33,10 @@ function hasSecret([command, action, name]: readonly string[]): boolean {
   return command === 'AUTH' || action === 'SETUSER' || (action === 'SET' && name === 'masterauth');
 }
 
-/** The error with which a server has answered this command. Its first word stays the code. */
+/**
+ * Returns the server's error reply to `command` without the parts that may quote a password. The first word remains an
+ * error code.
+ */
 export function publicReply(command: readonly string[], reply: string): string {
   if (!hasSecret(command)) return reply.replace(/, with args beginning with.*/s, '');
   const known = REFUSALS.find((start) => reply.startsWith(start));
@@ -41,11 +44,15 @@ export function publicReply(command: readonly string[], reply: string): string {
   return known ?? `${code} the server refuses ${command[0]}, in words that may have the password`;
 }
 
+/** Returns a line of Redis' log unchanged, or a placeholder if it may contain a password. */
 export function publicLogLine(line: string): string {
   return new RegExp(QUOTING_LINE, 'i').test(line) ? LEFT_OUT : line;
 }
 
-/** The error output of a server, which may have refused one of these lines. */
+/**
+ * Splits a server's error output into messages that contain no password. A fatal configuration error is replaced by the
+ * FILE:LINE of the refused line, if that is among `lines`.
+ */
 export function publicErrors(
   output: string,
   lines: readonly ConfigurationLine[],

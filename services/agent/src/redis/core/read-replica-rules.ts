@@ -11,7 +11,10 @@ import {
 } from './situation.ts';
 import type { Answering } from './snapshot.ts';
 
-/** Undefined if the settings do not name this host. */
+/**
+ * Returns the state that this host reports as a read replica, `serving` or `unready`. Undefined if the settings do not
+ * name it as one.
+ */
 export function redisReplicaStateOf(situation: RedisSituation): ReadReplicaState | undefined {
   const { invocation, server, probes, clusterValue } = situation;
   if (!isNamedReplica(invocation)) return undefined;
@@ -42,7 +45,10 @@ export const DROP_READ_REPLICAS: RedisRule<Answering> = {
   },
 };
 
-/** A master keeps in its memory what a slow replica has not received yet. */
+/**
+ * Whether `client-output-buffer-limit` sets no limit for replicas. A master keeps in memory all that a slow replica has
+ * not received yet.
+ */
 export function hasUnboundedBuffer({ config }: Answering): boolean {
   return /\b(slave|replica) 0 0 /.test(config?.get('client-output-buffer-limit') ?? '');
 }

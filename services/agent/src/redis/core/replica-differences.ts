@@ -2,8 +2,9 @@
 import type { RedisSnapshot } from './snapshot.ts';
 
 /**
- * How a replica's keys differ from those of its master; undefined if they do not. Only answers with the same offset
- * can be compared, so the last finding holds until there are such answers again, or until the link ends.
+ * Returns a message if a database has another number of keys on this replica than on its master, otherwise undefined.
+ * Only answers with the same offset can be compared, so the last result (`before`) holds until there are such answers
+ * again, or until the link ends.
  */
 export function keyDifferenceOf(
   { server, probes }: RedisSnapshot,
@@ -20,7 +21,10 @@ export function keyDifferenceOf(
   return `${name} has ${server.keys.get(name) ?? 0} keys here, and ${master.keys.get(name) ?? 0} on the master`;
 }
 
-/** Redis' count includes the errors in its log and those before a new copy, and CONFIG RESETSTAT lowers it. */
+/**
+ * Returns the updated baseline for Redis' count of failed writes: its value when the replica last had no link, or after
+ * a reset. The count includes errors from loading the log and from before a new copy, and CONFIG RESETSTAT lowers it.
+ */
 export function failedBeforeLinkOf({ server }: RedisSnapshot, before: bigint): bigint {
   if (server.kind !== 'answering') return before;
   return server.isLinked && server.failedWrites >= before ? before : server.failedWrites;

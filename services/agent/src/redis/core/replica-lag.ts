@@ -5,10 +5,13 @@ import { amountText } from '../../core/synchronous/facts/lag.ts';
 import { followersOf, type RedisSituation, replicaOf, type Sample } from './situation.ts';
 import type { Answering, RedisSnapshot } from './snapshot.ts';
 
-/** A replica reports its offset once a second, and the agent looks as often. */
+/** The lag at which the check fails. A replica reports its offset once a second, and the agent observes as often. */
 const lagMax: Duration = 5_000;
 
-/** The samples of the last seconds, and one that is older than the limit. */
+/**
+ * Returns the master's history of offsets with the present one added. It keeps the samples of the last 5 s and one
+ * older sample. Empty unless the server answers as a master.
+ */
 export function samplesOf(
   { server }: RedisSnapshot,
   before: readonly Sample[],
@@ -27,7 +30,10 @@ export function samplesOf(
     : [...recent, { offset: server.offset, at: now }];
 }
 
-/** A master shows the offset 0 for a replica that has just connected, until its first report. */
+/**
+ * Whether a standby is online but has not reported its offset yet. Until that first report, the master shows the offset
+ * 0.
+ */
 export function hasUnreportedStandby({ server }: RedisSnapshot, invocation: Invocation): boolean {
   if (server.kind !== 'answering') return false;
   const standbys = invocation.members.filter(({ name }) => !invocation.readReplicas.includes(name));
@@ -37,7 +43,11 @@ export function hasUnreportedStandby({ server }: RedisSnapshot, invocation: Invo
   );
 }
 
-/** The replica with the most data takes over, so one that keeps up is enough. */
+/**
+ * Returns the result of the check `replicas-keep-up`, or undefined if this server is not the master. It fails if even
+ * the best connected standby is more than 5 s behind. The replica with the most data takes over, so one that keeps up
+ * is enough.
+ */
 export function lagResult(situation: RedisSituation<Answering>) {
   const { server, memory, now } = situation;
   if (!isMaster(situation) || server.source !== undefined) return undefined;

@@ -33,6 +33,7 @@ function askStep({ address }: Master): RedisStep {
   return { kind: 'ask-peer', address, patience: promotionWait };
 }
 
+/** Records a master's silence, and then ends the call with the reason why this server cannot follow it. */
 function cannotFollow(
   situation: RedisSituation,
   { name, epoch }: Master,
@@ -52,8 +53,8 @@ function cannotFollow(
 }
 
 /**
- * The cluster's own data may be replaced. Not by an empty master with another history, nor by one that has continued
- * with less while this host was away.
+ * Whether a copy from the master may replace this server's data. The cluster's own data may be replaced, but not by an
+ * empty master with another history, nor by one that has continued with less while this host was away.
  */
 function mayReplace(situation: RedisSituation<Answering>, master: Info): boolean {
   const { server, clusterValue, invocation, hasForeignData, loaded } = situation;
@@ -75,8 +76,8 @@ function continuesStream(master: Info, { replicationId, offset }: Info): boolean
 }
 
 /**
- * A host that was cut off still has the invocation from before. The master may have restarted with less since, and
- * only the value of its new epoch says so.
+ * Whether this host was cut off from the master so recently that its invocation may be stale. The master may have
+ * restarted with less data since, and only the value of its new epoch shows that.
  */
 function mayLackNews(situation: RedisSituation<Answering>, master: Master, peer: Info): boolean {
   const { server, unreachedMaster } = situation;
@@ -85,14 +86,18 @@ function mayLackNews(situation: RedisSituation<Answering>, master: Master, peer:
 }
 
 /**
- * Only the master's value says which hosts it has passed over. This host may be one of them. Or it may be the next
- * master, and after a copy it would no longer ask them itself.
+ * Whether this host must wait for the new master's stored value before it follows. Only that value names the hosts that
+ * the master has passed over. This host may be one of them. Or it may be the next master, and after a copy it would no
+ * longer ask them itself.
  */
 function needsValue({ server, loaded, inSync, invocation }: RedisSituation<Answering>): boolean {
   return inSync.members.includes(invocation.host) ? loaded !== undefined : server.hasKeys;
 }
 
-/** Why the server does not follow a master that has answered in this call. */
+/**
+ * Returns a message, with remedies, if the server does not follow the master because that would destroy data of its
+ * own. Otherwise undefined, also if the master has not answered in this call.
+ */
 export function whyKeepsData(
   situation: RedisSituation<Answering>,
   master: Master,
@@ -109,7 +114,10 @@ export function whyKeepsData(
   );
 }
 
-/** Makes the server follow the master, whose data then replace its own. Undefined once it does. */
+/**
+ * Returns the next move towards following the master, whose data then replace the server's. Undefined if it follows
+ * already, or there is no master or stored value yet.
+ */
 function follow(
   situation: RedisSituation<Answering>,
   master: Master | undefined,
@@ -131,7 +139,10 @@ function follow(
   );
 }
 
-/** Redis would reconnect, and copy that server even if it has restarted with less. So `follow` has to decide. */
+/**
+ * Returns a move that tests or leaves a master that seems lost. Otherwise Redis would reconnect, and copy that server
+ * even if it has restarted with less data. Only `follow` may decide that.
+ */
 function leaveLostMaster(situation: RedisSituation<Answering>): RedisMove | undefined {
   const { server, invocation, inSync } = situation;
   const { source, isLinked, wasLinked, unheardFor, copying } = server;
@@ -150,7 +161,10 @@ function leaveLostMaster(situation: RedisSituation<Answering>): RedisMove | unde
   return once(situation, isLost ? { kind: 'follow', source: NOBODY } : step);
 }
 
-/** Until there is a new master, the server may follow the old one: nothing is guaranteed, and its last writes help. */
+/**
+ * Ends a replica's status, with its position if it has to seal. Until there is a new master, the server may follow the
+ * old one: nothing is guaranteed, and its last writes help.
+ */
 function standBy(situation: RedisSituation<Answering>): End {
   const { invocation, clusterValue } = situation;
   // D10: a read replica is never ready to be promoted, so no leader of any release chooses it.

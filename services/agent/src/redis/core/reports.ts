@@ -13,10 +13,10 @@ import {
 import type { Answering } from './snapshot.ts';
 import { hasHadData, type PassedOver, redisValueText } from './value.ts';
 
-/** A log does not tell its offset. It is newer than any dump. */
+/** The offset that is reported for data from an append-only file, which has none. It ranks them above any dump. */
 const OFFSET_OF_AOF = 1n << 60n;
 
-/** REPLICAOF NO ONE returns at once. This is for the scripts around it. */
+/** The estimated time of a promotion. REPLICAOF NO ONE returns at once, so this is for the scripts around it. */
 const promotionTime: Duration = 100;
 
 /** A cautious speed of a replica that applies writes. */
@@ -24,7 +24,10 @@ const BYTES_PER_MILLISECOND = 20_000;
 
 const largeBacklog: Duration = 1_000;
 
-/** T4: a replica applies writes as they arrive, so it has a backlog only during a pause. */
+/**
+ * Estimates how long this replica would need to take over: for its unapplied writes, and for the promotion (T4). It
+ * applies writes as they arrive, so it has a backlog only during a pause.
+ */
 export function takeoverOf({ unapplied }: Answering): Takeover {
   const backlog = Number(unapplied) / BYTES_PER_MILLISECOND;
   const remedy = 'wait for a large transaction, or end a CLIENT PAUSE on this replica';
@@ -32,7 +35,11 @@ export function takeoverOf({ unapplied }: Answering): Takeover {
   return { backlog, promotion: promotionTime, ...(backlog >= largeBacklog && { text }) };
 }
 
-/** How much data this host has, and the position with which it seals. */
+/**
+ * Returns two dotted numbers by which the leader compares hosts: `data` ranks how much data this host has, and
+ * `position` is what it reports when it seals. The position is "0" for lost or outdated data, and before the first
+ * master.
+ */
 export function dataAndPositionOf(situation: RedisSituation<Answering>): {
   data: string;
   position: string;
@@ -52,7 +59,10 @@ export function dataAndPositionOf(situation: RedisSituation<Answering>): {
   return { data, position: loaded.age > othersStartWithin ? position : data };
 }
 
-/** Which hosts keep up with the master, and the value for the next one. */
+/**
+ * Returns what a master reports to koi-runner: the replicas that keep up, the lags, and the value to store in the
+ * cluster if it has changed.
+ */
 export function masterReports(situation: RedisSituation<Answering>): Reports {
   const { invocation, server, clusterValue, inSync } = situation;
   const followers = followersOf(situation).map(({ name }) => name);
@@ -95,6 +105,7 @@ export function masterReports(situation: RedisSituation<Answering>): Reports {
   };
 }
 
+/** Returns a `progress` report while the server loads its data or copies the master's, otherwise an empty object. */
 export function progressOf({ server, invocation }: RedisSituation<Answering>): Reports {
   const bytes = server.loading ?? server.copying;
   if (bytes === undefined) return {};

@@ -10,7 +10,7 @@ import type { Answering, Info } from './snapshot.ts';
 import type { Peer } from './step.ts';
 import { hasHadData, type PassedOver } from './value.ts';
 
-/** After an outage other hosts may have much more, and have so long to start. */
+/** The time that other hosts get to start after an outage, since they may have much more data. */
 export const othersStartWithin: Duration = 60_000;
 
 /** A replica that is cut off needs so long to stop following its master. Until then Redis could reconnect, and copy. */
@@ -31,17 +31,26 @@ function hasCaughtUp({ loaded, clusterValue, invocation }: RedisSituation): bool
   return hasReached(loaded.point, loaded.isFromAof, clusterValue.aloneAt);
 }
 
-/** Such a server must not write its old data into new files, which would look up to date at the next start. */
+/**
+ * Whether the last master has restarted with older data than it had when its last standby fell behind. Such a server
+ * must not write its old data into new files, which would look up to date at the next start.
+ */
 export function isSetBack(situation: RedisSituation): boolean {
   return hasCaughtUp(situation) === false;
 }
 
-/** A log has no offset, nor has the dump of a master that has had no replica for an hour. */
+/**
+ * Returns a server's replication offset, or undefined if it has none: after it has loaded a log, or the dump of a
+ * master that has had no replica for an hour.
+ */
 function offsetOf({ offset }: Info): bigint | undefined {
   return offset > 1n ? offset : undefined;
 }
 
-/** An empty server has less than any offset. A dump without one may be from before the first replica: 0 is right. */
+/**
+ * Returns this server's offset for comparisons: -1 if it is empty, and undefined if it has loaded a log. A dump without
+ * an offset may be from before the first replica, so 0 is right for it.
+ */
 function ownOffsetOf({ server, loaded }: RedisSituation<Answering>): bigint | undefined {
   if (!server.hasKeys) return -1n;
   return loaded?.isFromAof ? undefined : server.offset;
@@ -51,10 +60,15 @@ function peerOf(situation: RedisSituation, host: string): Peer | undefined {
   return lastOutcome(situation, 'ask-peers')?.peers?.get(host);
 }
 
+/** Whether the peer's server may be running: only a closed port proves the opposite. */
 function mayRun(peer: Peer | undefined): boolean {
   return peer?.kind !== 'silent' || peer.silence !== 'closed';
 }
 
+/**
+ * Whether the peer has more data than this server. `isCovered`: this server's files reach the point at which the peer
+ * fell behind.
+ */
 function hasMore(situation: RedisSituation<Answering>, peer: Info, isCovered: boolean): boolean {
   const { server, clusterValue } = situation;
   // A server that saves nothing still has the dump of its last copy, however old. A demoted master has had no link.
@@ -84,7 +98,10 @@ function verdictOn(situation: RedisSituation<Answering>, host: string): Verdict 
   return ownOffsetOf(situation) === undefined ? 'no-more' : 'unasked';
 }
 
-/** The hosts that have had the cluster's data. Until the promotion, the leader compares those in sync. */
+/**
+ * Returns the other hosts that a restarted server has to ask when it seals or is promoted: those that have had the
+ * cluster's data. Until the promotion, the leader compares those in sync.
+ */
 function dataHoldersOf({
   invocation,
   clusterValue,
@@ -107,12 +124,19 @@ function dataHoldersThatAre(situation: RedisSituation<Answering>, verdict: Verdi
   return names.filter((name) => verdictOn(situation, name) === verdict);
 }
 
+/**
+ * Returns a move that queries the hosts that may have more data than this server has loaded from its disk. Undefined if
+ * there are none to ask, or this call has asked them.
+ */
 export function askDataHolders(situation: RedisSituation<Answering>): RedisMove | undefined {
   const members = dataHoldersOf(situation);
   return members.length === 0 ? undefined : once(situation, { kind: 'ask-peers', members });
 }
 
-/** Why this server must not be promoted unless an administrator accepts a loss. It comes after `askDataHolders`. */
+/**
+ * Returns why this restarted server must not be promoted unless an administrator accepts a loss: another host has newer
+ * data, or may have. Undefined if there is no such host, or `askDataHolders` has not asked yet.
+ */
 export function whyOutdated(situation: RedisSituation<Answering>): string | undefined {
   if (lastOutcome(situation, 'ask-peers') === undefined) return undefined;
   const command = 'koi-admin promote --accept-loss';
@@ -126,7 +150,10 @@ export function whyOutdated(situation: RedisSituation<Answering>): string | unde
   );
 }
 
-/** Why this server cannot be promoted yet. It comes after `askDataHolders`. */
+/**
+ * Returns why this restarted server cannot be promoted yet, or undefined. For 20 s after its start, it waits for hosts
+ * that have not answered `askDataHolders` and may have more data.
+ */
 export function whyTooEarly(situation: RedisSituation<Answering>): string | undefined {
   if ((situation.loaded?.age ?? 0) > replicasNoticeWithin) return undefined;
   const host = dataHoldersThatAre(situation, 'unasked').find((name) =>
@@ -138,7 +165,10 @@ export function whyTooEarly(situation: RedisSituation<Answering>): string | unde
   );
 }
 
-/** The hosts that a promotion on this host has passed over, until the value in the cluster has them. */
+/**
+ * Returns the hosts that this host's last promotion has passed over: they did not answer, and may have more data. Empty
+ * once the value in the cluster has that promotion's epoch, and so lists them.
+ */
 export function unstoredPassedOver({
   promotion,
   clusterValue,
@@ -147,7 +177,10 @@ export function unstoredPassedOver({
   return isUnstored ? promotion.passedOver : [];
 }
 
-/** The hosts that may return with more than this server continues with, and are not noted yet. */
+/**
+ * Returns the hosts that a promotion now would pass over, each with this server's offset: they have not answered, and
+ * may return with more data. Hosts that are already recorded are left out.
+ */
 export function passedOverBy(situation: RedisSituation<Answering>): readonly PassedOver[] {
   const offset = ownOffsetOf(situation) ?? -1n;
   const noted = unstoredPassedOver(situation).map(({ host }) => host);

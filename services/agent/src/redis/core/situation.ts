@@ -38,6 +38,7 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly keyAccesses: SteadyValue | undefined;
   /** Its offset, while it has received more than that. */
   readonly stuckOffset: SteadyValue | undefined;
+  /** The master's offsets of the last seconds. */
   readonly samples: readonly Sample[];
   /** Since when this master shows the offset 0 for a standby that has its copy. */
   readonly unreportedSince: Instant | undefined;
@@ -62,14 +63,17 @@ export type RedisRule<Kind extends RedisServer = RedisServer> = Rule<
   RedisStep
 >;
 
+/** Wraps rules so that they apply only while the server answers. */
 export function ofAnswering(rules: readonly RedisRule<Answering>[]): readonly RedisRule[] {
   return ofServer('answering', rules);
 }
 
+/** Wraps rules so that they apply only while the server runs but does not answer. */
 export function ofSilent(rules: readonly RedisRule<Unanswered>[]): readonly RedisRule[] {
   return ofServer('silent', rules);
 }
 
+/** Whether the administrator allows a loss of data: the setting `accept-loss` names the epoch of the stored value. */
 export function acceptsLoss({ clusterValue, invocation }: RedisSituation): boolean {
   return clusterValue !== undefined && invocation.acceptedLoss === clusterValue.epoch;
 }
@@ -91,7 +95,10 @@ export function hasOtherInSync({ inSync, invocation }: RedisSituation): boolean 
   return inSync.members.some((host) => host !== invocation.host);
 }
 
-/** Another host that is master, unless koi already looks for the next one. */
+/**
+ * Returns the master that this host should follow. Undefined if no other host is master, or koi is already choosing the
+ * next one.
+ */
 export function masterToFollow({ invocation }: RedisSituation): Master | undefined {
   return invocation.isSealing ? undefined : invocation.master;
 }
@@ -101,19 +108,25 @@ export function refusesKoi({ server }: RedisSituation): boolean {
   return server.kind === 'silent' && ['denied', 'full', 'error'].includes(server.silence);
 }
 
+/** Returns for how long the server has not answered, or 0 if it is not silent. */
 export function silentFor({ memory, now }: RedisSituation): Duration {
   return now - (memory.silentSince ?? now);
 }
 
-/** T6: the limit counts from the start of the silence, so no later call waits for it again. */
+/**
+ * Returns a move that waits a moment, or undefined once the server has been silent for `limit`. The limit counts from
+ * the start of the silence, so no later call waits for it again (T6).
+ */
 export function waitWhileSilent(situation: RedisSituation, limit: Duration): RedisMove | undefined {
   return waitUpTo({ elapsed: silentFor(situation) }, limit);
 }
 
+/** Whether the server is configured to save RDB dumps. Also true if its settings cannot be read. */
 export function savesDumps({ config }: Answering): boolean {
   return config?.get('save') !== '';
 }
 
+/** Returns the member's entry in this server's list of connected replicas, or undefined if it is not connected. */
 export function replicaOf(
   { server, settings }: RedisSituation<Answering>,
   member: Member,
@@ -123,7 +136,10 @@ export function replicaOf(
   );
 }
 
-/** The members whose servers are at most a few seconds behind this one. Nothing waits for a read replica. */
+/**
+ * Returns the members whose servers replicate from this one and have answered it within 3 s. Read replicas are left
+ * out: nothing waits for them.
+ */
 export function followersOf(situation: RedisSituation<Answering>): readonly Member[] {
   const { members, readReplicas } = situation.invocation;
   return members.filter((member) => {
@@ -133,6 +149,7 @@ export function followersOf(situation: RedisSituation<Answering>): readonly Memb
   });
 }
 
+/** Whether a replica has finished its initial copy, and has answered its master within the last 3 s. */
 export function keepsUp({ isOnline, lag }: Replica): boolean {
   return isOnline && lag <= LAG_MAX;
 }

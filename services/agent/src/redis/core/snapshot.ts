@@ -24,17 +24,21 @@ export interface Replica extends Endpoint {
 
 /** A server's answer to INFO. */
 export interface Info {
-  /** Whom it follows; undefined if it takes writes. */
+  /** The server that it replicates from; undefined if it is a master. */
   readonly source: Endpoint | undefined;
+  /** Whether its link to its master is up. */
   readonly isLinked: boolean;
   /** It has followed a master since its start, and has lost it. */
   readonly wasLinked: boolean;
-  /** The seconds since its master has last sent anything, or without a link since that has ended. */
+  /** The seconds since its master has last sent anything, or since the link went down. */
   readonly unheardFor: number;
   readonly offset: bigint;
   /** The bytes that it has received from its master, and has not applied. */
   readonly unapplied: bigint;
-  /** A paused replica counts its master as one. A replica that waits for the end of a transaction does not. */
+  /**
+   * Whether any client is blocked. A paused replica counts its master as one. A replica that waits for the end of a
+   * transaction does not.
+   */
   readonly hasBlockedClients: boolean;
   /** The id of its stream of replication, and of the stream that this one continues. */
   readonly replicationId: string;
@@ -66,7 +70,7 @@ export interface Info {
 }
 
 export interface Answer extends Info {
-  /** Its words if it refuses writes because it cannot save them. */
+  /** The server's error message if it refuses writes because it cannot save them. */
   readonly refusal: string | undefined;
 }
 
@@ -92,13 +96,13 @@ export interface Unanswered {
   readonly kind: 'silent';
   readonly silence: Silence;
   readonly why: string;
-  /** Its process was stopped, or has waited for a disk, during the whole look. */
+  /** Its process was stopped, or has waited for a disk, during the whole observation. */
   readonly isStalled: boolean;
 }
 
 export interface NotRunning {
   readonly kind: 'stopped';
-  /** koi has started it, and has not stopped it. */
+  /** Whether the server has ended by itself: koi has started it, and has not stopped it. */
   readonly hasEnded: boolean;
 }
 
@@ -120,6 +124,7 @@ export interface ServerSettings {
   readonly isConfigurationNamed: boolean;
 }
 
+/** The data that a server has loaded from its disk. `age` is the time since its start. */
 export interface Loaded {
   readonly age: Duration;
   readonly isFromAof: boolean;
@@ -136,7 +141,7 @@ export interface RedisSnapshot {
   readonly server: RedisServer;
   /** While the server has only the data that it has loaded from its disk. */
   readonly loaded: Loaded | undefined;
-  /** The last one that koi has begun on this host. */
+  /** The last promotion that koi has begun on this host. */
   readonly promotion: Promotion | undefined;
   /** The epoch of the last master that has not answered, and the time since then. */
   readonly unreachedMaster: { readonly epoch: number; readonly age: Duration } | undefined;
@@ -150,7 +155,10 @@ export interface RedisSnapshot {
   readonly wantsAof: boolean;
   /** The values of `dir` and of the files' names that the next start would use; empty if they were not read. */
   readonly nextFiles: ReadonlyMap<string, string>;
-  /** `new`: the file has one that the server was not given. `both`: the server still accepts an earlier one, too. */
+  /**
+   * The state of the password. `given`: the server has the file's. `new`: it was not given that one yet. `both`: it
+   * still accepts an earlier one, too.
+   */
   readonly password: 'given' | 'new' | 'both';
   readonly probes: Pick<Probes, 'client' | 'logins'> & {
     /** Whether koi's user may run the commands of a takeover; undefined if the server cannot tell. */

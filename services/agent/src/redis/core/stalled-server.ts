@@ -2,13 +2,19 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../../core/facts/invocation.ts';
 
-/** Such a server has failed so long after the first look that it has not answered. */
+/** A stalled server has failed this long after the first observation that it has not answered. */
 export const stallMax: Duration = 4_000;
 
-/** A look that ended a moment before the limit would be followed by a whole further one. */
+/**
+ * Added to the last timeout. An observation that ended just before the limit would be followed by a whole further one.
+ */
 const margin: Duration = 20;
 
-/** How long a look waits, if the last ones have found the process stalled. */
+/**
+ * Returns the timeout for the next query of a server whose process has been stalled for `stalledFor`. It shortens
+ * `usual` to end just after the server counts as failed. From then on it is 0 for the calls that clean up after the
+ * failure, and `usual` for others.
+ */
 export function patienceInStall(
   { action, reason }: Pick<Invocation, 'action' | 'reason'>,
   stalledFor: Duration,

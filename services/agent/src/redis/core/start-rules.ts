@@ -17,16 +17,22 @@ import { stopStepOf } from './stop-rules.ts';
 
 const START_WITH_AOF = { kind: 'start-server', writesAof: true } as const;
 
+/** Returns how long a start may wait: 80 % of its time limit. */
 function timeOf({ invocation }: RedisSituation): number {
   return Math.floor(invocation.timeLimit * 0.8);
 }
 
+/** Copies the server's errors to koi's log, and then fails the start. */
 function giveUp(situation: RedisSituation, why: string): RedisMove {
   return (
     once(situation, { kind: 'tell-errors' }) ?? end('failed', `the server does not start: ${why}`)
   );
 }
 
+/**
+ * Returns the move that starts the server with its newest data, or fails if the configuration misses data that may be
+ * needed.
+ */
 function launch(situation: RedisSituation): RedisMove | undefined {
   const { clusterValue, settings, wantsAof } = situation;
   const disk = lastOutcome(situation, 'inspect-disk')?.disk;

@@ -28,7 +28,10 @@ const commandMax: Duration = 30_000;
 /** The time for a script to end after koi has told it to. */
 const scriptEndMax: Duration = 5_000;
 
-/** So long a master may admit no new client while it writes nothing. A full one may soon have room again. */
+/**
+ * How long a master may admit no new client while it serves no reads or writes. A full one gets longer, since it may
+ * soon have room again.
+ */
 const unreachableMax: Duration = 10_000;
 const fullMax: Duration = 30_000;
 
@@ -114,7 +117,10 @@ function giveWay(
   return undefined;
 }
 
-/** T6: a server that still gets writes or reads, or that refuses only koi's login, serves its clients. */
+/**
+ * Returns a message if the server has admitted and served no client for too long, otherwise undefined. A server that
+ * still gets writes or reads, or refuses only koi's login, serves its clients (T6).
+ */
 function whyNobodyIsServed({
   server,
   probes,

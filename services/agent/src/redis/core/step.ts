@@ -13,10 +13,11 @@ export type RedisStep =
   /** Fails if a server that is not koi's has the port or the data. Finds what is on the disk. */
   | { readonly kind: 'inspect-disk' }
   | { readonly kind: 'start-server'; readonly writesAof: boolean }
-  /** The server saves its data, and is killed after `patience`. Without patience it saves nothing. */
+  /** The server saves its data, and is killed after `patience`. If that is 0, it saves nothing. */
   | { readonly kind: 'stop-server'; readonly patience: Duration }
   /** Has the server write all its data into a new log, and waits for that. */
   | { readonly kind: 'write-log'; readonly patience: Duration }
+  /** Changes a setting by CONFIG SET. */
   | { readonly kind: 'correct'; readonly name: string; readonly value: string }
   /** Adds the password in the file to those that the server accepts. */
   | { readonly kind: 'give-password' }
@@ -33,7 +34,7 @@ export type RedisStep =
   | { readonly kind: 'ask-peers'; readonly members: readonly Member[] }
   /** Finds whether a server accepts a connection. */
   | { readonly kind: 'reach-peer'; readonly source: Endpoint }
-  /** Finds how far the running server's data are. */
+  /** Finds how recent the running server's data are. */
   | { readonly kind: 'find-point' }
   | { readonly kind: 'follow'; readonly source: Endpoint }
   /** Notes where the server's data are from. */

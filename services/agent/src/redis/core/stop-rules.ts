@@ -27,7 +27,10 @@ function demotionTime({ invocation }: RedisSituation): Duration {
   return invocation.reason === 'failure' ? timeAfterFailure : invocation.timeLimit;
 }
 
-/** After a failure, and for a process that stands still, the wait of the status counts (T6). */
+/**
+ * Returns a move that waits up to `limit` for a mute server. After a failure, and for a stalled process, the time that
+ * the status has waited counts too (T6).
+ */
 function waitForAnswer(situation: RedisSituation, limit: Duration): RedisMove | undefined {
   const { server, invocation } = situation;
   if (server.kind !== 'silent' || server.silence !== 'mute') return undefined;
@@ -53,11 +56,16 @@ function shortfallOf(situation: RedisSituation): string | undefined {
   return `${host} does not have all writes after ${outcome.step.patience} ms`;
 }
 
+/** Returns the step that stops the server: with time to save its data, or by an immediate kill. */
 function stopping({ invocation }: RedisSituation, saves: boolean): RedisStep {
   return { kind: 'stop-server', patience: saves ? Math.floor(invocation.timeLimit / 2) : 0 };
 }
 
-/** A server saves its data before it ends, unless other hosts have them, or it is empty and would replace a dump. */
+/**
+ * Returns the step that stops the server, normally with time to save its data. It kills the server at once if saving
+ * would do harm, because the loaded data are empty or outdated, or if saving may fail or hang while another host is in
+ * sync.
+ */
 export function stopStepOf(situation: RedisSituation): RedisStep {
   const { server, loaded, invocation } = situation;
   if (isSetBack(situation)) return stopping(situation, false);
@@ -83,7 +91,10 @@ const AFTER_THE_STOP: RedisRule = {
   },
 };
 
-/** The next master needs all writes, or declines. This host could continue with them only if it is healthy. */
+/**
+ * Ends a demotion, and reports the position without which the next master declines. If a replica is behind, only a
+ * planned demotion reports it: this host could continue with the writes only if it is healthy.
+ */
 function demoted(situation: RedisSituation): End {
   const { epoch, reason } = situation.invocation;
   const offset = lastOutcome(situation, 'wait-for-replicas')?.awaited?.offset;

@@ -15,17 +15,24 @@ import {
 } from './situation.ts';
 import type { Answering } from './snapshot.ts';
 
-/** Clients would be paused for as long as a replica needs to catch up. */
+/** The time in which a replica must catch up. Clients would be paused for as long. */
 const quickMax: Duration = 1_000;
 
-/** The share of the script's time after which no further attempt ends. */
+/** The share of the call's time limit within which the last attempt must end. */
 const TIME_SHARE = 0.8;
 
 const answerMax: Duration = 2_000;
 
-/** Other services and the proxies prepare between `before-demote` and `demote`. */
+/**
+ * How long the list of slow replicas stays valid. Other services and the proxies prepare between `before-demote` and
+ * `demote`.
+ */
 const laggardsAgeMax: Duration = 60_000;
 
+/**
+ * Returns the slow replicas to remember for the demotion: in `before-demote`, those that were still behind after the
+ * last wait. Other actions keep the remembered list.
+ */
 export function laggardsAfter(
   { action }: Invocation,
   memory: RedisMemory,
@@ -35,7 +42,10 @@ export function laggardsAfter(
   return { hosts: memory.outcomes.at(-1)?.awaited?.behind ?? [], at: now };
 }
 
-/** Clients wait only for these. The others get the last writes from the next master. */
+/**
+ * Returns the replicas for which a demotion waits while clients are paused: those that were not slow in a recent
+ * `before-demote`, or all if none was quick. The others get the last writes from the next master.
+ */
 export function quickFollowersOf(situation: RedisSituation<Answering>): readonly Member[] {
   const { memory, now } = situation;
   const { hosts = [], at = now } = memory.laggards ?? {};

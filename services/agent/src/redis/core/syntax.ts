@@ -43,7 +43,7 @@ function shownRules(rules: readonly string[]): string {
   return rules.map((rule) => (isPublic.test(rule) ? rule : HIDDEN)).join(' ');
 }
 
-/** A module's arguments and settings may be passwords. */
+/** Returns a directive's arguments for display, without secrets. A module's arguments and settings may be passwords. */
 function shownWords(name: string, words: readonly string[]): string {
   if (name === 'loadmodule' && words.length > 1) return `${words[0]} ${HIDDEN}`;
   return name.includes('.') ? HIDDEN : shownValue(name, words.join(' '));
@@ -78,7 +78,10 @@ export const DIRECTIVES: Syntax = {
   linesIn: (text) => splitLines(text).map(directiveLine),
 };
 
-/** A value as CONFIG GET would report it. Redis has its own order for the letters of a set. */
+/**
+ * Normalises a setting's value, so that a file can be compared with CONFIG GET. Sizes such as `1kb` become bytes. A
+ * word is lower-cased and its letters are sorted, since Redis has its own order for a set of flags.
+ */
 export function plainDirective(value: string): string {
   const [, digits, unit = ''] = /^(\d+)([kmg]b?)?$/.exec(value.toLowerCase()) ?? [];
   if (digits !== undefined) return `${Number(digits) * (UNITS[unit] ?? 1)}`;

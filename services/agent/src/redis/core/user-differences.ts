@@ -28,6 +28,7 @@ const RULES_MAX = 120;
 /** Before 7.2, Redis computes for milliseconds to list one user's rules, and serves nobody until the list's end. */
 const SLOW_USERS_MAX = 300;
 
+/** Whether ACL LIST would stall this server: it is older than Redis 7.2, and has more than 300 users. */
 export function hasTooManyUsers({
   version,
   userNames = [],
@@ -35,6 +36,7 @@ export function hasTooManyUsers({
   return userNames.length > SLOW_USERS_MAX && /^redis_version:(6|7\.0)\./.test(version);
 }
 
+/** Parses the lines of ACL LIST into users, by name. */
 export function usersIn(lines: readonly string[]): ReadonlyMap<string, User> {
   return new Map(
     lines.map((line) => {
@@ -50,7 +52,10 @@ export function usersIn(lines: readonly string[]): ReadonlyMap<string, User> {
   );
 }
 
-/** The categories in the lines that only one of the servers has, as in `@read`. */
+/**
+ * Returns the command categories, such as `@read`, that occur in ACL lines that only one of the two servers has. `@all`
+ * is left out.
+ */
 export function disputedCategories(here: Users, master: Users): readonly string[] {
   const [own, wanted] = [new Set(here.users), new Set(master.users)];
   const lines = [...own, ...wanted].filter((line) => own.has(line) !== wanted.has(line));
@@ -79,6 +84,10 @@ function nameDifferences(here: Users, { userNames = [], host }: Users): readonly
   return [...missing, { name: 'users', turnsAway: false, text, remedy: 'Upgrade to Redis 7.2' }];
 }
 
+/**
+ * Returns how this server's ACL users differ from the master's in logins, passwords and rights. If there are too many
+ * users to list, only their names are compared. Empty if a server refuses ACL LIST.
+ */
 export function userDifferences(
   here: Users,
   master: Users,

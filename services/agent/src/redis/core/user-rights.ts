@@ -6,14 +6,17 @@ export type Selector = readonly string[];
 /** The commands of each category, as far as the server has told them. */
 export type Categories = ReadonlyMap<string, ReadonlySet<string>>;
 
-/** Each Redis 7.0 lists the same commands in an order of its own. */
+/**
+ * Returns the selector's rules as one sorted string, for comparisons that ignore their order. Each Redis 7.0 lists the
+ * same commands in an order of its own.
+ */
 export function selectorKey(selector: Selector): string {
   return selector.toSorted().join(' ');
 }
 
 const isAboutCommands = (rule: string) => rule.startsWith('+') || rule.startsWith('-');
 
-/** As `R shop:*`, `W shop:*` and `& news`. */
+/** Returns the selector's key and channel patterns, in the forms `R shop:*`, `W shop:*` and `& news`. */
 function patternsOf(selector: Selector): readonly string[] {
   return selector.flatMap((rule) => {
     if (rule.startsWith('&')) return `& ${rule.slice(1)}`;
@@ -22,23 +25,27 @@ function patternsOf(selector: Selector): readonly string[] {
   });
 }
 
-/** PSUBSCRIBE needs the very same pattern, unless all channels are allowed. */
+/**
+ * Whether the patterns `own` allow all that `pattern` allows. PSUBSCRIBE needs the very same pattern, unless all
+ * channels are allowed.
+ */
 function covers(own: ReadonlySet<string>, pattern: string): boolean {
   if (own.has(pattern)) return true;
   if (pattern.startsWith('&')) return own.has('& *');
   return pattern.split('').some((_, last) => own.has(`${pattern.slice(0, last + 1)}*`));
 }
 
+/** Compares the rights of ACL users. */
 export class RightsJudge {
   readonly #categories: Categories;
-  /** Thousands of tenants have keys of their own, but the same commands. */
+  /** Caches the comparisons of commands. Thousands of tenants have keys of their own, but the same commands. */
   readonly #verdicts = new Map<string, boolean>();
 
   constructor(categories: Categories) {
     this.#categories = categories;
   }
 
-  /** False if that depends on a category that is not known. */
+  /** Whether `wanted` allows something that `own` does not. False if that depends on an unknown category. */
   lacksRights(own: readonly Selector[], wanted: readonly Selector[]): boolean {
     const same = new Set(own.map(selectorKey));
     const offers = own.map((one) => ({
@@ -71,13 +78,19 @@ export class RightsJudge {
     return verdict;
   }
 
-  /** `@all` stays, and stands for the commands that no rule names. */
+  /**
+   * Returns the commands that the rules name, with known categories expanded. `@all` stays, and stands for the commands
+   * that no rule names.
+   */
   #commandsIn(rules: readonly string[]): readonly string[] {
     const names = new Set(rules.map((rule) => rule.slice(1)));
     return [...names].flatMap((name) => [...(this.#categories.get(name) ?? [name])]);
   }
 
-  /** The last rule for a command, or for its parent, decides. Undefined if only the server could tell. */
+  /**
+   * Whether the rules allow a command: the last rule for it, or for its parent, decides. Undefined if that depends on
+   * an unknown category.
+   */
   #allows(rules: Selector, command: string): boolean | undefined {
     const [parent = ''] = command.split('|');
     for (const rule of rules.toReversed()) {

@@ -22,7 +22,7 @@ export interface RedisValue {
   readonly followers: readonly string[];
   readonly behind: readonly string[];
   readonly passedOver: readonly PassedOver[];
-  /** How far the master's data were when its last standby had fallen behind; undefined while it has one. */
+  /** How recent the master's data were when its last standby fell behind; undefined while it has one. */
   readonly aloneAt: DiskPoint | undefined;
 }
 
@@ -37,17 +37,22 @@ function wordOf({ host, offset }: PassedOver): string {
   return `-${host}:${offset}`;
 }
 
+/** Parses the record of a promotion, such as "7 -c:500". Undefined if the text does not start with an epoch. */
 export function promotionIn(text: string): Promotion | undefined {
   const [epoch = '', ...words] = text.split(' ');
   if (!/^\d{1,15}$/.test(epoch)) return undefined;
   return { epoch: Number(epoch), passedOver: passedOverIn(words) };
 }
 
+/** Formats a promotion for its run file: the epoch and the hosts that were passed over, as in "7 -c:500". */
 export function promotionText({ epoch, passedOver }: Promotion): string {
   return [epoch, ...passedOver.map(wordOf)].join(' ');
 }
 
-/** Undefined if there has been no master yet. */
+/**
+ * Parses the value that the last Redis master has stored in the cluster. Undefined if it is empty: there has been no
+ * master yet.
+ */
 export function redisValueIn(text: string): RedisValue | undefined {
   if (text === '') return undefined;
   const [epoch = '', disk, master = '', ...words] = text.trim().split(/\s+/);
@@ -63,7 +68,10 @@ export function redisValueIn(text: string): RedisValue | undefined {
   };
 }
 
-/** `members` gives the order of the hosts. */
+/**
+ * Formats the value that a Redis master stores in the cluster, such as "7 + a b -c". `members` gives the order of the
+ * hosts.
+ */
 export function redisValueText(value: RedisValue, members: readonly string[]): string {
   const hosts = members.flatMap((host) => {
     if (value.followers.includes(host)) return [host];
@@ -74,7 +82,7 @@ export function redisValueText(value: RedisValue, members: readonly string[]): s
   return [value.epoch, value.isOnDisk ? '+' : '.', value.master, ...hosts, ...notes].join(' ');
 }
 
-/** Whether the host has had the cluster's data. */
+/** Whether the host has had the cluster's data: the stored value lists it as master, as follower, or as behind. */
 export function hasHadData(value: RedisValue | undefined, host: string): boolean {
   return value !== undefined && [value.master, ...value.followers, ...value.behind].includes(host);
 }

@@ -1,10 +1,11 @@
-// What the common rules remember from one look to the next. A new agent process starts without it, so no promise
-// rests on it: it only measures how long something has been so.
+// What the common rules remember from one observation to the next. A new agent process starts without this memory, so
+// no guarantee depends on it: it only measures how long a condition has held.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { CallMemory, Outcome } from '../../facts/call-memory.ts';
 import type { Source } from './snapshot.ts';
 import type { Findings } from './step.ts';
 
+/** What a primary remembers about one of its standbys. */
 export interface FollowerMemory {
   /** How many bytes of the log it has got. */
   readonly reached: bigint;
@@ -16,7 +17,7 @@ export interface FollowerMemory {
   readonly mayJoin: boolean;
 }
 
-/** The look at which the present sample of a standby's replay has started, and the samples before it. */
+/** The measurement of a standby's replay speed: the start of the present sample, and the totals of earlier samples. */
 export interface ReplayMemory {
   readonly at: Instant;
   readonly replayed: bigint;
@@ -28,15 +29,16 @@ export interface ReplayMemory {
   readonly isHeldUp: boolean;
 }
 
+/** What a standby remembers about its replication from its source. */
 export interface FollowingMemory {
   readonly source: Source | undefined;
   /** The last source before this one, or before it stopped following. */
   readonly earlierSource: Source | undefined;
-  /** When it was told to follow this source; undefined if that was before the agent's first look. */
+  /** When it was told to follow this source; undefined if that was before the agent's first observation. */
   readonly toldAt: Instant | undefined;
   readonly isReceiving: boolean;
   readonly connection: number | undefined;
-  /** Since when these two have not changed. */
+  /** Since when `isReceiving` and `connection` have not changed. */
   readonly connectionSince: Instant;
   /** When it last followed; undefined if it has not followed this source yet. */
   readonly followedAt: Instant | undefined;
@@ -46,19 +48,20 @@ export interface FollowingMemory {
   readonly progressedAt: Instant;
 }
 
-/** The step may be one of the database's own. */
+/** The outcome and findings of a step, which may be a common one or the database's own. */
 export interface StepOutcome extends Outcome, Findings {}
 
 export interface CommonMemory extends CallMemory<StepOutcome> {
+  /** Since when the leader has kept no in-sync set. */
   readonly withoutSetSince: Instant | undefined;
-  /** Of a standby. */
+  /** Only on a standby: the progress of its replication and of its replay. */
   readonly following: FollowingMemory | undefined;
   readonly replay: ReplayMemory | undefined;
-  /** Of a primary. */
+  /** Only on a primary: the progress of its standbys, by host. */
   readonly followers: ReadonlyMap<string, FollowerMemory>;
-  /** Its position when commits began to wait for these hosts: they have to get that far (D2). */
+  /** The primary's position when commits began to wait for these hosts: they have to get that far (D2). */
   readonly barrier: { readonly hosts: string; readonly offset: bigint } | undefined;
-  /** Its position, and since when it has had it. */
+  /** The primary's position, and since when it has not changed. */
   readonly written: { readonly offset: bigint; readonly since: Instant } | undefined;
 }
 

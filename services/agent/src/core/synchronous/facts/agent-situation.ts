@@ -22,7 +22,10 @@ export interface Situation<Kind extends Server = Server> extends CommonSnapshot,
 
 export type OutcomeOf<Kind> = StepOutcome & { readonly step: Extract<CommonStep, { kind: Kind }> };
 
-/** The call's steps of one common kind. Its other steps may be the database's own, whose types are not known here. */
+/**
+ * Returns the outcomes of the call's steps of one common kind, oldest first. Its other steps may be the database's own,
+ * whose types are not known here.
+ */
 export function outcomesOf<Kind extends CommonStep['kind']>(
   { memory }: Context,
   kind: Kind,
@@ -32,6 +35,7 @@ export function outcomesOf<Kind extends CommonStep['kind']>(
   );
 }
 
+/** Returns the outcome of the present call's last step of this kind, or undefined if it has taken none. */
 export function lastOutcome<Kind extends CommonStep['kind']>(
   situation: Context,
   kind: Kind,
@@ -39,7 +43,7 @@ export function lastOutcome<Kind extends CommonStep['kind']>(
   return outcomesOf(situation, kind).at(-1);
 }
 
-/** Whether somebody else than koi has made the data writable. What they have written since counts for nothing (A8). */
+/** Whether somebody other than koi has made the data writable. Changes written since then do not count (A8). */
 export function isChangedByHand({ data }: Situation): boolean {
   const { state, role, history } = data.mark;
   if (role === 'by-hand') return true;
@@ -48,11 +52,17 @@ export function isChangedByHand({ data }: Situation): boolean {
   return history !== undefined && data.history !== undefined && data.history > history;
 }
 
+/**
+ * Whether the data are due for a rewind: somebody other than koi has made them writable, and another host is master.
+ */
 export function awaitsRewind(situation: Situation): boolean {
   return isChangedByHand(situation) && situation.invocation.master !== undefined;
 }
 
-/** Whether this call repeats one that has begun to change the server's role (A6). */
+/**
+ * Whether koi has already begun to change the server's role to `to` in this epoch, so that this call continues the
+ * change (A6).
+ */
 export function resumesChange(
   { server, data, invocation }: Situation,
   to: RoleChange['to'],
@@ -61,11 +71,15 @@ export function resumesChange(
   return begun?.to === to && begun.epoch === invocation.epoch && data.mark.role === 'primary';
 }
 
-/** Whether the server is not koi's yet. It then continues as it is, whatever koi does. */
+/** Whether koi has not taken over the server yet. Such a server continues as it is, whatever koi does. */
 export function isForeign({ data, isConfigured }: CommonSnapshot): boolean {
   return data.mark.state === 'none' || (data.mark.state === 'first' && !isConfigured);
 }
 
+/**
+ * Whether koi's server may accept writes: its promotion has begun, it is a primary, or it does not answer and was last
+ * writable. A server that koi has not taken over counts only once a promotion has begun.
+ */
 export function mayTakeWrites(snapshot: CommonSnapshot): boolean {
   const { server, data, hasPromotionBegun } = snapshot;
   if (hasPromotionBegun) return true;
@@ -78,11 +92,18 @@ export function isStandby({ server }: Situation): boolean {
   return server.kind === 'standby' || (server.kind === 'silent' && server.standby !== undefined);
 }
 
+/**
+ * Whether the administrator allows a promotion that may lose commits: the setting `accept-loss` names the last
+ * primary's history.
+ */
 export function acceptsLoss({ clusterIdentity, invocation }: Situation): boolean {
   return clusterIdentity !== undefined && invocation.acceptedLoss === clusterIdentity.history;
 }
 
-/** Whether the replay of a read replica stands still on purpose. Nothing waits for it then, and nothing is judged. */
+/**
+ * Whether this is a read replica whose replay is paused or delayed on purpose. Rules then neither wait for the replay
+ * nor check its progress.
+ */
 export function isHeldBack({ invocation, server }: Situation<Standby>): boolean {
   return isReadReplica(invocation) && (server.isPaused || server.isDelaying === true);
 }

@@ -9,7 +9,7 @@ export interface Dbms {
   readonly usualReplay: Readonly<Partial<Record<OffsetUnit, number>>>;
   /** How long the promotion of a standby takes that has replayed everything. */
   readonly promotionTime: Duration;
-  /** So many hosts can be in sync: the server cannot wait for a majority of more. */
+  /** The largest size of the in-sync set: the server cannot wait for a majority of more hosts. */
   readonly inSyncMax: number;
   /** Whether the number of a history is koi's epoch. The value in the cluster is then the identity alone. */
   readonly numbersByEpoch: boolean;

@@ -9,18 +9,25 @@ export interface Amount<Unit extends OffsetUnit = OffsetUnit> {
   readonly count: bigint;
 }
 
+/** Returns `end - start`, but at least 0. */
 function upTo(end: bigint, start: bigint): bigint {
   return end > start ? end - start : 0n;
 }
 
-/** What a standby has received and not replayed: in the unit of its offsets, and in bytes too if it knows them. */
+/**
+ * Returns how much log a standby has received but not replayed: in the unit of its offsets, and again in bytes if it
+ * reports those separately.
+ */
 export function backlogOf(server: Standby, { offsetUnit }: Dbms): readonly Amount[] {
   const own = { unit: offsetUnit, count: upTo(server.position.offset, server.replayed) };
   const { backlogBytes: count } = server;
   return count === undefined ? [own] : [own, { unit: 'bytes', count }];
 }
 
-/** What a follower lacks. One whose offsets count transactions has the bytes beside them. */
+/**
+ * Returns how many bytes of the primary's log a standby has not flushed, and how many it has not replayed. If offsets
+ * count transactions, the follower's own byte counts are used.
+ */
 export function lagOf(
   { position }: Primary,
   { flushed, replayed, bytes }: Follower,
@@ -31,6 +38,7 @@ export function lagOf(
   };
 }
 
+/** Formats an amount of log for messages, such as "3 transactions", "12 kB" or "5 MB". */
 export function amountText({ unit, count }: Amount): string {
   if (unit === 'transactions') return count === 1n ? 'a transaction' : `${count} transactions`;
   return count < 2n ** 20n ? `${(count >> 10n) + 1n} kB` : `${count >> 20n} MB`;

@@ -5,28 +5,31 @@ import type { Check, Probes, Repair } from '../../facts/check.ts';
 import type { Mark } from '../../facts/mark.ts';
 import type { Position } from '../../facts/position.ts';
 
+/** The facts about this host's data directory. */
 export interface Data {
   readonly directory: string;
   readonly mark: Mark;
   readonly isThere: boolean;
-  /** Why their absence may be temporary, such as a file system that is not mounted. */
+  /** Why the absence of the data may be temporary, such as a file system that is not mounted. */
   readonly absence: string | undefined;
   /** The same in all copies of one database. */
   readonly identity: string | undefined;
-  /** They are a replica of something, and only a comparison with the primary can show whether the identity is right. */
+  /**
+   * The data are a replica of some server, and only a comparison with the primary can show whether `identity` is right.
+   */
   readonly isPresumed?: boolean;
   /** Whether a user has created a database there. */
   readonly hasDatabases: boolean;
   /** Whether their server accepts writes, or did so when it last ran. */
   readonly wereWritable: boolean;
-  /** Their newest history, and where it has left the one before. */
+  /** The data's newest history, and the position at which it forked from the previous one. */
   readonly history?: number | undefined;
   readonly fork?: Position | undefined;
   /** The last record of a primary that has shut down in order. */
   readonly end?: Position | undefined;
 }
 
-/** Commits wait for `needed` of these hosts. */
+/** The synchronous standbys: commits wait for `needed` of these hosts. */
 export interface Confirmers {
   readonly needed: number;
   readonly hosts: readonly string[];
@@ -57,10 +60,14 @@ export interface Follower {
   };
 }
 
+/** The facts about any server that answers queries. */
 interface Answering {
   /** The end of the log on its disk, which may be within a record. */
   readonly position: Position;
-  /** Only what has been proved to be in force, and what no ordinary command of an administrator has overridden. */
+  /**
+   * The synchronous standbys, if they are proved to be in force and no ordinary command of an administrator has
+   * overridden them.
+   */
   readonly confirmers: Confirmers | undefined;
   /** The settings that need a restart. */
   readonly pending: readonly string[];
@@ -97,7 +104,7 @@ export interface Standby extends Answering {
   /** Its replay waits for a client's query or lock, which a takeover would end. */
   readonly isReplayBlocked?: boolean;
   readonly isReceiving: boolean;
-  /** Tells the connection by which it receives the log from the next one. */
+  /** Identifies the replication connection, so that a reconnection is noticed. */
   readonly connection?: number | undefined;
   /** It follows nobody, and `position` is final. */
   readonly isSealed: boolean;
@@ -106,18 +113,22 @@ export interface Standby extends Answering {
   readonly isPaused: boolean;
   /** Its replay waits until the next change is as old as the delay. Absent: no. */
   readonly isDelaying?: boolean;
-  /** It confirms commits before they are on its disk, and its host has booted since: this host has them all. */
+  /**
+   * Set if the standby confirms commits before they are on its disk, and its host has booted since: the host that has
+   * them all.
+   */
   readonly mayLackFrom?: string;
   /** Only if a change of the role takes several statements: the last one that koi has begun on this running server. */
   readonly roleChange?: RoleChange;
 }
 
+/** A server that runs, but does not answer koi. */
 export interface Silent {
   readonly kind: 'silent';
   readonly why: string;
   /** koi has only just started it, so no answer is due yet. */
   readonly isStarting?: boolean;
-  /** Only koi gets no answer. */
+  /** The server answers other clients, and only koi gets no answer. */
   readonly servesOthers: boolean;
   /** How long it has been known to serve nobody, also before this call. */
   readonly silentFor?: Duration;
@@ -144,7 +155,7 @@ export interface CommonSnapshot {
   readonly isConfigured: boolean;
   /** An earlier call or this one has passed all rules, and has begun a promotion that cannot be taken back (A11). */
   readonly hasPromotionBegun?: boolean;
-  /** Whom koi's configuration tells it to follow. */
+  /** The host that koi has configured the server to follow. */
   readonly source: Source | undefined;
   readonly repair: Repair | undefined;
   /** Whether koi has copied the data, and has not seen their server follow since. */

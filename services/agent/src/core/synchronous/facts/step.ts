@@ -5,7 +5,7 @@ import type { Position } from '../../facts/position.ts';
 import type { Confirmers, Source } from './snapshot.ts';
 
 export type CommonStep =
-  /** Finds the server's places anew. Fails if no server of koi can work on this host. */
+  /** Locates the server's files again. Fails if no server of koi can work on this host. */
   | { readonly kind: 'inspect-host' }
   /** Fails if koi must leave the server that it has found here alone. */
   | { readonly kind: 'check-takeover' }
@@ -16,7 +16,9 @@ export type CommonStep =
   | { readonly kind: 'mark'; readonly mark: Mark }
   /** Starts the server as a standby. */
   | { readonly kind: 'start-server'; readonly source: Source | undefined }
-  /** Stops it, and kills it after `patience`. With `leavesRemains`, processes that cannot write may continue. */
+  /**
+   * Stops the server, and kills it after `patience`. With `leavesRemains`, processes that cannot write may continue.
+   */
   | { readonly kind: 'stop-server'; readonly patience: Duration; readonly leavesRemains: boolean }
   /** Writes what a shutdown would have to write, while clients still work. */
   | { readonly kind: 'flush'; readonly patience: Duration }
@@ -25,7 +27,7 @@ export type CommonStep =
   | { readonly kind: 'follow-again'; readonly source: Source }
   /** Follows a standby that has `position`. Fails if that one has left the history of this position. */
   | { readonly kind: 'fetch'; readonly host: string; readonly position: Position }
-  /** The last copy has helped, so the count of those that did not starts anew. */
+  /** Resets the count of copies that did not help, since the last copy has helped. */
   | { readonly kind: 'forget-copies' }
   /** Succeeds only when it has proved that commits wait for these hosts. */
   | {
@@ -45,7 +47,7 @@ export type CommonStep =
     }
   /** Starts a rewind or a copy, which continues after the call. */
   | { readonly kind: 'begin-repair' }
-  /** Ends that, and all other work in the background. */
+  /** Ends a repair, and all other work in the background. */
   | { readonly kind: 'end-jobs' }
   /** Makes this host's own data the first primary. */
   | { readonly kind: 'make-first' }
@@ -72,6 +74,8 @@ export type Finding = 'follows' | 'diverged' | 'removed' | 'early' | 'refused' |
 
 export interface Findings {
   readonly finding?: Finding;
-  /** The other host's own words for `refused` and `silent`. Otherwise why this server receives nothing, if known. */
+  /**
+   * The other host's error message for `refused` and `silent`. Otherwise why this server receives nothing, if known.
+   */
   readonly detail?: string;
 }

@@ -10,7 +10,10 @@ export type CommonMove = Move<CommonStep>;
 
 export type CommonRule<Kind extends Server = Server> = Rule<Situation<Kind>, CommonStep>;
 
-/** Stops the server in the time that the reason for it allows. */
+/**
+ * Returns the step that stops the server. It kills the server after 1 s if the reason is a failure, and otherwise after
+ * 80 % of the call's time limit. With `leavesRemains`, processes that cannot write may continue.
+ */
 export function stopStep({ invocation }: Situation, leavesRemains = false): CommonStep {
   const { reason, timeLimit } = invocation;
   const patience = reason === 'failure' ? 1_000 : Math.floor(timeLimit * 0.8);
@@ -20,7 +23,7 @@ export function stopStep({ invocation }: Situation, leavesRemains = false): Comm
 export const CHANGED_BY_HAND =
   'somebody has promoted, restored or written to this server without koi: its changes since then do not count';
 
-/** A start as a standby would hide it. */
+/** Records in the mark that somebody else has made the data writable. A start as a standby would hide the evidence. */
 export const NOTICE_CHANGES_BY_HAND: CommonRule = {
   name: 'notice-changes-by-hand',
   about: 'If somebody else has made the data writable, koi marks them as diverged.',

@@ -10,7 +10,10 @@ import type { CommonMove } from './agent-rule.ts';
 
 const NOBODY: Confirmers = { needed: 0, hosts: [] };
 
-/** Makes commits wait for majorities of the hosts in sync, and of those proposed to replace them. */
+/**
+ * Returns the standbys that commits on `primary` must wait for, and how many of them. Each commit then reaches a
+ * majority of the hosts in sync, and of the hosts proposed to replace them.
+ */
 export function confirmersOfSet(
   invocation: Invocation,
   { commits, members, next }: InSync,
@@ -55,6 +58,7 @@ function wantedConfirmers(situation: Situation<Primary | Standby>): Confirmers {
   return confirmersOfSet(invocation, { ...inSync, members, next });
 }
 
+/** Whether the server's synchronous standbys are proved to be those that it needs, now or after its promotion. */
 export function areConfirmersInForce(situation: Situation<Primary | Standby>): boolean {
   const { confirmers } = situation.server;
   const sorted = ({ needed, hosts }: Confirmers) => [needed, hosts.toSorted()];
@@ -63,6 +67,10 @@ export function areConfirmersInForce(situation: Situation<Primary | Standby>): b
   );
 }
 
+/**
+ * Returns a move that configures the synchronous standbys that the server needs, or undefined if this call has already
+ * tried that.
+ */
 export function setConfirmers(
   situation: Situation<Primary | Standby>,
   patience: Duration,

@@ -17,17 +17,25 @@ import type { Standby } from '../facts/snapshot.ts';
 import type { CommonStep } from '../facts/step.ts';
 import { type CommonMove, type CommonRule, stopStep } from './agent-rule.ts';
 
-/** A replay that is not blocked reacts sooner. */
+/**
+ * How long a call waits before it ends the queries that may block the replay. A replay that is not blocked reacts
+ * sooner.
+ */
 const unblockAfter: Duration = 200;
 const unblockEvery: Duration = 500;
 
-/** The master for which it is not decided yet whether this server may follow it. That happens once in each epoch. */
+/**
+ * Returns the master if koi has yet to decide whether this server may follow it, which it does once in each epoch.
+ * Undefined after that decision, while sealing, and if no other host is master.
+ */
 export function undecidedMaster({ invocation, source }: Situation): Master | undefined {
   const { master, isSealing } = invocation;
   return isSealing || source?.epoch === master?.epoch ? undefined : master;
 }
 
-/** S6: whether this server has followed the master's primary before that was suspended and resumed. */
+/**
+ * Whether the master's primary was only suspended and resumed, and this server followed it before the suspension (S6).
+ */
 export function knowsResumedPrimary({
   invocation: { master },
   source,
@@ -39,10 +47,15 @@ export function knowsResumedPrimary({
   return host === master.name && epoch >= master.promotedIn;
 }
 
+/** Returns the step that makes this standby replicate from the master. */
 export function followStep({ name, epoch }: Master): CommonStep {
   return { kind: 'follow', source: { host: name, epoch } };
 }
 
+/**
+ * Returns the step that asks the master whether it has the record that ends at `position`, and still has its log from
+ * `next` on.
+ */
 export function compareStep(
   { invocation }: Situation,
   position: Position,
@@ -53,23 +66,30 @@ export function compareStep(
   return { kind: 'compare', position, next, patience };
 }
 
-/** Asks whether the master has the last record that this standby has replayed. */
+/** Returns the step that asks the master whether it has the last record that this standby has replayed. */
 export function compareReplayed(situation: Situation<Standby>): CommonStep {
   const { position, replayed } = situation.server;
   return compareStep(situation, { history: position.history, offset: replayed }, position.offset);
 }
 
-/** Marks data for a repair and stops their server, so that the next `start` begins it. Only on evidence (A7). */
+/**
+ * Returns a move that marks the data for a repair and logs `why`, or undefined if this call has done so.
+ * `STOP_CONDEMNED` then stops the server, so that the next `start` begins the repair. Use it only on evidence (A7).
+ */
 export function condemn(
   situation: Situation,
   state: 'diverged' | 'broken',
   why: string,
 ): CommonMove | undefined {
-  // A rewind has not helped them before.
+  // Data that a rewind has not helped need a new copy.
   const mark = { state: situation.data.mark.state === 'rewound' ? 'broken' : state } as const;
   return once(situation, { kind: 'mark', mark }, why);
 }
 
+/**
+ * Returns a move that marks the data for a repair because they have diverged from the master, or undefined if this call
+ * has done so. `detail` replaces the default log message.
+ */
 export function condemnDiverged(
   situation: Situation,
   { name }: Master,
@@ -95,14 +115,17 @@ export const STOP_CONDEMNED: CommonRule = {
   },
 };
 
-/** Waits for the replay to do something that a takeover needs. A query on this standby may hold it up for ever. */
+/**
+ * Returns a move that waits for the standby's replay, or that ends the queries that may block it, since a query can do
+ * so for ever. Undefined once the call has run for `limit`, or if a read replica's replay is held back on purpose.
+ */
 export function waitForReplay(
   situation: Situation<Standby>,
   limit: Duration,
 ): CommonMove | undefined {
   const { server, elapsed, invocation } = situation;
   if (isHeldBack(situation)) return undefined;
-  // No takeover waits for a read replica, so its reports may run on.
+  // No takeover waits for a read replica, so its queries may continue.
   const mayBeBlocked =
     !isReadReplica(invocation) &&
     elapsed >= unblockAfter &&
@@ -114,7 +137,10 @@ export function waitForReplay(
   return mayBeBlocked && isDue ? { kind: 'step', step } : waitUpTo(situation, limit);
 }
 
-/** A move that applies only until koi has decided whether this server may follow the master. */
+/**
+ * Wraps a rule's `move` so that it applies only until koi has decided whether this server may follow the master, and
+ * never to data that somebody else has made writable.
+ */
 export function whileUndecided(
   move: (situation: Situation<Standby>, master: Master) => CommonMove | undefined,
 ) {
@@ -124,7 +150,10 @@ export function whileUndecided(
   };
 }
 
-/** All its records are from that primary, so nothing has to be compared, and no report has to give way. */
+/**
+ * All of the standby's records come from the resumed primary, so nothing has to be compared, and no query has to be
+ * ended.
+ */
 export const FOLLOW_A_RESUMED_PRIMARY: CommonRule<Standby> = {
   name: 'follow-a-resumed-primary',
   about: 'If its primary was only suspended, a standby connects to it again.',
@@ -135,7 +164,10 @@ export const FOLLOW_A_RESUMED_PRIMARY: CommonRule<Standby> = {
   ),
 };
 
-/** A standby follows the next primary before its promotion if that has everything that is here, or else right after. */
+/**
+ * A standby follows the next primary before its promotion if that host has all of the standby's log, and otherwise
+ * right after it.
+ */
 export const FOLLOW_RULES: readonly CommonRule<Standby>[] = [
   {
     // The old primary's log may arrive long after its death, and the new one may not have it.

@@ -16,10 +16,13 @@ import { hasCaughtUp, workingStandbys } from './replication-progress.ts';
 /** A primary whose disk takes no write for so long gives up its role, if a standby can take it (A4). */
 const diskSilenceMax: Duration = 30_000;
 
-/** The same for one that answers no new client. */
+/** A primary that answers no new client for this time gives up its role, if a standby can take it. */
 const clientSilenceMax: Duration = 15_000;
 
-/** Where this primary's history began. The report of its promotion is lost if koi-runner has died at that moment. */
+/**
+ * Returns the identity that the cluster should have stored: the present one, or a new one for this primary if the
+ * report of its promotion was lost. That happens if koi-runner dies at that moment.
+ */
 function identityOf(situation: Situation<Primary>): ClusterIdentity | undefined {
   const { clusterIdentity: stored, data, server, invocation } = situation;
   const [database, history, epoch] = [data.identity, server.position.history, invocation.epoch];
@@ -42,11 +45,12 @@ function reportsOf(situation: Situation<Primary>): Reports {
   };
 }
 
-/** A server whose log grows still serves somebody. */
+/** Returns for how long the primary's log has not grown. A server whose log grows still serves some clients. */
 function idleFor({ memory, now }: Situation): Duration {
   return now - (memory.written?.since ?? now);
 }
 
+/** Whether a working standby is in sync, and so could take over. */
 function hasSuccessor(situation: Situation<Primary>): boolean {
   return workingStandbys(situation).some((host) => situation.inSync.members.includes(host));
 }
@@ -89,7 +93,7 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     },
   },
   {
-    // Until the cluster has stored it, a leader without a set would go by the hosts that the old value lists.
+    // Until the cluster has stored the new value, a leader without a set would use the hosts that the old value lists.
     name: 'store-the-value',
     about:
       "If the cluster has not stored this primary's identity and history, it asks for that first.",

@@ -27,13 +27,17 @@ function countsAlone({ invocation, inSync }: Situation): boolean {
   return isOnlyMember && (needed === undefined || needed.host === invocation.host);
 }
 
+/** Whether the standby has the record that the new master needs, or a later history. */
 function hasNeeded({ server: { position } }: Situation<Standby>, needed: Needed): boolean {
   if (position.history > needed.position.history) return true;
   const offset = needed.position.offset + (needed.isLast ? 1n : 0n);
   return position.history === needed.position.history && position.offset >= offset;
 }
 
-/** The number of a new history follows koi's epoch. So two servers never use the same one. */
+/**
+ * Returns the number of the history that this promotion starts, or undefined before the first primary. It rises with
+ * koi's epoch, so two servers never use the same number.
+ */
 function nextHistory({ clusterIdentity, invocation }: Situation): number | undefined {
   return clusterIdentity && clusterIdentity.history + invocation.epoch - clusterIdentity.epoch;
 }
@@ -42,13 +46,17 @@ function promoteStep(situation: Situation): CommonStep {
   return { kind: 'promote', history: nextHistory(situation) };
 }
 
+/** Ends a successful promotion, and asks the cluster to store the new primary's identity and history. */
 function promoted(situation: Situation, history: number): End {
   const { data, invocation } = situation;
   const identity = { database: data.identity ?? '', history, epoch: invocation.epoch };
   return end('ok', undefined, { keep: valueToStore(identity, situation), asksStatus: true });
 }
 
-/** The history that the server writes. T3: one that serves others is a primary, even if it gives koi no session. */
+/**
+ * Returns the history that the server writes, or undefined if it is not a primary. A writable server that serves other
+ * clients counts as a primary, even if it gives koi no session (T3).
+ */
 function writtenHistory({ server, data }: Situation): number | undefined {
   if (server.kind === 'primary') return server.position.history;
   const serves = server.kind === 'silent' && server.servesOthers && data.wereWritable;
@@ -65,6 +73,7 @@ export const SAME_DATABASE: CommonRule<Standby> = {
   },
 };
 
+/** The rules that prepare a standby for its promotion, or make the host decline. */
 export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
   {
     // D4: standbys with no more than the needed record follow without a comparison, and this history may lack it.
@@ -101,7 +110,7 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
     },
   },
   {
-    // For example, a restore to a moment in the past has begun one.
+    // For example, a point-in-time restore has begun a history with that number.
     name: 'history-is-new',
     about:
       "If the data have this epoch's history from anything but this promotion, the host declines.",
@@ -136,8 +145,9 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
 ];
 
 /**
- * D4. The host may be paused from here on, and its source may become the next primary meanwhile. The server would
- * follow that one into its history, and after the promotion its position would not show which commits it has.
+ * Disconnects the standby from its source before the promotion (D4). The host may be paused from here on, and its
+ * source may become the next primary meanwhile. The server would follow that primary into its history, and after the
+ * promotion its position would not show which commits it has.
  */
 export const LEAVE_THE_SOURCE: CommonRule<Standby> = {
   name: 'leave-the-source',
@@ -145,7 +155,10 @@ export const LEAVE_THE_SOURCE: CommonRule<Standby> = {
   move: (situation) => situation.source && once(situation, { kind: 'follow', source: undefined }),
 };
 
-/** Without the mark, this would look like a promotion by hand, and koi would remove the commits that follow it. */
+/**
+ * Writes the mark before it promotes. Otherwise this would look like a promotion by hand, and koi would remove the
+ * commits that follow it.
+ */
 export const PROMOTE: CommonRule<Standby> = {
   name: 'promote',
   about: "koi marks the data as a primary's, and promotes the server.",
@@ -160,7 +173,7 @@ export const PROMOTE: CommonRule<Standby> = {
   },
 };
 
-/** The other rules would take what the promotion has changed for an objection, such as its new history. */
+/** Bypasses the other rules, which would object to the promotion's own changes, such as its new history. */
 export const CONTINUE_THE_PROMOTION: CommonRule = {
   name: 'continue-the-promotion',
   about: 'If an interrupted call has begun the promotion, this one continues it.',
@@ -171,7 +184,10 @@ export const CONTINUE_THE_PROMOTION: CommonRule = {
   },
 };
 
-/** A11: koi-runner asks the status if it has lost the result of `promote`. It does not demote a standby. */
+/**
+ * A rule of `status`, which koi-runner calls if it has lost the result of `promote`. koi-runner would not demote a
+ * server that reports itself as a standby (A11).
+ */
 export const PROMOTION_UNDER_WAY: CommonRule = {
   name: 'promotion-under-way',
   about: 'If a promotion has begun, koi waits until the server writes, or the status fails.',
@@ -185,7 +201,7 @@ export const PROMOTION_UNDER_WAY: CommonRule = {
   },
 };
 
-/** They end a promotion that this call has begun or continued. */
+/** The rules that finish a promotion that this call has begun or continued. */
 export const PROMOTING_RULES: readonly CommonRule[] = [
   {
     name: 'promotion-failed',
@@ -220,7 +236,7 @@ export const PROMOTING_RULES: readonly CommonRule[] = [
   },
 ];
 
-/** They judge the data, whatever the server is. */
+/** The rules that decide whether this host's data may be promoted, in any state of the server. */
 export const ELIGIBILITY_RULES: readonly CommonRule[] = [
   {
     name: 'under-repair',

@@ -24,23 +24,29 @@ import { delayOf } from './replication-progress.ts';
 import { isFarBehind, replayWork } from './takeover-estimate.ts';
 
 /**
- * The time between two statuses while nothing changes. The agent looks each second, and asks for one if something does.
+ * The time between two statuses while nothing changes. The agent observes the server each second, and asks for a status
+ * if something changes.
  */
 export const REST: Duration = 5_000;
 
-/** By default a server itself ends a query that has held up its replay for half as long. */
+/**
+ * How long a replay may stand still before a check reports it. By default the server itself ends a blocking query after
+ * half this time.
+ */
 const replayStillMax: Duration = 60_000;
 
 /**
- * If a takeover has to wait for the replay, and nothing limits that. A shorter statement probably ends while the lease
- * runs out, and READY's time includes it.
+ * How long a replay may stand still if a takeover has to wait for it without a limit. A shorter statement probably ends
+ * while the lease runs out, and READY's time includes it.
  */
 const awaitedReplayStillMax: Duration = 2_900;
 
 /** Commits that wait so long for the standbys have stalled. */
 const commitDelayMax: Duration = 4_000;
 
-/** Since when the disk has answered no write, or only with an error of the device. */
+/**
+ * Returns since when test writes to the disk have hung or failed with a device error, or undefined if they do neither.
+ */
 export function diskHangsSince({ probes }: Situation): Instant | undefined {
   const failure = probes.disk?.failure;
   return failure?.kind === 'silent' ? failure.since : undefined;
@@ -170,7 +176,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   },
 ];
 
-/** A correction that has failed leaves something wrong, so a check of its name reports it. */
+/** Returns a check for each chore that has failed in this call and is still due. The check has the chore's name. */
 function failedChores(situation: Situation): readonly Check[] {
   return outcomesOf(situation, 'chore').flatMap(({ step: { name }, failure }) => {
     if (failure === undefined || !situation.chores.includes(name)) return [];
@@ -179,7 +185,10 @@ function failedChores(situation: Situation): readonly Check[] {
   });
 }
 
-/** Another standby can fetch commits from it without that replay, unless its steps wait for the replay. */
+/**
+ * Returns a standby's check `keeps-up`. A long backlog only warns, since another standby can fetch the commits without
+ * their replay. The check fails if the database's steps wait for the replay.
+ */
 function backlogChecks(situation: Situation): readonly Check[] {
   const { server, invocation, dbms, now } = situation;
   if (server.kind !== 'standby' || isReadReplica(invocation)) return [];
@@ -188,6 +197,10 @@ function backlogChecks(situation: Situation): readonly Check[] {
   return [checkOf('keeps-up', dbms.stepsAwaitReplay ? 'failed' : 'warning', failure, now)];
 }
 
+/**
+ * Returns the checks for a status: the database's own, the common ones, and failed chores. During a repair, only the
+ * repair's failure is reported. Empty for data that are not koi's, and before the first primary.
+ */
 export function checksOf(situation: Situation): readonly Check[] {
   const { repair, data, now } = situation;
   if (repair?.trouble !== undefined) return [checkOf('repair', 'failed', repair.trouble, now)];

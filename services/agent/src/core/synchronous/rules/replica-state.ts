@@ -4,7 +4,10 @@ import type { Reports } from '../../facts/move.ts';
 import { isNamedReplica } from '../../rules/read-replica.ts';
 import { awaitsRewind, type Situation } from '../facts/agent-situation.ts';
 
-/** `reports`: those of the rule that has ended the status. Undefined: the settings do not name this host. */
+/**
+ * Returns the state that this host reports as a read replica. Undefined if the settings do not name it as one, or if it
+ * has to become the first primary. The reports are those of the rule that has ended the status.
+ */
 export function replicaStateOf(
   situation: Situation,
   { checks = [] }: Reports = {},

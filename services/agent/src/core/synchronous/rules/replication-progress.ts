@@ -1,4 +1,4 @@
-// Judges from one look to the next whether a primary's standbys work, and whether a standby follows.
+// Tracks from one observation to the next whether a primary's standbys work, and whether a standby follows.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
 import type { CommonMemory, FollowerMemory, FollowingMemory } from '../facts/agent-memory.ts';
@@ -14,25 +14,34 @@ const stallMax: Duration = 5_000;
 /** A connection that has lasted so long was not refused or given up at once. */
 const connectionMin: Duration = 200;
 
-/** When a standby joins, commits wait until it has what it lacks. Any link carries so much in a moment. */
+/**
+ * The lag up to which a standby may join at once. Commits then wait until it catches up, and any link carries this much
+ * in a moment.
+ */
 const SMALL_LAG: Amount<'bytes'> = { unit: 'bytes', count: 64n * 1024n };
 
-/** With a larger lag it has to show that it gets the log within this time. */
+/** A standby with a larger lag may join only if it receives the log within this time. */
 const joiningDelayMax: Duration = 2_000;
 
-/** For how long this follower has lacked a part of the log. Commits that wait for it wait at least so long. */
+/**
+ * Returns for how long the standby `host` has lacked a given part of the primary's log, or 0 if it lacks nothing.
+ * Commits that wait for this standby wait at least as long.
+ */
 export function delayOf({ memory, now }: Situation, host: string): Duration {
   return now - (memory.followers.get(host)?.awaited?.since ?? now);
 }
 
-/** The standbys that commits may wait for. One that is in sync stays, however far behind it is, while it works (A8). */
+/**
+ * Returns the names of the standbys that commits may wait for: those in sync that still make progress, however far
+ * behind (A8), and those that keep up well enough to join.
+ */
 export function workingStandbys(situation: Situation<Primary>): readonly string[] {
   const { invocation, server, memory, inSync, now, dbms } = situation;
   const isListed = (host: string) => inSync.members.includes(host) || inSync.next.includes(host);
   const working = server.followers.filter(({ host, isPaused, isCutOff }) => {
     if (isCutOff || invocation.readReplicas.includes(host)) return false;
     const { owesSince, mayJoin = false } = memory.followers.get(host) ?? {};
-    // One whose replay is paused has everything on disk, but could not become the primary.
+    // A standby whose replay is paused has everything on disk, but could not become the primary.
     if (isPaused || (owesSince !== undefined && now - owesSince >= stallMax)) return false;
     return isListed(host) || mayJoin;
   });
@@ -52,12 +61,13 @@ export function hasCaughtUp({ server, memory, inSync }: Situation<Primary>): boo
   return there.length >= Math.floor(inSync.next.length / 2);
 }
 
+/** Whether the standby receives the log over a connection that has lasted for at least `least`. */
 export function isFollowing({ memory, now }: Situation, least = connectionMin): boolean {
   const { following } = memory;
   return following?.isReceiving === true && now - following.connectionSince >= least;
 }
 
-/** The memory after one more look. */
+/** Returns the agent's memory, updated with the replication progress that the latest snapshot shows. */
 export function remember(situation: Situation): CommonMemory {
   const { server, memory } = situation;
   const withoutPrimary = {
@@ -83,8 +93,9 @@ export function remember(situation: Situation): CommonMemory {
 }
 
 /**
- * One that may join stays so until it is too late with a part of the log. Otherwise a standby that remains outside the
- * set, such as a passive one, would come and go with each burst of writes, and the runner would report every change.
+ * Whether a standby receives the log quickly enough to join the in-sync set. Once true, this stays so until the standby
+ * is too late with a part of the log. Otherwise a standby that remains outside the set, such as a passive one, would
+ * come and go with each burst of writes, and the runner would report every change.
  */
 function keepsUp({ server, memory, now }: Situation<Primary>, follower: Follower): boolean {
   if (lagOf(server, follower).unflushed.count <= SMALL_LAG.count) return true;
@@ -127,6 +138,7 @@ function rememberPrimary(situation: Situation<Primary>): CommonMemory {
   };
 }
 
+/** Returns the standby's updated memory of its connection and progress. It starts afresh when the source changes. */
 function followingOf({ server, source, memory, now }: Situation<Standby>): FollowingMemory {
   const { isReceiving, connection, replayed } = server;
   const before = deepEqual(memory.following?.source, source) ? memory.following : undefined;

@@ -38,7 +38,9 @@ const connectMax: Duration = 700;
 /** A standby connects again within this time if nothing is wrong. */
 const reconnectMax: Duration = 3_000;
 
-/** A master that lacks the log for a standby has ended the connection by then. */
+/**
+ * The age at which a connection proves that the standby can follow. A master that lacks the log has closed it by then.
+ */
 export const provedAfter: Duration = 2_000;
 
 const PAUSED = 'the replay is paused, so this host cannot take over';
@@ -53,7 +55,10 @@ function lostMaster(situation: Situation<Standby>): Master | undefined {
   return invocation.isSealing || hasFollowed ? undefined : invocation.master;
 }
 
-/** How far the data are koi's. Of data that were changed by hand, that is known only if they left koi's history. */
+/**
+ * Returns the position up to which the data are koi's, or undefined if it is unknown. For data that were changed by
+ * hand, it is known only if they forked from koi's history.
+ */
 function trustedPosition(situation: Situation<Standby>): Position | undefined {
   const { server, data, clusterIdentity, inSync, invocation } = situation;
   // Only with `off` does such a server seal. History 0 tells koi that others may have much more.
@@ -65,7 +70,10 @@ function trustedPosition(situation: Situation<Standby>): Position | undefined {
   return data.fork?.history === clusterIdentity?.history ? data.fork : undefined;
 }
 
-/** Why this server does not follow a master that works. If the master is dead, it can still take over. */
+/**
+ * Returns why this standby does not follow a master that works, or undefined. A dead master gives undefined, since the
+ * standby can still take over.
+ */
 function whyLost(situation: Situation<Standby>): string | undefined {
   const master = lostMaster(situation);
   const { finding, detail } = lastOutcome(situation, 'compare') ?? {};
@@ -76,6 +84,10 @@ function whyLost(situation: Situation<Standby>): string | undefined {
   return `does not follow ${master.name}: ${detail ?? `${situation.log} says why`}`;
 }
 
+/**
+ * Returns what a standby's status reports to koi-runner: its log positions (the final one only once it is sealed), the
+ * settings that need a restart, and when the next status is due.
+ */
 export function reportsOf(situation: Situation<Standby>): Reports {
   const { server, invocation, data } = situation;
   const trusted = trustedPosition(situation);
@@ -100,7 +112,7 @@ export function reportsOf(situation: Situation<Standby>): Reports {
   };
 }
 
-/** Undefined while nothing is known, as during a change of the master. */
+/** Returns a read replica's check `follows`. Undefined while nothing is known, as during a change of the master. */
 function followingOfReplica(situation: Situation<Standby>): Check | undefined {
   const { server, invocation, dbms, now } = situation;
   if (isFollowing(situation)) return checkOf('follows', 'failed', undefined, now);
@@ -118,7 +130,10 @@ function followingOfReplica(situation: Situation<Standby>): Check | undefined {
   return lost === undefined ? undefined : checkOf('follows', 'failed', lost, now);
 }
 
-/** The last resort of a standby whose master no longer has the log that it needs next. */
+/**
+ * Returns a move that marks the data as outdated or broken, so that they are copied again; undefined if this call has
+ * done so. It is the last resort of a standby whose master has removed the log that it needs next.
+ */
 export function copyForRemovedLog(situation: Situation, master: Master): CommonMove | undefined {
   const { logName, keepingSetting, keepsOutdated } = situation.dbms;
   const why = `needs ${logName} that ${master.name} has removed: raise ${keepingSetting}`;
@@ -132,7 +147,10 @@ export function stillFor({ memory, now }: Situation): Duration {
   return now - (memory.following?.progressedAt ?? now);
 }
 
-/** Whether queries have to give way to the connection. After a resumption they do only if commits wait for it. */
+/**
+ * Whether queries that delay the connection to the master must be ended. After a suspended primary has resumed, that is
+ * so only if commits wait for this standby.
+ */
 function mustConnectNow(situation: Situation<Standby>): boolean {
   const { invocation, inSync, server } = situation;
   if (isReadReplica(invocation)) return false;
@@ -141,6 +159,10 @@ function mustConnectNow(situation: Situation<Standby>): boolean {
   return isAwaited && !server.isReceiving;
 }
 
+/**
+ * Returns the rule that asks the master why this standby has not followed it for 3 s, and marks diverged data for a
+ * repair. `whenLogIsRemoved` supplies the move if the master no longer has the log that the standby needs.
+ */
 export function findOutWhyLost<Own extends Situation<Standby>, Step extends AnyStep>(
   whenLogIsRemoved: (situation: Own, master: Master) => Move<Step> | undefined,
 ): Rule<Own, CommonStep | Step> {
@@ -175,7 +197,10 @@ export const COUNT_THE_COPY: CommonRule<Standby> = {
       : undefined,
 };
 
-/** T2. If a third host is in sync, it can fetch these commits and take over, so the pause stays. */
+/**
+ * Resumes a paused replay for a takeover (T2). If a third host is in sync, it can fetch the commits and take over, so
+ * the pause stays.
+ */
 export const END_A_PAUSE: CommonRule<Standby> = {
   name: 'end-a-pause-that-stops-the-takeover',
   about: 'If no other host can take over, koi resumes a replay that somebody has paused.',
@@ -189,7 +214,7 @@ export const END_A_PAUSE: CommonRule<Standby> = {
   },
 };
 
-/** They apply while the leader asks to seal (D3). */
+/** The rules that apply while the leader asks to seal (D3). */
 export const SEALING_RULES: readonly CommonRule<Standby>[] = [
   {
     name: 'seal',
@@ -201,7 +226,8 @@ export const SEALING_RULES: readonly CommonRule<Standby>[] = [
     },
   },
   {
-    // It is not promoted before it has replayed most of that, so the promotion would never end the queries.
+    // The standby is not promoted before it has replayed most of its backlog, so the promotion would never end the
+    // queries.
     name: 'unblock-a-long-replay',
     about: 'If it seals with much to replay, koi ends the queries that hold that up.',
     move: (situation) => {
@@ -227,7 +253,7 @@ export const REWIND_CHANGES_BY_HAND: CommonRule<Standby> = {
   },
 };
 
-/** `master-changed` may have told it a moment ago whom to follow. That is no failed check yet. */
+/** `master-changed` may have set the source only a moment ago, so a missing connection does not fail a check yet. */
 export const WAIT_FOR_THE_CONNECTION: CommonRule<Standby> = {
   name: 'wait-for-the-connection',
   about: 'koi waits a moment for the connection to a new source.',
@@ -242,7 +268,7 @@ export const WAIT_FOR_THE_CONNECTION: CommonRule<Standby> = {
   },
 };
 
-/** The last ones of a standby's status. */
+/** The last rules of a standby's status. */
 export const STAND_BY_RULES: readonly CommonRule<Standby>[] = [
   {
     name: 'record-the-role',
@@ -259,7 +285,7 @@ export const STAND_BY_RULES: readonly CommonRule<Standby>[] = [
     },
   },
   {
-    // A promotion needs them, and clients would wait for it.
+    // A promotion needs this setting, and clients would have to wait while it is made.
     name: 'set-the-confirmers-in-advance',
     about: 'koi sets the hosts for which commits would wait after a promotion.',
     move: (situation) => {

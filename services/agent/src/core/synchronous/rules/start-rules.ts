@@ -18,11 +18,12 @@ function masterAcceptsWrites(situation: Situation): boolean {
   return lastOutcome(situation, 'ask-master')?.finding === 'follows';
 }
 
+/** Begins a repair if there is a master and this call has not begun one. Otherwise ends the call with success. */
 function repair(situation: Situation): CommonMove {
   return (situation.invocation.master && once(situation, { kind: 'begin-repair' })) ?? end('ok');
 }
 
-/** A flush only saves time. */
+/** Fails the start after any failed step except a flush, which only saves time. */
 export const START_FAILED = stepFailed(({ kind }) => kind !== 'flush');
 
 export const INSPECT_THE_HOST: CommonRule = {
@@ -31,7 +32,7 @@ export const INSPECT_THE_HOST: CommonRule = {
   move: (situation) => once(situation, { kind: 'inspect-host' }),
 };
 
-/** After the inspection. */
+/** The rules of `start` that follow `INSPECT_THE_HOST`. */
 export const START_RULES: readonly CommonRule[] = [
   {
     name: 'started',
@@ -71,7 +72,7 @@ export const START_RULES: readonly CommonRule[] = [
     },
   },
   {
-    // Those of the first primary, of a standby that it had before koi, or of a restored backup.
+    // Such data come from the first primary, from a standby that it had before koi, or from a restored backup.
     name: 'adopt-the-same-database',
     about:
       "Unmarked data of the cluster's database become koi's, unless their server has to wait for a primary.",

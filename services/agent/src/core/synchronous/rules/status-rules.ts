@@ -11,7 +11,10 @@ import { STOP_CONDEMNED, undecidedMaster } from './follow-rules.ts';
 /** A primary that answers nobody for so long has failed. */
 const silenceMax: Duration = 10_000;
 
-/** No server runs, and koi cannot start one now. If koi has stopped the service, that is right. */
+/**
+ * Ends a status when no server runs and koi cannot start one now: `stopped` if koi has stopped the host, otherwise
+ * `live`.
+ */
 function idle({ invocation }: Situation): End {
   return end(invocation.state === 'stopped' ? 'stopped' : 'live');
 }
@@ -54,7 +57,7 @@ export const SILENT_PRIMARY_RULES: readonly CommonRule<Silent>[] = [
   },
 ];
 
-/** They come before the rules for each kind of server. */
+/** The first rules of `status`, before those for each kind of server. */
 export const STATUS_RULES: readonly CommonRule[] = [
   STOP_CONDEMNED,
   {
@@ -118,7 +121,7 @@ export const STATUS_RULES: readonly CommonRule[] = [
   },
 ];
 
-/** They come before the rules by which a standby follows. */
+/** The first rules of `master-changed`, before those by which a standby follows. */
 export const MASTER_CHANGED_RULES: readonly CommonRule[] = [
   STOP_CONDEMNED,
   {

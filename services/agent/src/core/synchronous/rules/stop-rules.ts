@@ -4,7 +4,7 @@ import { end, once, stepFailed } from '../../rules/rule-moves.ts';
 import { isChangedByHand, isForeign } from '../facts/agent-situation.ts';
 import { CHANGED_BY_HAND, type CommonRule, stopStep } from './agent-rule.ts';
 
-/** `start` then starts the server as a standby. */
+/** The rules of a demotion that stops the server. `start` then starts it as a standby. */
 export const DEMOTE_RULES: readonly CommonRule[] = [
   {
     name: 'stop-the-primary',
@@ -13,7 +13,7 @@ export const DEMOTE_RULES: readonly CommonRule[] = [
   },
   stepFailed(({ kind }) => kind === 'stop-server'),
   {
-    // The end of a history that koi has not made is nothing that the next master needs.
+    // The next master does not need the end of a history that koi has not made.
     name: 'changed-by-hand',
     about: 'If the data were changed by hand, the demotion reports no position.',
     move: (situation) => (isChangedByHand(situation) ? end('ok', CHANGED_BY_HAND) : undefined),

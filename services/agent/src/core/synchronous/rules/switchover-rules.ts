@@ -9,23 +9,29 @@ import type { CommonRule } from './agent-rule.ts';
 import { diskHangsSince } from './readiness.ts';
 import { workingStandbys } from './replication-progress.ts';
 
-/** A shutdown takes about as long as the last flush. Each gets a second more than the one before, up to this. */
+/**
+ * The longest timeout of a flush. Each flush gets a second more than the one before. A shutdown takes about as long as
+ * the last flush.
+ */
 const quickMax: Duration = 5_000;
 
-/** Further ones would only add to the load of a disk that cannot keep up. */
+/** Further flushes would only add to the load of a disk that cannot keep up. */
 const FLUSHES_MAX = 6;
 
 const preparationMax: Duration = 300_000;
 
-/** For the last look, and the answer. */
+/** The time that is kept for the last observation and the answer. */
 const reserve: Duration = 1_000;
 
-/** The server continues with such a flush, so the next one has less to write. `early`: the last one has not ended. */
+/**
+ * Whether a flush has timed out, or found the previous one still running (`early`). The server continues such a flush,
+ * so the next one has less to write.
+ */
 function hasRunOut({ step, failure, finding, duration = 0 }: OutcomeOf<'flush'>): boolean {
   return finding === 'early' || (failure !== undefined && duration >= step.patience * 0.9);
 }
 
-/** Only a planned demotion can wait, or be given up. */
+/** Whether the call may ask for more time. Only a planned demotion can wait, or be given up. */
 function mayAskForTime({ invocation }: Situation): boolean {
   return invocation.reason === 'planned' && !invocation.isTimeFixed;
 }
@@ -46,7 +52,7 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
         : undefined,
   },
   {
-    // No status runs meanwhile, and only that lets commits continue without a standby.
+    // No status runs during this call, and only a status lets commits continue without a standby.
     name: 'let-commits-continue',
     about: 'If commits wait for a standby that has failed meanwhile, the switchover is given up.',
     move: (situation) => {

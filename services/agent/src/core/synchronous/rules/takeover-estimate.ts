@@ -6,22 +6,25 @@ import type { Situation } from '../facts/agent-situation.ts';
 import { type Amount, amountText, backlogOf } from '../facts/lag.ts';
 import type { Standby, Work } from '../facts/snapshot.ts';
 
-/** The looks within one call follow each other too closely to show a speed. */
+/** The shortest sample of the replay speed. The observations within one call are too close together to show a speed. */
 const sampleMin: Duration = 500;
 
 /** The weight of all earlier samples when another one is added. */
 const FADING = 0.7;
 
-/** `promote` cannot wait for a longer replay. */
+/** The replay time from which a standby is too far behind: `promote` cannot wait longer. */
 const backlogMax: Duration = 15_000;
 
 /** A promotion ends the queries that hold up the replay after this time. */
 const unblockTime: Duration = 500;
 
-/** A shorter part is not worth a sentence. */
+/** The estimate explains its largest part only if that part takes at least this time. */
 const namedFrom: Duration = 1_000;
 
-/** The memory after one more look. Only a replay that had work all the time between two looks shows its speed. */
+/**
+ * Returns the measurement of the standby's replay speed, updated with the latest snapshot. Only a replay that was busy
+ * for the whole time between two observations shows its speed, so the measurement restarts when it catches up.
+ */
 export function replayOf({ server, memory, now, dbms }: Situation<Standby>): ReplayMemory {
   const { replay: before } = memory;
   const start = { at: now, replayed: server.replayed, received: server.position.offset };
@@ -30,7 +33,8 @@ export function replayOf({ server, memory, now, dbms }: Situation<Standby>): Rep
   if (server.replayed >= before.received) return unmeasured;
   const [done, time] = [Number(server.replayed - before.replayed), now - before.at];
   if (time < sampleMin) return before;
-  // Statements often take so long. A record mostly waits for a query, and otherwise it is in the standby's `work`.
+  // A statement often takes longer than a sample. A log record that does mostly waits for a query, and otherwise it is
+  // in the standby's `work`.
   const isHeldUp = dbms.offsetUnit === 'bytes' || server.isReplayBlocked === true;
   if (done === 0 && isHeldUp) return { ...before, ...start, isHeldUp };
   return {
@@ -42,6 +46,7 @@ export function replayOf({ server, memory, now, dbms }: Situation<Standby>): Rep
   };
 }
 
+/** Estimates the time to replay an amount of log, from the measured speed or else the database's usual one. */
 function replayTime({ unit, count }: Amount, { memory, dbms }: Situation): Duration {
   const { done = 0, time = 0, samples = 0 } = memory.replay ?? {};
   // During the first sample, a query may have started to hold the replay up.
@@ -50,6 +55,9 @@ function replayTime({ unit, count }: Amount, { memory, dbms }: Situation): Durat
   return perSecond === undefined ? 0 : (1_000 * Number(count)) / perSecond;
 }
 
+/**
+ * Estimates how long the standby needs to replay its backlog. Returns the duration, and a message with size and remedy.
+ */
 export function replayWork(situation: Situation<Standby>): Work {
   const amounts = backlogOf(situation.server, situation.dbms);
   const duration = Math.max(...amounts.map((amount) => replayTime(amount, situation)));
@@ -64,10 +72,15 @@ export function replayWork(situation: Situation<Standby>): Work {
   };
 }
 
+/** Whether the standby needs an estimated 15 s or more to replay its backlog, which is too long for a promotion. */
 export function isFarBehind(situation: Situation<Standby>): boolean {
   return replayWork(situation).duration >= backlogMax;
 }
 
+/**
+ * Estimates how long this standby would need to take over now: for its backlog, and for the promotion. The text
+ * explains the largest part if that takes a second or more.
+ */
 export function takeoverOf(situation: Situation<Standby>): Takeover {
   const { server, dbms, memory } = situation;
   const replay = replayWork(situation);
