@@ -21,11 +21,12 @@ import type { Session } from './server/session.ts';
 
 const updateEvery: Duration = 5_000;
 
-/** With very many databases the search takes long. The pause after it is then so many times as long. */
+/** The shortest pause between two searches of the databases for the extensions, libraries and locales that they use. */
 const searchEvery: Duration = 20_000;
+/** The pause after a search is at least this multiple of its duration. With very many databases it takes long. */
 const SEARCH_PAUSE_FACTOR = 20;
 
-/** After a search that has failed in a database, since READY ends without a complete one. */
+/** The smaller factor after a search that has failed in a database, since READY ends without a complete search. */
 const RETRY_PAUSE_FACTOR = 2;
 
 /** The primary's last profile, and the outcome of the last attempt to read it. */
@@ -39,16 +40,20 @@ interface Heard {
 
 const NOTHING_HEARD: Heard = { isMissing: false, failure: undefined };
 
-/** Less than the login has, which must not fail for a long profile on a slow link. */
+/**
+ * The timeout for reading the primary's profile. It is shorter than that of the login probe, which must not fail
+ * because of a long profile on a slow link.
+ */
 const readMax: Duration = 4_000;
 
-/** In hexadecimal digits. */
+/** Reads the primary's profile file, and returns its bytes in hexadecimal. Rejects if the file is too long. */
 async function readProfile(session: Session): Promise<string> {
   const text = await within(readMax, session.ask(PUBLISHED));
   if (text.length < 2 * PROFILE_BYTES_MAX) return text;
   throw new Error('it is too long. Join lines of pg_hba.conf, or compare the hosts yourself');
 }
 
+/** Keeps this server's profile up to date, compares it with the primary's, and reports the differences as checks. */
 export class PostgresComparison {
   readonly #instance: Instance;
   readonly #own: OwnProfile;
@@ -56,7 +61,7 @@ export class PostgresComparison {
   readonly #search: RepeatedProbe<Usages>;
   #searchTime: Duration = 0;
   #loadedAt = '';
-  /** With the last primary, which may be this host. */
+  /** The comparison with the latest primary, which may be this host. */
   #present = new PrimaryComparison('');
   #heard: Heard | undefined;
   /** What the differences were computed from. */
@@ -72,7 +77,7 @@ export class PostgresComparison {
     this.#search = new RepeatedProbe(() => this.#findUsages(), wake);
   }
 
-  /** Changes with this host's profile. The primary's has often changed with it. */
+  /** A counter of the changes of this host's profile. The primary's profile has often changed at the same time. */
   get revision(): number {
     return this.#own.revision;
   }
@@ -98,7 +103,10 @@ export class PostgresComparison {
     return this.checks.some(({ result }) => result === 'failed');
   }
 
-  /** No status waits for what this begins. `isMasterUp`: it has answered the last login as a primary. */
+  /**
+   * Updates the profile in the background if that is due, and compares the known profiles. No status call waits for the
+   * background work. `isMasterUp`: the master has answered the last login as a primary.
+   */
   refresh(look: Look | undefined, isMasterUp: boolean): void {
     const { invocation } = this.#instance;
     const isPrimary = look?.isStandby === false;
@@ -118,7 +126,7 @@ export class PostgresComparison {
     this.#present.countLook(isActive && (isPrimary || isMasterUp));
   }
 
-  /** Reads the master's profile. An error of that says nothing about the login (T6). */
+  /** Reads and remembers the master's profile. A failed read is recorded, and does not fail the login probe (T6). */
   async hear(host: string, session: Session): Promise<void> {
     const answer = await readProfile(session).then(
       (text) => ({ text }),
@@ -159,7 +167,10 @@ export class PostgresComparison {
     };
   }
 
-  /** A primary of this release that cannot describe itself warns of that by its own check. */
+  /**
+   * Why no comparison can be expected, if so: the primary publishes no profile, or has another major version. A primary
+   * of this release that cannot describe itself warns of that by its own check.
+   */
   get #excuse(): string | undefined {
     const [own, heard, host] = [this.#own.profile, this.#heard, this.#present.primary];
     if (heard?.isMissing)
@@ -195,6 +206,7 @@ export class PostgresComparison {
     else this.#search.forget();
   }
 
+  /** Computes the differences again if a profile, an address or the databases' usage has changed. */
   #compare(): void {
     const instance = this.#instance;
     const [own, heard, found] = [this.#own.profile, this.#heard, this.#search.value];

@@ -36,7 +36,10 @@ const Pending = v.object({
   isRaised: v.boolean(),
 });
 
-/** koi's command line hides that a mirrored setting waits: a standby starts with as much as its primary has. */
+/**
+ * Lists the settings that wait for a restart. The mirrored ones ($1) are compared with the files, since koi's command
+ * line hides that they wait: a standby starts with values as high as its primary's.
+ */
 const PENDING: Question<readonly v.InferOutput<typeof Pending>[]> = {
   answer: v.array(Pending),
   text: `select coalesce(json_agg(json_build_object('name', name, 'running', current_setting(name),
@@ -50,6 +53,7 @@ const PENDING: Question<readonly v.InferOutput<typeof Pending>[]> = {
     where coalesce(rise <> 0, pending_restart and source <> 'command line')`,
 };
 
+/** Reloads the server's configuration. Returns notes for the administrator, such as which settings need a restart. */
 async function reload({ data }: Places, address: LocalAddress): Promise<readonly string[]> {
   const status = postmasterOf(data)?.status;
   if (status === undefined) return [NOT_RUNNING];
@@ -74,6 +78,7 @@ async function reload({ data }: Places, address: LocalAddress): Promise<readonly
   });
 }
 
+/** Returns a message if pg_hba.conf would refuse koi's local login as postgres, or else an empty list. */
 function lockOut({ rules }: Places, tree: Tree): readonly string[] {
   const text = tree.files.find(({ path }) => path === rules)?.text ?? '';
   // The server rejects a client that no line admits.
@@ -82,6 +87,7 @@ function lockOut({ rules }: Places, tree: Tree): readonly string[] {
   return [`${rules}:${line} would keep koi out. Put this line first: local all postgres peer`];
 }
 
+/** Adds the path of pg_ident.conf to the server's paths. */
 async function trialPlaces(places: Places): Promise<TrialPlaces> {
   const { bin, configuration, data } = places;
   const file = join(configuration, 'postgresql.conf');
@@ -95,6 +101,10 @@ async function trialPlaces(places: Places): Promise<TrialPlaces> {
   throw new Error(`${file} does not exist: create the server's files, as with pg_createcluster`);
 }
 
+/**
+ * Finds this host's server, and returns what `koi-setup copy-config` needs of it: its configuration files, and
+ * functions that check and reload them. Rejects if the server's paths are uncertain.
+ */
 export async function findPostgres({ service }: CopyRequest): Promise<ConfiguredServer> {
   const settings = settingsOf(POSTGRESQL_SETTINGS, service.settings);
   const found = await findPlaces(settings);

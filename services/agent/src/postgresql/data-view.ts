@@ -1,4 +1,4 @@
-// What the files of a PostgreSQL server show of its data, in the words of the decisions.
+// Reads the state of a PostgreSQL data directory, in the form that the rules use.
 
 import { existsSync } from 'node:fs';
 import { whyUnmounted } from '../io/data-directory.ts';
@@ -17,6 +17,10 @@ import { forkOf } from './server/wal-end.ts';
 /** With one of these files a server starts with a recovery, whatever it was before. */
 const RECOVERY_FILES = ['standby.signal', 'recovery.signal', 'backup_label'];
 
+/**
+ * Describes the data directory for a snapshot: koi's mark, the database's identity, its timeline, and where its WAL
+ * ends after a clean shutdown. Uses the server's status if it has answered, and otherwise pg_control.
+ */
 export async function dataOf(
   instance: Instance,
   look: Look | undefined,

@@ -1,4 +1,4 @@
-// PostgreSQL for the resident agent: which file takes which step.
+// PostgreSQL for the resident agent: takes snapshots, and dispatches each step to the function that performs it.
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../core/facts/invocation.ts';
 import type { Findings } from '../core/synchronous/facts/step.ts';
@@ -34,7 +34,9 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
   readonly #agent: Agent;
   readonly #run: RunFiles;
   #parts: { readonly instance: Instance; readonly observer: PostgresObserver } | undefined;
-  /** The look that has begun last. A step follows its own look, while an interrupted one may end later. */
+  /**
+   * The observation that has started last. A step must use its own observation, while an interrupted one may end later.
+   */
   #observation: Promise<Observation> | undefined;
 
   /** `directory` belongs to postgres, and a boot removes it. */
@@ -86,6 +88,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
     return undefined;
   }
 
+  /** Performs a step that returns no findings. */
   async #change(
     step: Exclude<PostgresStep, { kind: 'compare' | 'ask-master' | 'flush' }>,
     { facts, chores }: Observation,

@@ -1,4 +1,4 @@
-// Tells whether koi would keep, rewind, copy or refuse this host's data, and why. Changes nothing.
+// Reports whether koi would keep, rewind, copy or refuse this host's data, and why. Changes nothing.
 
 import { clusterIdentityIn } from '../core/earlier/stored-value.ts';
 import type { Position } from '../core/facts/position.ts';
@@ -33,7 +33,7 @@ import {
 
 /** The end of the WAL here. */
 async function lastPosition(instance: Instance, { checkpoint, redo }: Control): Promise<Position> {
-  // The files tell it, too, if the server does not answer.
+  // If the server does not answer, the WAL files show the position.
   const look = await instance.tryLook();
   if (look !== undefined) {
     const [flushed, replayed] = [look.flushed ?? 0n, look.replayed ?? 0n];
@@ -71,7 +71,7 @@ async function formerConnections(instance: Instance): Promise<readonly Connectio
     });
 }
 
-/** Sends a command of the replication to the primary, which needs no rights in a database. */
+/** Runs a replication command on the primary, and returns its output. This needs no rights in a database. */
 async function askSource(instance: Instance, source: string, command: string): Promise<string> {
   const connections =
     instance.invocation.value === ''
@@ -119,6 +119,7 @@ async function partingPoint(
   return last.offset > shared ? shared : undefined;
 }
 
+/** Returns the verdict that the data would be replaced by a copy. Rejects if no copy could be made. */
 async function copied(instance: Instance, why: string): Promise<string> {
   await checkCopyTarget(instance);
   const spaces = linkedSpacesOf(instance.data);
@@ -127,6 +128,9 @@ async function copied(instance: Instance, why: string): Promise<string> {
   throw new Error(`${why}. koi copies no tablespace over another one: ${remedy}`);
 }
 
+/**
+ * Returns a sentence that starts with `created`, `kept`, `rewound` or `copied`. Rejects if koi would refuse the data.
+ */
 async function verdictOf(instance: Instance): Promise<string> {
   const { data, invocation } = instance;
   const { state } = readMark(data, invocation.host === invocation.firstHost);
@@ -165,7 +169,10 @@ async function verdictOf(instance: Instance): Promise<string> {
   return copied(instance, `${changes}. ${obstacle.text}`);
 }
 
-/** Rejects with the reason if koi would refuse the data. */
+/**
+ * Prints whether koi would create, keep, rewind or copy this host's data, without changing them. Rejects with the
+ * reason if koi would refuse the data.
+ */
 export async function dryRun(instance: Instance, task: Task): Promise<void> {
   await checkHost(instance);
   await requireMounted(instance.data);

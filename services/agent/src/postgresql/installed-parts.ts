@@ -26,7 +26,10 @@ const LOCALES = textsFrom(`select distinct unnest(array[datcollate, datctype]) f
 const PRELOADING = ['shared', 'session'].map((kind) => `${kind}_preload_libraries`);
 const COMMANDS = ['archive_command', 'restore_command'];
 
-/** Red Hat's own package has pg_config only among the files for developers. */
+/**
+ * Returns functions that give the path of a library and of an extension's control file. Without pg_config it uses the
+ * paths of Red Hat's own package, which ships that program only among the files for developers.
+ */
 async function directoriesOf({ bin }: Places) {
   const { succeeded, out } = await runProgram(join(bin, 'pg_config'), [
     '--pkglibdir',
@@ -45,7 +48,10 @@ function preloadedBy(tree: Tree): readonly string[] {
   return PRELOADING.flatMap((name) => listIn(lastValue(tree, name) ?? ''));
 }
 
-/** Only a running server tells what its databases use. */
+/**
+ * Lists what another host needs to run this server: the preloaded libraries, and the tablespaces, extensions and
+ * locales of its databases. If the server is not running, only the libraries are found.
+ */
 export async function findNeeds(
   places: Places,
   address: LocalAddress,
@@ -78,20 +84,23 @@ export async function findNeeds(
   return [...needs.values()];
 }
 
-/** Undefined if this host has it. `locale -a` writes UTF-8 as utf8. */
+/** Returns a message if the locale is not among `present`, or else undefined. `locale -a` writes UTF-8 as utf8. */
 function localeFault(name: string, user: string, present: readonly string[]): string | undefined {
   const plain = (locale: string) => locale.toLowerCase().replaceAll('-', '');
   if (['', 'C', 'POSIX', ...present].map(plain).includes(plain(name))) return undefined;
   return `this host lacks the locale ${name}, which ${user} uses: generate it, as with dpkg-reconfigure locales`;
 }
 
-/** A copy puts each tablespace at the primary's path. */
+/** Returns a message if postgres cannot fill this directory. A copy puts each tablespace at the primary's path. */
 function tablespaceFault(place: string): string | undefined {
   if (mayFill(place)) return undefined;
   return `the primary has a tablespace in ${place}: create that directory here, and give it to postgres`;
 }
 
-/** Without these the server does not start, or admits nobody. */
+/**
+ * Returns a fault for each preloaded library and each locale that the configuration names and this host lacks. Without
+ * these the server does not start, or admits nobody.
+ */
 export async function missingForStart(
   places: Places,
   tree: Tree,
@@ -113,6 +122,7 @@ export async function missingForStart(
   ];
 }
 
+/** Returns a message for each program of archive_command or restore_command that this host lacks. */
 async function missingPrograms(
   places: Places,
   tree: Tree,
@@ -131,7 +141,10 @@ async function missingPrograms(
   return faults;
 }
 
-/** Without these, clients get errors after a takeover, or the archive stops. */
+/**
+ * Returns a fault for each extension, locale, tablespace directory and archiving program that this host lacks, except
+ * the names in `differs`. Without these, clients get errors after a takeover, or archiving stops.
+ */
 export async function missingForClients(
   places: Places,
   tree: Tree,

@@ -48,7 +48,7 @@ const answerMax: Duration = 20_000;
 const USUAL_PORT = 5432;
 const USUAL_SOCKETS = ['/var/run/postgresql', '/run/postgresql'];
 
-/** A server that is too old for koi still has its data and its port. */
+/** The minimum version for the search. A server that is too old for koi still has its data and its port. */
 const ANY_VERSION = 0;
 
 const OBJECTS = {
@@ -93,7 +93,10 @@ function debianClusters(settings: PostgresqlSettings): readonly PostgresqlSettin
   }));
 }
 
-/** What the files of a data directory show of users' work. A new cluster has none. */
+/**
+ * Returns phrases such as "2 databases" for what users have created in a data directory, judging by its files. The list
+ * is empty for a new cluster.
+ */
 export function contentsOfCluster(data: string): readonly string[] {
   const isOfUser = (name: string) => Number.parseInt(name, 10) >= FIRST_USER_OBJECT;
   const directories = namesIn(join(data, 'base')).filter((name) => /^\d+$/.test(name));
@@ -118,6 +121,7 @@ async function ask<Answer>({ data, version }: Places, question: Question<Answer>
   );
 }
 
+/** Describes the contents of a data directory: whether it has data or is a standby, its databases and its roles. */
 async function dataIn(places: Places) {
   const { data } = places;
   // A directory that cannot be read is an error, and not empty.
@@ -137,7 +141,7 @@ async function dataIn(places: Places) {
   return existsSync(join(data, 'standby.signal')) ? { ...found, data: 'standby' as const } : found;
 }
 
-/** Without a line in the files, koi lets the server listen on all addresses. */
+/** Returns listen_addresses and the line that sets it. Without such a line, koi lets the server listen everywhere. */
 function bindIn(files: readonly string[]): Pick<FoundServer, 'bind' | 'bindPlace'> {
   const roots = files.map((path) => ({ role: path, path, syntax: SETTINGS }));
   const line = readTree(roots, DISK).lines.findLast(({ name }) => name === 'listen_addresses');
@@ -206,6 +210,10 @@ async function findServers(settings: PostgresqlSettings): Promise<AgentInventory
   };
 }
 
+/**
+ * Answers one request of koi-setup: describes all PostgreSQL servers of this host (`find`) or only the service's
+ * (`find-own`), or lists the application users with their password hashes.
+ */
 export async function answerInventory({
   step,
   service,

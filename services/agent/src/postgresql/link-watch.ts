@@ -6,11 +6,11 @@ import { unansweredPorts } from '../io/tcp-table.ts';
 import { now } from '../io/waiting.ts';
 import type { Look } from './server/questions.ts';
 
-/** The kernel's tables are long on a busy host, so they are read only for a standby that has stood still. */
+/** How long a standby must make no progress before the kernel's TCP tables are read. They are long on a busy host. */
 const stillMin: Duration = 500;
 
 export class LinkWatch {
-  /** By WAL sender: since when its standby has owed an answer, and has got no further. */
+  /** By WAL sender: since when its standby has had unconfirmed WAL without making progress. */
   #owed = new Map<number, { readonly flushed: bigint; readonly since: Instant }>();
 
   /** The ids of the WAL senders whose packets get no answer. */

@@ -41,18 +41,24 @@ import { hasPromotionBegun } from './steps/promote-server.ts';
 import { ownSlot } from './steps/slots.ts';
 import { hasOnlyRemains } from './steps/stop-server.ts';
 
-/** The server reads all its configuration files for the details, so it is asked less often. */
+/**
+ * How long the details are reused. The server reads all its configuration files for them, so it is asked less often.
+ */
 const detailsAgeMax: Duration = 4_500;
 
-/** A server that is ready drops connections for a moment when it has lost a process, or a conflict with its replay. */
+/**
+ * How often the status query is tried. A ready server briefly drops connections after it has lost a process, or after a
+ * conflict with its replay.
+ */
 const ATTEMPTS = 2;
 
-/** Most servers open a session sooner after their start, and need not have their WAL read. */
+/** How long a standby may open no session before koi reads its WAL. Most servers open one sooner after their start. */
 const sessionWithin: Duration = 2_000;
 
 /** A start that takes longer is worth a warning. */
 const usualStartMax: Duration = 10_000;
 
+/** A snapshot for the rules, with the facts and chores that the chosen step may need. */
 export interface Observation {
   readonly snapshot: PostgresSnapshot;
   readonly facts: ServerFacts;
@@ -68,7 +74,7 @@ export type ObserverProbes = Pick<
 interface ServerView {
   readonly server: PostgresServer;
   readonly look?: Look;
-  /** The main process of a server that says it is in recovery, unless its replay is seen to keep up. */
+  /** The postmaster's process id if the server reports that it is in recovery, unless its replay is seen to keep up. */
   readonly recovering?: number | undefined;
 }
 
@@ -80,16 +86,16 @@ export class PostgresObserver {
   readonly #replay = new ReplayWatch();
   readonly #recovery = new RecoveryWatch();
   readonly #links = new LinkWatch();
-  /** Whether the server has answered the last look. */
+  /** Whether the server has answered the last status query. */
   #hasAnswered = false;
   /** Since when the server has not answered koi, and since when it has served nobody. */
   #unansweredSince: Instant | undefined;
   #silentSince: Instant | undefined;
-  /** Whether a look without a session has found a standby with consistent data since the server last answered. */
+  /** Whether the files have shown a standby with consistent data since the server last answered. */
   #isConsistent = false;
   #details: Details | undefined;
   #detailsLoadedAt = '';
-  /** How far each standby had replayed at the last look. */
+  /** How far each standby had replayed at the last observation. */
   #replayed = new Map<string, bigint>();
 
   constructor(instance: Instance, probes: ObserverProbes) {
@@ -98,7 +104,7 @@ export class PostgresObserver {
     this.#sessionless = new SessionlessView(instance);
   }
 
-  /** `isThorough`: for a status, which needs the checks and the chores. */
+  /** Takes a snapshot. `isThorough` also runs the probes, and adds the checks and chores that a status call needs. */
   async observe(patience: Duration, isThorough: boolean): Promise<Observation> {
     const instance = this.#instance;
     const { run } = instance;
@@ -140,11 +146,12 @@ export class PostgresObserver {
     return { snapshot, facts, chores };
   }
 
-  /** A chore may have changed them. */
+  /** Discards the cached details, since a chore may have changed them. */
   forgetDetails(): void {
     this.#details = undefined;
   }
 
+  /** Queries the server, and classifies it as stopped, silent, a standby or a primary. */
   async #viewOf(
     postmaster: Postmaster | undefined,
     patience: Duration,
@@ -161,7 +168,7 @@ export class PostgresObserver {
     } catch (error) {
       if (instance.postmaster?.id !== postmaster.id)
         return { server: { kind: 'stopped', hasRemains: false } };
-      // A look that finds an earlier question unanswered waits only for the rest of its time.
+      // If an earlier query is still unanswered, this one has waited only for the rest of that query's time.
       this.#unansweredSince ??= error instanceof NoAnswer ? now() - patience : asked.at;
       const server = existsSync(instance.inData('standby.signal'))
         ? await this.#silentStandby(postmaster, messageOf(error))
@@ -186,6 +193,7 @@ export class PostgresObserver {
     return { look, server: primaryOf(instance, answered, this.#probes, cutOff) };
   }
 
+  /** Describes a server that has stopped or is shutting down, and closes koi's session with it. */
   async #endingServer(postmaster: Postmaster | undefined): Promise<PostgresServer> {
     this.#instance.local.close();
     this.#details = undefined;
@@ -195,6 +203,7 @@ export class PostgresObserver {
       : { kind: 'silent', why: 'it is shutting down', servesOthers: false };
   }
 
+  /** Describes a primary that does not answer koi, including whether it still serves other clients. */
   async #silentPrimary(
     { id }: Postmaster,
     error: unknown,
@@ -210,6 +219,7 @@ export class PostgresObserver {
     return { kind: 'silent', why, servesOthers, silentFor, ...(alone && { alone }) };
   }
 
+  /** Describes a standby that does not answer koi. If that lasts, adds its position as its files show it. */
   async #silentStandby({ id, status }: Postmaster, why: string): Promise<PostgresSilent> {
     const age = Date.now() - writtenAt(this.#instance.run.pathOf('up'));
     const isStarting = (status === '' || status === 'starting') && age < usualStartMax;
@@ -260,8 +270,9 @@ export class PostgresObserver {
   }
 
   /**
-   * It refuses only koi, or a lock blocks koi's statement. A connection for replication needs almost nothing that can
-   * be locked.
+   * Whether a server that has not answered koi still serves clients: it may refuse only koi, or a lock may block koi's
+   * statement. Tries a replication connection, which needs almost nothing that can be locked, and then looks for new
+   * WAL.
    */
   async #servesOthers(error: unknown, askedAt: number): Promise<boolean> {
     const instance = this.#instance;
@@ -278,8 +289,9 @@ export class PostgresObserver {
   }
 
   /**
-   * ALTER SYSTEM can take away what commits wait for. The agent then looks before the reload that usually follows.
-   * And a server notes in its pid file that it admits sessions: a standby can then be told whom to follow.
+   * Wakes the agent when postgresql.auto.conf or the pid file changes. ALTER SYSTEM can remove the synchronous
+   * standbys, and the agent then notices that before the reload that usually follows. The pid file shows when a server
+   * admits sessions: a standby can then be given its source.
    */
   #watchFiles(postmaster: Postmaster | undefined): void {
     if (this.#watcher?.server === postmaster?.id) return;
@@ -302,6 +314,7 @@ export class PostgresObserver {
     }
   }
 
+  /** Starts the probes that are due, and waits briefly for their first results. */
   async #probe(server: PostgresServer, facts: ServerFacts): Promise<void> {
     const { invocation } = this.#instance;
     // Nothing depends on a read replica, and a status must not wait for one that is far away.
@@ -312,7 +325,7 @@ export class PostgresObserver {
       ...(invocation.value === '' ? [] : peersOf(invocation)),
       ...followers.map(({ host }) => host),
     ]);
-    // A standby that replays nothing may have been paused, and only it can tell.
+    // A standby that replays nothing may have been paused, which only a login to that standby shows.
     const stuck = followers.filter(
       ({ host, replayed, flushed }) => replayed < flushed && this.#replayed.get(host) === replayed,
     );

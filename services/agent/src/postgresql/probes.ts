@@ -30,37 +30,50 @@ import { databasesWithUnlogged } from './server/unlogged-files.ts';
 import { keepWal } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
-/** With very many tables the search takes long. The pause after it is then so many times as long. */
+/** The shortest pause between two searches for unlogged tables. */
 const searchEvery: Duration = 5_000;
+/** The pause after a search is at least this multiple of its duration. With very many tables it takes long. */
 const SEARCH_PAUSE_FACTOR = 100;
 
 const DATABASE_NAMES = textsFrom(
   'select quote_ident(datname) from pg_database where oid = any ($1::oid[]) order by datname',
 );
 
-/** Each login costs both hosts a process and a hash. Changes that koi can see bring the next one at once. */
+/**
+ * The usual interval of login probes. Each costs both hosts a process and a hash. A change that koi can see starts the
+ * next login at once.
+ */
 const loginEvery: Duration = 20_000;
 
-/** A primary whose main process hangs keeps its old clients, so only a new connection shows that. */
+/**
+ * How often koi opens a new connection to its own primary. Only that reveals a hung postmaster, since old connections
+ * keep working.
+ */
 const primaryClientEvery: Duration = 5_000;
 
-/** While this host waits for something that the other one has to show. */
+/** The interval of logins while this host waits for a change on the other host. */
 const urgentEvery: Duration = 1_000;
 
-/** While this host differs from the master, or lacks its profile: the remedy may be a change there. */
+/**
+ * The interval of logins while this host differs from the master, or lacks its profile: the remedy may be a change
+ * there.
+ */
 const differingEvery: Duration = 4_000;
 
 const slotsEvery: Duration = 5_000;
 
-/** Backups and pg_rewind leave out files whose names begin like this. */
+/** The file that the disk probe writes. Backups and pg_rewind leave out files whose names begin like this. */
 const PROBE_FILE = 'pgsql_tmp.koi';
 
-/** A file behind a closed directory must fail a probe, and not the whole look. */
+/** Returns a text that changes when the file does. An unreadable file must fail a probe, not the whole observation. */
 function stampOf(file: string): string {
   return mayAccess(file, 'read') ? `${writtenAt(file)}` : 'unreadable';
 }
 
-/** The primary's agent grants what a takeover needs, and its check role-koi fails if it cannot. */
+/**
+ * Rethrows the error, as `Withheld` if a privilege is missing. The primary's agent grants what a takeover needs, and
+ * its check role-koi fails if it cannot.
+ */
 function asWithheld(error: unknown): never {
   if (codeOf(error) !== LACKS_RIGHT) throw error;
   throw new Withheld(`${messageOf(error)}. If this lasts, grant that to the role koi`);
@@ -73,7 +86,7 @@ export class PostgresProbes {
   #searchTime: Duration = 0;
   readonly #slots: RepeatedProbe<readonly string[]>;
   #receivers: Receivers = [];
-  /** Those of the last `refresh`, which begins the attempts. */
+  /** The facts given to the last `refresh`, which starts the probes. */
   #facts: ServerFacts = { look: undefined, details: undefined };
   readonly #comparison: PostgresComparison;
 
@@ -116,7 +129,10 @@ export class PostgresProbes {
     return this.#comparison.raised;
   }
 
-  /** Undefined until a search on this primary has ended. */
+  /**
+   * The databases with unlogged tables, or why the search has failed. Undefined until a search on this primary has
+   * ended.
+   */
   get unlogged(): Unlogged | undefined {
     const { value, result } = this.#search;
     if (this.#facts.look?.isStandby !== false) return undefined;
@@ -129,12 +145,15 @@ export class PostgresProbes {
     return this.#probes.peer(host);
   }
 
-  /** Resolves when each probe has a result. `urgent`: the hosts whose next answer this one waits for. */
+  /**
+   * Starts the probes that are due, and resolves when each takeover probe has a result. `urgent`: the hosts whose next
+   * answer this host waits for.
+   */
   refresh(facts: ServerFacts, peers: readonly string[], urgent: readonly string[]): Promise<void> {
     const { invocation } = this.#instance;
     const { look } = facts;
     this.#facts = facts;
-    // No status waits for it.
+    // No status call waits for the search.
     if (look?.isStandby === false)
       void this.#search.refresh(Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime));
     else this.#search.forget();
@@ -192,6 +211,10 @@ export class PostgresProbes {
     return found.length === 0 ? [] : await local.ask(DATABASE_NAMES, [`{${found.join(',')}}`]);
   }
 
+  /**
+   * Logs in to another host as the role koi, and returns its state. Also records its archive backlog and, for the
+   * master, its standbys' positions and its profile.
+   */
   async #logIn(host: string): Promise<Peer> {
     const { settings, run } = this.#instance;
     const remedies: Readonly<Record<string, string>> = {

@@ -4,10 +4,16 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { now } from '../io/waiting.ts';
 import { partOf } from './server/server-parts.ts';
 
-/** At the end of a recovery, the process may end between the server's answer and the look at its processes. */
+/**
+ * How long the startup process must be missing. At the normal end of a recovery, it may exit between the server's
+ * answer and the listing of its processes.
+ */
 const goneFrom: Duration = 2_000;
 
-/** While a server ends its processes after a crash, it has no checkpointer either. */
+/**
+ * Whether the checkpointer runs without a startup process. While a server ends its processes after a crash, it has no
+ * checkpointer either.
+ */
 function lacksStartup(server: number): boolean {
   return partOf(server, 'startup') === undefined && partOf(server, 'checkpointer') !== undefined;
 }
@@ -15,7 +21,10 @@ function lacksStartup(server: number): boolean {
 export class RecoveryWatch {
   #gone: { readonly server: number; readonly since: Instant } | undefined;
 
-  /** `server`: the main process, if the server has just said that it is in recovery. */
+  /**
+   * Records one observation, and returns whether the recovery has lacked its startup process for too long. `server`:
+   * the postmaster's process id, if the server has just reported that it is in recovery.
+   */
   isDeadAfter(server: number | undefined): boolean {
     const before = this.#gone;
     this.#gone = undefined;

@@ -41,7 +41,7 @@ const OF_KOI = '/etc/koi/';
 
 const TLS_FILES = ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file'];
 
-/** A delayed standby connects only when it has replayed the WAL that it has. */
+/** Whether a standby streams or waits out its delay. A delayed standby connects only when it has replayed its WAL. */
 const FOLLOWS = whether(`exists (select from pg_stat_wal_receiver where status = 'streaming')
   or exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay')`);
 
@@ -90,7 +90,10 @@ async function requireOwnConfiguration(places: Places): Promise<void> {
   }
 }
 
-/** Nobody would advance them, so they would fill the disk. The server is down, and has no other record of them. */
+/**
+ * Deletes the directories of the slots that keep WAL for other hosts. Nobody would advance these slots, so they would
+ * fill the disk. The server is down, and has no other record of them.
+ */
 async function removeWalSlots(data: string): Promise<void> {
   const directory = join(data, 'pg_replslot');
   const slots = namesIn(directory).filter(isWalSlot);
@@ -98,7 +101,10 @@ async function removeWalSlots(data: string): Promise<void> {
   if (slots.length > 0) await syncPath(directory);
 }
 
-/** The role is locked first: it cannot be dropped if somebody has given it more. Resolves with sentences for people. */
+/**
+ * Drops the standbys' unused slots and the role koi, and resolves with notes for the administrator. The role is locked
+ * first: it cannot be dropped if somebody has granted it further rights.
+ */
 async function dismissStandbys(session: Session, hosts: readonly string[]): Promise<string[]> {
   await session.run(DROP_SLOTS, [hosts.map(slotOf).join()]);
   if (await session.ask(whether("to_regrole('koi') is null"))) return [];
@@ -121,6 +127,7 @@ function isStarting(error: unknown): boolean {
   return isClosed || codeOf(error) === CANNOT_CONNECT_NOW;
 }
 
+/** The steps of `koi-setup hand-back` on one host, after which PostgreSQL runs without koi. */
 export class PostgresRelease implements ReleasedServer {
   readonly #request: ReleaseRequest;
   readonly #files: ReleasedFiles;
@@ -192,6 +199,7 @@ export class PostgresRelease implements ReleasedServer {
     return join(debianLayout(this.#settings).configuration, 'start.conf');
   }
 
+  /** Returns the name of Debian's systemd unit for this server. Throws if that would use other programs or files. */
   #debianUnit({ configuration, bin }: Places): string {
     const debian = debianLayout({ ...this.#settings, programs: '' });
     const hasProgram = isSameFile(join(bin, 'postgres'), join(debian.bin, 'postgres'));
@@ -204,6 +212,7 @@ export class PostgresRelease implements ReleasedServer {
     return `postgresql@${this.#settings.cluster.replace('/', '-')}.service`;
   }
 
+  /** Writes standby.signal and postgresql.auto.conf, so that the server starts in its assigned role without koi. */
   async #writeRole(): Promise<void> {
     const { role, findings } = this.#request;
     const { data } = this.#places;
@@ -231,14 +240,16 @@ export class PostgresRelease implements ReleasedServer {
     return `${prefix}${conninfoOf(settings, [{ name: primary, address }])} application_name=${host}`;
   }
 
-  /** Copies a file that would go with koi. Resolves with the path of the copy. */
+  /** Copies a file that would be removed with koi into the data directory. Resolves with the path of the copy. */
   async #keepCopy(file: string, name: string): Promise<string> {
     const copy = join(this.#places.data, name);
     await this.#files.write(copy, readFileSync(file, 'latin1'), { isSecret: true });
     return copy;
   }
 
-  /** The limit of a short session only starts after the login. */
+  /**
+   * Runs `work` in a new local session, with a timeout that covers the login: a short session's own starts after it.
+   */
   #withSession<Value>(work: (session: Session) => Promise<Value>): Promise<Value> {
     const version = Number(readFileSync(join(this.#places.data, 'PG_VERSION'), 'utf8'));
     return within(answerMax, withShortSession({ ...this.#settings, version }, work));

@@ -26,7 +26,10 @@ const WAL_MEGABYTES = 1024;
 /** The settings that `keptSettings` looks at. */
 export const COMPARED = [...FOR_CLIENTS, ...FOR_FOLLOWING, ...FOR_STANDBYS, ...MIRRORED];
 
-/** The settings that postgresql.auto.conf gets. They are few, since they hide later changes of postgresql.conf. */
+/**
+ * Returns the settings to write to postgresql.auto.conf at a hand-back: those values under koi that the server still
+ * needs, and that the host's `own` configuration lacks. They are few, since they hide later changes of postgresql.conf.
+ */
 export function keptSettings(
   { role, keepsStandbys }: Pick<ReleaseRequest, 'role' | 'keepsStandbys'>,
   underKoi: ServerSettings,
@@ -47,7 +50,7 @@ export function keptSettings(
   ];
   return {
     ...Object.fromEntries(kept.map((name) => [name, underKoi.get(name) ?? ''])),
-    // koi's slots go with it, and its own default relies on them.
+    // koi's slots are removed at the hand-back, and its small default relies on them.
     ...(kept.includes('wal_keep_size') && {
       wal_keep_size: `${Math.max(WAL_MEGABYTES, Number(underKoi.get('wal_keep_size')))}`,
     }),

@@ -9,7 +9,10 @@ const longFrom: Duration = 500;
 export class ReplayWatch {
   #busy: { readonly replayed: bigint | null; readonly since: Instant } | undefined;
 
-  /** Nothing shows how much is left, so the guess is as long again as it has taken. */
+  /**
+   * Records one observation. If the replay has been busy with one record for long, returns the estimated delay of a
+   * takeover, or else an empty list. Nothing shows how much is left, so the guess is as long again as it has taken.
+   */
   workAfter(
     { isReplaying, replayed }: Pick<Look, 'isReplaying' | 'replayed'>,
     at = now(),

@@ -1,4 +1,4 @@
-// Turns the answers of a PostgreSQL server into the words of the decisions.
+// Converts the answers of a PostgreSQL server into the form that the rules use.
 import { hasFixedDelay } from '../core/earlier/earlier-postgres.ts';
 import { isNamedReplica, isReadReplica, wantedDelay } from '../core/rules/read-replica.ts';
 import type { Follower, Primary } from '../core/synchronous/facts/snapshot.ts';
@@ -21,6 +21,7 @@ export interface Answered extends ServerFacts {
   readonly look: Look;
 }
 
+/** Lists what waits for a restart of the server: names of settings, and a newly installed release. */
 function pendingOf(instance: Instance, { server, details }: Answered): readonly string[] {
   const { invocation } = instance;
   if (details === undefined) return [];
@@ -33,7 +34,10 @@ function pendingOf(instance: Instance, { server, details }: Answered): readonly 
   ];
 }
 
-/** Each client of the replication chooses its own name, and the server ignores the case of its letters (A8). */
+/**
+ * Sorts the replication clients that use a host's name into koi's standbys and impostors with another role. Each client
+ * chooses its own name, and the server ignores its case (A8).
+ */
 function standbysOf(
   { invocation }: Instance,
   look: Look,
@@ -68,7 +72,10 @@ function standbysOf(
   return { followers, impostors };
 }
 
-/** `cutOff`: the WAL senders whose standbys acknowledge no packet. */
+/**
+ * Describes a running primary for the rules: its position, its connected and synchronous standbys, and what waits for a
+ * restart. `cutOff`: the process ids of the WAL senders whose standbys acknowledge no packet.
+ */
 export function primaryOf(
   instance: Instance,
   answered: Answered,
@@ -89,7 +96,10 @@ export function primaryOf(
   };
 }
 
-/** PostgreSQL pauses the replay if one of the mirrored settings is lower than its primary's. */
+/**
+ * Returns `name = value` for a mirrored setting that is lower here than on the primary, if there is one. PostgreSQL
+ * pauses the replay then.
+ */
 async function lackingSettingOf(
   { places }: Instance,
   { details }: Answered,
@@ -101,7 +111,11 @@ async function lackingSettingOf(
   return lacking?.join(' = ');
 }
 
-/** The command line fits a read replica or another standby, and the service's file may have changed since the start. */
+/**
+ * Returns the setting for which this standby needs a restart, as a phrase such as `hot_standby = on`, or undefined if
+ * its command line is still right. That fits either a read replica or another standby, and the service's file may have
+ * changed since the start.
+ */
 export function outdatedStartOf(instance: Instance): string | undefined {
   const { invocation, run } = instance;
   const started = run.commandLine;
@@ -114,11 +128,18 @@ export function outdatedStartOf(instance: Instance): string | undefined {
   return lacksSlot ? 'sync_replication_slots = on' : undefined;
 }
 
+/**
+ * Returns whether the standby now fetches WAL from the archive (`used`, `unused`), or `none` without a restore_command.
+ */
 export function archiveOf({ run }: Instance): PostgresStandby['archive'] {
   if (!run.commandLine.has('restore_command')) return 'none';
   return run.has(USES_ARCHIVE) ? 'used' : 'unused';
 }
 
+/**
+ * Describes a running standby for the rules: how far it has received and replayed, whether it streams or is sealed, and
+ * what waits for a restart.
+ */
 export async function standbyOf(
   instance: Instance,
   answered: Answered,

@@ -14,7 +14,10 @@ import { durableEndOf } from './server/wal-end.ts';
 import { archiveOf, outdatedStartOf } from './server-view.ts';
 import { sourceOf, valueAfterReload } from './steps/configure.ts';
 
-/** A longer reading of the WAL continues, and a later look gets its result. */
+/**
+ * How long an observation waits for the WAL to be read. A longer reading continues, and a later observation gets its
+ * result.
+ */
 const readingMax: Duration = 2_000;
 
 interface Reading {
@@ -46,7 +49,10 @@ function awaitsReceiver(server: number, end: Position, { segmentBytes }: Control
   );
 }
 
-/** Of a primary: undefined while a standby is connected. One whose login still waits is not. */
+/**
+ * For a primary with no connected standby, returns whether its commits may still wait for one. Returns undefined while
+ * the processes of the postmaster `server` show a standby. One whose login still waits does not count.
+ */
 export function aloneOf(instance: Instance, server: number): PostgresSilent['alone'] {
   const hasStandby = connectionsOf(server, 'walsender').some(
     ({ title }) => title.includes(': walsender koi ') && !/ (authentication|startup)\b/.test(title),
@@ -66,14 +72,17 @@ export class SessionlessView {
     this.#instance = instance;
   }
 
-  /** Undefined if it is not a standby with consistent data, or follows the master. Rejects for unreadable WAL. */
+  /**
+   * Describes the standby from its files and processes. Returns undefined if it is not a standby with consistent data,
+   * or follows the master. Rejects if its WAL is unreadable.
+   */
   async standbyOf(server: number): Promise<Sessionless | undefined> {
     const instance = this.#instance;
     const { master, isSealing } = instance.invocation;
     const receiver = partOf(server, 'walreceiver')?.id;
     const follows =
       master !== undefined && !isSealing && sourceOf(instance)?.epoch === master.epoch;
-    // No rule needs its position then, and each look would have to read the WAL again.
+    // No rule needs its position then, and each observation would have to read the WAL again.
     if (follows && receiver !== undefined) return undefined;
     const control = await readControl(instance.places);
     if (control === undefined || !this.#replaysOwnData(server, control)) return undefined;
@@ -101,7 +110,10 @@ export class SessionlessView {
     };
   }
 
-  /** A copy or a rewind is not a database before the replay has reached its end. */
+  /**
+   * Whether the server replays as a standby, and has passed the end of any copy or rewind. Before that its data are not
+   * a database.
+   */
   #replaysOwnData(server: number, control: Control): boolean {
     const instance = this.#instance;
     return (
@@ -112,7 +124,9 @@ export class SessionlessView {
     );
   }
 
-  /** D3: its files name no source, it has read them, and no receiver is left. */
+  /**
+   * Whether the standby can get no more WAL (D3): its files name no source, it has read them, and no receiver is left.
+   */
   async #isSealed(server: number): Promise<boolean> {
     const instance = this.#instance;
     const { run } = instance;
@@ -132,7 +146,9 @@ export class SessionlessView {
     return true;
   }
 
-  /** The WAL is read again only if it has changed, and again after the seal. */
+  /**
+   * Starts to search for the end of the WAL, or returns the last search if neither the WAL nor the seal has changed.
+   */
   #read(control: Control, seal: string): Reading {
     const instance = this.#instance;
     const written = namesIn(instance.inData('pg_wal'))
@@ -149,7 +165,7 @@ export class SessionlessView {
       () => {
         reading.isOver = true;
       },
-      // The look that waits for it reports the error, and the next one tries again.
+      // The observation that waits for this reading reports the error, and the next one tries again.
       () => {
         this.#reading = undefined;
       },

@@ -42,6 +42,7 @@ export interface TrialPlaces extends Places {
   readonly mappings: string;
 }
 
+/** Creates the trial's data directory, with a valid pg_control but no WAL. */
 async function makeData({ bin, version }: Places, data: string): Promise<void> {
   for (const name of DIRECTORIES) mkdirSync(join(data, name), { recursive: true, mode: 0o700 });
   writeFileSync(join(data, 'PG_VERSION'), `${version}\n`);
@@ -81,7 +82,10 @@ function trialSettings(places: TrialPlaces, stage: Stage): ServerSettings {
 
 type Start = (first: readonly string[], more?: ServerSettings) => ReturnType<typeof runProgram>;
 
-/** The trial runs next to the real server, so it cannot take as much memory. */
+/**
+ * Returns a message if the configuration needs more memory or huge pages than this host has. The trial start cannot
+ * show that: it runs next to the real server, and so with little memory.
+ */
 async function memoryFaults(start: Start, { tree }: Stage): Promise<readonly string[]> {
   const ask = async (name: string) => Number((await start(['-C', name])).out);
   const [needed, present] = [await ask('shared_memory_size'), Math.floor(totalmem() / MEGABYTE)];
@@ -100,6 +104,10 @@ async function memoryFaults(start: Start, { tree }: Stage): Promise<readonly str
   return [`${fault}: raise the sysctl vm.nr_hugepages, or ${remedy('huge_pages')}`];
 }
 
+/**
+ * Starts a throwaway server with the staged configuration files. Returns messages about what PostgreSQL refuses, or
+ * about too little memory. An empty list means that the configuration is accepted.
+ */
 export async function tryConfiguration(
   places: TrialPlaces,
   stage: Stage,

@@ -17,7 +17,9 @@ function shown(rule: AccessRule): string {
   return `"${shortened(lineOf(rule), LINE_MAX)}" (${rule.place})`;
 }
 
-/** koi's own lines differ while hosts come and go, and its logins have their own check. */
+/**
+ * Leaves out the lines for the role koi. They differ while hosts come and go, and koi's logins have their own check.
+ */
 function withoutKoi(rules: readonly AccessRule[]): readonly AccessRule[] {
   return rules.filter(({ users }) => users.join() !== 'koi');
 }
@@ -26,7 +28,10 @@ function isForOneAddress({ address, netmask }: AccessRule): boolean {
   return netmask !== null && prefixLengthOf(netmask) === (address?.includes(':') ? 128 : 32);
 }
 
-/** Each host may have a line for itself, or one for each of the others. */
+/**
+ * Exchanges this host's address and the primary's in a line for a single address. Each host may have a line for itself,
+ * or one for each of the others.
+ */
 function withHostsSwapped(rule: AccessRule, { here, primary }: Pair): AccessRule {
   const addresses = [here.host.address, primary.host.address];
   const place = addresses.indexOf(rule.address ?? '');
@@ -39,6 +44,10 @@ function areSame(one: readonly AccessRule[], other: readonly AccessRule[]): bool
   return one.length === other.length && one.map(keyOf).join('\n') === other.map(keyOf).join('\n');
 }
 
+/**
+ * Returns the first `wanted` line whose clients the `own` lines may refuse. Undefined if there is none, and `unknown`
+ * if the files are too long to compare.
+ */
 function firstRefusal(
   pair: Pair,
   wanted: readonly AccessRule[],
@@ -54,7 +63,9 @@ function firstRefusal(
   return refusal ?? (plain.isComplete && other.isComplete ? undefined : 'unknown');
 }
 
-/** A difference that admits more clients here, or the same ones in another way. */
+/**
+ * Describes a difference that admits more clients here, or the same ones in another way. Undefined if there is none.
+ */
 function otherLines(
   { here, primary }: Pair,
   wanted: readonly AccessRule[],
@@ -133,6 +144,9 @@ function mappingDifference({ here, primary }: Pair): Difference | undefined {
   };
 }
 
+/**
+ * Returns how this standby's pg_hba.conf and pg_ident.conf differ from the primary's: at most one difference for each.
+ */
 export function accessDifferences(pair: Pair): readonly Difference[] {
   return [ruleDifference(pair), mappingDifference(pair)].filter((one) => one !== undefined);
 }

@@ -6,11 +6,15 @@ import type { Member } from '../../core/facts/invocation.ts';
 const OWN_RULE = /^host(?:ssl)? (?:all,)?replication koi (\S+) \S+ # koi: (.*)$/;
 const LAST_RULE = 'host all,replication koi all reject # koi: all others';
 
-/** Standbys follow the next master before its promotion. They would replay what somebody has written there by hand. */
+/**
+ * The line that keeps standbys away from data that were changed by hand. Standbys follow the next master before its
+ * promotion, and would replay those changes.
+ */
 const NO_REPLICATION = 'host replication koi all reject # koi: changed by hand';
 
 const ADDRESS = /^(\d+(\.\d+){3}|[0-9a-f]*:[0-9a-f:.]+)$/;
 
+/** From where, and how, the role koi may connect. */
 export interface Admission {
   readonly members: readonly Member[];
   /** Further addresses of members. */
@@ -21,7 +25,7 @@ export interface Admission {
   readonly isChangedByHand?: boolean;
 }
 
-/** An editor or a tool may have changed the ends of all lines, also of koi's. */
+/** Removes trailing white space. An editor or a tool may have changed the ends of all lines, also of koi's. */
 function withoutEnd(line: string): string {
   return line.replace(/[ \t\r]+$/, '');
 }
@@ -30,15 +34,21 @@ function linesOf(text: string): readonly string[] {
   return text.split('\n').map(withoutEnd);
 }
 
+/** Whether this text of pg_hba.conf has the line of an earlier release that admits the role koi from any address. */
 export function hasOpenRule(text: string): boolean {
   return linesOf(text).some(isOpenRule);
 }
 
+/** Whether this text of pg_hba.conf has koi's line that rejects replication because the data were changed by hand. */
 export function refusesStandbys(text: string): boolean {
   return linesOf(text).includes(NO_REPLICATION);
 }
 
-/** koi's lines for a file that has this text now. */
+/**
+ * Returns the lines that koi wants at the top of pg_hba.conf: they admit the role koi from the cluster's hosts and
+ * networks, and reject it elsewhere. `text` is the present file, whose lines stay for hosts that have not left or
+ * moved.
+ */
 export function ownRules(
   text: string,
   { members, aliases, networks, requiresTls, isChangedByHand }: Admission,
@@ -65,17 +75,19 @@ export function ownRules(
   ];
 }
 
+/** Returns the text of pg_hba.conf without the lines that koi has added. */
 export function withoutOwnRules(text: string): string {
   const isOwn = (line: string) => isOpenRule(line) || OWN_RULE.test(line);
   const others = text.split('\n').filter((line) => !isOwn(withoutEnd(line)));
   return others.join('\n');
 }
 
-/** The file with these lines in the place of koi's earlier ones. */
+/** Returns the text of pg_hba.conf with `rules` at the top, and without koi's earlier lines. */
 export function withOwnRules(text: string, rules: readonly string[]): string {
   return `${[...rules, withoutOwnRules(text)].join('\n').replace(/\n+$/, '')}\n`;
 }
 
+/** Returns the networks, such as 10.0.0.1/32, from which these lines of koi in pg_hba.conf admit its role. */
 export function networksIn(rules: readonly string[]): readonly string[] {
   return rules
     .filter((line) => line !== LAST_RULE && line !== NO_REPLICATION)
@@ -93,7 +105,7 @@ function rulesIn(text: string): readonly { number: number; fields: readonly stri
   });
 }
 
-/** Whether a field has postgres. Undefined if only the server can tell: for a group, a pattern or another file. */
+/** Whether a field matches postgres. Undefined if only the server can tell: for a group, a pattern or another file. */
 function namesPostgres(field = ''): boolean | undefined {
   const names = field.split(/,\s*/);
   if (names.some((name) => /^(all|sameuser|samerole|postgres|"postgres")$/.test(name))) return true;
@@ -101,8 +113,8 @@ function namesPostgres(field = ''): boolean | undefined {
 }
 
 /**
- * The number of the line that keeps postgres out on the socket, if this file alone shows that. Not its text: the
- * options of a rule may have a password.
+ * Returns the number of the line in pg_hba.conf that keeps postgres from logging in on the socket without a password,
+ * or undefined if this file alone shows none. The line's text is not returned: its options may have a password.
  */
 export function ruleAgainstPostgres(text: string): number | undefined {
   for (const { number, fields } of rulesIn(text)) {

@@ -9,7 +9,7 @@ const progressMax: Duration = 60_000;
 
 /** What a host remembers of the other hosts' archiving. */
 export interface BacklogNotes {
-  /** The master that has last told its backlog. */
+  /** The master that has last reported its backlog. */
   readonly toldBy?: string | undefined;
   /** The first segment that this master may not have archived. */
   readonly unarchived?: string | undefined;
@@ -21,6 +21,7 @@ export interface BacklogNotes {
   readonly awaited?: { readonly host: string; readonly since: WallTime } | undefined;
 }
 
+/** The unarchived WAL that another host has reported at a login: its first such segment, and history files. */
 export interface ToldBacklog {
   readonly host: string;
   readonly isMaster: boolean;
@@ -48,7 +49,10 @@ function notesAboutPredecessor(notes: BacklogNotes, told: ToldBacklog, now: Wall
   return { inherited: unarchived, awaited: { host, since: now } };
 }
 
-/** Returns the notes that change when another host has told its backlog. */
+/**
+ * Returns those of this host's notes that change after a login at which another host has reported its unarchived WAL.
+ * Only the master and an old primary that is still archiving matter.
+ */
 export function notesAfterLogin(
   notes: BacklogNotes,
   told: ToldBacklog,
@@ -67,7 +71,10 @@ export interface Promotion {
   readonly wasPrimary: boolean;
 }
 
-/** Returns the notes with which a standby becomes the primary. */
+/**
+ * Returns the changes to a standby's notes at its promotion: it inherits the WAL that the old primary has not archived.
+ * After a switchover it first waits for that host to archive the WAL itself.
+ */
 export function notesAfterPromotion(
   { toldBy, unarchived, inherited }: BacklogNotes,
   { isPlanned, wasPrimary }: Promotion,
@@ -84,13 +91,19 @@ export function notesAfterPromotion(
   };
 }
 
-/** Whether this server has to take over its predecessor's backlog now. */
+/**
+ * Whether this server has to archive its predecessor's remaining WAL now: it has inherited some, and the predecessor is
+ * not awaited or has stopped making progress.
+ */
 export function isInheritanceDue({ inherited, awaited }: BacklogNotes, now: WallTime): boolean {
   if (inherited === undefined) return false;
   return awaited === undefined || Math.abs(now - awaited.since) > progressMax;
 }
 
-/** Returns the position from which a server keeps other hosts' WAL for the archive. 0 if it does not know that yet. */
+/**
+ * Returns the offset from which this server must keep other hosts' WAL, because the archive may lack it. Returns 0
+ * (keep all) if that is not known yet, and undefined if the archive needs none.
+ */
 export function archiveNeedsFrom(
   { toldBy, unarchived, inherited }: BacklogNotes,
   isStandby: boolean,
@@ -114,7 +127,10 @@ function earlierHistories(names: readonly string[], forks: readonly Position[]):
   return names.filter((name) => name.endsWith('.history') && timelineOf(name) <= last);
 }
 
-/** Sorts the inherited files into those that are among `names`, and the segments that are gone. */
+/**
+ * Returns the WAL and history files that a new primary has to archive for its predecessors: those `present` among
+ * `names`, the files in pg_wal, and the segments that are `missing` there.
+ */
 export function inheritedFiles(
   { inherited, histories = [] }: BacklogNotes,
   names: readonly string[],

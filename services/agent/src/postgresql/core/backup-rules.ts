@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
 
-/** A replay that has got nothing for so long never will. A restore_command may take longer for one file. */
+/** How long a replay may make no progress before koi gives up. A restore_command may take longer for one file. */
 const stillMax: Duration = 30_000;
 const stillMaxWithCommand: Duration = 300_000;
 
@@ -10,7 +10,7 @@ export interface BackupFacts {
   readonly hasEnded: boolean;
   /** The primary has left the backup's timeline before the end of the backup. */
   readonly hasForked: boolean;
-  /** The same receiver has streamed from the primary at two looks in a row. */
+  /** The same receiver has streamed from the primary at two polls in a row. */
   readonly isStreaming: boolean;
   /** How long the replay has neither got WAL nor written data. */
   readonly stillFor: Duration;
@@ -45,6 +45,9 @@ export const BACKUP_RULES: readonly NamedRule<BackupFacts, BackupMove>[] = [
   { name: 'replay-the-backup', about: 'Otherwise the replay continues.', move: () => 'wait' },
 ];
 
+/**
+ * Decides whether to keep a restored backup, remove it, or wait for its replay. Returns the move and the rule's name.
+ */
 export function decideBackup(facts: BackupFacts) {
   return firstRule(BACKUP_RULES, facts);
 }

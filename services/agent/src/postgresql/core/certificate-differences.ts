@@ -55,6 +55,10 @@ function authorityDifference({ here, primary }: Pair): Difference | undefined {
   };
 }
 
+/**
+ * Returns how this standby's TLS files fall short of the primary's: a certificate that has expired, has another CA or
+ * lacks a name, and a missing CA for clients' certificates.
+ */
 export function certificateDifferences(pair: Pair): readonly Difference[] {
   return [certificateDifference(pair), authorityDifference(pair)].filter(
     (one) => one !== undefined,

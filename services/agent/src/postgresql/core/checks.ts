@@ -6,16 +6,23 @@ import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
 import { type Configuration, firstMistake, isOn, serverValue } from './configuration-facts.ts';
 import { waitsForDisks } from './server-settings.ts';
 
+/** The result of the search for unlogged tables: the databases that have any, or why the search has failed. */
 export type Unlogged =
   | { readonly databases: readonly string[]; readonly failure?: never }
   | { readonly databases?: never; readonly failure: string };
 
+/** The names of the logical slots that should survive a takeover. */
 export interface FailoverSlots {
-  /** The primary's; undefined if it has not answered yet. */
+  /** The primary's failover slots; undefined if it has not answered yet. */
   readonly wanted: readonly string[] | undefined;
+  /** The slots of which this standby has a usable copy. */
   readonly usable: readonly string[];
 }
 
+/**
+ * Whether this standby lacks a usable copy of one of the primary's failover slots, or has not learnt them yet. False
+ * without `slots`, as on a server that copies none.
+ */
 export function lacksFailoverSlots(slots: FailoverSlots | undefined): boolean {
   if (slots === undefined) return false;
   return slots.wanted?.some((name) => !slots.usable.includes(name)) ?? true;
@@ -42,6 +49,7 @@ export interface CheckedFacts {
 /** The setting of the role koi that names a gap in the archive. */
 export const GAP_SETTING = 'koi.archive_gap';
 
+/** Returns the warning, with its remedy, that the WAL archive may lack these files. */
 export function gapWarning(files: string): string {
   const remedy = `Take a new base backup, then type ALTER ROLE koi RESET ${GAP_SETTING}`;
   return `the archive may have a gap at ${files}. ${remedy}`;
@@ -57,7 +65,10 @@ function mistakeIn(configuration: Configuration): string | undefined {
   return line && [line.place, line.name, line.error].filter((part) => part !== null).join(': ');
 }
 
-/** Whether commits are confirmed before a standby has them on disk, although koi promises that. */
+/**
+ * Whether the server's synchronous_commit confirms commits before a standby has them on disk, although the policy
+ * `commits` promises to wait.
+ */
 export function confirmsTooEarly(configuration: Configuration, commits: CommitPolicy): boolean {
   return (
     commits !== 'off' && !waitsForDisks(serverValue(configuration, 'synchronous_commit') ?? 'on')
@@ -195,6 +206,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
   },
 ];
 
+/** Evaluates the checks that only PostgreSQL has, and returns the result of each that applies, dated `triedAt`. */
 export function postgresChecks(facts: CheckedFacts, triedAt: Instant): readonly Check[] {
   return checksBy(POSTGRES_CHECKS, facts, triedAt);
 }

@@ -1,4 +1,4 @@
-// PostgreSQL's small corrections. Each compares what should be with what the last look has shown (A3).
+// PostgreSQL's small corrections. Each compares what should be with what the last observation has shown (A3).
 import type { Duration } from '@koi/lib/base/time';
 import { clusterIdentityIn } from '../../core/earlier/stored-value.ts';
 import type { Invocation, Master } from '../../core/facts/invocation.ts';
@@ -17,8 +17,11 @@ export interface ChoreFacts {
   readonly receiver: { readonly isStreaming: boolean } | undefined;
   /** This host has lately logged in to the master. */
   readonly reachesMaster: boolean;
+  /** koi's lines in pg_hba.conf need an update. */
   readonly lacksRules: boolean;
+  /** koi's settings need to be rewritten or reloaded. */
   readonly lacksSettings: boolean;
+  /** Commits wait for the agent's stand-in standby, which is no longer needed. */
   readonly isStandInSpare: boolean;
   readonly roleCorrection: string | undefined;
   /** The standbys' connections whose role was dropped, although there is a role koi again. */
@@ -28,11 +31,12 @@ export interface ChoreFacts {
   /** The slots that the server had as a standby, if it has been the primary since. */
   readonly standing: readonly string[] | undefined;
   readonly usesSlot: boolean;
+  /** The slot that this standby used before koi. */
   readonly formerSlot: string | undefined;
   readonly usesArchive: boolean;
   /**
-   * The WAL that needs koi: an old primary's `own`, a predecessor's that is `inherited` now, and such that the archiver
-   * has `refused`. Undefined if the server has not told its settings.
+   * Which WAL koi has to help archive: an old primary's `own`, a predecessor's that is `inherited` now, and WAL that
+   * archive_command has `refused`. Undefined if the server has not reported its settings.
    */
   readonly unarchived: Readonly<Record<'own' | 'inherited' | 'refused', boolean>> | undefined;
   readonly isArchiving: boolean;
@@ -52,13 +56,17 @@ function followedMaster({
   return receiver?.isStreaming && source?.epoch === master?.epoch ? master : undefined;
 }
 
-/** Until the new primary accepts writes, an old one may be promoted again. */
+/**
+ * Returns the slots that an old primary had as a standby, once its successor accepts writes. Until then it may be
+ * promoted again, and the result is undefined.
+ */
 function standingSlots(facts: ChoreFacts): readonly string[] | undefined {
   const master = followedMaster(facts);
   const isReplaced = master && clusterIdentityIn(facts.invocation.value)?.epoch === master.epoch;
   return isReplaced ? facts.standing : undefined;
 }
 
+/** Returns the slots for which the slot rules choose the move `wanted`, each with the rule's name. */
 function spareSlots(facts: ChoreFacts, wanted: SlotMove) {
   const hosts = facts.usesSlot && followedMaster(facts) ? facts.invocation.members : [];
   const formerFollowers = hosts.map(({ name }) => name);
@@ -68,14 +76,17 @@ function spareSlots(facts: ChoreFacts, wanted: SlotMove) {
   });
 }
 
-/** A chore is due if its rule returns something, which its work then gets. If that fails, a check of its name does. */
+/**
+ * When each chore is due: if its rule returns a truthy value, which becomes the argument of its work. If the work
+ * fails, so does a check with the chore's name.
+ */
 export const CHORE_RULES = {
   'admits-peers': ({ lacksRules }) => lacksRules,
   'own-settings': ({ lacksSettings }) => lacksSettings,
   // Commits should not depend on the agent for longer than necessary (A6).
   'ends-the-stand-in': ({ isStandInSpare }) => isStandInSpare,
   'role-koi': (facts) => isMaster(facts) && facts.roleCorrection,
-  // A restored dump may drop and create the role between two looks.
+  // A restored dump may drop and create the role between two observations.
   'reconnects-standbys': (facts) => isMaster(facts) && facts.orphans.length > 0 && facts.orphans,
   // Without this file, the server would be a second primary after its next start by anybody but koi.
   'stays-a-standby': ({ server, invocation, hasStandbySignal }) =>
@@ -114,7 +125,10 @@ export const CHORE_RULES = {
 
 export type ChoreName = keyof typeof CHORE_RULES;
 
-/** Not `archives-the-rest`: people must hear of WAL that misses the archive, and this warning would send no message. */
+/**
+ * The chores whose failure is only a warning. `archives-the-rest` is not among them: people must hear of WAL that
+ * misses the archive, and this warning would send no message.
+ */
 export const HOUSEKEEPING: readonly ChoreName[] = [
   'lists-slots',
   'drops-old-slots',

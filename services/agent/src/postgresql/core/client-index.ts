@@ -5,6 +5,7 @@ export interface Indexed {
   readonly keys: readonly (string | undefined)[];
 }
 
+/** A set of items, indexed by each of their keys. */
 export class ClientIndex<Item extends Indexed> {
   readonly #all = new Set<Item>();
   readonly #fields: Map<string | undefined, Set<Item>>[] = [];

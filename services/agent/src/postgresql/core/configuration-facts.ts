@@ -1,4 +1,4 @@
-// What a running server says about its configuration, and what follows from it.
+// What a running server reports about its configuration, and what follows from it.
 import type { Instant } from '@koi/lib/base/time';
 import { MIRRORED } from './server-settings.ts';
 
@@ -29,7 +29,7 @@ export interface Configuration {
   readonly ruleError: string | null;
   /** A role or database with a synchronous_commit of its own that does not wait for a standby's disk. */
   readonly hasty: string | null;
-  /** The same for logical subscriptions, each with its database. Theirs is `off` by default. */
+  /** The logical subscriptions with such a synchronous_commit, each with its database. Theirs is `off` by default. */
   readonly hastySubscriptions: readonly string[];
   /** The file that the archiver has last failed for, if it has not succeeded since. */
   readonly unarchived: string | null;
@@ -37,26 +37,33 @@ export interface Configuration {
   readonly gap: string | null;
 }
 
+/** Returns a setting's value as pg_settings shows it in koi's session, or undefined if the agent has not fetched it. */
 export function runningValue({ settings }: Configuration, name: string): string | undefined {
   return settings.find((one) => one.name === name)?.setting;
 }
 
-/** 0 if it is not known. */
+/** Returns the size of a WAL segment in bytes, or 0 if it is not known. */
 export function segmentBytesOf(configuration: Configuration | undefined): number {
   return Number((configuration && runningValue(configuration, 'wal_segment_size')) ?? 0);
 }
 
-/** PostgreSQL takes each start of a word that is not ambiguous. */
+/** Whether PostgreSQL reads this value of a Boolean setting as true. It accepts any unambiguous prefix of a word. */
 export function isOn(value: string | undefined): boolean {
   return /^(on|t|tr|tru|true|y|ye|yes|1)$/i.test(value ?? '');
 }
 
-/** The value in the files, even if the command line overrides it. */
+/**
+ * Returns a setting's last value in the configuration files, even if the command line overrides it. Undefined if no
+ * fetched line sets it.
+ */
 export function fileValue({ lines }: Configuration, name: string): string | undefined {
   return lines.findLast((line) => line.name === name)?.setting ?? undefined;
 }
 
-/** The value for all clients. The agent's own session may have one of the role postgres, or of its database. */
+/**
+ * Returns a setting's server-wide value, or undefined if that is unknown. If the agent's own session overrides it, as
+ * for the role postgres or its database, the value comes from the files.
+ */
 export function serverValue(configuration: Configuration, name: string): string | undefined {
   const running = configuration.settings.find((one) => one.name === name);
   const isOwn = running !== undefined && /user|database|client/.test(running.source);
@@ -64,8 +71,9 @@ export function serverValue(configuration: Configuration, name: string): string 
 }
 
 /**
- * The settings that wait for a restart. PostgreSQL also lists those that koi replaces on the command line. And of the
- * mirrored ones a standby keeps as much as its primary has: they wait until the server has the host's own values.
+ * Returns the sorted names of the settings that wait for a restart, without those that koi replaces on the command
+ * line. A standby keeps the mirrored settings as high as its primary's: they count until the server has the host's own
+ * values.
  */
 export function pendingSettings(
   configuration: Configuration,

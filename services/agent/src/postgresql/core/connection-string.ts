@@ -1,5 +1,6 @@
 // Reads a connection string as libpq does, and hands it to a program. Every user can read a program's arguments, and
 // any part of a mistyped string may be a piece of a password. So no error here quotes a value.
+/** libpq's connection parameters, by name. */
 export type Connection = ReadonlyMap<string, string>;
 
 type Pair = readonly [name: string, value: string];
@@ -45,21 +46,24 @@ function pairsInUri(parts: readonly (string | undefined)[]): readonly Pair[] {
   ]);
 }
 
-/** A service file does not have these older spellings. */
+/** Translates `requiressl` and `ssl=true` to `sslmode`. A service file does not accept these older spellings. */
 function modern([name, value]: Pair): Pair {
   if (name === 'requiressl') return ['sslmode', value.startsWith('1') ? 'require' : 'prefer'];
   return name === 'ssl' && value === 'true' ? ['sslmode', 'require'] : [name, value];
 }
 
+/** Parses a libpq connection string, as keywords or as a URI, into its parameters. Throws if it is malformed. */
 export function connectionIn(text: string): Connection {
   const uri = URI.exec(text);
   return new Map((uri === null ? pairsInWords(text) : pairsInUri(uri)).map(modern));
 }
 
+/** Quotes and escapes a value for a libpq connection string. */
 export function quotedValue(value: string): string {
   return `'${value.replace(/['\\]/g, '\\$&')}'`;
 }
 
+/** The arguments, environment variables and service file that give a client program its connection parameters. */
 export interface Handover {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
@@ -67,6 +71,10 @@ export interface Handover {
   readonly serviceFile?: string;
 }
 
+/**
+ * Returns the arguments, variables and service file that pass a connection to a client program, with no secret on its
+ * command line. Throws if the parameters cannot be passed so.
+ */
 export function handoverOf(connection: Connection): Handover {
   const password = connection.get('password');
   const environment = password === undefined ? {} : { PGPASSWORD: password };

@@ -14,7 +14,10 @@ export interface AutoFiles {
   readonly differs: readonly string[];
 }
 
-/** The copied text, in which the host keeps the same settings as in a copy of the configuration. */
+/**
+ * Returns the text of the postgresql.auto.conf that was copied from the primary, changed so that this host keeps its
+ * host-specific settings: the same ones as in a copy of the configuration.
+ */
 export function withOwnSettings({ copied, present, own, differs }: AutoFiles): string {
   const given = SETTINGS.linesIn(copied);
   const primary = { lines: given.map((line) => ({ ...line, place: '' })) };

@@ -6,7 +6,11 @@ import { installedDifferences, type Usage } from './installed-differences.ts';
 import type { Pair } from './server-profile.ts';
 import { addressDifferences, settingDifferences } from './setting-differences.ts';
 
-/** A check shows the first one in full. So a missing package comes before the setting that would load it. */
+/**
+ * Returns all differences between this standby and the primary in access rules, installed software, settings and
+ * certificates; none if their major versions differ. A check shows the first one in full, so a missing package comes
+ * before the setting that would load it.
+ */
 export function profileDifferences(pair: Pair, usages: readonly Usage[]): readonly Difference[] {
   // In a major upgrade the standbys get the new version a moment after the primary.
   if (pair.here.version !== pair.primary.version) return [];

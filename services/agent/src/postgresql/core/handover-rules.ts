@@ -5,10 +5,10 @@ import { followStep, whileUndecided } from '../../core/synchronous/rules/follow-
 import { hasHandedOver } from '../../core/synchronous/rules/start-rules.ts';
 import type { PostgresRule, PostgresStandby } from './situation.ts';
 
-/** Clients wait for the next primary, not for the start of the last one. */
+/** How long the old primary delays its start. Clients wait for the next primary, not for the start of the last one. */
 const courtesy: Duration = 500;
 
-/** It comes before the inspection, since even that starts programs. */
+/** This rule comes before the inspection of the host, since even the inspection starts programs. */
 export const LET_THE_NEXT_PRIMARY_GO_FIRST: PostgresRule = {
   name: 'let-the-next-primary-go-first',
   about: 'After a switchover, the old primary waits half a second before it starts.',
@@ -18,7 +18,10 @@ export const LET_THE_NEXT_PRIMARY_GO_FIRST: PostgresRule = {
   },
 };
 
-/** Nothing comes after that record in its timeline, and koi promotes only a host that has it. */
+/**
+ * No comparison is needed: nothing follows the shutdown record in its timeline, and koi promotes only a host that has
+ * it.
+ */
 export const FOLLOW_AFTER_A_SHUTDOWN: PostgresRule<PostgresStandby> = {
   name: 'follow-after-a-shutdown-in-order',
   about: "A standby that has the old primary's last record follows the new master at once.",

@@ -14,7 +14,10 @@ const HARMLESS_START = new RegExp(`^(?:${WORDS}|${NAME})*`);
 const LOG_LINE =
   /^(?!\t).*?\b(DEBUG|LOG|INFO|NOTICE|WARNING|ERROR|FATAL|PANIC|DETAIL|HINT|QUERY|CONTEXT|STATEMENT): {2}(.*)$/;
 
-/** A message up to the first value that it quotes. The value's end is not certain: it may have quotes itself. */
+/**
+ * Cuts a message of PostgreSQL off before the first quoted value, which may be a secret, and appends "…". Names of
+ * files and settings stay. The rest is dropped, since the value may contain quotes itself.
+ */
 export function harmlessPart(message: string): string {
   const [start = ''] = HARMLESS_START.exec(message) ?? [];
   return start === message ? message : `${start}…`;
@@ -27,17 +30,26 @@ function messagesIn(log: string, kinds: readonly string[]): readonly string[] {
   });
 }
 
-/** Why the server's processes have ended. An ERROR concerns a client's statement, and may have any text. */
+/**
+ * Returns the FATAL and PANIC messages in a server's log, each cut off before any quoted value. They show why its
+ * processes have ended. An ERROR concerns a client's statement, and may have any text.
+ */
 export function fatalMessagesIn(log: string): readonly string[] {
   return messagesIn(log, ['FATAL', 'PANIC']);
 }
 
-/** Why `postgres -C` has failed. It logs each mistake, or prints one line if it cannot read the file. */
+/**
+ * Returns why `postgres -C` has failed, from its standard error and without quoted values. It logs each mistake, or
+ * prints one line if it cannot read the file.
+ */
 export function configurationMistakesIn(errors: string): string {
   return messagesIn(errors, ['LOG', 'FATAL']).join('; ') || harmlessPart(errors);
 }
 
-/** pg_rewind's own lines. The others are those of the server that it has run, which reads the host's configuration. */
+/**
+ * Returns the part of pg_rewind's standard error that is safe to show: its own lines, and the fatal messages of the
+ * server that it has run. Those lose their quoted values, since that server reads the host's configuration.
+ */
 export function rewindMessagesIn(errors: string): string {
   const own = errors.split('\n').filter((line) => line.startsWith('pg_rewind: '));
   return [...fatalMessagesIn(errors), ...own].join('\n') || harmlessPart(errors);

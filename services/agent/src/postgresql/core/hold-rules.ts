@@ -6,10 +6,12 @@ import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { stopStep } from '../../core/synchronous/rules/agent-rule.ts';
 import type { PostgresRule } from './situation.ts';
 
-/** koi-runner has read the settings that name the other data by then. */
+/**
+ * How long after the data were replaced a start fails. By then koi-runner has read the settings that name the new data.
+ */
 const replacedMax: Duration = 30_000;
 
-/** Until it has, a start and a status follow each other. */
+/** The pause in each start until koi-runner has those settings. Meanwhile starts and status calls alternate. */
 const startEvery: Duration = 200;
 
 export const HELD_AT_START: PostgresRule = {

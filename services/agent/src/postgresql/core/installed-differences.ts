@@ -4,7 +4,7 @@ import { libraryName, type Pair, type Sorting } from './server-profile.ts';
 
 export interface UsedCollation extends Sorting {
   readonly name: string;
-  /** Only if it is one of the C library. */
+  /** The collation's locale if the C library provides it, or else null. */
   readonly locale: string | null;
 }
 
@@ -17,7 +17,10 @@ export interface Usage {
   readonly unusableLocales: readonly string[];
 }
 
-/** If this host has all that the primary has, koi need not search the databases. */
+/**
+ * Whether koi has to search the databases for what they use: true if the primary has an extension, library, locale or
+ * collation version that this host lacks.
+ */
 export function needsUsage({ here, primary }: Pair): boolean {
   const all = ({ extensions, libraries, locales, sorters }: Pair['here']) => [
     ...extensions.map(({ name, version }) => `extension ${name} ${version}`),
@@ -112,6 +115,10 @@ function collationDifferences({ here, primary }: Pair, usage: Usage): readonly D
   ];
 }
 
+/**
+ * Returns a difference for each extension, library, locale or collation that a database uses, and that this host lacks
+ * or has in another version than the primary.
+ */
 export function installedDifferences(pair: Pair, usages: readonly Usage[]): readonly Difference[] {
   return [
     ...databaseDifferences(pair),

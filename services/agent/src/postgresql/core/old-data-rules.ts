@@ -37,6 +37,7 @@ export const OLD_DATA_RULES: readonly NamedRule<OldDataFacts, OldDataMove>[] = [
   },
 ];
 
+/** Decides which of a host's old files are kept when a copy replaces its data. Returns the move and the rule's name. */
 export function decideOldData(facts: OldDataFacts) {
   return firstRule(OLD_DATA_RULES, facts);
 }

@@ -33,7 +33,7 @@ const IN_THE_DATA = [
   TEMPORARY,
 ].join('|');
 
-/** The paths below each kind of directory. */
+/** Patterns for the relative paths that PostgreSQL or koi creates below each kind of directory. */
 export const MADE_IN = {
   data: new RegExp(`^(${IN_THE_DATA})$`),
   wal: new RegExp(`^${IN_THE_WAL}$`),
@@ -46,12 +46,16 @@ const OF_EXTENSIONS = /^(pg_tde|orioledb_(data|undo))$/;
 
 const CACHES_OF_WAL_G = /^(\.wal-g|walg_data)$/;
 
-/** Whether a copy of the primary replaces this entry of the data directory. */
+/**
+ * Whether this top-level entry of a data directory belongs to the database, so that a copy of the primary replaces it.
+ */
 export function isDataName(name: string): boolean {
   return !name.includes('/') && (MADE_IN.data.test(name) || OF_EXTENSIONS.test(name));
 }
 
-/** The same for the directory of the WAL. */
+/**
+ * Whether this entry of pg_wal is one that PostgreSQL, koi or WAL-G creates, so that a copy of the primary replaces it.
+ */
 export function isWalName(name: string): boolean {
   return MADE_IN.wal.test(name) || CACHES_OF_WAL_G.test(name);
 }

@@ -6,7 +6,10 @@ const DATABASES = ['postgres', 'replication'];
 
 export const USUAL_LINE = '*:*:*:koi:PASSWORD';
 
-/** With a fault, some connections fail. It follows the name of the file, and never quotes a line. */
+/**
+ * A password from the passfile, or why some connections would fail, or both. A `fault` is worded to follow the name of
+ * the file, and never quotes a line.
+ */
 export type Password =
   | { readonly password: string; readonly fault?: string }
   | { readonly password?: never; readonly fault: string };
@@ -19,7 +22,10 @@ interface Entry {
   readonly namesKoi: boolean;
 }
 
-/** Any character may have a backslash before it. The colons of an IPv6 address need none. */
+/**
+ * Returns a regular expression for a word in a passfile. Any character may have a backslash before it. The colons of an
+ * IPv6 address need none.
+ */
 function spelling(word: string): string {
   return [...word].map((letter) => `\\\\?${letter.replace(/\W/, '\\$&')}`).join('');
 }
@@ -41,8 +47,9 @@ function entryIn(
 }
 
 /**
- * Clients normalise a password (SASLprep), but libpq only if it is valid UTF-8 and has no forbidden character. These
- * are the passwords for which that makes no difference, and those that end up as plain Latin or Greek letters.
+ * Whether all clients derive the same key from this password. Clients normalise a password (SASLprep), but libpq only
+ * if it is valid UTF-8 and has no forbidden character. True if that makes no difference, or if the password ends up as
+ * plain Latin or Greek letters.
  */
 function isReadAlike(password: string): boolean {
   if (/[\ufffd\u1680\u1806\p{Default_Ignorable_Code_Point}]/u.test(password)) return false;
@@ -67,7 +74,7 @@ function passwordOf({ field, number }: Entry): Password {
   };
 }
 
-/** The role has one password, so all these lines must have the same. */
+/** Returns the password of these lines, or a fault if there is none or they disagree: the role has only one. */
 function commonPassword(entries: readonly Entry[]): Password {
   const [first] = entries;
   if (first === undefined) return { fault: `has no line ${USUAL_LINE}` };
@@ -84,7 +91,10 @@ function entriesFor(text: string, hostPattern: string, port: number): readonly E
   return DATABASES.flatMap((database) => entryIn(text, hostPattern, port, database) ?? []);
 }
 
-/** What this host sends to another one. `host` is the value of libpq's parameter of that name. */
+/**
+ * Returns the password of the role koi that the passfile `text` gives for connections to another host, or what is wrong
+ * with the file. `host` is the value of libpq's parameter of that name.
+ */
 export function passwordFor(text: string, host: string, port: number): Password {
   const entries = entriesFor(text, spelling(host), port);
   if (entries.some(({ database }) => database === 'replication')) return commonPassword(entries);
@@ -93,7 +103,10 @@ export function passwordFor(text: string, host: string, port: number): Password 
   };
 }
 
-/** The password that the role has to have: the one for the other hosts, as far as koi knows them yet. */
+/**
+ * Returns the password that the role koi has to have according to the passfile `text`, or what is wrong with the file.
+ * It is the one for the other hosts, as far as koi knows them yet.
+ */
 export function rolePassword(text: string, peers: readonly string[], port: number): Password {
   const forPeers = peers.flatMap((host) => entriesFor(text, spelling(host), port));
   const found = [forPeers, entriesFor(text, '\\*', port), entriesFor(text, '.*?', port)];

@@ -102,6 +102,7 @@ export const REPAIR_RULES: readonly NamedRule<RepairFacts, RepairMove>[] = [
   },
 ];
 
+/** Returns the next move of a repair, with the rule's name: try a rewind, rewind, accept the data, copy, or give up. */
 export function decideRepair(facts: RepairFacts) {
   return firstRule(REPAIR_RULES, facts);
 }

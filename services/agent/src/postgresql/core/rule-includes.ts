@@ -10,7 +10,9 @@ function unquoted(word: string): string {
   return word.replace(/"((?:[^"]|"")*)"?/g, (_, inner: string) => inner.replaceAll('""', '"'));
 }
 
-/** `change` gives another path, or undefined. A rule without a change keeps its bytes. */
+/**
+ * Replaces each included path by the result of `change`, unless that is undefined. Unchanged rules keep their bytes.
+ */
 function withPaths(text: string, change: (path: string) => string | undefined): string {
   // A backslash at its end continues a line.
   const rules = text.split(/(?<!\\\r*)\n/).map((lines) => {
@@ -28,19 +30,24 @@ function withPaths(text: string, change: (path: string) => string | undefined): 
   return rules.join('\n');
 }
 
-/** As they are written. */
+/** Returns the paths that a text of pg_hba.conf or pg_ident.conf includes, by `@` or an include line, unresolved. */
 export function includesInRules(text: string): readonly string[] {
   const paths: string[] = [];
   withPaths(text, (path) => void paths.push(path));
   return paths;
 }
 
-/** Such a path may lead elsewhere from the directories of a new version. */
+/**
+ * Whether a path is relative and contains `..`. Such a path may lead elsewhere from the directories of a new version.
+ */
 export function leadsUp(path: string): boolean {
   return !path.startsWith('/') && path.split('/').includes('..');
 }
 
-/** `file`: the path of the text. */
+/**
+ * Returns a text of pg_hba.conf or pg_ident.conf in which included relative paths with `..` are made absolute. `file`
+ * is the path of the file that has this text.
+ */
 export function withAbsoluteIncludes(text: string, file: string): string {
   return withPaths(text, (path) => (leadsUp(path) ? resolvePath(`${file}/..`, path) : undefined));
 }

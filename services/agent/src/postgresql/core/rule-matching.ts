@@ -15,7 +15,7 @@ interface Clients extends Indexed {
   readonly network: string;
 }
 
-/** The agent does nothing else during a comparison, so that ends at these limits. */
+/** Limits on the size and the work of a comparison, since the agent does nothing else meanwhile. */
 const CLIENTS_MAX = 60_000;
 const STEPS_MAX = 2_000_000;
 
@@ -27,6 +27,7 @@ const TRANSPORTS: Readonly<Record<string, readonly string[]>> = {
   hostnogssenc: ['tls', 'plain'],
 };
 
+/** Returns an IPv4 or IPv6 address as a string of 0s and 1s. */
 function bitsOf(address: string): string {
   const bits = (group: string, radix: number, width: number) =>
     Number.parseInt(group, radix).toString(2).padStart(width, '0');
@@ -43,6 +44,7 @@ function bitsOf(address: string): string {
   return start.padEnd(address.includes(':') ? 128 - end.length : 32, '0') + end;
 }
 
+/** Returns the CIDR prefix length of an IPv4 or IPv6 netmask, such as 24 for 255.255.255.0. */
 export function prefixLengthOf(netmask: string): number {
   return bitsOf(netmask).lastIndexOf('1') + 1;
 }
@@ -53,7 +55,9 @@ function networksOf({ address, netmask }: AccessRule): readonly string[] {
   return [`${address.includes(':') ? 6 : 4}:${bitsOf(address).slice(0, prefixLengthOf(netmask))}`];
 }
 
-/** Equal for two lines that differ only in the order of their names. */
+/**
+ * Returns a key for comparing lines of pg_hba.conf. It ignores their place, and the order of their databases and users.
+ */
 export function keyOf(rule: AccessRule): string {
   const { type, databases, users, address, netmask, method, digest } = rule;
   return `${type} ${databases.toSorted()} ${users.toSorted()} ${address?.toLowerCase()} ${netmask} ${method} ${digest}`;
@@ -65,7 +69,7 @@ function countClients(rules: readonly AccessRule[]): number {
   return rules.reduce((sum, rule) => sum + countOf(rule), 0);
 }
 
-/** A network's key is its /24, or its /64 with IPv6. A wider one has none. */
+/** Returns the keys for `ClientIndex`. A network's key is its /24, or its /64 with IPv6. A wider network has none. */
 function indexKeysOf(words: Pick<Clients, Field['name']>): Indexed['keys'] {
   return FIELDS.map(({ name, isVague }) => {
     const word = words[name];
@@ -100,7 +104,7 @@ function clientsOf(rule: AccessRule, index: number): readonly Clients[] {
 interface Field {
   readonly name: 'database' | 'user' | 'network';
   readonly includes: (wide: string, narrow: string) => boolean;
-  /** Only the server knows whom such a word means. */
+  /** Whether only the server knows whom this word means, as for a group or a pattern. */
   readonly isVague: (word: string) => boolean;
 }
 
@@ -125,7 +129,9 @@ const FIELDS: readonly Field[] = [
   },
 ];
 
-/** The database `all` does not include connections for replication. */
+/**
+ * Whether both use the same transport, and both or neither replicate. The database `all` does not include replication.
+ */
 function isSameKind(one: Clients, other: Clients): boolean {
   return (
     one.transport === other.transport &&
@@ -156,7 +162,9 @@ function mayOverlap(one: Clients, other: Clients): boolean {
   );
 }
 
-/** With the method md5, a role that has a SCRAM password uses SCRAM. */
+/**
+ * Whether a login that passes `wanted` also passes `own`. With the method md5, a role with a SCRAM password uses SCRAM.
+ */
 function acceptsLoginOf(own: AccessRule, wanted: AccessRule): boolean {
   if (own.method === 'trust' && own.options.length === 0) return true;
   const fits =
@@ -171,7 +179,7 @@ export interface Refused {
   readonly by: AccessRule | undefined;
 }
 
-/** Takes the wanted rules one by one, in their order. */
+/** Checks the wanted rules against this host's own. They must be passed one by one, in their order. */
 class RuleJudge {
   readonly #own = new ClientIndex<Clients>();
   readonly #ownByKey = new Map<string, readonly Clients[]>();
@@ -186,7 +194,9 @@ class RuleJudge {
     for (const clients of [...this.#ownByKey.values()].flat()) this.#own.add(clients);
   }
 
-  /** The answer means nothing once `steps` has passed its limit. */
+  /**
+   * Returns a refusal if the own rules may refuse a client of this rule. Meaningless once `steps` has passed its limit.
+   */
   judge(rule: AccessRule, index: number): Refused | undefined {
     const all = clientsOf(rule, index);
     const refusal =
@@ -228,7 +238,10 @@ class RuleJudge {
   }
 }
 
-/** The wanted rules of whose clients the own rules may refuse some. With too much work, only the first of them. */
+/**
+ * Returns the `wanted` lines of pg_hba.conf that admit clients which the `own` lines may refuse. `isComplete` is false
+ * if the comparison was too much work: the list then has only those found so far.
+ */
 export function refusedRules(
   wanted: readonly AccessRule[],
   own: readonly AccessRule[],

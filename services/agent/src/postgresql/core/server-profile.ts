@@ -13,7 +13,7 @@ export interface ProfileSetting {
   readonly isSet: boolean;
   /** The files have another value, which needs a restart. */
   readonly isPending: boolean;
-  /** Only a text can be a secret. */
+  /** Whether the setting is a string. Only those can be secrets. */
   readonly isText: boolean;
 }
 
@@ -28,7 +28,7 @@ export interface AccessRule {
   readonly method: string;
   /** Without the values that may be secret. */
   readonly options: readonly string[];
-  /** Of the options with all their values. */
+  /** A hash of the options with all their values. */
   readonly digest: string;
 }
 
@@ -40,7 +40,9 @@ export interface NameMapping {
   readonly role: string;
 }
 
-/** PostgreSQL's views show the files, and nothing shows what the server has loaded. */
+/**
+ * The lines of pg_hba.conf or pg_ident.conf. koi tracks which are loaded, since PostgreSQL's views show only the files.
+ */
 export interface RuleFile<Line> {
   readonly file: string;
   readonly loaded: readonly Line[];
@@ -59,6 +61,7 @@ export interface ProfileDatabase extends Sorting {
   readonly locales: readonly string[];
 }
 
+/** The description of one server: its settings, access rules, certificates and installed software. */
 export interface Profile extends Certificates {
   /** The major version. */
   readonly version: number;
@@ -75,27 +78,32 @@ export interface Profile extends Certificates {
   readonly databases: readonly ProfileDatabase[];
   /** The locales of databases that the server has failed to load. */
   readonly unusableLocales: readonly string[];
-  /** Those in listen_addresses that the server has skipped, except the hosts' own. */
+  /** The addresses in listen_addresses that the server has skipped, except the hosts' own. */
   readonly unboundAddresses: readonly string[];
 }
 
+/** A profile with its host. */
 export interface Side extends Profile {
   readonly host: Member;
 }
 
+/** The two profiles that a standby compares. */
 export interface Pair {
   readonly here: Side;
   readonly primary: Side;
 }
 
-/** One look at a file of rules. The server refuses the whole file if it has a mistake. */
+/** One reading of a file of rules. The server refuses the whole file if it has a mistake. */
 export interface RuleReading<Line> {
   readonly file: string;
   readonly lines: readonly Line[];
   readonly hasMistake: boolean;
 }
 
-/** Without an earlier look, the file is the best guess at the loaded rules. */
+/**
+ * Returns which lines of pg_hba.conf or pg_ident.conf are loaded, and which a reload would leave in force, after a new
+ * reading of the file. Without an earlier state, the file is the best guess at the loaded rules.
+ */
 export function ruleFileAfter<Line>(
   before: RuleFile<Line> | undefined,
   { file, lines, hasMistake }: RuleReading<Line>,
@@ -105,7 +113,10 @@ export function ruleFileAfter<Line>(
   return { file, loaded, next: hasMistake ? loaded : lines };
 }
 
-/** As in a list of preloaded libraries, or in a function's definition. */
+/**
+ * Returns a library's name without quotes, `$libdir/` and `.so`, as a list of preloaded libraries or a function's
+ * definition may have them.
+ */
 export function libraryName(written: string): string {
   return written.trim().replace(/^"?(\$libdir\/)?|(\.so)?"?$/g, '');
 }

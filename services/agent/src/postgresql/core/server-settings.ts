@@ -6,7 +6,10 @@ import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
 
 export type ServerSettings = ReadonlyMap<string, string>;
 
-/** A standby needs as much of these as its primary has. Otherwise it does not start, or stops replaying. */
+/**
+ * The "mirrored" settings: a standby needs them at least as high as its primary, or it does not start or stops
+ * replaying.
+ */
 export const MIRRORED = [
   'max_connections',
   'max_worker_processes',
@@ -27,7 +30,10 @@ export const HOST_SETTINGS = [
   'hot_standby_feedback',
 ] as const;
 
-/** A restored backup may contain a recovery target, and a copied standby its slot: every standby would use them. */
+/**
+ * The settings that koi puts on every server's command line. The empty ones matter because a restored backup may
+ * contain a recovery target, and a copied standby its slot: every standby would use them.
+ */
 export const FIXED: ServerSettings = new Map([
   ['hot_standby', 'on'],
   ['wal_log_hints', 'on'],
@@ -47,8 +53,9 @@ export const CONFIRMERS = 'synchronous_standby_names';
 export const DELAY = 'recovery_min_apply_delay';
 
 /**
- * These are in koi's file, since a delay has to end without a restart. The feedback of a delayed standby would keep the
- * primary from removing dead rows for as long.
+ * Returns the settings that delay a standby's replay by this time. They go into koi's file, since a delay has to end
+ * without a restart. A delay also turns hot_standby_feedback off, which would keep the primary from removing dead rows
+ * for as long.
  */
 export function delaySettings(delay: Duration): ServerSettings {
   return new Map([
@@ -57,17 +64,19 @@ export function delaySettings(delay: Duration): ServerSettings {
   ]);
 }
 
-/** The host's own configuration may change these. */
+/** koi's defaults, which the host's own configuration may override. */
 export const DEFAULTS: ServerSettings = new Map([
   ['listen_addresses', '*'],
   // A reserve until the slots exist. It is small, since pg_rewind fetches all WAL of the primary.
   ['wal_keep_size', '128MB'],
 ]);
 
+/** Returns the value in single quotes, escaped as in PostgreSQL's configuration files. */
 export function quoted(value: string): string {
   return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
+/** Formats settings as lines of a configuration file: `name = 'value'`. */
 export function settingLines(settings: ServerSettings): string {
   return [...settings].map(([name, value]) => `${name} = ${quoted(value)}\n`).join('');
 }
@@ -90,40 +99,50 @@ function sets(line: string, name: string): boolean {
   return SETTING_LINE.exec(line)?.[1]?.toLowerCase() === name.toLowerCase();
 }
 
-/** The last value of a setting in one file, without the files that it includes. */
+/** Returns a setting's last value in the text of one configuration file, or undefined. Includes are not followed. */
 export function settingIn(text: string, name: string): string | undefined {
   const line = text.split('\n').findLast((one) => sets(one, name));
   const [, , inQuotes, plain] = SETTING_LINE.exec(line ?? '') ?? [];
   return inQuotes === undefined ? plain : unescaped(inQuotes);
 }
 
+/** Returns the text of a configuration file without the lines that set `name`. */
 export function withoutSetting(text: string, name: string): string {
   const lines = text.split(/(?<=\n)/);
   return lines.filter((line) => !sets(line, name)).join('');
 }
 
-/** An editor may have left the last line without its end. */
+/**
+ * Returns the text of a configuration file with this setting at its end, instead of earlier lines for it. An editor may
+ * have left the last line without a line break, which is then added.
+ */
 export function withSetting(text: string, name: string, value: string): string {
   const others = withoutSetting(text, name).replace(/[^\n]$/, '$&\n');
   return `${others}${settingLines(new Map([[name, value]]))}`;
 }
 
+/** Returns the value for synchronous_standby_names, such as `ANY 1 ("b", "c")`. It is empty if there are no hosts. */
 export function confirmersText({ needed, hosts }: Confirmers): string {
   return hosts.length === 0 ? '' : `ANY ${needed} (${hosts.map((host) => `"${host}"`).join(', ')})`;
 }
 
+/** Returns the name of the replication slot through which this host follows a primary, such as `koi_db_1`. */
 export function slotOf(host: string): string {
   return `koi_${host.toLowerCase().replace(/[^a-z0-9]/g, '_')}`;
 }
 
-/** With other values of synchronous_commit, a commit is confirmed before a standby has it on disk. */
+/** The safe values of synchronous_commit. With others, a commit is confirmed before a standby has it on disk. */
 export const WAITING_VALUES: readonly string[] = ['on', 'true', 'yes', '1', 'remote_apply'];
 
+/** Whether this value of synchronous_commit makes a commit wait until a standby has it on disk. */
 export function waitsForDisks(synchronousCommit: string): boolean {
   return WAITING_VALUES.includes(synchronousCommit.toLowerCase());
 }
 
-/** A restore_command with marks in the places of its parameters. */
+/**
+ * Returns a restore_command or recovery_end_command as koi stores it in a file: %f, %p and %r become placeholders such
+ * as `@koi-f@`, which koi's wrapper command fills in, and %% becomes %.
+ */
 export function storedCommand(command: string): string {
   return command.replace(/%([%fpr])/g, (_, letter) => (letter === '%' ? '%' : `@koi-${letter}@`));
 }
@@ -150,7 +169,10 @@ export interface Overrides {
   readonly notes: readonly string[];
 }
 
-/** Values that replace the host's own ones, if those would break a guarantee or keep standbys away. */
+/**
+ * Returns the settings that koi puts on the command line because the host's own values would break a guarantee or keep
+ * standbys away, with notes for the log.
+ */
 export function overridesOf({
   own,
   commits,
@@ -206,7 +228,7 @@ export function overridesOf({
   return { settings, notes };
 }
 
-/** Those of the mirrored settings for which a standby's data need more than it has. */
+/** Returns the entries of `least` whose value in `own` is lower: the mirrored settings that a standby has to raise. */
 export function settingsBelow(least: ServerSettings, own: ServerSettings): ServerSettings {
   return new Map(
     [...least].filter(([name, value]) => Number(own.get(name) ?? value) < Number(value)),

@@ -30,7 +30,10 @@ import type { PostgresRule, PostgresSilent, PostgresSituation, Sessionless } fro
 const stillMax: Duration = 3_000;
 const stillMaxWithArchive: Duration = 60_000;
 
-/** Rules that apply to a silent server as its files show it. */
+/**
+ * Adapts rules for a standby to a server that gives koi no session: they apply to the standby that its files and
+ * processes show, if there is one. Their names get the suffix `-without-a-session`.
+ */
 export function withoutSession(
   rules: readonly PostgresRule<Sessionless>[],
 ): readonly PostgresRule[] {
@@ -46,6 +49,9 @@ export function withoutSession(
   }));
 }
 
+/**
+ * For a standby that has long received no WAL: asks the master, and orders a copy if that has removed the needed WAL.
+ */
 function mendLost(situation: PostgresSituation<Sessionless>): CommonMove | undefined {
   const { server, source, invocation } = situation;
   const { master } = invocation;

@@ -23,13 +23,17 @@ const OF_ONE_HOST = [
 
 const OWN_SETTING = new RegExp(`^(${OF_ONE_HOST.join('|')})$`);
 
+/**
+ * Whether a setting should be the same on a standby and its primary. False if it belongs to one host or role, or to
+ * koi.
+ */
 export function isComparedSetting(name: string): boolean {
   return !OWN_SETTING.test(name);
 }
 
 const PRELOADING = /^(shared|session|local)_preload_libraries$/;
 
-/** Other texts may be commands, or have passwords. */
+/** The string settings whose values may be shown. Others may be commands, or have passwords. */
 const PUBLIC_TEXTS =
   /^(listen_addresses|search_path|timezone|datestyle|lc_\w+|default_\w+|\w+_preload_libraries)$/;
 
@@ -42,11 +46,12 @@ const LIMITS: readonly string[] = [
   'max_pred_locks_per_transaction',
 ];
 
+/** Splits a setting's comma-separated value into its items, without quotes and a library's `$libdir/` and `.so`. */
 export function listIn(value: string): readonly string[] {
   return value.split(',').map(libraryName).filter(Boolean);
 }
 
-/** A library may be named with its directory, or without. */
+/** Returns the libraries in a list without their directories, since they may be named either way. */
 function librariesIn(value: string): readonly string[] {
   return listIn(value).map((path) => path.slice(path.lastIndexOf('/') + 1));
 }
@@ -69,13 +74,16 @@ function areAlike(name: string, here: string, there: string): boolean {
   return name === 'listen_addresses' && reachOf(listIn(here)) === reachOf(listIn(there));
 }
 
-/** Unless the primary's own files lower it, too. */
+/** Whether this host's files have a mirrored setting lower than both the running primary and the primary's files. */
 function isFiledLower({ name, filed }: ProfileSetting, wanted: ProfileSetting): boolean {
   const isLower = Number(filed) < Math.min(Number(wanted.filed), Number(wanted.value));
   return isLower && MIRRORED.some((one) => one === name);
 }
 
-/** The limits that no restart gives this standby: it has to keep as much as its primary has. */
+/**
+ * Returns the names of the limits, such as max_connections, that this standby's files set lower than the primary has
+ * them. No restart applies those values: a standby has to keep as much as its primary.
+ */
 export function raisedLimits({ here, primary }: Pair): readonly string[] {
   const isRaised = (own: ProfileSetting) =>
     primary.settings.some((wanted) => wanted.name === own.name && isFiledLower(own, wanted));
@@ -83,8 +91,8 @@ export function raisedLimits({ here, primary }: Pair): readonly string[] {
 }
 
 /**
- * koi starts a standby with as much as its primary has, which hides a lower value in the host's files. A switchover to
- * this host would apply that.
+ * Returns a difference if the host's files have a lower limit than the primary. koi starts a standby with the primary's
+ * value, which hides the lower one. A switchover to this host would apply it.
  */
 function hiddenLimit(
   own: ProfileSetting,
@@ -105,7 +113,7 @@ function hiddenLimit(
 
 function remedyFor(own: ProfileSetting, wanted: ProfileSetting, { here, primary }: Pair): string {
   const hasValue = own.filed === wanted.filed && own.isPending;
-  // Without it, the server would not start again.
+  // Without the library, the server would not start again.
   const lacked = (PRELOADING.test(own.name) ? listIn(wanted.value) : []).find(
     (library) => primary.libraries.includes(library) && !here.libraries.includes(library),
   );
@@ -145,6 +153,10 @@ function differenceIn(
   };
 }
 
+/**
+ * Returns the settings that differ between this standby and the primary, each with whether it would turn clients away
+ * after a takeover, and a remedy.
+ */
 export function settingDifferences(pair: Pair): readonly Difference[] {
   const { here, primary } = pair;
   const own = new Map(here.settings.map((setting) => [setting.name, setting]));
@@ -158,7 +170,10 @@ export function settingDifferences(pair: Pair): readonly Difference[] {
   });
 }
 
-/** PostgreSQL only logs an address that its host lacks, such as a virtual one, and never tries it again. */
+/**
+ * Returns a difference for each address in listen_addresses that the primary has bound and this standby could not.
+ * PostgreSQL only logs an address that its host lacks, such as a virtual one, and never tries it again.
+ */
 export function addressDifferences({ here, primary }: Pair): readonly Difference[] {
   const name = 'listen_addresses';
   const boundOnlyBy = (one: Side, other: Side) =>

@@ -18,7 +18,7 @@ import type { CommonStep } from '../../core/synchronous/facts/step.ts';
 export interface Hold {
   /** Why, and what ends it. */
   readonly text: string;
-  /** Since how long other data replace these; undefined if none do. */
+  /** How long ago other data have replaced these; undefined if none have. */
   readonly replacedFor: Duration | undefined;
 }
 
@@ -36,7 +36,7 @@ interface Recovering {
 export interface PostgresStandby extends Standby, Recovering {
   /** The setting without which it cannot continue to replay, and which only a restart gives it. */
   readonly lackingSetting: string | undefined;
-  /** What it needs since it has become a read replica, or has ceased to be one, if only a restart gives it that. */
+  /** The setting for which it needs a restart, since it has become a read replica or has ceased to be one. */
   readonly outdatedStart?: string | undefined;
   /** Whether it can fetch WAL from an archive, and whether it does. */
   readonly archive: 'none' | 'unused' | 'used';

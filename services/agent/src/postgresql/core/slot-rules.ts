@@ -21,7 +21,9 @@ export interface SlotFacts {
 
 export type SlotMove = 'keep' | 'drop-old' | 'drop-unused';
 
-/** A user's slot may start with koi_, too. */
+/**
+ * Whether this is koi's slot for one of these hosts. The prefix is not enough: a user's slot may start with koi_, too.
+ */
 function isOfHost({ name, isPhysical }: Slot, hosts: readonly string[]): boolean {
   return isPhysical && hosts.map(slotOf).includes(name);
 }
@@ -49,6 +51,7 @@ export const SLOT_RULES: readonly NamedRule<SlotFacts, SlotMove>[] = [
   { name: 'keep-the-slot', about: 'Every other slot stays.', move: () => 'keep' },
 ];
 
+/** Decides whether koi keeps or drops a replication slot. Returns the move and the rule's name. */
 export function decideSlot(facts: SlotFacts) {
   return firstRule(SLOT_RULES, facts);
 }
@@ -58,7 +61,10 @@ interface PrimarySlot
   readonly name: string;
 }
 
-/** `areCopied`: the standbys copy the logical slots that may follow the primary. */
+/**
+ * Returns warnings about a primary's slots: logical ones that a takeover would lose, and an unused one that holds back
+ * VACUUM. `areCopied`: the standbys copy the logical slots that may follow the primary.
+ */
 export function slotWarnings(slots: readonly PrimarySlot[], areCopied: boolean): readonly string[] {
   const lost = slots.filter(({ isLogical, mayFollow }) => isLogical && !(mayFollow && areCopied));
   const holder = slots.find(({ isIdlePhysical, holdsRows }) => isIdlePhysical && holdsRows);

@@ -9,7 +9,7 @@ import { forksIn } from './wal-names.ts';
 /** The directories in which koi makes a copy, places it, rewinds, and saves unarchived WAL meanwhile. */
 export const WORK_NAMES = ['koi.new', 'koi.copy', 'koi.rest', 'koi.rewind', 'koi.wal'] as const;
 
-/** They belong to the host, and not to its data. */
+/** The configuration files. They belong to the host, and not to its data. */
 const CONFIGURATION_NAMES: readonly string[] = [
   'postgresql.conf',
   'postgresql.auto.conf',
@@ -20,6 +20,7 @@ const CONFIGURATION_NAMES: readonly string[] = [
 /** So many paths are named in a message. */
 const NAMED_MAX = 10;
 
+/** Joins paths into a list for a message, which names at most ten. */
 export function pathsText(paths: readonly string[]): string {
   return listed(paths, NAMED_MAX);
 }
@@ -31,11 +32,15 @@ const INNER: ReadonlyMap<string, (name: string) => boolean> = new Map([
   ['pg_wal', isWalName],
 ]);
 
-/** Other versions, and so other clusters, may have their directories in the same tablespace. */
+/**
+ * Whether this entry of a tablespace is the directory of this major version, as in PG_17_202406281. Other versions, and
+ * so other clusters, may have their directories in the same tablespace.
+ */
 export function isTablespaceName(name: string, version: number): boolean {
   return new RegExp(`^PG_${version}_\\d+$`).test(name);
 }
 
+/** Whether `path` is `directory` or lies below it. Only the texts are compared. */
 export function isWithin(path: string, directory: string): boolean {
   return `${path}/`.startsWith(`${directory}/`);
 }
@@ -49,13 +54,17 @@ export interface DataListing {
 }
 
 export interface SortedFiles {
-  /** What a copy replaces. None of these has anything of the next list in it. */
+  /** The paths that a copy replaces. None of them contains a foreign file. */
   readonly spare: readonly string[];
   /** The files that koi does not recognise, and those that are used besides the data. */
   readonly foreign: readonly string[];
   readonly configuration: readonly string[];
 }
 
+/**
+ * Classifies the files of a data directory: the database's own, which a copy may remove, foreign files, and the
+ * configuration. koi's work directories and lost+found are left out.
+ */
 export function sortFiles({ namesIn, used }: DataListing): SortedFiles {
   const spare: string[] = [];
   const foreign: string[] = [];
@@ -92,7 +101,10 @@ export interface WorkDirectory {
   readonly state: MarkState;
 }
 
-/** Whether a directory with one of koi's names is in a state in which koi leaves it. */
+/**
+ * Whether a directory with one of koi's work names, such as koi.new, seems to be koi's own: its contents are as koi may
+ * have left them.
+ */
 export function isOwnWork({ name, names, sharesWal, hasData, state }: WorkDirectory): boolean {
   if (names === undefined) return false;
   switch (name) {
@@ -127,7 +139,7 @@ function mountText(data: string, mount: string): string {
   return `${data}/${mount} is a mount point, which koi cannot replace: mount that disk elsewhere, and link to it`;
 }
 
-/** Why no copy may take the place of these files. */
+/** Returns why a copy of the primary must not replace this data directory, or undefined if it may. */
 export function objectionToCopy(target: CopyTarget): string | undefined {
   const { data, state, hasData, identity, clusterIdentity, files, clusters, mounts } = target;
   if (state === 'none' && !hasData && clusters.length > 0) {
@@ -143,8 +155,9 @@ export function objectionToCopy(target: CopyTarget): string | undefined {
 }
 
 /**
- * The foreign files that make way for the primary's when the host gets its first copy, or its configuration: they
- * may belong to that. `pinned`: the paths that have to stay, such as tablespaces, mount points and the host's own keys.
+ * Returns the foreign files to move aside because the copy has files of the same names. This applies when the host gets
+ * its first copy or the primary's configuration, to which those may belong. `pinned`: the paths that have to stay, such
+ * as tablespaces, mount points and the host's own keys.
  */
 export function displacedFiles(
   foreign: readonly string[],
@@ -154,7 +167,10 @@ export function displacedFiles(
   return foreign.filter((path) => isInCopy(path) && !pinned.some((one) => isWithin(one, path)));
 }
 
-/** Whether koi moves this name of the data directory for pg_rewind. The two exceptions may be mount points. */
+/**
+ * Whether koi moves this entry of the data directory into the directory on which pg_rewind works. pg_wal and
+ * pg_stat_tmp stay, since they may be mount points.
+ */
 export function isRewound(name: string): boolean {
   return isDataName(name) && name !== 'pg_wal' && name !== 'pg_stat_tmp';
 }
@@ -165,12 +181,16 @@ export interface RewindTarget extends Pick<CopyTarget, 'data' | 'files' | 'mount
   readonly linked: readonly string[];
 }
 
+/** Why pg_rewind must not run, and whether a full copy may be made instead. */
 export interface Obstacle {
   readonly text: string;
   readonly allowsCopy: boolean;
 }
 
-/** koi hides the foreign files at the top of the data directory from pg_rewind. It cannot hide any others. */
+/**
+ * Returns why pg_rewind must not run, or undefined if it may: a mount point is in the way, or it would remove foreign
+ * files. koi can hide only those at the top of the data directory from it.
+ */
 export function obstacleToRewind(target: RewindTarget): Obstacle | undefined {
   const { data, files, mounts, hasSpaces, linked } = target;
   const mount = mounts.find(isRewound);
@@ -188,8 +208,8 @@ export function obstacleToRewind(target: RewindTarget): Obstacle | undefined {
 }
 
 /**
- * The history files that an interrupted promotion has left: those of skipped timelines without a timeline after them,
- * and empty ones. The server would take the last one for its own.
+ * Returns the history files to remove after an interrupted promotion: those of skipped timelines without a timeline
+ * after them, and empty ones. The server would take the last one for its own.
  */
 export function spareHistories(
   names: readonly string[],

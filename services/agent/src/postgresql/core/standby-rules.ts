@@ -32,6 +32,7 @@ import type {
 /** An archive that has sent nothing for so long does not have the WAL either. */
 const archiveMax: Duration = 30_000;
 
+/** The move if the master has removed WAL that this standby needs: use the archive, and copy if that does not help. */
 function tryTheArchive(
   situation: PostgresSituation<PostgresStandby>,
   master: Master,

@@ -1,4 +1,4 @@
-// PostgreSQL's configuration files, as their copy to another host has to know them.
+// Parses and classifies the lines of PostgreSQL's configuration files, for their copy to another host.
 import {
   type Include,
   type Line,
@@ -39,7 +39,7 @@ const DEFAULTS = [
 
 const DEFAULT_LINE = new RegExp(`^(${DEFAULTS.join('|')})$`);
 
-/** Any other name with a dot may be an application's, and its value a key. */
+/** Extensions whose settings may be shown. Any other name with a dot may be an application's, and its value a key. */
 const PUBLIC_PREFIX = /^(pg_stat_statements|auto_explain|cron|pgaudit|timescaledb|plpgsql)\./;
 
 function kindOf(name: string): SettingKind {
@@ -53,6 +53,7 @@ export const POSTGRES_RULES: SettingRules = {
   isDefault: ({ name, value }) => DEFAULT_LINE.test(`${name}=${value}`),
 };
 
+/** Returns a setting's value for display, hidden as far as it may be a secret. */
 export function shownSetting(name: string, value: string): string {
   const isForeign = name.includes('.') && !PUBLIC_PREFIX.test(name);
   return isForeign && !/^(on|off|true|false|-?\d{0,6})$/.test(value)
@@ -82,7 +83,10 @@ function settingLine(text: string): Line {
 /** postgresql.conf, postgresql.auto.conf, and what they include. */
 export const SETTINGS: Syntax = { linesIn: (text) => splitLines(text).map(settingLine) };
 
-/** The options of LDAP and RADIUS have passwords. A list may go on after a space, so the rest of the line is hidden. */
+/**
+ * Returns a rule for display, without secret options: those of LDAP and RADIUS have passwords. A list may continue
+ * after a space, so the rest of the line is hidden.
+ */
 function shownRule(rule: string): string {
   return rule.replace(/(?<= )(?!(?:map|clientcert|clientname)=)("?\w+=).*/s, `$1${HIDDEN}`);
 }

@@ -13,7 +13,10 @@ const WARNING = /^host\w+ record cannot match because /;
 const ENTRY = /(LOG|FATAL|PANIC|CONTEXT): {2}(.*)$/gm;
 const CONTEXT = /^line (\d+) of configuration file "(.*)"$/;
 
-/** Empty if the server has accepted everything. The sentences quote no value. */
+/**
+ * Returns the configuration errors in the log of a trial start, without quoted values. The list is empty if the server
+ * has accepted everything.
+ */
 export function trialMistakesIn(log: string): readonly string[] {
   const entries = [...log.matchAll(ENTRY)].map(([, kind = '', text = '']) => ({ kind, text }));
   const mistakes = entries.flatMap(({ kind, text }, index) => {

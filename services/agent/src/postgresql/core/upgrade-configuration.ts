@@ -14,6 +14,7 @@ export const INCLUDES = ['include', 'include_if_exists', 'include_dir'];
 /** The server resolves these from its data directory. */
 const FROM_THE_DATA = /^(ssl_\w+_(file|dir)|krb_server_keyfile|log_directory)$/;
 
+/** Returns the name and value of each setting and include line in the text of a configuration file, in order. */
 export function parametersIn(text: string): readonly Parameter[] {
   return text.split('\n').flatMap((line) => {
     const name = /^[ \t\r]*([\w.\x80-\xff]+)/.exec(line)?.[1]?.toLowerCase();
@@ -21,14 +22,18 @@ export function parametersIn(text: string): readonly Parameter[] {
   });
 }
 
-/** The paths that a value may name: itself, and each word of a command or a list. */
+/**
+ * Returns the paths that a setting's value may name: itself, and each word of a command or a list. Relative ones are
+ * put below `directory`.
+ */
 export function pathsIn(value: string, directory: string): readonly string[] {
   const words = [value, ...value.split(/[\s"'=,;:<>|&()@]+/)].filter((word) => word !== '');
   return words.map((word) => (word.startsWith('/') ? word : `${directory}/${word}`));
 }
 
 /**
- * A relative path with `..` may lead elsewhere from the new directories, so it becomes absolute.
+ * Returns the text of a configuration file in which relative paths with `..` are made absolute, since they may lead
+ * elsewhere from a new version's directories.
  * `file`: the path of the text. `data`: the old data directory, with links resolved.
  */
 export function withAbsolutePaths(text: string, file: string, data: string): string {
@@ -46,7 +51,10 @@ interface Version extends Directories {
   readonly version: number;
 }
 
-/** `name`: that of Debian's cluster, such as main. */
+/**
+ * Returns the text of a configuration file with the new version's directories, pid file and cluster name in the place
+ * of the old version's. `name`: that of Debian's cluster, such as main.
+ */
 export function withNewPaths(text: string, old: Version, next: Version, name: string): string {
   const directories = new Map([
     [old.data, next.data],
@@ -69,8 +77,9 @@ export function withNewPaths(text: string, old: Version, next: Version, name: st
 }
 
 /**
- * The permissions of a copy, which belongs to postgres. PostgreSQL accepts a key that its group may read only from
- * root. And the copy has another group, whose members could not read the original.
+ * Returns the permission bits for postgres' copy of a file. They stay if the original belongs to postgres (`isOwn`).
+ * Otherwise the group loses its access, unless everybody could read the file: PostgreSQL accepts a key that its group
+ * may read only from root, and the copy has another group, whose members could not read the original.
  */
 export function modeOfCopy(mode: number, isOwn: boolean): number {
   const permissions = mode & 0o777;

@@ -8,6 +8,10 @@ const OBJECT = new RegExp(`\\b(${NOUNS}) "([\\w .-]+)"`, 'g');
 /** These lines repeat a statement, or a part of one. */
 const STATEMENT = /^\s|\b(STATEMENT|QUERY|CONTEXT|DETAIL|LINE \d+|Command was):/;
 
+/**
+ * Returns the ERROR and FATAL messages in the log of an upgrade's schema restore. They keep the names of objects, but
+ * no statements or other quoted values, which may have passwords.
+ */
 export function restoreErrorsIn(log: string): readonly string[] {
   return log.split('\n').flatMap((line) => {
     const [, start = '', message] = /^(.*?)\b(?:ERROR|FATAL): {2}(.*)$/.exec(line) ?? [];

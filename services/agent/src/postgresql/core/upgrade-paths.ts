@@ -1,7 +1,10 @@
 // Decides whether the directories of a server can be upgraded. All paths are absolute.
 import { isWithin } from './spare-files.ts';
 
-/** Joins as PostgreSQL does for an included file: `..` removes the name before it, even that of a link. */
+/**
+ * Returns the absolute form of `path` from `directory`, as PostgreSQL resolves an included file: `..` removes the name
+ * before it, even that of a link.
+ */
 export function resolvePath(directory: string, path: string): string {
   const names: string[] = [];
   for (const name of (path.startsWith('/') ? path : `${directory}/${path}`).split('/')) {
@@ -16,7 +19,7 @@ export interface Directories {
   readonly configuration: string;
 }
 
-/** With all links resolved. */
+/** The directories that an upgrade concerns, with all links resolved. */
 export interface UpgradePaths {
   readonly old: Directories;
   readonly next: Directories;
@@ -29,7 +32,10 @@ function overlap(one: string, other: string): boolean {
   return isWithin(one, other) || isWithin(other, one);
 }
 
-/** Each version needs directories of its own. Otherwise the new one would depend on those of the old one. */
+/**
+ * Returns why overlapping directories prevent a major upgrade, with a remedy, or undefined if none do. Each version
+ * needs directories of its own. Otherwise the new one would depend on those of the old one.
+ */
 export function whyNotUpgradable({
   old,
   next,

@@ -43,9 +43,13 @@ export interface RemovalEvidence {
   readonly unarchived: ReadonlySet<string>;
 }
 
+/** Why a file of the old version stays. */
 export type Reason = 'used' | 'unknown' | 'mounted' | 'unarchived' | 'protected';
 
-/** A spare directory is judged entry by entry, and removed only if it is empty then. */
+/**
+ * Returns `spare` if an upgrade may remove this file or directory of the old version, or else why it stays. A spare
+ * directory is judged entry by entry, and removed only if it is empty then.
+ */
 export function verdictOn(entry: Entry, root: Root, evidence: RemovalEvidence): 'spare' | Reason {
   const { path, kind } = entry;
   const name = path.slice(root.path.length + 1);
@@ -63,8 +67,9 @@ export function verdictOn(entry: Entry, root: Root, evidence: RemovalEvidence): 
 }
 
 /**
+ * Returns the names of the old version's WAL files that still have to be archived.
  * `statuses`: the names in archive_status. `end`: the text that describes the old primary's shutdown. The segments from
- * there on have only what the servers of pg_upgrade have written.
+ * there on are left out: they have only what the servers of pg_upgrade have written.
  */
 export function lackingInArchive(
   statuses: readonly string[],
@@ -79,13 +84,16 @@ export function lackingInArchive(
   return statuses.flatMap((status) => /^(.+)\.ready$/.exec(status)?.[1] ?? []).filter(isNeeded);
 }
 
-/** What a data directory says of itself. A field is undefined if its file is missing. */
+/** The major version and the system identifier of a data directory. A field is undefined if its file is missing. */
 export interface FoundData {
   readonly version: number | undefined;
   readonly system: string | undefined;
 }
 
-/** Weeks may pass before the old data are removed, and somebody may have used their directory again. */
+/**
+ * Whether the old data directory now has another major version, or another system identifier than `end`, the note of
+ * its shutdown. Weeks may pass before the old data are removed, and somebody may have used their directory again.
+ */
 export function isAnotherDatabase(
   found: FoundData,
   version: number,
@@ -103,7 +111,10 @@ export interface WayBackEvidence {
   readonly emptied: readonly string[];
 }
 
-/** Going back replaces the old data of all other hosts, and stops the new version for good. */
+/**
+ * Returns why an upgrade cannot be rolled back to this host's old data, or undefined if it can. Going back replaces the
+ * old data of all other hosts, and stops the new version for good.
+ */
 export function whyNoWayBack({
   isAnother,
   isUsable,
@@ -133,7 +144,7 @@ export interface NextEvidence {
   readonly claim: Claim | 'unnoted' | undefined;
 }
 
-/** Why koi must not empty the directories of the new version. Undefined: all that they have is koi's own work. */
+/** Returns why koi must not empty the directories of the new version, or undefined if they hold only koi's own work. */
 export function whyNextStays({ data, isOpen, isEmpty, system, claim }: NextEvidence) {
   if (isOpen) return `${data} may have taken writes, so koi keeps it`;
   if (isEmpty || claim === 'unnoted') return undefined;

@@ -10,21 +10,23 @@ function hex(number: number | bigint, digits = 8): string {
   return number.toString(16).toUpperCase().padStart(digits, '0');
 }
 
-/** The offset of a position such as 0/3000060; undefined if the text is none. */
+/** Parses an LSN such as 0/3000060 into a byte offset in the WAL. Returns undefined if the text is not an LSN. */
 export function offsetOf(text: string | undefined): bigint | undefined {
   const [, high, low] = /^([0-9A-F]{1,8})\/([0-9A-F]{1,8})$/.exec(text ?? '') ?? [];
   return low === undefined ? undefined : (BigInt(`0x${high}`) << 32n) | BigInt(`0x${low}`);
 }
 
+/** Formats a byte offset in the WAL as an LSN, such as 0/3000060. */
 export function lsnOf(offset: bigint): string {
   return `${hex(offset >> 32n, 1)}/${hex(offset & 0xffffffffn, 1)}`;
 }
 
+/** Returns the name of a timeline's history file, such as 00000002.history. */
 export function historyName(timeline: number): string {
   return `${hex(timeline)}.history`;
 }
 
-/** The newest timeline of which a directory has a segment. */
+/** Returns the highest timeline among the WAL segments in these file names, or undefined if there is no segment. */
 export function newestTimeline(names: readonly string[]): number | undefined {
   const last = names.reduce(
     (most, name) => (SEGMENT_NAME.test(name) && name > most ? name : most),
@@ -33,7 +35,7 @@ export function newestTimeline(names: readonly string[]): number | undefined {
   return last === '' ? undefined : timelineOf(last);
 }
 
-/** Where each earlier timeline ends, as a history file lists them: the oldest first. */
+/** Parses the text of a timeline's history file. Returns where each earlier timeline ends, the oldest first. */
 export function forksIn(history: string): readonly Position[] {
   return [...history.matchAll(/^[ \t]*(\d{1,10})\s+(\S+)/gm)].flatMap(([, timeline, end]) => {
     const offset = offsetOf(end);
@@ -41,7 +43,10 @@ export function forksIn(history: string): readonly Position[] {
   });
 }
 
-/** How far a server's log goes in a timeline; undefined if its history has no such timeline. */
+/**
+ * Returns the offset up to which a server's WAL goes in `timeline`, or undefined if it has never had that timeline.
+ * `present` is the server's position, and `history` the text of its history file.
+ */
 export function endOfTimeline(
   timeline: number,
   present: Position,
@@ -51,8 +56,9 @@ export function endOfTimeline(
 }
 
 /**
- * Where another server's timeline of this number begins, if that is not at `fork`. `ends` are the ends of that server's
- * timelines, the oldest first. An unknown beginning, as after a major upgrade, proves nothing.
+ * Detects two different timelines with one number. Returns where another server's `timeline` begins if that is not at
+ * `fork`, or else undefined. `ends` are the ends of that server's timelines, the oldest first. An unknown beginning, as
+ * after a major upgrade, proves nothing.
  */
 export function otherFork(
   timeline: number,
@@ -70,19 +76,25 @@ export function otherFork(
  */
 export const SKIPPED_HISTORY = '# koi has skipped this number\n1\t0/1\tskipped by koi\n';
 
-/** The wanted timeline, or a later one if somebody else has put that into the archive. */
+/** Returns the timeline for a promotion: `wanted`, or a higher unused one if the archive has that number already. */
 export function freeTimeline(wanted: number, archived: ReadonlySet<number>): number {
   let timeline = wanted;
   while (archived.has(timeline)) timeline += STRIDE;
   return timeline;
 }
 
+/**
+ * Returns the 24-digit file name of the WAL segment with this number, which is its offset divided by `segmentBytes`.
+ */
 export function segmentName(timeline: number, number: bigint, segmentBytes: bigint): string {
   const perFile = 0x100000000n / segmentBytes;
   return `${hex(timeline)}${hex(number / perFile)}${hex(number % perFile)}`;
 }
 
-/** The segment in which each earlier timeline ends. Its file may continue with records that the history left out. */
+/**
+ * Returns the name of the segment in which each timeline of a history file ends. Such a segment may continue with
+ * records that the history left out.
+ */
 export function forkSegments(history: string, segmentBytes: bigint): readonly string[] {
   return forksIn(history).map((fork) =>
     segmentName(fork.history, fork.offset / segmentBytes, segmentBytes),
@@ -94,12 +106,16 @@ export function timelineOf(name: string): number {
   return Number.parseInt(name.slice(0, 8), 16);
 }
 
+/** Returns the sequence number in a WAL segment's file name: its offset divided by `segmentBytes`. */
 export function segmentNumber(name: string, segmentBytes: bigint): bigint {
   const perFile = 0x100000000n / segmentBytes;
   return BigInt(`0x${name.slice(8, 16)}`) * perFile + BigInt(`0x${name.slice(16, 24)}`);
 }
 
-/** The complete segments of the earlier timelines, from `first` on. One with a fork belongs to the later timeline. */
+/**
+ * Returns the names of the complete segments of the earlier timelines, from the segment `first` up to the last fork. A
+ * segment with a fork belongs to the later timeline.
+ */
 export function segmentsBefore(
   forks: readonly Position[],
   first: string,
@@ -113,7 +129,7 @@ export function segmentsBefore(
   return names;
 }
 
-/** The segments of a timeline that follow each other without a gap, from the one that has `start` on. */
+/** Returns the unbroken run of one timeline's segments among `names` that begins with the one containing `start`. */
 export function segmentsFrom(
   start: Position,
   names: readonly string[],
@@ -128,7 +144,7 @@ export function segmentsFrom(
   }
 }
 
-/** An archive_command or restore_command for one file, as PostgreSQL would run it. */
+/** Fills in the placeholders of an archive_command or restore_command for one file, as PostgreSQL would. */
 export function commandFor(command: string, name: string, path: string): string {
   const words: Readonly<Record<string, string>> = {
     '%%': '%',

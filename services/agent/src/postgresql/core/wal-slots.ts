@@ -8,16 +8,18 @@ const PREFIX = 'koi__wal_';
 /** PostgreSQL cuts longer names. */
 const NAME_MAX = 63;
 
-/** The server removes only whole segments, which usually have this size. */
+/** The smallest advance of a slot. The server removes only whole segments, which usually have this size. */
 const STEP = 16n << 20n;
 
-/** PostgreSQL's default for max_wal_size. */
+/** How much WAL a slot may keep for a rewind, or without a warning. It is PostgreSQL's default for max_wal_size. */
 const UNREMARKABLE = 1n << 30n;
 
+/** Returns the name of the slot with which other servers keep WAL for this host. No standby connects to that slot. */
 export function walSlotOf(host: string): string {
   return slotOf(host).replace('koi_', PREFIX).slice(0, NAME_MAX);
 }
 
+/** Whether this is the name of a slot with which koi keeps WAL for another host. */
 export function isWalSlot(name: string): boolean {
   return name.startsWith(PREFIX);
 }
@@ -70,6 +72,10 @@ function neededFrom(reached: bigint, { checkpoint, unarchived, end, freeBytes }:
   return least(reached, end - least(end - wanted, freeBytes / 2n));
 }
 
+/**
+ * Returns which slots to create, advance or drop, so that this server keeps the WAL that other hosts need without
+ * filling its disk. Also returns warnings for the administrator.
+ */
 export function planWalSlots(facts: WalFacts) {
   const { keepsWal, hosts, slots, end, freeBytes, spareSlots } = facts;
   const changes: SlotChange[] = [];

@@ -9,13 +9,19 @@ import { partOf } from './server-parts.ts';
 
 const MARKS = 'pg_wal/archive_status';
 
-/** The files that this server has not archived, the oldest first. PostgreSQL archives no other names either. */
+/**
+ * Returns the WAL files that are marked as ready for archiving, the oldest first. Names with unusual characters are
+ * ignored, as PostgreSQL does.
+ */
 export function unarchivedFiles(instance: Instance): readonly string[] {
   const names = namesIn(instance.inData(MARKS)).map((name) => /^([\w.]+)\.ready$/.exec(name)?.[1]);
   return names.filter((name) => name !== undefined).toSorted();
 }
 
-/** Gives files this mark instead of the other one. A renamed mark keeps its age, which shows a hanging archiver. */
+/**
+ * Marks WAL files in archive_status as `ready` for the archiver, or as `done`. An opposite mark is renamed, and so
+ * keeps its age, which shows a hanging archiver.
+ */
 export async function markFiles(
   instance: Instance,
   names: readonly string[],
@@ -51,12 +57,15 @@ export async function markStraySegments(
   if (strays.length > 0) await markFiles(instance, strays, 'done');
 }
 
-/** Takes a file from the archiver. A primary marks it as ready again before it would remove it. */
+/**
+ * Removes a WAL file's `.ready` mark, so that the archiver skips it. A primary marks it again before it would remove
+ * it.
+ */
 export async function unmarkFile(instance: Instance, name: string): Promise<void> {
   await rm(instance.inData(MARKS, `${name}.ready`), { force: true });
 }
 
-/** Makes the archiver read the marks. By itself it does so once a minute. */
+/** Signals the server's archiver, if it runs, to look for ready WAL files now. By itself it does so once a minute. */
 export function wakeArchiver({ postmaster }: Instance): void {
   const archiver = postmaster && partOf(postmaster.id, 'archiver');
   if (archiver) signalQuietly(archiver.id, 'SIGUSR1');

@@ -9,11 +9,15 @@ function textIn(data: string): string {
   return textOf(join(data, AUTO_FILE), 'latin1') ?? '';
 }
 
+/** Returns a setting's value in the data directory's postgresql.auto.conf, or undefined if it is not set there. */
 export function autoSetting(data: string, name: string): string | undefined {
   return settingIn(textIn(data), name);
 }
 
-/** What ALTER SYSTEM does, for a server that does not answer or forbids it. Without a value, the line is removed. */
+/**
+ * Writes a setting to postgresql.auto.conf, or removes it if there is no value. This replaces ALTER SYSTEM for a server
+ * that does not answer or forbids it.
+ */
 export async function editAutoSetting(data: string, name: string, value?: string): Promise<void> {
   const before = textIn(data);
   const after =

@@ -5,6 +5,10 @@ import { join } from 'node:path';
 import { type ProgramEnd, type ProgramOptions, runProgram } from '../../io/programs.ts';
 import { type Connection, handoverOf } from '../core/connection-string.ts';
 
+/**
+ * Runs a client such as psql with the arguments `words`, and resolves with its outcome and output. Secrets in
+ * `connection` are passed in the environment or a temporary service file, never on the command line.
+ */
 export async function runClient(
   program: string,
   words: readonly string[],

@@ -1,4 +1,4 @@
-// koi's proof of synchronous_standby_names (D1). A step gives a proof, and each look tries to refute it.
+// koi's proof of synchronous_standby_names (D1). A step gives a proof, and each observation tries to refute it.
 import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
 import { sleepsAfterHangup } from '../../io/server-processes.ts';
 import { CONFIRMERS, confirmersText, settingIn } from '../core/server-settings.ts';
@@ -8,6 +8,7 @@ import type { RunFiles } from './run-files.ts';
 import { partOf } from './server-parts.ts';
 import { STAND_IN } from './stand-in-standby.ts';
 
+/** The value of synchronous_standby_names with which commits wait only for the agent's stand-in. */
 export const STAND_IN_NAMES = confirmersText({ needed: 1, hosts: [STAND_IN] });
 
 /** A value of the setting, in the server with this main process. */
@@ -21,9 +22,10 @@ interface Files {
   readonly run: RunFiles;
 }
 
+/** Remembers which value of synchronous_standby_names the running server is known to have applied. */
 export class ConfirmersProof {
   readonly #files: Files;
-  /** `isPresumed`: it holds only until the server gives koi a session. */
+  /** The proved value. With `isPresumed` it holds only until the server gives koi a session. */
   #proved: (Value & { readonly isPresumed?: boolean }) | undefined;
   /** The last value, if the checkpointer has had one that makes commits wait, and no other kind since. */
   #waiting: (Value & { isSeen: boolean }) | undefined;
@@ -32,21 +34,22 @@ export class ConfirmersProof {
     this.#files = files;
   }
 
-  /** The server whose commits wait for the stand-in. */
+  /** The postmaster's process id if commits wait for the stand-in, or else undefined. */
   get standInServer(): number | undefined {
     return this.#proved?.names === STAND_IN_NAMES ? this.#proved.server : undefined;
   }
 
+  /** Records that the server has applied this value. `undefined` discards the proof. */
   noteProved(proved: (Value & { readonly isPresumed?: boolean }) | undefined): void {
     this.#proved = proved;
   }
 
-  /** `isSeen`: the checkpointer is known to have applied a value that names somebody. */
+  /** Records a value that makes commits wait. `isSeen`: the checkpointer is known to have applied such a value. */
   noteWaiting(waiting: (Value & { readonly isSeen: boolean }) | undefined): void {
     this.#waiting = waiting && { ...waiting };
   }
 
-  /** Whether both files have this value. */
+  /** Whether both koi's own file and postgresql.auto.conf have this value. */
   isWritten(names: string): boolean {
     const { data, run } = this.#files;
     return (
@@ -71,10 +74,13 @@ export class ConfirmersProof {
     return waiting.isSeen;
   }
 
-  /** What is in force now, and stays so after the next reload. */
+  /**
+   * Returns the synchronous standbys that are in force now, and stay so after the next reload. Returns undefined if
+   * there is no proof or it no longer holds, and then discards it.
+   */
   inForce(server: number, look: Look | undefined): Confirmers | undefined {
     const proved = this.#proved;
-    // Each look has to notice what an administrator has changed.
+    // Each observation has to notice what an administrator has changed.
     this.isWaitingOn(server, look);
     const lacksStandIn =
       proved?.names === STAND_IN_NAMES &&

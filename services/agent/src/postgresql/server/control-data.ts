@@ -6,6 +6,7 @@ import { runProgram } from '../../io/programs.ts';
 import { MIRRORED, type ServerSettings } from '../core/server-settings.ts';
 import { offsetOf } from '../core/wal-names.ts';
 
+/** The fields of pg_control that koi uses. */
 export interface Control {
   readonly identity: string;
   /** Whether the server last ran as a primary, and whether it has shut down in order as one. */
@@ -17,7 +18,7 @@ export interface Control {
   readonly redo: bigint;
   /** How far a standby has to replay before its data are consistent. */
   readonly minimum: Position | undefined;
-  /** Whether they are a copy, or rewound, and the replay has not reached the end of that. */
+  /** Whether the data are a copy or rewound, and the replay has not reached the end of that backup or rewind. */
   readonly isInBackup: boolean;
   /** The mirrored settings of the primary that these data have last followed. */
   readonly least: ServerSettings;
@@ -26,6 +27,7 @@ export interface Control {
   readonly segmentBytes: number;
 }
 
+/** Parses the output of pg_controldata. Returns undefined if it lacks the system identifier or the last checkpoint. */
 export function controlIn(text: string): Control | undefined {
   const fields = new Map(
     [...text.matchAll(/^([^:\n]+): *(.*)$/gm)].map(([, name, value]) => [name, value]),
@@ -62,10 +64,13 @@ export function controlIn(text: string): Control | undefined {
   };
 }
 
-/** The program runs again only if the file has changed. */
+/** The last result, so that pg_controldata runs again only if the file has changed. */
 let last: { readonly bytes: string; readonly control: Control } | undefined;
 
-/** Undefined if there are no such data, or if this version cannot read them. */
+/**
+ * Reads a data directory's pg_control with pg_controldata. Returns undefined if the file is missing, or if this version
+ * cannot read it.
+ */
 export async function readControl({
   bin,
   data,

@@ -27,6 +27,7 @@ import type { Instance } from './instance.ts';
 import { identityOf } from './origin-file.ts';
 import { askSetting, hasData } from './places.ts';
 
+/** Logs that koi leaves these foreign files in the directory untouched. Logs nothing if there are none. */
 export function tellForeign(directory: string, foreign: readonly string[], task: Task): void {
   if (foreign.length > 0)
     task.say(`leaves these files in ${directory} as they are: ${pathsText(foreign)}`);
@@ -40,7 +41,7 @@ function namesInDirectory(path: string): readonly string[] | undefined {
   return entryOf(path)?.isDirectory() ? namesIn(path) : undefined;
 }
 
-/** Debian's clusters are two levels below the home of postgres. */
+/** Whether this directory, or one directly in it, is a data directory. Debian's are two levels below postgres' home. */
 function holdsCluster(path: string): boolean {
   const names = mayAccess(path, 'read') ? namesInDirectory(path) : undefined;
   return names !== undefined && ['', ...names].some((name) => hasData(join(path, name)));
@@ -51,12 +52,14 @@ function targetOf(path: string): string | undefined {
   return entryOf(path)?.isSymbolicLink() && existsSync(path) ? realPathOf(path) : undefined;
 }
 
-/** The directory of the WAL, if pg_wal is a link. */
+/** Returns the real directory of the WAL if pg_wal is a working link, or else undefined. */
 export function linkedWalOf(data: string): string | undefined {
   return targetOf(join(data, 'pg_wal'));
 }
 
-/** The server finds its tablespaces by these links, and has no other record of their places. */
+/**
+ * Returns the real directories of the tablespaces, from the links in pg_tblspc. The server has no other record of them.
+ */
 export function linkedSpacesOf(data: string): readonly string[] {
   const links = join(data, 'pg_tblspc');
   return namesIn(links).flatMap(
@@ -75,7 +78,10 @@ function linkTargetsOf(data: string): readonly string[] {
   return [...linkedSpacesOf(data), linkedWalOf(data) ?? ''];
 }
 
-/** `copy`: the directory with their replacement. Its tablespaces and its WAL are in their final places already. */
+/**
+ * Lists a data directory, and classifies its files as the database's own (`spare`), foreign, or configuration. `copy`:
+ * the directory with the data's replacement, whose tablespaces and WAL are in their final places already.
+ */
 export function surveyData(data: string, copy = data): SortedFiles {
   return sortFiles({
     namesIn: (path) => (path === '' ? namesIn(data) : namesInDirectory(join(data, path))),
@@ -83,7 +89,7 @@ export function surveyData(data: string, copy = data): SortedFiles {
   });
 }
 
-/** The files by which the next server shows that it is this host. */
+/** Returns the paths of the TLS certificate and key that the server will use after the copy. */
 async function certificateFiles(
   { data, places }: Instance,
   copy: string,
@@ -95,6 +101,10 @@ async function certificateFiles(
   return answers.map(({ out }) => resolve(data, out));
 }
 
+/**
+ * Returns the foreign files of the data directory that have to move aside because `copy` has the same relative paths.
+ * The host's keys, its passfile, tablespaces, mount points and other clusters stay.
+ */
 export async function findDisplaced(instance: Instance, copy: string): Promise<readonly string[]> {
   const { data, settings } = instance;
   const { foreign } = surveyData(data, copy);
@@ -118,7 +128,7 @@ function strangersIn(directory: string, isOwn: (name: string) => boolean): reado
   return names.map((name) => join(directory, name));
 }
 
-/** Whether there is something with this name of koi's that koi has not made. */
+/** Whether the data directory has an entry with this reserved name, such as koi.new, that koi has not made. */
 export function isForeignWork(data: string, name: WorkDirectory['name']): boolean {
   const path = join(data, name);
   if (entryOf(path) === undefined) return false;
@@ -131,7 +141,7 @@ export function isForeignWork(data: string, name: WorkDirectory['name']): boolea
   });
 }
 
-/** Throws if koi cannot use one of its names. */
+/** Throws if somebody else's file in the data directory has the name of one of koi's work directories. */
 export function checkWorkNames(data: string): void {
   const name = WORK_NAMES.find((one) => isForeignWork(data, one));
   if (name !== undefined)
@@ -148,7 +158,10 @@ function mountsBelow(data: string): readonly string[] {
   return below(data, mountPoints());
 }
 
-/** pg_controldata reads only the file of its own version. In every version, that file starts with this number. */
+/**
+ * Returns the system identifier of the data. pg_controldata reads only the file of its own version, but in every
+ * version that file starts with this number.
+ */
 async function systemOf({ data, places }: Instance): Promise<string | undefined> {
   if (Number.parseInt(textOf(join(data, 'PG_VERSION')) ?? '', 10) === places.version)
     return (await readControl(places))?.identity;
@@ -157,7 +170,10 @@ async function systemOf({ data, places }: Instance): Promise<string | undefined>
   return `${endianness() === 'LE' ? bytes.readBigUInt64LE() : bytes.readBigUInt64BE()}`;
 }
 
-/** Rejects if no copy may take the place of the present files. */
+/**
+ * Rejects with the reason if a copy of the primary must not replace this host's data directory, for example because it
+ * holds another database.
+ */
 export async function checkCopyTarget(instance: Instance): Promise<void> {
   const { data, invocation } = instance;
   const files = surveyData(data);
@@ -174,6 +190,7 @@ export async function checkCopyTarget(instance: Instance): Promise<void> {
   if (objection !== undefined) throw new Error(objection);
 }
 
+/** Returns why pg_rewind must not run on this host's data (foreign files or a mount point), or undefined if it may. */
 export function findRewindObstacle({ data, places }: Instance): Obstacle | undefined {
   const spaces = linkedSpacesOf(data);
   const isOwn = (name: string) => isTablespaceName(name, places.version);

@@ -12,7 +12,10 @@ const answerMax: Duration = 10_000;
 const INVALID_VALUE = '22023';
 const NO_DATABASE = '3D000';
 
-/** The server itself tries each: one that was generated after its start may be in `locale -a`, and yet fail. */
+/**
+ * Returns those of the locales that the server cannot load. The server itself tries each: one that was generated after
+ * its start may be in `locale -a`, and yet fail.
+ */
 export async function unusableAmong(
   session: Session,
   locales: readonly string[],
@@ -28,7 +31,10 @@ export async function unusableAmong(
   return unusable;
 }
 
-/** A backend that waits for a lock does not notice that koi has left. So it gives up first. */
+/**
+ * Runs `work` in a new local session for at most 10 s, and closes the session. Its lock_timeout is shorter, since a
+ * backend that waits for a lock does not notice that koi has left.
+ */
 export async function withShortSession<Value>(
   address: LocalAddress,
   work: (session: Session) => Promise<Value>,
@@ -41,11 +47,14 @@ export async function withShortSession<Value>(
 
 export interface Usages {
   readonly usages: readonly Usage[];
-  /** About the first database that could not be read. */
+  /** The error of the first database that could not be read. */
   readonly failure: string | undefined;
 }
 
-/** A database that cannot be read keeps its usage from `before`, so that a known difference stays known. */
+/**
+ * Connects to each database, and returns the extensions, libraries and collations that it uses. A database that cannot
+ * be read keeps its usage from `before`, so that a known difference stays known.
+ */
 export async function readUsages(
   address: LocalAddress,
   own: Profile,

@@ -7,6 +7,7 @@ function fileOf(data: string): string {
   return `${data}.koi-hold`;
 }
 
+/** Returns the hold that keeps the server of these data down during a major upgrade, or undefined if there is none. */
 export function readHold(data: string): Hold | undefined {
   const [kind, ...lines] = rareTextOf(fileOf(data))?.trim().split('\n') ?? [];
   if (kind === undefined) return undefined;
@@ -16,6 +17,10 @@ export function readHold(data: string): Hold | undefined {
   };
 }
 
+/**
+ * Writes the hold file, which keeps the agent from starting or promoting the server of these data. `replaced` means
+ * that other data have taken their place. `text` is the explanation for the administrator.
+ */
 export async function writeHold(
   data: string,
   kind: 'held' | 'replaced',
@@ -24,6 +29,7 @@ export async function writeHold(
   await replaceDurably(fileOf(data), `${kind}\n${text}\n`);
 }
 
+/** Removes the hold file, if there is one, so that the agent may start the server of these data again. */
 export async function removeHold(data: string): Promise<void> {
   if (readHold(data) !== undefined) await removeDurably(fileOf(data));
 }

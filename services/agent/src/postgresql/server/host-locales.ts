@@ -4,7 +4,10 @@ import { isProgramMissing, runProgram } from '../../io/programs.ts';
 
 const listMax: Duration = 5_000;
 
-/** A host without the program has none to compare. After any other failure the list may be incomplete. */
+/**
+ * Returns the locales that `locale -a` lists, or none if the host lacks that program. Rejects after any other failure,
+ * since the list may be incomplete.
+ */
 export async function listLocales(program = 'locale'): Promise<readonly string[]> {
   const { succeeded, out, errors } = await runProgram(program, ['-a'], { limit: listMax });
   if (succeeded) return out.split('\n').filter(Boolean);

@@ -25,10 +25,10 @@ import type { RunFiles } from './run-files.ts';
 import type { Session } from './session.ts';
 import { StandIn } from './stand-in-standby.ts';
 
-/** The server's output has statements and commands, and so may have secrets. */
+/** The mode of the server's log file. Its output has statements and commands, and so may have secrets. */
 export const OUTPUT_MODE = 0o640;
 
-/** What a call brings. It holds until the next one. */
+/** The parameters of koi-runner's latest call. They hold until the next call. */
 export interface Orders {
   readonly invocation: Invocation;
   readonly settings: PostgresqlSettings;
@@ -36,6 +36,7 @@ export interface Orders {
   readonly electors: readonly Member[];
 }
 
+/** This host's PostgreSQL server, with the paths, connections and jobs that the observer and all steps share. */
 export class Instance {
   readonly agent: Agent;
   readonly run: RunFiles;
@@ -45,7 +46,10 @@ export class Instance {
   readonly standIn: StandIn;
   readonly crashes = new Crashes();
   readonly confirmers: ConfirmersProof;
-  /** The last archive_command that koi has started, and the file if it stores that. It may outlive its job. */
+  /**
+   * The last archive_command that koi has started. Resolves with the file's name if it succeeds. It may outlive its
+   * job.
+   */
   lastArchiving: Promise<string | undefined> = Promise.resolve(undefined);
   /** The file for which that command has failed. */
   refusedFile: string | undefined;
@@ -115,10 +119,12 @@ export class Instance {
     return writtenAt(own) > writtenAt(this.output) ? own : this.output;
   }
 
+  /** Returns a path inside the data directory. */
   inData(...names: readonly string[]): string {
     return join(this.data, ...names);
   }
 
+  /** Returns the path of one of PostgreSQL's programs. */
   program(name: string): string {
     return join(this.places.bin, name);
   }
@@ -128,11 +134,15 @@ export class Instance {
     this.keepPlaces();
   }
 
-  /** They hold until the next start, also if the configuration gets a mistake meanwhile. */
+  /**
+   * Saves the server's paths, unless they are in doubt. They hold until the next start, even if the configuration gets
+   * a mistake meanwhile.
+   */
   keepPlaces(): void {
     if (this.places.doubt === undefined) this.run.write('places', placesText(this.places));
   }
 
+  /** Returns the host with this name. Its address is empty if koi does not know it. */
   memberOf(name: string): Member {
     const { master, members } = this.invocation;
     return master?.name === name
@@ -140,7 +150,10 @@ export class Instance {
       : (members.find((one) => one.name === name) ?? { name, address: '' });
   }
 
-  /** For work that no snapshot has preceded. Undefined if no server answers, which a status reports. */
+  /**
+   * Queries the server's status, for work that no snapshot has preceded. Returns undefined if no server answers, which
+   * a status call reports.
+   */
   async tryLook(): Promise<Look | undefined> {
     return this.postmaster && (await this.local.ask(LOOK).catch(() => undefined));
   }
@@ -153,6 +166,7 @@ export class Instance {
     return await within(limit, withLocal(this.address, limit, work));
   }
 
+  /** Runs `work` in a new session with another host's server, as the role koi, and then closes the session. */
   async withPeer<Value>(
     host: string,
     limit: Duration,

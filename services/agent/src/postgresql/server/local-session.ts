@@ -4,7 +4,9 @@ import type { Duration } from '@koi/lib/base/time';
 import { KeptConnection } from '../../io/kept-connection.ts';
 import { type Question, Session, sessionOptions } from './session.ts';
 
-/** The agent asks each second, and one of its statements has the hash of a password: neither belongs in logs. */
+/**
+ * Settings that keep koi's statements out of logs: the agent asks each second, and one statement has a password's hash.
+ */
 const UNLOGGED = {
   log_statement: 'none',
   log_duration: 'off',
@@ -26,6 +28,7 @@ export interface LocalAddress {
   readonly database?: string;
 }
 
+/** Opens a session as postgres over this host's Unix socket. `onEnd` is called when the connection has ended. */
 export function openLocal(
   { sockets, port, version, database = 'postgres' }: LocalAddress,
   onEnd?: () => void,
@@ -36,7 +39,7 @@ export function openLocal(
   return Session.open({ ...config, ...more, options: sessionOptions(version, UNLOGGED) }, onEnd);
 }
 
-/** Runs `work` in a new session, and closes that at the latest after the limit. */
+/** Runs `work` in a new session with this host's server, and then closes it. Rejects if `work` exceeds `limit`. */
 export async function withLocal<Value>(
   address: LocalAddress,
   limit: Duration,
@@ -47,7 +50,10 @@ export async function withLocal<Value>(
 
 export type LocalConnection = Pick<Session, 'ask' | 'run' | 'close'>;
 
-/** A server that waits for its clients to leave would wait for this one, too: close it first. */
+/**
+ * The agent's long-lived session. Close it before a shutdown: a server that waits for its clients would wait for it,
+ * too.
+ */
 export class LocalSession extends KeptConnection<LocalConnection> {
   constructor(open: (onEnd: () => void) => Promise<LocalConnection>, onLoss: () => void) {
     super({ open, afterSilence: 'fail-early', onLoss });

@@ -17,10 +17,10 @@ import { listLocales } from './host-locales.ts';
 import type { Instance } from './instance.ts';
 import { DESCRIPTION, PROFILE_FILE, publishedIn } from './profile-questions.ts';
 
-/** For changes that no watched file shows. */
+/** The age at which the profile is renewed anyway, for changes that no watched file shows. */
 const profileAgeMax: Duration = 120_000;
 
-/** A takeover reloads too, and needs the processors first. */
+/** The pause before a changed server is described again. A takeover reloads too, and needs the processors first. */
 const afterReload: Duration = 500;
 
 const LOCALES = ['/usr/lib/locale', '/usr/lib/locale/locale-archive'];
@@ -30,6 +30,7 @@ interface Described {
   readonly profile: Profile;
 }
 
+/** Returns a text that changes when the file does; empty if the file cannot be found. */
 function stampOf(path: string): Promise<string> {
   return stat(path).then(
     ({ ino, ctimeMs }) => `${ino} ${ctimeMs}`,
@@ -54,7 +55,10 @@ export class OwnProfile {
     return this.#described?.profile;
   }
 
-  /** `loadedAt`: when the server has last read its configuration. */
+  /**
+   * Describes the server again if it may have changed, and writes the profile file. `loadedAt`: when the server has
+   * last read its configuration.
+   */
   async update(loadedAt: string): Promise<void> {
     try {
       await this.#renew(loadedAt);
@@ -142,7 +146,7 @@ export class OwnProfile {
     return { loadedAt, profile };
   }
 
-  /** What an earlier agent has seen, if there was one. */
+  /** Reads the profile that an earlier agent process has written, if there is one. */
   async #published(): Promise<Described | undefined> {
     return publishedIn(await readFile(this.#file, 'utf8').catch(() => ''));
   }
@@ -153,7 +157,10 @@ export class OwnProfile {
     await replaceFile(file, JSON.stringify(described), { mode: 0o600, draft, isVolatile: true });
   }
 
-  /** Standbys ignore an old file. It is not removed, since the next agent needs it to know the loaded rules. */
+  /**
+   * Backdates the profile file, so that standbys ignore it. It stays, since the next agent needs it to know the loaded
+   * rules.
+   */
   async #withdraw(): Promise<void> {
     this.#last = undefined;
     await utimes(this.#file, 0, 0).catch((error: unknown) => {

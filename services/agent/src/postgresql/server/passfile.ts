@@ -24,6 +24,9 @@ function readPassfile(file: string, choose: (text: string) => Password): Passwor
   return chosen.fault === undefined ? chosen : { ...chosen, fault: `${file} ${chosen.fault}` };
 }
 
+/**
+ * Reads from the passfile the password with which this host logs in to `host` as koi, or what is wrong with the file.
+ */
 export function readPeerPassword(settings: PostgresqlSettings, host: Member): Password {
   const { passfile, port } = settings;
   return readPassfile(passfile, (text) => passwordFor(text, libpqHostOf(settings, host), port));
@@ -33,6 +36,7 @@ const rolePasswordIn = keepingLastResult((text: string, port: number, ...peers: 
   rolePassword(text, peers, port),
 );
 
+/** Reads from the passfile the password that the role koi should have, or what is wrong with the file. */
 export function readRolePassword({
   settings,
   invocation,
@@ -44,7 +48,10 @@ export function readRolePassword({
   return readPassfile(settings.passfile, (text) => rolePasswordIn(text, settings.port, ...peers));
 }
 
-/** What the server stores instead of a password (RFC 5803). Clients normalise a password before they use it. */
+/**
+ * Returns the SCRAM-SHA-256 verifier that the server stores instead of a password (RFC 5803). The password is
+ * normalised first, as clients do.
+ */
 export function verifierOf(
   password: string,
   salt = randomBytes(16),

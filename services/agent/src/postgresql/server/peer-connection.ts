@@ -24,12 +24,15 @@ const NO_TLS = 'The server does not support SSL connections';
 const KEEPALIVES =
   'keepalives_idle=5 keepalives_interval=2 keepalives_count=5 tcp_user_timeout=15000';
 
-/** A plain path stays as earlier releases have written it, since a standby disconnects if its string changes. */
+/**
+ * Quotes a path for a connection string only if necessary. A plain path stays as earlier releases have written it,
+ * since a standby disconnects if its string changes.
+ */
 function pathValue(path: string): string {
   return /[\s\\]/.test(path) ? quotedValue(path) : path;
 }
 
-/** libpq's connection string for the first of these hosts that answers. */
+/** Returns the libpq connection string that logs in as the role koi to the first of these hosts that answers. */
 export function conninfoOf(settings: PostgresqlSettings, hosts: readonly Member[]): string {
   const { port, passfile, tls, tlsCa } = settings;
   const addresses = hosts.map(({ address }) => address).join(',');
@@ -61,14 +64,19 @@ function tlsOptions(settings: PostgresqlSettings, host: Member): ConnectionOptio
   };
 }
 
-/** Errors of the network have a call of the system. Those of TLS have only a code. */
+/**
+ * Whether a connection has failed because of TLS. Network errors name a system call, while TLS errors have only a code.
+ */
 function isTlsFailure(error: unknown): boolean {
   if (messageOf(error) === NO_TLS) return true;
   if (!(error instanceof Error) || codeOf(error) !== undefined || 'syscall' in error) return false;
   return 'code' in error && error.code !== 'ECONNRESET';
 }
 
-/** Rejects with a `Refusal` if the host will go on refusing this one. */
+/**
+ * Opens a session with another host's server as the role koi. Rejects with a `Refusal` if trying again will not help,
+ * as with a wrong password or certificate.
+ */
 export async function openPeer(
   settings: PostgresqlSettings,
   version: number,

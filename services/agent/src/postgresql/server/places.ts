@@ -13,6 +13,7 @@ const OLDEST_VERSION = 15;
 /** The object identifier of the first database or table that a user creates. */
 export const FIRST_USER_OBJECT = 16_384;
 
+/** The paths of a server's data, configuration and programs. */
 export interface Places {
   readonly data: string;
   /** The directory of postgresql.conf, and the path of pg_hba.conf. */
@@ -33,10 +34,12 @@ interface Layout extends Pick<Places, 'configuration' | 'bin' | 'version' | 'uni
   readonly remedy: string;
 }
 
+/** Serialises a server's paths, version and unit, one in each line, for koi's run directory. */
 export function placesText({ data, rules, configuration, bin, version, unit }: Places): string {
   return [data, rules, configuration, bin, version, unit, ''].join('\n');
 }
 
+/** Parses the server's paths as `placesText` has written them. Returns undefined if the text is empty or incomplete. */
 export function placesIn(text: string): Places | undefined {
   const [data = '', rules = '', configuration = '', bin = '', version, unit] = text.split('\n');
   return unit === undefined
@@ -49,11 +52,15 @@ export function hasDatabases(data: string): boolean {
   return namesIn(join(data, 'base')).some((name) => Number(name) >= FIRST_USER_OBJECT);
 }
 
+/** Whether this is a PostgreSQL data directory: it has the file PG_VERSION. */
 export function hasData(data: string): boolean {
   return existsSync(join(data, 'PG_VERSION'));
 }
 
-/** Asks PostgreSQL for the value that a server with this data directory and configuration file would use. */
+/**
+ * Runs `postgres -C` for the value that a server with this data directory and configuration file would use. The result
+ * has the value in `out`, or the reason for a failure in `errors`. No server needs to run.
+ */
 export async function askSetting(
   bin: string,
   name: string,
@@ -75,10 +82,12 @@ export function isDebian(): boolean {
   return existsSync('/etc/debian_version');
 }
 
+/** Whether this directory has the program `postgres`. */
 export function hasServer(bin: string): boolean {
   return existsSync(join(bin, 'postgres'));
 }
 
+/** Returns the major version of the program `postgres` in this directory, or NaN if it does not run. */
 export async function versionIn(bin: string): Promise<number> {
   return Number(/\d+/.exec((await runProgram(join(bin, 'postgres'), ['--version'])).out)?.[0]);
 }
@@ -92,14 +101,22 @@ function programsIn(top: string, prefix: string): readonly string[] {
     .filter(hasServer);
 }
 
+/**
+ * Returns the bin directories of the servers that Debian's packages have installed, sorted by name: the newest last.
+ */
 export function debianPrograms(): readonly string[] {
   return programsIn('/usr/lib/postgresql', '');
 }
 
+/**
+ * Returns the bin directories of the servers from postgresql.org's RPMs (/usr/pgsql-N), sorted by name: the newest
+ * last.
+ */
 export function pgdgPrograms(): readonly string[] {
   return programsIn('/usr', 'pgsql-');
 }
 
+/** Returns Debian's standard directories and the version for the cluster in the settings, such as 17/main. */
 export function debianLayout({ cluster, programs }: PostgresqlSettings): Layout {
   const version = Number.parseInt(cluster, 10);
   const newest = debianPrograms().at(-1);
@@ -114,7 +131,9 @@ export function debianLayout({ cluster, programs }: PostgresqlSettings): Layout 
   };
 }
 
-/** PGDG has a package for each version. The setting `cluster` chooses one if there are several. */
+/**
+ * Chooses the bin directory on Red Hat's family. PGDG has a package for each version: of several, `cluster` names one.
+ */
 function redHatPrograms({ cluster, programs }: PostgresqlSettings): Pick<Layout, 'bin' | 'remedy'> {
   const remedy = 'dnf install postgresql-server';
   if (programs !== '') return { bin: programs, remedy };
@@ -148,8 +167,9 @@ async function redHatLayout(settings: PostgresqlSettings): Promise<Layout> {
 }
 
 /**
- * If postgresql.conf names another directory than the usual one, and that has data too: either somebody has moved the
- * data and left the old ones, or koi has continued with the old ones. Undefined if it is not clear which.
+ * Chooses the data directory if postgresql.conf names another than the usual one, and that has data too. Either
+ * somebody has moved the data and left the old ones, or koi has continued with the old ones. Undefined if it is not
+ * clear which.
  */
 function chooseData(moved: string, usual: string): string | undefined {
   if (isSameFile(moved, usual)) return usual;
@@ -162,12 +182,20 @@ function chooseData(moved: string, usual: string): string | undefined {
   return runs || !hasData(moved) || isNewer ? usual : undefined;
 }
 
-/** Root creates only directories that its own settings name, or that koi has used before. */
+/**
+ * Whether the directory exists, or postgres or root would create it. Root creates only directories that its own
+ * settings name, or that koi has used before.
+ */
 function canBeCreated(data: string): boolean {
   const isMarkedByRoot = existsSync(`${data}.koi`) && statSync(`${data}.koi`).uid === 0;
   return existsSync(data) || isMarkedByRoot || mayAccess(dirname(data), 'write');
 }
 
+/**
+ * Finds the server's data directory, configuration and programs from the service's settings, the distribution's layout
+ * and postgresql.conf. If they are unusable or ambiguous, or the major version is below `oldest`, the result's `doubt`
+ * gives the reason.
+ */
 export async function findPlaces(
   settings: PostgresqlSettings,
   oldest = OLDEST_VERSION,

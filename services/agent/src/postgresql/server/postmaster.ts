@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { textOf } from '../../io/owned-files.ts';
 import { childrenOf, processText, signalQuietly, worksIn } from '../../io/server-processes.ts';
 
-/** Red Hat's unit starts the server by a link with its old name. */
+/** The names that the server's processes may have. Red Hat's unit starts the server by a link with its old name. */
 export const PROCESS_NAMES = ['postgres', 'postmaster'];
 
 export const PID_FILE = 'postmaster.pid';
@@ -16,11 +16,12 @@ export interface Postmaster {
   readonly status: (typeof STATUSES)[number] | '';
 }
 
+/** Returns the path of postmaster.pid in this data directory. */
 export function pidFileOf(data: string): string {
   return join(data, PID_FILE);
 }
 
-/** Undefined if no server runs with these data. */
+/** Returns the process id and status in postmaster.pid, or undefined if no server runs with these data. */
 export function postmasterOf(data: string): Postmaster | undefined {
   const lines = (textOf(pidFileOf(data)) ?? '').split('\n');
   const id = Number(lines[0]);
@@ -29,13 +30,16 @@ export function postmasterOf(data: string): Postmaster | undefined {
   return { id, status: STATUSES.find((status) => status === lines[7]?.trim()) ?? '' };
 }
 
-/** The port and the first socket directory of a running server, whatever its files say by now. */
+/**
+ * Returns the port and first socket directory that the running server uses, even if its configuration has changed
+ * since. Undefined if no server runs with these data.
+ */
 export function listenerOf(data: string): { port: number; sockets: string } | undefined {
   const [, , , port, sockets = ''] = (textOf(pidFileOf(data)) ?? '').split('\n');
   return postmasterOf(data) && { port: Number(port), sockets };
 }
 
-/** False if no server runs. */
+/** Sends a signal to the postmaster of this data directory. Returns false if no server runs. */
 export function signalServer(data: string, signal: NodeJS.Signals): boolean {
   const postmaster = postmasterOf(data);
   if (postmaster !== undefined) signalQuietly(postmaster.id, signal);

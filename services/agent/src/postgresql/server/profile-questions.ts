@@ -2,7 +2,10 @@
 import * as v from 'valibot';
 import type { Question } from './session.ts';
 
-/** Backups, copies and pg_rewind leave out the files of this directory, and the role koi may read them. */
+/**
+ * The file in which the agent publishes its server's profile. Backups, copies and pg_rewind leave out the files of this
+ * directory, and the role koi may read them.
+ */
 export const PROFILE_FILE = 'pg_stat_tmp/koi.stat';
 
 /** About 18,000 lines of pg_hba.conf. */
@@ -49,12 +52,14 @@ function rows(query: string): string {
   return `to_json(array(select to_json(found) from (${query}) as found))`;
 }
 
-/** From PostgreSQL 16 on, a file can include others. */
+/** Returns the SQL column `place`, a rule's file and line. From PostgreSQL 16 on, a file can include others. */
 function placeIn(setting: string): string {
   return `coalesce(to_jsonb(line) ->> 'file_name', current_setting('${setting}')) || ':' || line_number as place`;
 }
 
-/** koi's session has values of its own, and the role postgres may have some. Then the files tell what clients get. */
+/**
+ * Selects the settings that clients get. If koi's session or the role postgres overrides one, the files give the value.
+ */
 const SETTINGS = `select name,
     case when source is null or source ~ 'client|user|database|global|session' then filed
       else current_setting(name) end as value,
@@ -66,7 +71,9 @@ const SETTINGS = `select name,
       where name is not null order by lower(name), seqno desc) as line using (name)) as joined
   where context is distinct from 'internal' and (source is not null or name like '%.%') order by name`;
 
-/** A line that can match nobody, such as hostssl without TLS, has an error but is loaded. */
+/**
+ * Selects the lines of pg_hba.conf. One that can match nobody, such as hostssl without TLS, has an error but is loaded.
+ */
 const RULES = `select ${placeIn('hba_file')}, type, database as databases, user_name as users, address, netmask,
     auth_method as method,
     array(select case when one ~ '^(map|clientcert|clientname)=' then one else split_part(one, '=', 1) || '=...' end
@@ -77,7 +84,7 @@ const RULES = `select ${placeIn('hba_file')}, type, database as databases, user_
 const MAPPINGS = `select ${placeIn('ident_file')}, map_name as map, sys_name as "systemUser", pg_username as role
   from pg_ident_file_mappings as line where error is null`;
 
-/** The views fail without the file. */
+/** Returns SQL that evaluates `answer` only if the file named by `setting` exists. The views fail without the file. */
 function ifFileExists(setting: string, answer: string, otherwise: string): string {
   return `case when (pg_stat_file(current_setting('${setting}'), true)).size is null
     then ${otherwise} else ${answer} end`;
@@ -89,6 +96,7 @@ function readingOf(setting: string, lines: string, mistakes: string): string {
     'hasMistake', ${ifFileExists(setting, `exists (select from ${mistakes})`, 'true')})`;
 }
 
+/** Returns SQL for this host's collation version of a provider: `c` for the C library, `i` for ICU. */
 function sorterOf(provider: string): string {
   return `(select pg_collation_actual_version(oid) from (select oid from pg_collation
     where collprovider = '${provider}' and collversion is not null order by oid limit 1) as first)`;
@@ -109,7 +117,10 @@ const Description = v.object({
   databases: Databases,
 });
 
-/** For a new session, which has the time of the server's last reload and knows what needs a restart. */
+/**
+ * The server's part of a profile. Ask it in a new session, which has the time of the server's last reload and knows
+ * what needs a restart.
+ */
 export const DESCRIPTION: Question<v.InferOutput<typeof Description>> = {
   answer: Description,
   text: `select json_build_object(
@@ -133,7 +144,10 @@ const Used = v.object({
   collations: v.array(v.object({ ...Sorting, locale: Text })),
 });
 
-/** Asked in each database. Roles and databases may preload libraries of their own. */
+/**
+ * The extensions, libraries and collations that the current database uses. Roles and databases may preload libraries of
+ * their own.
+ */
 export const USED: Question<v.InferOutput<typeof Used>> = {
   answer: Used,
   text: `select json_build_object(
@@ -176,13 +190,19 @@ const Published = v.pipe(
   }),
 );
 
-/** Undefined for a file that a power cut has emptied, or that another release has written in another form. */
+/**
+ * Parses the file in which an agent publishes its server's profile. Returns undefined for a file that a power cut has
+ * emptied, or that another release has written in another form.
+ */
 export function publishedIn(text: string): v.InferOutput<typeof Published> | undefined {
   const { success, output } = v.safeParse(Published, text);
   return success ? output : undefined;
 }
 
-/** Asked of the primary, as the role koi. Empty if no agent keeps the file up to date, as with an earlier release. */
+/**
+ * Reads the primary's profile file in hexadecimal, as the role koi. Empty if no agent keeps the file up to date, as
+ * with an earlier release.
+ */
 export const PUBLISHED: Question<string> = {
   answer: v.string(),
   text: `select to_json(coalesce(

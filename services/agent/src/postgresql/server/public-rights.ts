@@ -9,7 +9,7 @@ const CATALOGS = [
   'pg_tablespace',
 ];
 
-/** Those that koi, pg_rewind and the views above call, and that show or change the server's state. */
+/** The functions that koi, pg_rewind and the views above call, and that show or change the server's state. */
 const FUNCTIONS = [
   'current_setting',
   'has_database_privilege',

@@ -9,6 +9,7 @@ import { Offset, type Question } from './session.ts';
 
 const Text = v.nullable(v.string());
 
+/** A schema for an array that reads null as empty, since json_agg returns null for no rows. */
 function list<Item extends v.GenericSchema>(item: Item) {
   return v.pipe(
     v.nullable(v.array(item)),
@@ -51,13 +52,17 @@ const Look = v.object({
   receiver: v.nullable(v.object({ id: v.number(), isStreaming: v.boolean() })),
   /** A standby has replayed all WAL that it could find. */
   looksForMore: v.boolean(),
+  /** When the configuration was last loaded. */
   loadedAt: v.string(),
+  /** The value of config_file. */
   file: v.string(),
+  /** The value of synchronous_standby_names. */
   names: v.string(),
   conninfo: v.string(),
   senders: list(Sender),
 });
 
+/** The server's answer to the status query: its role, its WAL positions and its replication connections. */
 export type Look = v.InferOutput<typeof Look>;
 
 /** New sessions and new statements read these, so a lock on one must block koi's prepared statement, too. */
@@ -66,7 +71,7 @@ const READS_CATALOGS = CATALOGS.map((name) => `not exists (select from ${name} l
   ' and ',
 );
 
-/** Each second. */
+/** The status query, which the agent sends to its own server each second. */
 export const LOOK: Question<Look> = {
   name: 'look',
   answer: Look,
@@ -128,7 +133,10 @@ const Files = v.object({
   ruleError: Text,
 });
 
-/** The server reads its files for this as it would for a reload, and notes in the session what needs a restart. */
+/**
+ * The errors and watched settings in the configuration files. The server reads its files for this as it would for a
+ * reload, and notes in the session what needs a restart.
+ */
 export const FILES: Question<v.InferOutput<typeof Files>> = {
   name: 'files',
   answer: Files,
@@ -195,7 +203,10 @@ export interface ServerFacts {
 
 const WAITING = `(${WAITING_VALUES.join('|')})`;
 
-/** The server counts no failure if its command hangs, is killed or does not exist. Then only the waiting file tells. */
+/**
+ * Selects the file on which archiving is stuck. The server counts no failure if its command hangs, is killed or does
+ * not exist. Then only the age of the waiting file shows it.
+ */
 const UNARCHIVED = `select case when last_failed_time > last_success then last_failed_wal
     when last_success < overdue and current_setting('archive_mode') <> 'off' and not pg_is_in_recovery() then
       (select min(left(name, -6)) from pg_ls_archive_statusdir()
@@ -203,7 +214,10 @@ const UNARCHIVED = `select case when last_failed_time > last_success then last_f
   from pg_stat_archiver, coalesce(last_archived_time, '-infinity') as last_success,
     cast(now() - interval '1 minute' as timestamptz) as overdue`;
 
-/** After `FILES`. Columns of newer versions are read through JSON. */
+/**
+ * The running settings, and the state of the archiver, the role koi and the slots. Ask it after `FILES`. Columns of
+ * newer versions are read through JSON.
+ */
 export const STATE: Question<State> = {
   name: 'state',
   answer: State,
@@ -258,7 +272,7 @@ const Peer = v.object({
 
 export type Peer = v.InferOutput<typeof Peer>;
 
-/** Asked of the other hosts, as the role koi. */
+/** Another host's role, replay position, archive backlog and failover slots. It is asked as the role koi. */
 export const PEER: Question<Peer> = {
   answer: Peer,
   text: `select json_build_object(
@@ -303,7 +317,10 @@ const Slots = v.object({
   ),
 });
 
-/** Without the temporary ones of backups, for which koi leaves room. */
+/**
+ * The replication slots, their limit and the last checkpoint. Omits backups' temporary slots, for which koi leaves
+ * room.
+ */
 export const SLOTS: Question<v.InferOutput<typeof Slots>> = {
   name: 'slots',
   answer: Slots,
@@ -344,15 +361,17 @@ export const PRIMARY_LOG: Question<PrimaryLog | null> = {
       'segmentBytes', (select setting from pg_settings where name = 'wal_segment_size')) end`,
 };
 
-/** A statement that gives one truth value, a number or a list of texts. */
+/** Builds a query for whether an SQL condition is true. NULL counts as false. */
 export function whether(condition: string): Question<boolean> {
   return { text: `select to_json((${condition}) is true)`, answer: v.boolean() };
 }
 
+/** Builds a query whose answer is the single number that this SELECT returns. */
 export function numberFrom(query: string): Question<number> {
   return { text: `select to_json((${query}))`, answer: v.number() };
 }
 
+/** Builds a query whose answer is the list of strings that this one-column SELECT returns. */
 export function textsFrom(query: string): Question<readonly string[]> {
   return { text: `select to_json(array(${query}))`, answer: v.array(v.string()) };
 }

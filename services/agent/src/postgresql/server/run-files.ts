@@ -38,7 +38,9 @@ type RunFile =
   /** A directory for the servers that run during a major upgrade. */
   | 'upgrade';
 
-/** The standby needs WAL that its primary has removed. Its restore_command tests for this file. */
+/**
+ * This file exists while the standby needs WAL that its primary has removed. Its restore_command tests for the file.
+ */
 export const USES_ARCHIVE = 'missing';
 
 const Flags = v.object({
@@ -80,15 +82,19 @@ const commandLineIn = keepingLastResult((text: string): ServerSettings => {
   return new Map(lines.map(([, name = '', value = '']) => [name, value]));
 });
 
+/** The agent's files in its run directory, which a boot removes. */
 export class RunFiles extends BootFiles<RunFile | FlagFile> {
-  /** Once they are gone, only a downgrade brings them back, and that ends this process. */
+  /**
+   * False once an earlier release's flag files are gone. Only a downgrade brings them back, and that ends this process.
+   */
   #mayHaveFlagFiles = true;
 
+  /** The settings on the command line of the server that koi has last started. */
   get commandLine(): ServerSettings {
     return commandLineIn(this.read('settings'));
   }
 
-  /** The files of an earlier release come first: after a downgrade they are newer than the record. */
+  /** The stored flags. The files of an earlier release come first: after a downgrade they are newer than the record. */
   get flags(): Readonly<Flags> {
     this.#mayHaveFlagFiles &&= FLAG_FILES.some((name) => this.has(name));
     return this.#mayHaveFlagFiles
@@ -100,20 +106,22 @@ export class RunFiles extends BootFiles<RunFile | FlagFile> {
     return new Map(Object.entries(this.flags.hostSettings));
   }
 
-  /** `undefined` removes a flag. T1: once the record exists, this also works on a full file system. */
+  /**
+   * Stores changed flags; `undefined` removes one. T1: once the record exists, this also works on a full file system.
+   */
   setFlags(changes: Partial<Flags>): void {
     this.write('flags', JSON.stringify({ ...this.flags, ...changes }));
     this.remove(...FLAG_FILES);
   }
 
-  /** Before a start: the next main process may get the id of the last one. */
+  /** Clears the flags about the last postmaster before a start, since the next one may get the same process id. */
   forgetServer(): void {
     const { lowering, promotion, shutdown } = this.flags;
     if ((lowering ?? promotion ?? shutdown) !== undefined)
       this.setFlags({ lowering: undefined, promotion: undefined, shutdown: undefined });
   }
 
-  /** Other data take the place of the server's. */
+  /** Clears the count of copies, the last copy error and the archive backlog, when other data replace the server's. */
   forgetData(): void {
     this.remove('copies');
     const { copyError, unarchived, inherited } = this.flags;

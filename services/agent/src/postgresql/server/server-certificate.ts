@@ -7,7 +7,10 @@ import { type Configuration, fileValue, isOn, runningValue } from '../core/confi
 /** The bits of a key's mode that PostgreSQL refuses. Root's key may be readable for its group. */
 const TOO_OPEN = { own: 0o077, root: 0o037 };
 
-/** Why the server would not start with these files; undefined if nothing is known against them. */
+/**
+ * Returns why the server could not use its TLS certificate, key or CA file at its next start. Undefined if TLS is off,
+ * or if the files are readable and the key has a safe owner and mode.
+ */
 export function tlsFaultOf(configuration: Configuration, data: string): string | undefined {
   const valueFor = (name: string) =>
     fileValue(configuration, name) ?? runningValue(configuration, name);

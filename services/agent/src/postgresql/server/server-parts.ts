@@ -9,6 +9,7 @@ import { SEGMENT_NAME } from '../core/wal-names.ts';
 /** The title of a process that serves a connection has the client's address. */
 const CONNECTION = / (\[local\]|\S+\(\d+\))( |$)/;
 
+/** A child process of the postmaster, with its title as `ps` shows it. */
 export interface Part {
   readonly id: number;
   readonly title: string;
@@ -21,7 +22,11 @@ function allParts(server: number): readonly Part[] {
   }));
 }
 
-/** A user may have the name of such a process. The name is there even with update_process_title = off. */
+/**
+ * Finds a background process by its title among the children of the postmaster `server`; undefined if it does not run.
+ * Connections are skipped, since a user may have the same name. The title has the name even with update_process_title =
+ * off.
+ */
 export function partOf(
   server: number,
   name: 'startup' | 'walreceiver' | 'checkpointer' | 'archiver' | 'slotsync worker',
@@ -30,13 +35,16 @@ export function partOf(
   return allParts(server).find(({ title }) => form.test(title) && !CONNECTION.test(title));
 }
 
+/** Returns the child processes of the postmaster `server` that serve ordinary clients, or those that send WAL. */
 export function connectionsOf(server: number, kind: 'client' | 'walsender'): readonly Part[] {
   return allParts(server).filter(
     ({ title }) => CONNECTION.test(title) && title.includes(': walsender ') === (kind !== 'client'),
   );
 }
 
-/** The name of the WAL segment that a process has open. The replay has none while it waits for a source. */
+/**
+ * Returns the name of the WAL segment that a process has open, if any. The replay has none while it waits for a source.
+ */
 export function openSegmentOf(id: number): string | undefined {
   const targetOf = (file: string) => {
     try {
@@ -51,7 +59,7 @@ export function openSegmentOf(id: number): string | undefined {
     .find((name) => SEGMENT_NAME.test(name));
 }
 
-/** The replay says in its title when it waits for a query. */
+/** Whether the title of the startup process shows that its replay waits for a conflicting query. */
 export function awaitsQuery({ title }: Part): boolean {
   return title.endsWith(' waiting');
 }

@@ -20,7 +20,10 @@ const LINE = /^\s*([\w.-]+)(?:\s*=\s*|\s+)(?:'((?:[^'\\]|''|\\.)*)'|([\w.:/+-]+)
 const CLIENT_VARIABLE = /^PG(?!DATA$)([A-Z]+|CONNECT_TIMEOUT)$/;
 const LANGUAGE_VARIABLE = /^(LC_ALL|LC_MESSAGES|LANGUAGE)$/;
 
-/** pg_ctlcluster, too, skips a file that postgres cannot read. `outer`: the files that include this one. */
+/**
+ * Reads a file's names and values, following includes. Like pg_ctlcluster, it skips a file that postgres cannot read.
+ * `outer`: the files that include this one.
+ */
 function entriesIn(file: string, outer: readonly string[] = []): (readonly [string, string])[] {
   if (outer.includes(file) || !mayAccess(file, 'read') || !statSync(file).isFile()) return [];
   return (textOf(file) ?? '').split('\n').flatMap((line) => {
@@ -35,7 +38,10 @@ function entriesIn(file: string, outer: readonly string[] = []): (readonly [stri
   });
 }
 
-/** Those in Debian's file `environment`. */
+/**
+ * Returns the variables in Debian's file `environment` in this configuration directory, or else in the host-wide one.
+ * There are none on other distributions.
+ */
 export function filedVariables(configuration: string): Variables {
   if (!isDebian()) return {};
   const own = join(configuration, 'environment');
@@ -44,7 +50,11 @@ export function filedVariables(configuration: string): Variables {
   );
 }
 
-/** For the server, and for the administrator's commands that koi runs. They may have secrets, and another PATH. */
+/**
+ * Returns the environment variables that the server would get without koi, from its systemd unit and Debian's files,
+ * and PGDATA. They are for the server, and for the administrator's commands that koi runs. They may have secrets, and
+ * another PATH.
+ */
 export function serverVariables({ run, places: { data, configuration } }: Server): Variables {
   const isOfDebian = isDebian() && existsSync(join(configuration, 'start.conf'));
   const language =
@@ -57,7 +67,10 @@ export function serverVariables({ run, places: { data, configuration } }: Server
   };
 }
 
-/** libpq takes from these variables what koi's connection string leaves open. A password would replace the passfile. */
+/**
+ * For each variable, the option that cancels it. libpq takes from these variables what koi's connection string leaves
+ * open. A password would replace the passfile.
+ */
 const NEUTRAL_OPTIONS = {
   PGPASSWORD: "password=''",
   PGHOSTADDR: "hostaddr=''",
@@ -68,7 +81,10 @@ const NEUTRAL_OPTIONS = {
   PGTARGETSESSIONATTRS: 'target_session_attrs=any',
 };
 
-/** The start of a primary_conninfo that keeps these variables away from the replication. Usually it is empty. */
+/**
+ * Returns the options with which primary_conninfo must begin, so that libpq's variables in the server's environment,
+ * such as PGPASSWORD, do not affect replication. Usually it is empty.
+ */
 export function conninfoPrefix(variables: Variables): string {
   return Object.entries(NEUTRAL_OPTIONS)
     .filter(([name]) => name in variables || 'PGSERVICE' in variables)
@@ -80,12 +96,18 @@ function without(pattern: RegExp, variables: Variables): Variables {
   return Object.fromEntries(Object.entries(variables).filter(([name]) => !pattern.test(name)));
 }
 
-/** For a temporary server, whose messages koi reads. */
+/**
+ * Returns the server's environment variables without LC_ALL, LC_MESSAGES and LANGUAGE, which translate messages. They
+ * are for a temporary server whose messages koi reads.
+ */
 export function untranslatedVariables(server: Server): Variables {
   return without(LANGUAGE_VARIABLE, serverVariables(server));
 }
 
-/** For a program that both starts a server and is koi's client, such as pg_upgrade. Nothing may redirect it. */
+/**
+ * Returns the server's environment variables without those that translate messages or redirect libpq. They are for a
+ * program that both starts a server and is koi's client, such as pg_upgrade.
+ */
 export function toolVariables(server: Server): Variables {
   return without(CLIENT_VARIABLE, untranslatedVariables(server));
 }

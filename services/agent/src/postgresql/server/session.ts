@@ -8,8 +8,9 @@ import { Refusal, ServerFull } from '../../io/repeated-probe.ts';
 import { within } from '../../io/waiting.ts';
 
 /**
- * koi's statements must work with any defaults of a server, a database or a role. The owner of a database can set
- * these, too: with its schemas in the path, koi would call its functions and operators.
+ * The settings that each of koi's sessions fixes. Its statements must work with any defaults of a server, a database or
+ * a role. The owner of a database can set these, too: with its schemas in the path, koi would call its functions and
+ * operators.
  */
 const PINNED = {
   search_path: 'pg_catalog,pg_temp',
@@ -26,7 +27,7 @@ const PINNED = {
   jit: 'off',
 };
 
-/** The value of libpq's `options` for koi's sessions. */
+/** Returns libpq's `options` for koi's sessions: `-c name=value` for the settings that koi fixes, and for `more`. */
 export function sessionOptions(
   version: number,
   more: Readonly<Record<string, string>> = {},
@@ -48,11 +49,13 @@ export const CANNOT_CONNECT_NOW = '57P03';
 /** Codes of a server that works, but does not let this client in: its rules, its password, its database, its rights. */
 const REFUSALS = [NOT_ADMITTED, WRONG_PASSWORD, '3D000', LACKS_RIGHT];
 
+/** Returns the SQLSTATE of a server's error, also of one inside a `Refusal`. Undefined for any other error. */
 export function codeOf(error: unknown): string | undefined {
   if (error instanceof DatabaseError) return error.code;
   return error instanceof Refusal ? codeOf(error.cause) : undefined;
 }
 
+/** Wraps a server's error in `ServerFull` or `Refusal` if its code means that. Returns other errors unchanged. */
 function classified(error: unknown): unknown {
   if (codeOf(error) === TOO_MANY_CONNECTIONS)
     return new ServerFull(messageOf(error), { cause: error });
@@ -83,7 +86,10 @@ export class Session {
     this.#client = client;
   }
 
-  /** Rejects with a `Refusal` if the server does not let koi in. `onEnd` is called when the connection has ended. */
+  /**
+   * Connects to a server. Rejects with a `Refusal` if that does not let koi in. `onEnd` is called when the connection
+   * has ended.
+   */
   static async open(
     config: ClientConfig & { replication?: string },
     onEnd?: () => void,
@@ -108,6 +114,7 @@ export class Session {
       .catch((error) => Promise.reject(classified(error)));
   }
 
+  /** Runs a query, and returns its single value after validating it. */
   async ask<Answer>(
     { name, text, answer }: Question<Answer>,
     values?: readonly string[],

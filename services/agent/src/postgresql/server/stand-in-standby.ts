@@ -8,13 +8,16 @@ import { lsnOf } from '../core/wal-names.ts';
 import { type LocalAddress, openLocal } from './local-session.ts';
 import { Offset, type Session } from './session.ts';
 
-/** No host has a space in its name. */
+/** The stand-in's application_name. No host has a space in its name. */
 export const STAND_IN = 'koi alone';
 
 const connectMax: Duration = 2_000;
 const retryEvery: Duration = 500;
 
-/** The server ignores a report that comes before it has read the stand-in's name, or has sent all WAL. */
+/**
+ * How often the stand-in repeats its report. The server ignores one that comes before it has read the stand-in's name,
+ * or has sent all WAL.
+ */
 const reportEvery: Duration = 20;
 
 const FLUSHED = {
@@ -34,6 +37,7 @@ function reportOf(offset: bigint): Buffer {
   return report;
 }
 
+/** A replication connection of the agent that confirms the primary's WAL in the place of a standby. */
 export class StandIn {
   readonly #log: (text: string) => void;
   #session: Session | undefined;
@@ -43,7 +47,10 @@ export class StandIn {
     this.#log = log;
   }
 
-  /** No status runs in maintenance, so it connects again after a break, as long as `isNamed` holds. */
+  /**
+   * Connects, and starts to confirm commits. It reconnects by itself as long as `isNamed` holds, since no status call
+   * runs in maintenance.
+   */
   async begin(address: LocalAddress, isNamed: () => boolean): Promise<void> {
     this.end();
     await this.#connect(address);

@@ -27,7 +27,10 @@ function rolesOn(page: Buffer): readonly string[] {
   return names;
 }
 
-/** The roles that users have made, as of the last checkpoint. Throws if koi cannot read them. */
+/**
+ * Returns the names of the roles that users have made, from the data files as of the last checkpoint. Throws if koi
+ * cannot read them.
+ */
 export function storedRoles(data: string): readonly string[] {
   const file = join(data, ROLES_FILE);
   const bytes = readFileSync(file);

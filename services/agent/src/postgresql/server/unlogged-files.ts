@@ -14,7 +14,10 @@ const dateStepMax: Duration = 2_000;
 /** By directory: its date of change when it last had no such fork. Each new file changes that date. */
 let withoutFork: ReadonlyMap<string, number> = new Map();
 
-/** Searches a directory unless it is unchanged. Notes in `cleared` that it has no such fork. */
+/**
+ * Whether a database's directory has an init fork. An unchanged one is not searched again. Notes in `cleared` if it has
+ * none.
+ */
 async function hasInitFork(directory: string, cleared: Map<string, number>): Promise<boolean> {
   try {
     const start = Date.now();
@@ -31,7 +34,10 @@ async function hasInitFork(directory: string, cleared: Map<string, number>): Pro
   return false;
 }
 
-/** The object identifiers of the databases that have any. A tablespace may also have those of other versions. */
+/**
+ * Returns the OIDs of the databases that have unlogged tables or sequences, judging by their files. In tablespaces only
+ * the directories of this major version count.
+ */
 export async function databasesWithUnlogged(
   data: string,
   version: number,

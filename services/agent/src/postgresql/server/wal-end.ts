@@ -16,12 +16,15 @@ import type { Instance } from './instance.ts';
 /** The second position is the end of the last complete record. */
 const RANGE = /^WAL statistics between \S+ and (\S+):$/m;
 
-/** Where a timeline has left the one before; undefined without its history file. */
+/** Returns where a timeline has branched off from its parent, or undefined if pg_wal lacks its history file. */
 export function forkOf(instance: Instance, timeline: number): Position | undefined {
   return forksIn(textOf(instance.inData('pg_wal', historyName(timeline))) ?? '').at(-1);
 }
 
-/** The first segment of a timeline also has the last records of the one before. */
+/**
+ * Returns the offset from which to read a timeline's WAL. Its first segment also has the last records of the one
+ * before.
+ */
 function startIn(instance: Instance, timeline: number, control: Control): bigint {
   const { checkpoint, segmentBytes } = control;
   const fork = forkOf(instance, timeline)?.offset ?? 0n;
@@ -30,7 +33,10 @@ function startIn(instance: Instance, timeline: number, control: Control): bigint
   return isBefore && checkpoint.offset > first ? checkpoint.offset : first;
 }
 
-/** D3: the end of the last complete record. Everything before it is on disk when this resolves. */
+/**
+ * Reads the WAL with pg_waldump, and returns the end of the last complete record (D3). Everything before it is synced
+ * to disk when this resolves. Rejects if it finds no record.
+ */
 export async function durableEndOf(instance: Instance, control: Control): Promise<Position> {
   const wal = instance.inData('pg_wal');
   const names = namesIn(wal);

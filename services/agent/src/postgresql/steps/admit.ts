@@ -25,7 +25,10 @@ interface Rewrite {
   readonly rules: readonly string[];
 }
 
-/** Undefined if the file is as it should be, or does not exist yet. */
+/**
+ * Returns the present text of pg_hba.conf and the text with koi's lines updated, without writing it. Undefined if the
+ * file is as it should be, or does not exist yet. `connected`: further addresses of standbys to admit.
+ */
 export async function dueRewrite(
   instance: Instance,
   connected: readonly Member[] = [],
@@ -44,7 +47,7 @@ export async function dueRewrite(
   return after === before ? undefined : { before, after, rules };
 }
 
-/** The addresses from which the standbys are connected now; undefined if no primary tells them. */
+/** Returns the addresses from which the standbys are connected now; undefined if no primary reports them. */
 async function connectedStandbys(
   instance: Instance,
   isPrimary: boolean,
@@ -60,7 +63,10 @@ async function connectedStandbys(
   return await asking.catch(() => undefined);
 }
 
-/** False if somebody has changed the file since koi has read it: then the next status tries again. */
+/**
+ * Writes the new pg_hba.conf, as root if necessary. Returns false if somebody has changed the file since koi has read
+ * it: then the next status call tries again.
+ */
 async function rewrite(
   file: string,
   { before, after, rules }: Rewrite,
@@ -90,7 +96,10 @@ async function rewrite(
   return true;
 }
 
-/** `isPrimary`: the server here answers as one. */
+/**
+ * Updates koi's lines in pg_hba.conf so that the other hosts can connect, and reloads the server if they have changed.
+ * `isPrimary`: the server here answers as a primary.
+ */
 export async function admitPeers(instance: Instance, task: Task, isPrimary = false): Promise<void> {
   const file = instance.places.rules;
   const connected = hasOpenRule(textOf(file, 'latin1') ?? '')

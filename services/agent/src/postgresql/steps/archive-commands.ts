@@ -14,7 +14,10 @@ import { askSetting } from '../server/places.ts';
 import { serverVariables } from '../server/server-variables.ts';
 import { valueAfterReload } from './configure.ts';
 
-/** A kill may cut a file short, so it is only for a command that hangs. A host under repair is no standby meanwhile. */
+/**
+ * The timeouts of archive_command. A kill may cut a file short, so it is only for a command that hangs. The second is
+ * shorter, since a host under repair is no standby meanwhile.
+ */
 const commandMax: Duration = 600_000;
 const commandMaxInRepair: Duration = 60_000;
 
@@ -23,7 +26,10 @@ const timelineSearchMax: Duration = 1_000;
 
 const comparisonMax: Duration = 20_000;
 
-/** The command that koi may run; undefined if the server archives nothing, or also as a standby. */
+/**
+ * Returns the archive_command for koi to run, which may be empty. Undefined if archive_mode is `off`, or `always`, with
+ * which a standby archives by itself.
+ */
 export async function archiveCommand({ places, run }: Instance): Promise<string | undefined> {
   const ask = async (name: string) => {
     const file = run.pathOf('postgresql.conf');
@@ -34,7 +40,10 @@ export async function archiveCommand({ places, run }: Instance): Promise<string 
   return (await ask('archive_mode')) === 'on' ? await ask('archive_command') : undefined;
 }
 
-/** Resolves with whether the command has stored the file. It may outlive the job: many never replace a cut file. */
+/**
+ * Runs the archive command for one WAL file, and resolves with whether it has succeeded. An abort leaves the command
+ * running, since many commands never replace a truncated file in the archive.
+ */
 export async function archiveFile(
   instance: Instance,
   command: string,
@@ -78,7 +87,7 @@ async function withFetched<Value>(
   }
 }
 
-/** Whether restore_command brings this file. */
+/** Whether restore_command can fetch this WAL file from the archive. False if there is no such command. */
 export async function isRestorable(instance: Instance, name: string, task: Task): Promise<boolean> {
   const command = await valueAfterReload(instance, 'restore_command');
   if (!command) return false;
@@ -93,8 +102,9 @@ async function digestOf(file: string): Promise<string> {
 }
 
 /**
- * Whether the archive has an equal file. Undefined if koi has no way to read it: neither by restore_command, nor at
- * the place to which `archiving` copies it, as the example in PostgreSQL's manual does.
+ * Whether the archive has a file with the same name and contents as this one in pg_wal. Undefined if koi has no way to
+ * read the archive: neither by restore_command, nor at the place to which the command `archiving` copies, as the
+ * example in PostgreSQL's manual does.
  */
 export async function equalsArchived(
   instance: Instance,
@@ -111,7 +121,9 @@ export async function equalsArchived(
   return (await withFetched(instance, fetch, task, compare)) ?? false;
 }
 
-/** Whether the server archives, and its restore_command. Without a session, its files tell them. */
+/**
+ * Returns whether the server archives WAL, and its restore_command. Without `configuration`, reads the server's files.
+ */
 export async function archiveSettingsOf(
   instance: Instance,
   configuration: Configuration | undefined,
@@ -124,7 +136,10 @@ export async function archiveSettingsOf(
   return { archives: mode !== 'off', restoreCommand };
 }
 
-/** The archive's history files of the timelines after this one. PostgreSQL would not take these numbers either. */
+/**
+ * Fetches with the restore command the history files of the timelines that follow `after`, up to the first missing one
+ * and for at most a second. Returns their texts by timeline. PostgreSQL would not take these numbers either.
+ */
 export async function archivedTimelines(
   instance: Instance,
   command: string,

@@ -15,10 +15,13 @@ import { walMax } from './configure.ts';
 
 const retryAfter: Duration = 5_000;
 
-/** A shutdown of the host begins no file after this time. */
+/** When the service stops, koi starts to archive no further file after this time. */
 const stopWaitMax: Duration = 10_000;
 
-/** Archives what an old primary has left. Resolves with the file for which that fails, if any. */
+/**
+ * Runs archive_command for the WAL files that this host has left unarchived as the primary. Stops at the first failure,
+ * and resolves with that file's name, or else with undefined.
+ */
 export async function archiveRest(
   instance: Instance,
   task: Pick<Task, 'signal' | 'say'>,
@@ -49,7 +52,10 @@ export async function archiveRest(
   return undefined;
 }
 
-/** The same before the service stops. This host may never come back. */
+/**
+ * Archives the stopped server's remaining WAL as far as `timeLeft` allows, and logs if some is left. This host may
+ * never come back.
+ */
 export async function archiveAtStop(
   instance: Instance,
   timeLeft: Duration,
@@ -78,14 +84,20 @@ export async function archiveAtStop(
     );
 }
 
-/** Raises wal_keep_size, or ends that. A standby removes even unarchived WAL, also in its shutdown. */
+/**
+ * Raises wal_keep_size if `keeps` is true, or else takes that back, and reloads the server. A standby removes even
+ * unarchived WAL, also in its shutdown.
+ */
 export function keepUnarchivedWal(instance: Instance, keeps: boolean): void {
   const lines = keeps ? settingLines(new Map([['wal_keep_size', walMax(instance.data)]])) : '';
   instance.run.write('archive.conf', lines);
   signalServer(instance.data, 'SIGHUP');
 }
 
-/** Archives the rest while the server runs as a standby. If this is interrupted, the server still keeps that WAL. */
+/**
+ * Archives an old primary's remaining WAL while it runs as a standby, and retries until that is done or it is promoted.
+ * If this is interrupted, the server still keeps that WAL.
+ */
 export async function archiveAsStandby(instance: Instance, task: Task): Promise<void> {
   keepUnarchivedWal(instance, true);
   if (autoSetting(instance.data, 'wal_keep_size') !== undefined)

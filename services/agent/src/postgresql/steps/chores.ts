@@ -50,7 +50,10 @@ function unarchivedOf(instance: Instance, { look, details }: Seen): ChoreFacts['
   };
 }
 
-/** A chore whose facts cannot be read fails with the reason, in `failed`. */
+/**
+ * Collects the facts for the chore rules. If a chore's facts cannot be read, `failed` gets a chore that rejects with
+ * the error.
+ */
 async function readFacts(
   instance: Instance,
   seen: Seen,
@@ -100,6 +103,7 @@ async function readFacts(
 type Rules = { [Name in ChoreName]: (facts: ChoreFacts) => ChoreOrders[Name] | false | undefined };
 type Work = { [Name in ChoreName]: (task: Task, order: ChoreOrders[Name]) => Promise<void> };
 
+/** Returns the function that performs each chore. */
 function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Work {
   const nobody = { confirmers: { needed: 0, hosts: [] }, patience: reloadMax };
   const heir = {
@@ -138,7 +142,7 @@ function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Wor
   };
 }
 
-/** By name. */
+/** Returns the chores (small corrections) that are due now, as functions by name. It runs none of them. */
 export async function dueChores(
   instance: Instance,
   seen: Seen,

@@ -19,7 +19,10 @@ export type MasterAnswer = Pick<Findings, 'detail'> & {
   readonly log?: PrimaryLog;
 };
 
-/** Finds `follows`, with the master's log, if that accepts writes within `patience`. */
+/**
+ * Asks the master for the state of its WAL, and waits up to the given time for its promotion. The finding is `follows`,
+ * with `log`, if it accepts writes, `early` if it is still a standby, and otherwise `refused` or `silent`.
+ */
 export async function askMaster(
   instance: Instance,
   patience: Duration,
@@ -44,16 +47,22 @@ export async function askMaster(
   }
 }
 
+/** Returns the text of the primary's timeline history file; empty if it has none. */
 export function historyOf(log: PrimaryLog): string {
   return Buffer.from(log.history, 'hex').toString('latin1');
 }
 
-/** How far the master's log goes in a timeline; undefined if it has never had that one. */
+/**
+ * Returns the offset up to which the master's WAL goes in a timeline, or undefined if it has never had that timeline.
+ */
 export function masterEndOf(timeline: number, log: PrimaryLog): bigint | undefined {
   return endOfTimeline(timeline, { history: log.timeline, offset: log.flushed }, historyOf(log));
 }
 
-/** Where the master's timeline of this number begins, if this host's begins elsewhere, as after a promotion by hand. */
+/**
+ * Returns where the master's timeline of this number begins if this host's begins elsewhere, as after a promotion by
+ * hand. Undefined if both agree, or one is unknown.
+ */
 export function otherForkOf(
   instance: Instance,
   timeline: number,
@@ -63,6 +72,11 @@ export function otherForkOf(
   return otherFork(timeline, forkOf(instance, timeline), ends);
 }
 
+/**
+ * Asks the master whether a standby at `position` can follow it. The finding is `follows`, `diverged` if the position
+ * is not in the master's history, or `removed` if the master no longer has the WAL at `next`. `early`, `refused` and
+ * `silent` mean that no comparison was possible.
+ */
 export async function compare(
   instance: Instance,
   { position, next, patience }: { position: Position; next: bigint; patience: Duration },
@@ -90,7 +104,10 @@ export async function compare(
 const NEWEST_TIMELINE = numberFrom(`select ('x' || left(max(name), 8))::bit(32)::int
   from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'`);
 
-/** A standby follows its source into the newest timeline. That one may have been promoted by hand. */
+/**
+ * Points this standby at `host` to fetch missing WAL, without waiting for it. Rejects if that host has a newer timeline
+ * than `position`: it may have been promoted by hand, and a standby follows its source into the newest timeline.
+ */
 export async function fetchFrom(
   instance: Instance,
   look: Look | undefined,

@@ -33,7 +33,8 @@ import { codeOf } from '../server/session.ts';
 import { claimSlot, ownSlot } from './slots.ts';
 
 /**
- * The primary notices within this time that a standby has died. On the connection, it concerns no other client (A9).
+ * The option with which the primary notices within 5 s that a standby has died. It is set on the connection, and so
+ * concerns no other client (A9).
  */
 const SENDER_TIMEOUT = ' options=--wal_sender_timeout=5s';
 
@@ -44,8 +45,8 @@ const DISK_FULL = '53100';
 const MEGABYTE = 1024 * 1024;
 
 /**
- * How much WAL the disk may keep for others: what is there, and half of its room. A slot without a client would fill
- * it.
+ * Returns how much WAL the server may keep for others, as a setting such as `2048MB`: the present WAL and half of the
+ * free space. Without a limit, a slot without a client would fill the disk.
  */
 export function walMax(data: string): string {
   const wal = join(data, 'pg_wal');
@@ -53,7 +54,10 @@ export function walMax(data: string): string {
   return `${names.length === 0 ? 0 : Math.floor(names.length * 16 + freeBytesIn(wal) / MEGABYTE / 2)}MB`;
 }
 
-/** The file that the server reads. `after` overrides the host's own configuration. */
+/**
+ * Returns the text of the postgresql.conf that koi gives the server: koi's defaults, an include of the host's own file,
+ * and koi's overrides. `slotMax` is the default of max_slot_wal_keep_size, and `after` has further overriding lines.
+ */
 export function configurationText(
   instance: Instance,
   places: Places,
@@ -75,7 +79,10 @@ export function configurationText(
   ].join('');
 }
 
-/** Before a start. PostgreSQL would log each missing file at each reload. */
+/**
+ * Writes koi's postgresql.conf before a start, and creates koi's files that it includes. PostgreSQL would log each
+ * missing file at each reload.
+ */
 export function writeConfiguration(instance: Instance): void {
   const { run, places } = instance;
   if (!run.has('follow.conf')) run.write('follow.conf', followLine(instance, undefined));
@@ -83,6 +90,10 @@ export function writeConfiguration(instance: Instance): void {
   run.write('postgresql.conf', configurationText(instance, places, walMax(places.data), ''));
 }
 
+/**
+ * Sets a setting with ALTER SYSTEM, or resets it if there is no value. Edits postgresql.auto.conf directly if the
+ * server forbids that statement or its disk is full. Does not reload.
+ */
 export async function alterSystem(instance: Instance, name: string, value?: string): Promise<void> {
   if (autoSetting(instance.data, name) === value) return;
   try {
@@ -97,7 +108,10 @@ export async function alterSystem(instance: Instance, name: string, value?: stri
   }
 }
 
-/** What the server gets from its files; undefined if they have a mistake, so that it may ignore them. */
+/**
+ * Returns the value that the configuration files now give a setting, without reloading. Undefined if they have a
+ * mistake, so that the server may ignore them.
+ */
 export async function valueAfterReload(
   { places, run }: Instance,
   name: string,
@@ -107,6 +121,7 @@ export async function valueAfterReload(
   return succeeded ? out : undefined;
 }
 
+/** Returns the line of follow.conf: primary_conninfo, with the source's host and epoch in a comment. */
 function followLine(instance: Instance, source: Source | undefined): string {
   // Another manager may have left a primary in the host's own configuration.
   if (source === undefined) return "primary_conninfo = ''";
@@ -117,16 +132,17 @@ function followLine(instance: Instance, source: Source | undefined): string {
   return `primary_conninfo = ${quoted(`${conninfo}${SENDER_TIMEOUT}`)} # ${source.host} # epoch ${source.epoch ?? ''}`;
 }
 
-/** Whom koi's configuration tells the server to follow. */
+/** Returns the host that koi has configured this standby to follow, with the epoch, or undefined if there is none. */
 export function sourceOf({ run, invocation }: Instance): Source | undefined {
   return sourceIn(run.read('follow.conf'), invocation.members);
 }
 
+/** Returns the primary_conninfo that koi has written, loaded or not. It is empty if the server should follow nobody. */
 export function wantedConninfo({ run }: Instance): string {
   return settingIn(run.read('follow.conf'), 'primary_conninfo') ?? '';
 }
 
-/** Makes the server read its files, and waits for a moment until it has the primary that koi has set. */
+/** Makes the server read its files. If it has answered before, waits for a moment until it has done so. */
 async function reload(instance: Instance, look: Look | undefined, { signal }: Task): Promise<void> {
   if (!signalServer(instance.data, 'SIGHUP') || look === undefined) return;
   const hasReloaded = whether(`extract(epoch from pg_conf_load_time())::text <> $1`);
@@ -137,6 +153,10 @@ async function reload(instance: Instance, look: Look | undefined, { signal }: Ta
   });
 }
 
+/**
+ * Points primary_conninfo at `source`, or clears it if there is none, and reloads the server. First creates this
+ * standby's slot on the source, if it uses one. Does not wait for the connection.
+ */
 export async function follow(
   instance: Instance,
   look: Look | undefined,
@@ -196,7 +216,10 @@ interface Correction {
   readonly overridden: readonly string[];
 }
 
-/** Undefined if everything is as it should be. */
+/**
+ * Compares koi's settings with what they should be, and returns the texts to write and the ALTER SYSTEM values to
+ * reset. Undefined if all are right and need no reload, or if the server was not started with koi's file.
+ */
 export function dueCorrection(instance: Instance, facts: CorrectionFacts): Correction | undefined {
   const { run, places, invocation } = instance;
   const { look, details, reachesMaster } = facts;
@@ -236,13 +259,17 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
   return { text, overridden, followLine: isMoved ? line : written };
 }
 
+/**
+ * Rewrites koi's configuration files, resets the ALTER SYSTEM values that override them, and reloads the server. Does
+ * nothing if they are right.
+ */
 export async function correctConfiguration(
   instance: Instance,
   facts: CorrectionFacts,
   task: Task,
 ): Promise<void> {
   const { run } = instance;
-  // Not the one of the last look: since then the server may have been told to follow nobody.
+  // It is computed again: since the last observation, the server may have been set to follow nobody.
   const correction = dueCorrection(instance, facts);
   if (correction === undefined) return;
   for (const name of ['confirmers.conf', 'archive.conf'] as const) run.write(name, run.read(name));

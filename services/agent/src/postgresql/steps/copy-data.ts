@@ -48,7 +48,7 @@ import { stopForRepair } from './stop-server.ts';
 import { runWithProgress } from './tool-progress.ts';
 import { removeUnfinishedCopy, WAL_OF_A_COPY } from './unfinished-copy.ts';
 
-/** Of the tablespaces in these directories. Those inside the data directory count as being in $2. */
+/** The size in MB of the tablespaces in the directories $1. Those inside the data directory count as being in $2. */
 const MEGABYTES = numberFrom(`select coalesce(sum(pg_tablespace_size(oid)), 0)::bigint >> 20
   from pg_tablespace, pg_tablespace_location(oid) as place
   where $1::jsonb ? case when place ~ '^/' then place else $2 end`);
@@ -99,7 +99,7 @@ interface WalDisk {
   readonly next: string;
 }
 
-/** If pg_wal is a link to another disk, the copy's WAL goes there, too. */
+/** If pg_wal is a link to another disk, returns its target and a new directory on that disk for the copy's WAL. */
 function findWalDisk(data: string): WalDisk | undefined {
   const old = linkedWalOf(data);
   if (old === undefined) return undefined;
@@ -114,7 +114,7 @@ async function removeOldWal({ old, next }: WalDisk, task: JobTask): Promise<void
   tellForeign(disk, others, task);
 }
 
-/** If the backup is of no use, nothing of it is left. */
+/** Tries to make the copy from a backup. If the backup is of no use, removes what was restored, and returns false. */
 async function copyBackup(
   instance: Instance,
   wal: string | undefined,
@@ -142,6 +142,7 @@ async function copyBackup(
   }
 }
 
+/** Copies the master with pg_basebackup into koi's work directory. */
 async function copyPrimary(
   instance: Instance,
   master: Master,
@@ -172,6 +173,7 @@ async function copyPrimary(
   await createDurably(join(copy, 'standby.signal'));
 }
 
+/** Moves these paths of the data directory to a new directory DATA.before-koi.TIME. */
 async function moveAside(data: string, paths: readonly string[], task: JobTask): Promise<void> {
   if (paths.length === 0) return;
   const kept = `${realPathOf(data)}.before-koi.${new Date().toISOString().replace(/\D/g, '').slice(0, 14)}`;
@@ -198,7 +200,10 @@ async function pathsToKeep(instance: Instance, move: OldDataMove): Promise<reado
   return move === 'keep-displaced' ? displaced : [...displaced, ...configuration, ...spare];
 }
 
-/** Only for a host whose postgresql.conf stays. Otherwise the whole configuration comes with the copy. */
+/**
+ * Edits the copy's postgresql.auto.conf so that the host keeps its own settings. Only for a host whose postgresql.conf
+ * stays: otherwise the whole configuration comes with the copy.
+ */
 async function keepOwnSettings({ data, places, settings }: Instance): Promise<void> {
   const main = join(places.configuration, 'postgresql.conf');
   if (!existsSync(main) || realPathOf(places.configuration) === realPathOf(data)) return;
@@ -220,6 +225,10 @@ async function trimCopy(data: string, copy: string, task: JobTask): Promise<read
   return spare;
 }
 
+/**
+ * Replaces the old data by the finished copy, or continues an interrupted replacement, and marks the data as good. The
+ * host's configuration and foreign files stay.
+ */
 export async function placeData({ data }: Instance, task: JobTask): Promise<void> {
   task.progress('puts the copy in its place');
   const copy = waitingCopyIn(data);
@@ -229,6 +238,11 @@ export async function placeData({ data }: Instance, task: JobTask): Promise<void
   await writeMark(data, { state: 'good' }, task);
 }
 
+/**
+ * Replaces this host's data by a copy of the master's: from a backup if the setting `restore` gives a usable one, or
+ * else by pg_basebackup. When the copy is complete, it stops the server and removes the old data. Data from before koi
+ * are moved aside instead.
+ */
 export async function copyData(
   instance: Instance,
   master: Master,

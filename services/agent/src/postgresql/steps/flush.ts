@@ -5,11 +5,11 @@ import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
 import { whether } from '../server/questions.ts';
 
-/** It rests between two checkpoints, and within one that is spread over time. */
+/** Whether the checkpointer sleeps: between two checkpoints, or within one that is spread over time. */
 const CHECKPOINTER_RESTS = whether(`exists (select from pg_stat_activity
   where backend_type = 'checkpointer' and wait_event ~* '^(CheckpointerMain|CheckpointWriteDelay)')`);
 
-/** Writes what it can while clients still work. */
+/** Runs CHECKPOINT while clients still work, so that a shutdown has little left to write. Rejects after `limit`. */
 export async function flush(instance: Instance, limit: Duration, { signal }: Task): Promise<void> {
   // Servers before PostgreSQL 19 write unlogged tables only when they stop.
   const statement = instance.places.version >= 19 ? 'checkpoint (flush_unlogged)' : 'checkpoint';
@@ -21,7 +21,10 @@ export async function flush(instance: Instance, limit: Duration, { signal }: Tas
   await unlessAborted(flushing, signal);
 }
 
-/** The same, or `early` while a fast checkpoint still runs: the next one would queue up, and seem twice as slow. */
+/**
+ * Waits until no fast checkpoint runs, then runs CHECKPOINT and resolves with undefined. Returns `early` instead if one
+ * still runs after `limit`: the next would queue up, and seem twice as slow.
+ */
 export async function flushInTurn(
   instance: Instance,
   limit: Duration,

@@ -14,17 +14,21 @@ import { archiveCommand, archiveFile, equalsArchived, isRestorable } from './arc
 
 const retryAfter: Duration = 15_000;
 
-/** Barman refuses a second copy of a file until its cron job has filed the first, which it does each minute. */
+/**
+ * How long koi retries a refused file. Barman refuses a second copy until its cron job has filed the first, which it
+ * does each minute.
+ */
 const refusalMax: Duration = 90_000;
 
 const FAILING_FILE = textsFrom(`select last_failed_wal from pg_stat_archiver
   where last_failed_time > coalesce(last_archived_time, '-infinity')`);
 
+/** The server that inherits its predecessor's unarchived WAL. */
 export interface Heir {
   readonly timeline: number;
   readonly segmentBytes: number;
   readonly isStandby: boolean;
-  /** With archive_mode = always, a standby has archived all WAL itself. */
+  /** Whether archive_mode is `on`. With `always`, a standby has archived all WAL itself. */
   readonly isModeOn: boolean;
 }
 
@@ -38,7 +42,10 @@ async function noteGap(instance: Instance, names: readonly string[], task: Task)
   );
 }
 
-/** Marks the inherited files as ready for the archiver, and notes those that this server does not have. */
+/**
+ * Marks the WAL that the old primary has not archived as ready for this server's archiver. Records a gap in the archive
+ * if some of it is neither here nor restorable.
+ */
 export async function inheritWal(instance: Instance, heir: Heir, task: Task): Promise<void> {
   const { run } = instance;
   if (heir.isModeOn) {
@@ -111,8 +118,9 @@ async function skipUnseen(
 }
 
 /**
- * Frees an archiver that fails for an inherited file which the old primary has stored already. Many commands refuse
- * such a file, like the example in PostgreSQL's manual. A file that differs in the archive stays in the way.
+ * Frees an archiver that fails for an inherited file which the old primary has stored already, by marking such files as
+ * done. Many commands refuse them, like the example in PostgreSQL's manual. A file that differs in the archive stays in
+ * the way. Ends with a pause before the next attempt.
  */
 export async function skipDuplicates(
   instance: Instance,

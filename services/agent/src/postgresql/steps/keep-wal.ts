@@ -12,7 +12,7 @@ import type { Instance } from '../server/instance.ts';
 import { type Look, type Receivers, SLOTS } from '../server/questions.ts';
 import { ownSlot } from './slots.ts';
 
-/** They stay free for backups, copies and subscribers. */
+/** The number of slots that stay free for backups, copies and subscribers. */
 const SLOTS_OF_OTHERS = 2;
 
 const changeMax: Duration = 30_000;
@@ -23,7 +23,10 @@ const STATEMENTS: Readonly<Record<SlotChange['kind'], string>> = {
   drop: 'select pg_drop_replication_slot(slot_name) from pg_replication_slots where slot_name = $1 and not active',
 };
 
-/** `heard`: the master's receivers at the last login. Resolves with the warnings. */
+/**
+ * Creates, advances and drops the slots with which this server keeps WAL for the other hosts. Resolves with warnings
+ * about slots. `heard`: the positions of the master's standbys at the last login.
+ */
 export async function keepWal(
   instance: Instance,
   look: Look,
@@ -38,7 +41,7 @@ export async function keepWal(
   const receivers = look.isStandby
     ? [...heard, { name: invocation.master?.name, flushed: end }]
     : look.senders.filter(({ role }) => role === 'koi');
-  // Whoever starts the server without koi would not advance the slots.
+  // If the server was started without koi, nobody would advance the slots.
   const keepsWal = look.file === run.pathOf('postgresql.conf') && !isReadReplica(invocation);
   const others = invocation.members.filter(({ name }) => keepsWal && name !== invocation.host);
   const hosts = others.map(({ name }) => {
@@ -63,7 +66,7 @@ export async function keepWal(
   });
   if (!look.isStandby) warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
   if (changes.length === 0) return warnings;
-  // These statements wait for the disk, and the looks must not wait behind them.
+  // These statements wait for the disk, and the status queries must not wait behind them.
   await instance.withServer(changeMax, async (session) => {
     for (const change of changes) {
       const { kind, slot } = change;

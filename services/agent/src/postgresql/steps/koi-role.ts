@@ -12,7 +12,10 @@ import {
 } from '../server/questions.ts';
 import { codeOf } from '../server/session.ts';
 
-/** What koi has to do about the role; undefined if nothing. */
+/**
+ * Returns a log message for the repair that the role koi needs: its creation, its rights or its password. Undefined if
+ * it needs none, or if the passfile gives no password.
+ */
 export function roleCorrection(instance: Instance, { role }: Details): string | undefined {
   const { settings } = instance;
   const { password } = readRolePassword(instance);
@@ -25,7 +28,8 @@ export function roleCorrection(instance: Instance, { role }: Details): string | 
 }
 
 /**
- * The server gets only a hash of the password. The commit waits for no standby, since that may need this role first.
+ * Creates or updates the role koi, with the passfile's password and the rights that it needs. The server gets only a
+ * hash of the password. The commit waits for no standby, since that may need this role first.
  */
 export async function makeRole(instance: Instance): Promise<void> {
   const { password, fault } = readRolePassword(instance);
@@ -55,8 +59,9 @@ export async function makeRole(instance: Instance): Promise<void> {
 }
 
 /**
- * The connections under the names of hosts that belong to no role any more, or to another one than koi. After the role
- * was dropped or renamed, koi's own standbys would count as foreign clients until they connect again.
+ * Returns the process ids of the WAL senders that use a host's name, but whose role was `dropped`, or is `any` other
+ * than koi. After the role was dropped or renamed, koi's own standbys would count as foreign clients until they connect
+ * again.
  */
 export function sendersOfOtherRoles(
   { invocation }: Instance,
@@ -71,6 +76,7 @@ export function sendersOfOtherRoles(
     .map(({ id }) => id);
 }
 
+/** Terminates the WAL senders with these process ids. */
 export async function disconnect(instance: Instance, senders: readonly number[]): Promise<void> {
   await instance.local.run(
     'select pg_terminate_backend(pid) from pg_stat_replication where pid = any ($1::int[])',

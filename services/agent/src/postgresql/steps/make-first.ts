@@ -22,7 +22,7 @@ import { stopServer } from './stop-server.ts';
 import { objectionToTakeover, takeFromDebian, whySilent } from './take-over.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
-/** A large server writes for minutes before it can stop quickly. */
+/** The time for the checkpoints before the restart. A large server writes for minutes before it can stop quickly. */
 const flushMax: Duration = 1_800_000;
 
 /** Creates an empty database, completely or not at all. */
@@ -50,7 +50,10 @@ export async function createData(instance: Instance, task: Task): Promise<void> 
   await placeCopy(data, 'PG_VERSION', []);
 }
 
-/** The host that lets the role koi in, although no primary has created it for all that the electors know. */
+/**
+ * Returns another host that admits the role koi, if any, although no primary has created it as far as the electors
+ * know.
+ */
 async function hostOfForgottenCluster(
   instance: Instance,
   look: Look | undefined,
@@ -66,7 +69,7 @@ async function hostOfForgottenCluster(
   return others.find((_, index) => logins[index]?.status === 'fulfilled')?.name;
 }
 
-/** Clients wait only for what the server writes after this. */
+/** Makes two checkpoints, so that during the restart clients wait only for what the server writes after them. */
 async function flushBeforeRestart(instance: Instance, task: Task): Promise<void> {
   const { timeLimit } = instance.invocation;
   const hasTime = await task.needTime(flushMax);
@@ -80,6 +83,9 @@ async function flushBeforeRestart(instance: Instance, task: Task): Promise<void>
   await task.needTime(timeLimit);
 }
 
+/**
+ * Stops any running server, and starts it as a primary with koi's configuration. Declines if koi cannot take it over.
+ */
 async function startUnderKoi(
   instance: Instance,
   look: Look | undefined,

@@ -26,7 +26,7 @@ import { listStandingSlots, STANDING_SLOTS } from './slots.ts';
 import { launch } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
-/** The standbys come first after a promotion, because clients wait for them. */
+/** The delay of the first checkpoint after a promotion. The standbys come first, because clients wait for them. */
 const checkpointAfter: Duration = 1_000;
 const checkpointMax: Duration = 600_000;
 
@@ -47,7 +47,10 @@ function commandLineBefore({ run, invocation }: Instance): ServerSettings | unde
     : undefined;
 }
 
-/** The server's own files do not tell: it removes `promote` at once, and `standby.signal` while it is a standby. */
+/**
+ * Whether koi's flags show that it has begun to promote this server. The server's own files do not show that: it
+ * removes `promote` at once, and `standby.signal` while it is still a standby.
+ */
 export function hasPromotionBegun(instance: Instance): boolean {
   return (promotionOf(instance) ?? commandLineBefore(instance)) !== undefined;
 }
@@ -89,7 +92,10 @@ async function lowerSettings(
   await becomesTrue(hasStarted, { limit: invocation.timeLimit / 6, signal: task.signal });
 }
 
-/** The server ends it only when its replay reads the configuration. Until then it may fetch history files. */
+/**
+ * Terminates the WAL receiver, and waits briefly for its end. The server would end it only when its replay reads the
+ * configuration, and until then it may fetch history files.
+ */
 async function endReceiver({ postmaster, data }: Instance, { signal }: Task): Promise<void> {
   const receiver = postmaster && partOf(postmaster.id, 'walreceiver');
   if (receiver === undefined) return;
@@ -97,7 +103,10 @@ async function endReceiver({ postmaster, data }: Instance, { signal }: Task): Pr
   await becomesTrue(() => !worksIn(receiver.id, data), { limit: receiverEndMax, signal, every: 2 });
 }
 
-/** PostgreSQL takes the first timeline without a history file. So such files take the numbers that koi skips. */
+/**
+ * Makes the promotion take the timeline `wanted`, or a free later one, by writing history files for the numbers
+ * between. PostgreSQL takes the first timeline without such a file.
+ */
 async function skipTimelines(
   instance: Instance,
   details: Details | undefined,
@@ -133,7 +142,8 @@ async function skipTimelines(
 }
 
 /**
- * Before its next checkpoint, pg_rewind cannot use a new primary as its source, and a crash would replay everything.
+ * Runs a checkpoint after a short delay. Before that, pg_rewind cannot use a new primary as its source, and a crash
+ * would replay everything.
  */
 async function checkpointSoon(instance: Instance): Promise<void> {
   const server = instance.postmaster?.id;
@@ -147,7 +157,10 @@ async function checkpointSoon(instance: Instance): Promise<void> {
   }
 }
 
-/** T2: no commit depends on these notes, so the promotion continues without them. */
+/**
+ * Records this standby's slots and the WAL that it inherits. T2: no commit depends on these notes, so a failure is only
+ * logged.
+ */
 async function keepBooks(
   instance: Instance,
   { look, details }: ServerFacts,
@@ -216,6 +229,11 @@ async function signalPromotion(instance: Instance, task: Task): Promise<void> {
   instance.run.setFlags({ promotion: { server, isSignalled: true } });
 }
 
+/**
+ * Promotes the standby, or continues an interrupted promotion. It takes `timeline`, or a later one if the archive has
+ * that. Waits at most half a second after the signal, so the server may not accept writes yet. Rejects with `Declined`
+ * if, for example, the lease has ended.
+ */
 export async function promoteServer(
   instance: Instance,
   facts: ServerFacts,

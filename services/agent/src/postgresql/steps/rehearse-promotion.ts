@@ -9,6 +9,7 @@ const MEGABYTE = 1024 * 1024;
 /** A standby reuses its old segments. A promotion copies the last one to a new file, and may prepare the next. */
 const NEW_SEGMENTS = 2;
 
+/** Rejects unless the disks would take the writes of a promotion: new WAL segments and koi's mark. Promotes nothing. */
 export async function rehearsePromotion(data: string, segmentBytes: number): Promise<void> {
   const wal = join(data, 'pg_wal');
   const needed = NEW_SEGMENTS * segmentBytes + MEGABYTE;

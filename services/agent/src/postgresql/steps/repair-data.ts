@@ -34,6 +34,7 @@ interface WritableMaster {
   readonly log: PrimaryLog;
 }
 
+/** Waits until the master accepts writes, and returns it with the state of its WAL. Rejects after 10 s. */
 async function writableMaster(instance: Instance, task: JobTask): Promise<WritableMaster> {
   for (const deadline = now() + masterWaitMax; ; await pause(200, task.signal)) {
     const { master } = instance.invocation;
@@ -101,6 +102,10 @@ async function rescueWal(
   await saveWal(instance, needed(), task);
 }
 
+/**
+ * Makes this host's data able to follow the master, by pg_rewind if that is enough, or else by a full copy. Saves their
+ * unarchived WAL first, and leaves the server stopped. Rejects if no master accepts writes.
+ */
 export async function repairData(instance: Instance, task: JobTask): Promise<void> {
   const { data, places } = instance;
   await requireMounted(data);

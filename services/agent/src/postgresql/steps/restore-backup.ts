@@ -37,8 +37,9 @@ const AUTO_SETTINGS = textsFrom(
 );
 
 /**
- * If the archive does not have the first segment of a timeline yet, PostgreSQL takes the same segment of the timeline
- * before, and replays it beyond the fork. So the replay gets none of these: the primary sends them, up to the fork.
+ * Keeps the segments in which timelines end away from the replay: the primary sends them, up to the fork. If the
+ * archive does not have the first segment of a timeline yet, PostgreSQL would take the same segment of the timeline
+ * before, and replay it beyond the fork.
  */
 async function hideForkSegments(instance: Instance, copy: string, log: PrimaryLog): Promise<void> {
   const names = forkSegments(historyOf(log), log.segmentBytes);
@@ -46,7 +47,10 @@ async function hideForkSegments(instance: Instance, copy: string, log: PrimaryLo
   for (const name of names) await rm(join(copy, 'pg_wal', name), { force: true });
 }
 
-/** Without clients, an archive or a name that counts as a standby. It follows whichever host is the primary. */
+/**
+ * Returns the arguments of the temporary server that replays a backup. It has no clients, archives nothing, and does
+ * not count as a standby. It follows whichever host is the primary.
+ */
 async function replayArguments(
   instance: Instance,
   places: Places,
@@ -78,7 +82,7 @@ async function replayArguments(
   return argumentsOf(places.data, all);
 }
 
-/** Changes whenever the replay gets WAL or writes data. */
+/** Returns a text that changes whenever the replay gets WAL or writes data. */
 function traceOf(copy: string, replayed: bigint | null | undefined): string {
   const wal = namesIn(join(copy, 'pg_wal')).filter((name) => name.length === 24);
   const files = ['global/pg_control', ...wal.map((name) => `pg_wal/${name}`)];
@@ -130,12 +134,16 @@ function watchForMissedEnd(copy: string): (line: string) => boolean {
   };
 }
 
-/** The output of the administrator's commands may have their keys, so only the server's own log gets it. */
+/**
+ * Appends `errors` to the server's log, and returns an error that refers to it. The output of the administrator's
+ * commands may have their keys, so only that log gets it.
+ */
 async function loggedFailure({ output }: Instance, cause: string, errors: string): Promise<Error> {
   await appendFile(output, `koi could not use a backup:\n${errors}\n`, { mode: OUTPUT_MODE });
   return new Error(`${cause}. ${output} says more`);
 }
 
+/** Runs a temporary server on the restored backup until it streams from the primary. Rejects if it never does. */
 async function replay(instance: Instance, copy: string, task: JobTask): Promise<void> {
   // The configuration may be in the data directory.
   const inCopy = existsSync(instance.places.rules)
@@ -168,7 +176,10 @@ async function replay(instance: Instance, copy: string, task: JobTask): Promise<
   }
 }
 
-/** Makes the copy in `copy`, with its WAL in `wal` if that is given. Rejects with why the backup is of no use. */
+/**
+ * Restores a backup into the directory `copy` with the command in the setting `restore`, and replays it until it
+ * streams from the primary. Its WAL goes to `wal` if that is given. Rejects with why the backup is of no use.
+ */
 export async function restoreBackup(
   instance: Instance,
   { copy, wal }: { readonly copy: string; readonly wal: string | undefined },

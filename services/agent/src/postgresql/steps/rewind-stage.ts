@@ -21,7 +21,10 @@ async function stageData(data: string): Promise<void> {
     await rename(join(data, name), join(stage, name));
 }
 
-/** Moves the data back, also after a crash. pg_rewind has also copied the primary's other files: this host's stay. */
+/**
+ * Moves the data back from pg_rewind's staging directory, if that exists, also after a crash. pg_rewind has also copied
+ * the primary's other files: this host's files of the same names stay.
+ */
 export async function unstageData(data: string): Promise<void> {
   const stage = stageIn(data);
   if (!existsSync(stage)) return;
@@ -35,7 +38,10 @@ export async function unstageData(data: string): Promise<void> {
   await syncPath(data);
 }
 
-/** `work` gets the directory for pg_rewind. The data must be marked as broken. */
+/**
+ * Moves the server's own files into a staging directory for pg_rewind, runs `work` with its path, and moves them back,
+ * also after a failure. The data must be marked as broken.
+ */
 export async function withStagedData<Value>(
   data: string,
   work: (stage: string) => Promise<Value>,

@@ -25,8 +25,9 @@ import { runWithProgress } from './tool-progress.ts';
 const checkpointMax: Duration = 600_000;
 
 /**
- * pg_rewind reads its source's timeline from the last checkpoint. And the rewound server has to replay up to the
- * source's next position: if that lies behind the header of an empty page, an idle source never sends it.
+ * Whether the source needs a checkpoint before a rewind. pg_rewind reads its source's timeline from the last
+ * checkpoint. And the rewound server has to replay up to the source's next position: if that lies behind the header of
+ * an empty page, an idle source never sends it.
  */
 const NEEDS_CHECKPOINT = whether(`(select timeline_id from pg_control_checkpoint()) <> $1
   or (pg_current_wal_insert_lsn() - '0/0') % current_setting('wal_block_size')::int in (24, 40)`);
@@ -42,7 +43,10 @@ const READS_ITS_FILES = numberFrom(`with recursive file (path, size, isdir) as (
     where file.isdir and path || '/' || name not in ('./base', './pg_tblspc', './pg_wal'))
   select count(pg_read_binary_file(path, 0, 1, true)) from file where size > 0 and not isdir`);
 
-/** The facts with which pg_rewind would find the wrong point at which the histories have parted. */
+/**
+ * Finds whether this server was promoted without a checkpoint since, and whether the master uses its timeline's number
+ * for another timeline. In both cases pg_rewind would find the wrong point of divergence.
+ */
 export async function findTimelineFacts(
   instance: Instance,
   log: PrimaryLog,
@@ -68,7 +72,10 @@ function rewindWords({ run, settings }: Instance, master: Master, directory: str
   ];
 }
 
-/** It ends with its plan. The rest would only fetch the primary's whole WAL, and discard it. */
+/**
+ * Runs `pg_rewind --dry-run` until it has made its plan. The rest would only fetch the primary's whole WAL, and discard
+ * it.
+ */
 async function runDry(instance: Instance, master: Master, task: JobTask): Promise<ProgramEnd> {
   const words = [...rewindWords(instance, master, instance.data), '--dry-run'];
   const planned = new AbortController();
@@ -85,6 +92,10 @@ async function runDry(instance: Instance, master: Master, task: JobTask): Promis
   });
 }
 
+/**
+ * Finds by a dry run of pg_rewind whether a rewind is needless, possible or impossible, or the master was lost. First
+ * lets the master make a checkpoint if necessary, and removes standby.signal here.
+ */
 export async function tryRewind(
   instance: Instance,
   master: Master,
@@ -99,8 +110,8 @@ export async function tryRewind(
   await unlessAborted(checkpoint, task.signal).catch((error) => {
     throw new Error(`cannot prepare ${master.name} for a rewind: ${messageOf(error)}`);
   });
-  // It may have to run crash recovery first, which needs a server that is not a standby. And it copies the primary's
-  // list of slots.
+  // pg_rewind may have to run crash recovery first, which needs a server that is not a standby. And it copies the
+  // primary's list of slots.
   for (const name of ['standby.signal', STANDING_SLOTS])
     await rm(instance.inData(name), { force: true });
   const end = await runDry(instance, master, task);
@@ -112,6 +123,10 @@ export async function tryRewind(
   return { finding: isLost ? 'master-lost' : 'impossible', errors };
 }
 
+/**
+ * Runs pg_rewind, which discards the changes that the master lacks. Returns whether it has succeeded, and its messages.
+ * The data are marked as broken until the caller accepts them.
+ */
 export async function rewind(
   instance: Instance,
   master: Master,

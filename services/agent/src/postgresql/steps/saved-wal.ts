@@ -47,7 +47,7 @@ async function transfer(
   return names.filter((name) => existsSync(join(to, name)));
 }
 
-/** Saves these files of a stopped server. */
+/** Links or copies these files from a stopped server's pg_wal to koi.wal, so that they survive a rewind or a copy. */
 export async function saveWal(
   instance: Instance,
   names: readonly string[],
@@ -61,7 +61,10 @@ export async function saveWal(
   await syncPath(instance.data);
 }
 
-/** Puts the saved files back as unarchived. That comes before each start: a server writes into old files again. */
+/**
+ * Moves the WAL files that were saved before a repair back to pg_wal, and marks them as ready for archiving. This comes
+ * before each start: a server writes into old files again.
+ */
 export async function returnSavedWal(instance: Instance, task: Task): Promise<void> {
   const [from, to] = [instance.inData(SAVED), instance.inData('pg_wal')];
   if (!existsSync(from)) return;

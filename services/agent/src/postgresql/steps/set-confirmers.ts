@@ -24,7 +24,7 @@ import { stopServer } from './stop-server.ts';
 const pauseWithin: Duration = 100;
 const reactionMax: Duration = 400;
 
-/** A standby loses nothing if it is killed. */
+/** How long a standby may take to stop for a restart. It loses nothing if it is killed. */
 const stopMax: Duration = 1_000;
 
 const IS_SET = whether(`current_setting('${CONFIRMERS}') = $1`);
@@ -37,11 +37,15 @@ interface Change {
   /** The server's main process, and its answer before the change. */
   readonly server: number;
   readonly look: Look | undefined;
-  /** For each wait. */
+  /** The timeout of each wait. */
   readonly limit: Duration;
 }
 
-/** Resolves with whether each process that decides has been seen asleep in its main loop after the signal. */
+/**
+ * Returns a function to poll after a reload of the postmaster `server`. It resolves with true once the WAL senders with
+ * these names, and optionally the checkpointer, have applied the configuration: each has been seen asleep in its main
+ * loop after the signal.
+ */
 export function settling(
   { local, data }: Pick<Instance, 'local' | 'data'>,
   server: number,
@@ -66,6 +70,7 @@ export function settling(
   };
 }
 
+/** Writes synchronous_standby_names to koi's own file and to postgresql.auto.conf. */
 async function write(instance: Instance, { server, look }: Change, names: string): Promise<void> {
   const { confirmers, run, data } = instance;
   const staysOn = names !== '' && confirmers.isWaitingOn(server, look);
@@ -76,6 +81,7 @@ async function write(instance: Instance, { server, look }: Change, names: string
   if (staysOn) confirmers.noteWaiting({ server, names, isSeen: true });
 }
 
+/** Writes the value, reloads the server, and waits until koi's session shows the value. */
 async function load(
   instance: Instance,
   change: Change,
@@ -91,6 +97,7 @@ async function load(
     throw new Error(`the server does not load its configuration: ${instance.log} says why`);
 }
 
+/** Makes commits wait for the standbys in `names`, and records the proof. */
 async function waitForHosts(
   instance: Instance,
   change: Change,
@@ -109,6 +116,7 @@ async function waitForHosts(
   confirmers.noteProved({ server, names });
 }
 
+/** Lets commits continue without a standby: by an empty value, or by the stand-in while the checkpointer is busy. */
 async function waitForNobody(instance: Instance, change: Change, task: Task): Promise<void> {
   const { server, look, limit } = change;
   const { signal } = task;
@@ -122,7 +130,7 @@ async function waitForNobody(instance: Instance, change: Change, task: Task): Pr
       return;
     }
   }
-  // On a standby it would confirm nothing. The first status after the promotion begins it.
+  // On a standby the stand-in would confirm nothing. The first status call after the promotion starts it.
   const isPrimary = look?.isStandby === false;
   const isNamed = () =>
     autoSetting(instance.data, CONFIRMERS) === STAND_IN_NAMES &&
@@ -138,13 +146,19 @@ async function waitForNobody(instance: Instance, change: Change, task: Task): Pr
   instance.confirmers.noteProved({ server, names: STAND_IN_NAMES });
 }
 
-/** Whether commits wait for the stand-in, although the checkpointer could end the waiting now. */
+/**
+ * Whether the agent's stand-in standby is no longer needed: commits wait for it, although the checkpointer could end
+ * the waiting now.
+ */
 export async function isStandInSpare(instance: Instance): Promise<boolean> {
   const server = instance.confirmers.standInServer;
   return server !== undefined && (await settling(instance, server, [], true)());
 }
 
-/** T3: nothing shows what the checkpointer does. If it may let commits pass, the server starts with the value. */
+/**
+ * Applies the value on a server that gives koi no session (T3). Nothing shows what its checkpointer does: if that may
+ * let commits pass, a standby is restarted with the value.
+ */
 async function setWithoutSession(
   instance: Instance,
   change: Change,
@@ -176,6 +190,10 @@ async function setWithoutSession(
   confirmers.noteProved({ server, names, isPresumed: names === '' });
 }
 
+/**
+ * Sets synchronous_standby_names, and resolves when the server has applied it. With no hosts, commits stop waiting for
+ * standbys. Rejects if the server does not apply it in time.
+ */
 export async function setConfirmers(
   instance: Instance,
   look: Look | undefined,

@@ -20,12 +20,18 @@ function dropping(condition: string): string {
   return `select pg_drop_replication_slot(slot_name) from pg_replication_slots where not active and ${condition}`;
 }
 
-/** With sync_replication_slots, logical slots follow the primary. Each standby then needs a slot of its own there. */
+/**
+ * Returns the name of the slot that this server uses on its primary, or undefined if it uses none. Each standby needs
+ * one with sync_replication_slots, by which logical slots follow the primary.
+ */
 export function ownSlot({ run }: Instance): string | undefined {
   return run.commandLine.get('primary_slot_name') || undefined;
 }
 
-/** Creates this standby's slot on the host that it is about to follow. If that fails, the chore tries again. */
+/**
+ * Creates this standby's replication slot, if it uses one, on the host that it is about to follow. A failure is only
+ * logged, and a chore tries again.
+ */
 export async function claimSlot(instance: Instance, host: string, task: Task): Promise<void> {
   const slot = ownSlot(instance);
   if (slot === undefined) return;
@@ -42,8 +48,8 @@ export async function claimSlot(instance: Instance, host: string, task: Task): P
 }
 
 /**
- * Slots that this standby has now must survive its time as the primary. Clients wait meanwhile, so the chore
- * lists-slots writes an empty list later.
+ * Writes the names of this standby's slots to koi.slots before a promotion: they must survive its time as the primary.
+ * Clients wait meanwhile, so an empty list is left to the chore lists-slots.
  */
 export async function listStandingSlots(instance: Instance): Promise<void> {
   const file = instance.inData(STANDING_SLOTS);
@@ -51,7 +57,10 @@ export async function listStandingSlots(instance: Instance): Promise<void> {
   if (slots.length > 0 && !existsSync(file)) await replaceDurably(file, slots.join('\n'));
 }
 
-/** Undefined if this server has not been the primary since it last dropped its old slots. */
+/**
+ * Returns the names of the slots that this server had before its promotion. Undefined if it has not been the primary
+ * since it last dropped its old slots.
+ */
 export function readStandingSlots(instance: Instance): readonly string[] | undefined {
   return rareTextOf(instance.inData(STANDING_SLOTS))?.split(/\s+/);
 }
@@ -62,6 +71,7 @@ export interface SpareSlot {
   readonly rule: string;
 }
 
+/** Drops a replication slot of this server unless it is in use, and logs the rule that has decided so. */
 export async function dropSlot(
   instance: Instance,
   { name, rule }: SpareSlot,
@@ -71,7 +81,10 @@ export async function dropSlot(
   await instance.local.run(dropping('slot_name = $1'), [name]);
 }
 
-/** The slots of an old primary: their clients use the new one now, and a slot without a client keeps WAL. */
+/**
+ * Drops these slots of an old primary, and removes koi's list of its earlier slots. Their clients use the new primary
+ * now, and a slot without a client keeps WAL.
+ */
 export async function dropOldSlots(
   instance: Instance,
   slots: readonly SpareSlot[],
@@ -88,7 +101,9 @@ export async function dropOldSlots(
   await removeDurably(instance.inData(STANDING_SLOTS));
 }
 
-/** The slot that this standby used before koi would fill the primary's disk. */
+/**
+ * Drops on the master the slot that this standby used before koi, unless it is in use. It would fill the master's disk.
+ */
 export async function dropFormerSlot(
   instance: Instance,
   master: string,

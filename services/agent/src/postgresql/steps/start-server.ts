@@ -42,13 +42,17 @@ import { returnSavedWal } from './saved-wal.ts';
 import { killServer, removePidFile } from './stop-server.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
-/** The main process writes its pid file before it reads any data. */
+/** How long a start waits for the pid file. The main process writes it before it reads any data. */
 const appearMax: Duration = 25_000;
 
 /** So many bytes at the end of the server's log are searched for errors. */
 const LOG_TAIL = 100_000;
 
-/** The command line of a server with these places and this configuration file, from the host's own settings. */
+/**
+ * Returns the settings for the command line of a server with this configuration file: koi's fixed ones, and overrides
+ * of the host's unsafe values. Also stores the host's restore commands and limits in koi's run directory. Rejects if
+ * PostgreSQL refuses the file.
+ */
 export async function commandLineOf(
   instance: Instance,
   places: Places,
@@ -97,7 +101,10 @@ export async function commandLineOf(
   ]);
 }
 
-/** The mirrored settings of which a standby's data need more than the host's own configuration has. */
+/**
+ * Returns and logs the limits, such as max_connections, that a standby must start with because its primary had higher
+ * values than the host's own configuration.
+ */
 export async function raisedSettings(
   { run }: Instance,
   places: Places,
@@ -113,13 +120,14 @@ export async function raisedSettings(
   return raised;
 }
 
+/** Returns the arguments of `postgres`: `-D data`, and `-c name=value` for each setting. */
 export function argumentsOf(data: string, settings: ServerSettings): readonly string[] {
   return ['-D', data, ...[...settings].flatMap(([name, value]) => ['-c', `${name}=${value}`])];
 }
 
 /**
- * Says the server's last errors, except answers to clients that connected during its start or stop. Resolves with a
- * sentence about the last.
+ * Copies the server's last fatal errors to koi's log, except answers to clients that connected during its start or
+ * stop. Resolves with a sentence about the likely cause of its end: the last error, and any full disk.
  */
 export async function tellErrors(instance: Instance, task: Task): Promise<string> {
   const { out } = await runProgram('tail', ['-c', `${LOG_TAIL}`, instance.log], {
@@ -140,7 +148,10 @@ export async function tellErrors(instance: Instance, task: Task): Promise<string
   return `${cause}: ${said}`;
 }
 
-/** The next server's variables. A later edit of them must not change its connection to the primary. */
+/**
+ * Returns the next server's environment variables, and stores the prefix of primary_conninfo that they need. A later
+ * edit of the variables must not change its connection to the primary.
+ */
 function takeVariables(instance: Instance): Variables {
   const variables = serverVariables(instance);
   const prefix = conninfoPrefix(variables);
@@ -149,7 +160,10 @@ function takeVariables(instance: Instance): Variables {
   return variables;
 }
 
-/** Everything that takes time before a start, so that it can happen while an old server still runs. */
+/**
+ * Writes koi's configuration and its lines in pg_hba.conf, and returns the settings for the server's command line. This
+ * is the slow part of a start, and can happen while an old server still runs.
+ */
 export async function prepareStart(
   instance: Instance,
   task: Task,
@@ -167,7 +181,7 @@ export async function prepareStart(
   );
 }
 
-/** It exists if systemd runs. agents/resident/unit-guards writes its drop-ins there. */
+/** This directory exists if systemd runs. agents/resident/unit-guards writes its drop-ins there. */
 const UNITS = '/run/systemd/system';
 
 /** Keeps systemd from starting or stopping a server with these data. */
@@ -216,7 +230,11 @@ function openOutput({ output }: Instance): number {
   }
 }
 
-/** Resolves when the main process runs: as a standby if the data have a standby.signal. */
+/**
+ * Kills any remaining server processes, and starts postgres with these settings: as a standby if the data have a
+ * standby.signal. Resolves when the postmaster runs, perhaps before it accepts connections. Rejects if it does not
+ * start.
+ */
 export async function launch(
   instance: Instance,
   settings: ServerSettings,
@@ -245,7 +263,7 @@ export async function launch(
   instance.confirmers.noteWaiting(
     names && server.pid ? { server: server.pid, names, isSeen: false } : undefined,
   );
-  // Its age is that of the server.
+  // The file is created anew, since its age counts as the server's uptime.
   run.remove('up');
   run.write('up');
   let hasEnded = false;
@@ -265,6 +283,10 @@ export async function launch(
   throw new Error(`the server does not start: ${cause}`);
 }
 
+/**
+ * Starts the server as a standby that follows `source`, or nobody. After recent crashes it waits first. Resolves when
+ * the postmaster runs.
+ */
 export async function startStandby(
   instance: Instance,
   source: Source | undefined,
@@ -273,7 +295,7 @@ export async function startStandby(
   await pause(instance.crashes.delay, task.signal);
   const settings = await prepareStart(instance, task);
   await returnSavedWal(instance, task);
-  // A chore releases it, also if koi cannot archive it.
+  // A chore releases this WAL, even if koi cannot archive it.
   keepUnarchivedWal(instance, unarchivedFiles(instance).length > 0);
   await follow(instance, undefined, source, task);
   const signal = instance.inData('standby.signal');

@@ -14,10 +14,13 @@ import type { Flags } from '../server/run-files.ts';
 import { partOf } from '../server/server-parts.ts';
 import { valueAfterReload } from './configure.ts';
 
-/** The server would wait for every client of the replication to confirm the last record, and some take minutes. */
+/**
+ * How long other replication clients may delay a shutdown. The server would wait for each to confirm the last record,
+ * and some take minutes.
+ */
 const foreignClientsMax: Duration = 1_000;
 
-/** After this time koi archives the rest itself. */
+/** How long a shutdown waits for the archiver. After this time koi archives the rest itself. */
 const backlogMax: Duration = 10_000;
 
 const repairStopMax: Duration = 60_000;
@@ -29,7 +32,10 @@ function isOfReadReplica(
   return role === 'koi' && isReadReplica({ ...invocation, host: name, isPromoted: false });
 }
 
-/** A server that shuts down answers no more. So they are noted for a call that has to continue this one (A11). */
+/**
+ * Returns the WAL senders that must not delay the shutdown: those of foreign clients and read replicas. A server that
+ * shuts down no longer answers, so they are stored for a call that has to continue this one (A11).
+ */
 function sendersToEnd(
   instance: Instance,
   server: number,
@@ -58,8 +64,9 @@ export async function hasOnlyRemains(instance: Instance, postmaster: Postmaster)
 }
 
 /**
- * Processes that a killed main process has left no longer write, but keep its shared memory. And if an archive_command
- * lived on, its file would be there when koi repeats it.
+ * Kills all processes of the server with SIGKILL. Rejects if one survives that is not merely stuck in the kernel.
+ * Children of a killed postmaster no longer write, but keep its shared memory. And if an archive_command lived on, its
+ * file would be there when koi repeats it.
  */
 export async function killServer(instance: Instance, task: Task): Promise<void> {
   instance.local.close();
@@ -80,7 +87,7 @@ interface Stop {
   readonly leavesRemains?: boolean;
 }
 
-/** Resolves with whether the server is down in time. */
+/** Requests a fast shutdown, and ends the processes that delay it. Resolves with whether the server is down in time. */
 async function shutDown(
   instance: Instance,
   postmaster: Postmaster,
@@ -121,6 +128,10 @@ async function shutDown(
   return await isDownAfter(patience);
 }
 
+/**
+ * Stops the server by a fast shutdown, and kills it if that takes longer than `stop` allows. With `leavesRemains`, it
+ * returns as soon as only the archiver still works.
+ */
 export async function stopServer(instance: Instance, stop: Stop, task: Task): Promise<void> {
   const { run, places, data } = instance;
   // systemd may restart a server that it has started.
@@ -137,12 +148,13 @@ export async function stopServer(instance: Instance, stop: Stop, task: Task): Pr
   if (instance.postmaster === undefined) await removePidFile(instance);
 }
 
+/** Stops the server, if it runs, before a rewind or a copy. It is killed after a minute. */
 export async function stopForRepair(instance: Instance, task: Task): Promise<void> {
   if (instance.postmaster === undefined) return;
   await stopServer(instance, { patience: repairStopMax, look: await instance.tryLook() }, task);
 }
 
-/** A killed server leaves its number next to its data. Another process may have that number by now. */
+/** Removes postmaster.pid. A killed server leaves that file, and another process may have its process id by now. */
 export async function removePidFile(instance: Instance): Promise<void> {
   await rm(pidFileOf(instance.data), { force: true });
 }

@@ -26,7 +26,10 @@ export function isFirst({ invocation }: Instance): boolean {
   return invocation.value === '' && invocation.host === invocation.firstHost;
 }
 
-/** Rejects if no server of koi can work on this host. */
+/**
+ * Rejects with the reason if koi cannot run a server on this host: unusable paths, data of another major version, or no
+ * password for the role koi. Looks up the paths again if neither a server nor a repair runs.
+ */
 export async function checkHost(instance: Instance): Promise<void> {
   if (instance.postmaster === undefined && instance.repair.state === undefined)
     await instance.findPlaces();
@@ -56,8 +59,8 @@ export async function checkHost(instance: Instance): Promise<void> {
 }
 
 /**
- * Why koi must wait, if another cluster manager would start and promote this server, too. Its configuration names the
- * data.
+ * Returns a message if a running Patroni or repmgrd has this data directory in its configuration, or else undefined.
+ * koi must wait then, since that manager would start and promote the server, too.
  */
 export function otherManager({ data }: Instance): string | undefined {
   const namesData = (file: string) => {
@@ -75,7 +78,10 @@ export function otherManager({ data }: Instance): string | undefined {
   return `${processText(id, 'comm').trim()} manages the server in ${data}: stop it, and disable it for the next boot`;
 }
 
-/** A setting of the server before koi. ALTER SYSTEM counts, too. */
+/**
+ * Returns a setting's value in the host's own configuration, without koi's files. ALTER SYSTEM counts, too. The result
+ * is empty if the value cannot be read.
+ */
 export async function formerSetting({ places }: Instance, name: string): Promise<string> {
   return (
     await askSetting(places.bin, name, places.data, join(places.configuration, 'postgresql.conf'))
@@ -101,7 +107,10 @@ export async function whySilent(instance: Instance): Promise<string | undefined>
   }
 }
 
-/** Why koi cannot take over the server here. One that already serves clients then continues. */
+/**
+ * Returns why koi cannot start to manage the existing server or data on this host, or undefined if it can. After an
+ * objection, a server that already serves clients keeps running.
+ */
 export async function objectionToTakeover(instance: Instance): Promise<string | undefined> {
   const { data, settings } = instance;
   const has = (name: string) => existsSync(instance.inData(name));
@@ -130,7 +139,10 @@ export async function objectionToTakeover(instance: Instance): Promise<string | 
   return `the server in ${data} is not a standby, and may have commits that the primary lacks.\n${remedy}`;
 }
 
-/** Another manager may have passed settings on the command line, or has files of its own. */
+/**
+ * Logs each setting that the running server would lose when koi restarts it. Another manager may have passed settings
+ * on the command line, or has files of its own.
+ */
 export async function tellLostSettings(instance: Instance, task: Task): Promise<void> {
   if (instance.postmaster === undefined) return;
   const { configuration } = instance.places;
@@ -147,6 +159,10 @@ export async function tellLostSettings(instance: Instance, task: Task): Promise<
   }
 }
 
+/**
+ * Rejects with the reason if koi cannot start to manage this host's existing server. Otherwise logs the settings that
+ * it will lose, and notes a standby's present slot, to drop it later.
+ */
 export async function checkTakeover(instance: Instance, task: Task): Promise<void> {
   const objection = await objectionToTakeover(instance);
   if (objection !== undefined) throw new Error(objection);
@@ -164,7 +180,10 @@ async function disableCluster(directory: string, task: Task): Promise<void> {
     throw new Error(`${file} cannot be written`);
 }
 
-/** Debian starts its servers at boot in their last role: that could be a second primary. */
+/**
+ * Writes `disabled` to Debian's start.conf for these data, so that only koi starts their server. Debian starts its
+ * servers at boot in their last role: that could be a second primary.
+ */
 export async function takeFromDebian({ places, settings }: Instance, task: Task): Promise<void> {
   await disableCluster(places.configuration, task);
   // Debian's own configuration may name the same data.

@@ -8,6 +8,10 @@ import { sessionOptions } from '../server/session.ts';
 /** Both print lines such as " 1234/56789 kB (2%)". */
 const PROGRESS = /^\s*(\d+)\/(\d+) kB \(/;
 
+/**
+ * Runs pg_basebackup or pg_rewind with the arguments `words`, and reports the copied bytes as the job's progress under
+ * the label `activity`. Resolves with the program's outcome and output.
+ */
 export function runWithProgress(
   instance: Instance,
   { program, words, activity }: { program: string; words: readonly string[]; activity: string },

@@ -12,7 +12,10 @@ const END_BLOCKING_QUERIES =
     and exists (select from pg_stat_activity where backend_type = 'startup'
       and (wait_event_type in ('Lock', 'BufferPin') or wait_event ~ '^RecoveryConflict'))`);
 
-/** The same by a signal. Without a receiver, a replay that sleeps within a segment waits for a query. */
+/**
+ * Signals the busy clients to end if the replay is blocked, and returns their number. Without a receiver, a replay that
+ * sleeps within a segment waits for a query.
+ */
 function endWithoutSession(server: number): number {
   const startup = partOf(server, 'startup');
   if (startup === undefined) return 0;
@@ -24,6 +27,10 @@ function endWithoutSession(server: number): number {
   return busy.length;
 }
 
+/**
+ * If a query blocks this standby's replay, terminates all client sessions that are in a transaction. Uses signals if
+ * the server has not answered koi.
+ */
 export async function endBlockingQueries(
   instance: Instance,
   look: Look | undefined,

@@ -8,7 +8,10 @@ import { isForeignWork, linkedWalOf } from '../server/data-survey.ts';
 /** If pg_wal is a link to another disk, each copy has such a directory there. */
 export const WAL_OF_A_COPY = /\/koi\.\d+$/;
 
-/** Something else with that name stays. */
+/**
+ * Removes koi.new, the directory of an interrupted copy, and its WAL on another disk. Does nothing if koi has not made
+ * the entry with that name.
+ */
 export async function removeUnfinishedCopy(data: string): Promise<void> {
   if (isForeignWork(data, 'koi.new')) return;
   const copy = newCopyIn(data);
