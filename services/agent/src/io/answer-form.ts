@@ -1,9 +1,13 @@
-// What a server answers is data, and is validated (A2).
+// Validates the answers of a server, which koi treats as untrusted data (A2).
 import * as v from 'valibot';
 
+/** A schema that validates a server's answer and converts it to `Answer`. */
 export type Form<Answer> = v.GenericSchema<unknown, Answer>;
 
-/** Its error names only the place of the mistake: the value may be secret. */
+/**
+ * Parses an answer with its schema, and throws if it does not fit. The error names only the path of the wrong field,
+ * because the value may be secret.
+ */
 export function validated<Answer>(form: Form<Answer>, answer: unknown): Answer {
   const { success, output, issues } = v.safeParse(form, answer);
   if (success) return output;

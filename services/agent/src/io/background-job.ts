@@ -1,15 +1,15 @@
-// Work that outlasts the call that has begun it, such as a copy. One of a kind runs at a time.
+// Runs work that outlasts the call that started it, such as a copy. Each `BackgroundJob` runs one job at a time.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Bytes, Repair } from '../core/facts/check.ts';
 import type { Agent, Task } from './database.ts';
 import { pause } from './waiting.ts';
 
-/** A job that has failed waits so long before it ends, and koi begins the next. */
+/** The time for which a failed job waits before it ends. Only then can koi start the next attempt. */
 const retryAfter: Duration = 10_000;
 
 export interface JobTask extends Task {
-  /** Tells what the job does now, and how far it has got. */
+  /** Reports the job's current activity and its progress in bytes. */
   progress(activity: string, bytes?: Bytes): void;
 }
 
@@ -17,18 +17,19 @@ export class BackgroundJob {
   readonly #agent: Agent;
   #running: { readonly controller: AbortController; readonly end: Promise<void> } | undefined;
   #state: Repair | undefined;
-  /** The same problem is logged once. */
+  /** The error of the last job, if it failed. A repeated error is logged only once. */
   #lastTrouble: string | undefined;
 
   constructor(agent: Agent) {
     this.#agent = agent;
   }
 
-  /** Undefined if no job runs. */
+  /** The activity and progress of the running job, or undefined if no job runs. */
   get state(): Repair | undefined {
     return this.#state;
   }
 
+  /** Starts `work` in the background, unless a job is already running. `activity` describes it in the status. */
   begin(activity: string, work: (task: JobTask) => Promise<void>): void {
     if (this.#running !== undefined) return;
     const controller = new AbortController();
@@ -36,7 +37,7 @@ export class BackgroundJob {
     this.#running = { controller, end: this.#run(work, controller.signal) };
   }
 
-  /** Resolves when the job changes nothing any more. */
+  /** Aborts the running job, if any. Resolves when the job can change nothing any more. */
   async end(): Promise<void> {
     this.#running?.controller.abort(new Error('koi has ended this job'));
     await this.#running?.end;
@@ -58,6 +59,7 @@ export class BackgroundJob {
     if (!signal.aborted) this.#agent.askStatus();
   }
 
+  /** Records and logs the job's error, and waits until the next attempt is allowed. */
   async #giveUp(trouble: string, task: Task): Promise<void> {
     if (trouble !== this.#lastTrouble) task.say(trouble);
     this.#lastTrouble = trouble;

@@ -3,7 +3,10 @@ import { chmodSync, existsSync, renameSync, rmSync, writeFileSync } from 'node:f
 import { join } from 'node:path';
 import { isFull, overwriteText, replaceText, textOf } from './owned-files.ts';
 
-/** Enough for the new files of a demotion, a change of the source and a promotion. */
+/**
+ * The names of the files that reserve disk space. There are enough for the new files of a demotion, a change of the
+ * source and a promotion.
+ */
 const SPARES = Array.from({ length: 8 }, (_, index) => `spare-${index}`);
 
 export class BootFiles<Name extends string> {
@@ -22,16 +25,19 @@ export class BootFiles<Name extends string> {
     return existsSync(this.pathOf(name));
   }
 
+  /** Returns the file's text, or an empty string if the file does not exist. */
   read(name: Name): string {
     return textOf(this.pathOf(name)) ?? '';
   }
 
+  /** Returns the file's non-empty lines. */
   lines(name: Name): readonly string[] {
     return this.read(name)
       .split('\n')
       .filter((line) => line !== '');
   }
 
+  /** Creates or replaces the file, unless it already has this text. On a full file system it uses up a spare file. */
   write(name: Name, text = '', mode?: number): void {
     const file = this.pathOf(name);
     if (textOf(file) === text) return;

@@ -14,7 +14,7 @@ import type { Invocation, Member, Needed } from '../core/facts/invocation.ts';
 import { POSTGRESQL_SETTINGS } from './agent-settings.ts';
 import { type CallSettings, type SettingValues, settingsOf } from './call-settings.ts';
 
-/** The settings that the rules know. Other databases have only some of them. */
+/** The schema of the settings that the rules read. Databases other than PostgreSQL have only some of them. */
 const OF_RULES = v.partial(
   v.pick(POSTGRESQL_SETTINGS, [
     'synchronous',
@@ -26,7 +26,10 @@ const OF_RULES = v.partial(
   ]),
 );
 
-/** A dry run has the invocation of a status. */
+/**
+ * Converts a call's first message and its settings to the `Invocation` that the rules read. A dry run gets the action
+ * `status`.
+ */
 export function invocationIn(wire: WireInvocation, values: SettingValues): Invocation {
   const { host, master, inSync } = wire;
   const action = agentAction.fromWire(wire.action, 'action');
@@ -69,6 +72,7 @@ export function invocationIn(wire: WireInvocation, values: SettingValues): Invoc
   };
 }
 
+/** Extracts the service's settings, and the cluster facts that are not in `Invocation`, from a call's first message. */
 export function callSettingsIn(wire: WireInvocation, password: string): CallSettings {
   const { master, needed } = wire;
   const values = Object.entries(wire.settings).map(
@@ -89,7 +93,10 @@ function memberIn({ name, address }: Member): Member {
   return { name, address };
 }
 
-/** Undefined for a position in another form, such as the 0 after an accepted loss. */
+/**
+ * Parses the position that a new master must have reached. Returns undefined for a position in another form, such as
+ * the 0 after an accepted loss.
+ */
 function neededIn({ data, host }: DataPoint): Needed | undefined {
   const [, history, offset, isLast] = /^(\d{1,15})\.(\d{1,20})(\.1)?$/.exec(data) ?? [];
   if (offset === undefined) return undefined;
@@ -100,6 +107,7 @@ function neededIn({ data, host }: DataPoint): Needed | undefined {
   };
 }
 
+/** Converts a protobuf setting to a plain value. Throws if its type is unknown. */
 function valueIn({ value }: Setting, name: string): SettingValue {
   switch (value.case) {
     case undefined:
@@ -113,7 +121,10 @@ function valueIn({ value }: Setting, name: string): SettingValue {
   }
 }
 
-/** All lists of the databases have names, and users may write several in one entry: `read-replicas: d e`. */
+/**
+ * Splits a list entry at whitespace. All list settings of the databases hold names, and users may write several in one
+ * entry: `read-replicas: d e`.
+ */
 function wordsOf(entry: SettingValue): readonly SettingValue[] {
   return typeof entry === 'string' ? entry.split(/\s+/).filter((word) => word !== '') : [entry];
 }

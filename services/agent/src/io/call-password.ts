@@ -6,10 +6,17 @@ import type { Assignment } from '@koi/gen/koi/agent/v1/agent_service_pb';
 
 export interface CallPassword {
   readonly text: string;
-  /** Why there is none, if a link is the cause. The database itself reports what it cannot do without a password. */
+  /**
+   * Why the password could not be read, if a symbolic link is the cause. The database itself reports what it cannot do
+   * without a password.
+   */
   readonly refusal?: string;
 }
 
+/**
+ * Returns the password that koi-runner sent with a call. If its file is behind another user's link, reads the file
+ * instead, and returns an empty password with the reason if that fails.
+ */
 export function passwordIn({ password, settings }: Assignment): CallPassword {
   if (password?.behindForeignLink !== true) return { text: password?.text ?? '' };
   const file = String(settings['password-file']?.value.value);
@@ -24,7 +31,7 @@ export function passwordIn({ password, settings }: Assignment): CallPassword {
 }
 
 export function firstLineOf(path: string): string {
-  // The link may lead to a FIFO.
+  // Open without blocking, because the path may be a link to a FIFO.
   const file = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
   try {
     return readFileSync(file, 'utf8').split('\n')[0] ?? '';

@@ -10,6 +10,7 @@ import { durationToWire, optional } from '@koi/lib/rpc/wire-value';
 import type { End, Reports } from '../core/facts/move.ts';
 import type { EndFacts } from './call.ts';
 
+/** Builds the protobuf `Result` of a call: how it ended, which rule decided, and its reports. */
 export function resultOf(
   end: End,
   { rule = '', runningFile = '' }: EndFacts,
@@ -69,7 +70,10 @@ function reportOf(
   };
 }
 
-/** A difference of two positions that were read one after the other may be negative, and an estimate not whole. */
+/**
+ * Converts an amount of bytes to a non-negative integer. The difference of two positions that were read one after the
+ * other may be negative, and an estimate may be fractional.
+ */
 function bytesOf(amount: number | bigint): bigint {
   if (!(amount > 0)) return 0n;
   return typeof amount === 'bigint' ? amount : BigInt(Math.round(amount));

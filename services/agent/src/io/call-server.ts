@@ -9,13 +9,14 @@ import { createServer, ServerError, Status } from 'nice-grpc';
 import type { Call, RunnerLink } from './call.ts';
 import { CallStream, type Response } from './call-stream.ts';
 
+/** The gRPC server through which koi-runner calls the agent, and watches for the agent's requests for a status. */
 export class CallServer implements RunnerLink {
   readonly #server = createServer({ 'grpc.enable_channelz': 0 });
   /** The socket's directory stays open, because this process may not enter it once it has given up root. */
   readonly #directory: number;
   readonly #watches = new Set<PassThrough>();
   #onCall = (call: Call): void => call.close();
-  /** A status was asked for while nobody watched. */
+  /** Whether the agent asked for a status while no watch stream was open. */
   #owesStatus = false;
 
   private constructor(socket: string) {
@@ -33,7 +34,7 @@ export class CallServer implements RunnerLink {
     return server;
   }
 
-  /** The script that starts another agent makes a new directory. */
+  /** Whether the socket's directory has been removed. The script that starts another agent makes a new directory. */
   get isAbandoned(): boolean {
     return fstatSync(this.#directory).nlink === 0;
   }
@@ -69,6 +70,7 @@ export class CallServer implements RunnerLink {
     yield* call.responses();
   }
 
+  /** Creates the call from its first message. Throws INVALID_ARGUMENT unless that is a valid assignment. */
   #begin(first: IteratorResult<CallRequest>): CallStream {
     try {
       const kind = first.done ? undefined : first.value.kind;
@@ -79,6 +81,7 @@ export class CallServer implements RunnerLink {
     }
   }
 
+  /** Streams an empty message whenever the agent asks for a status. */
   async *#watch(signal: AbortSignal): AsyncIterable<Record<never, never>> {
     signal.throwIfAborted();
     const watch = new PassThrough({ objectMode: true });
@@ -91,7 +94,9 @@ export class CallServer implements RunnerLink {
   }
 }
 
-/** A call whose client can answer no more is over. */
+/**
+ * Passes koi-runner's answers to the call. Closes the call when the request stream ends, since no answer can follow.
+ */
 async function passAnswers(requests: AsyncIterator<CallRequest>, call: CallStream): Promise<void> {
   try {
     for (let next = await requests.next(); !next.done; next = await requests.next()) {

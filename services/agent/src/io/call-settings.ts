@@ -4,16 +4,16 @@ import type { SettingValue } from '@koi/lib/settings/setting';
 import * as v from 'valibot';
 import type { Master, Member } from '../core/facts/invocation.ts';
 
-/** By their names in agent.yaml, written as in `firstHost`. A setting without a value is absent. */
+/** The settings by their names in agent.yaml, in camel case (`firstHost`). A setting without a value is absent. */
 export type SettingValues = Readonly<Record<string, SettingValue>>;
 
 export interface CallSettings {
-  /** `settingsOf` gives them their types. */
+  /** The service's settings, not yet validated. `settingsOf` gives them their types. */
   readonly values: SettingValues;
   /** The first line of the file in `password-file`. Empty if that cannot be read. */
   readonly password: string;
   readonly electors: readonly Member[];
-  /** Also if it is this host, or if its address is not known. */
+  /** The master, even if it is this host or its address is not known. */
   readonly master: Master | undefined;
   /** Only for a proxy: the services that are promoted on the master. */
   readonly masterPromoted: readonly string[];
@@ -23,7 +23,7 @@ export interface CallSettings {
   readonly needed: DataPoint | undefined;
 }
 
-/** `schema`: one of those in agent-settings.ts. Throws if the values do not fit it. */
+/** Parses a service's settings with one of the schemas in agent-settings.ts. Throws if the values do not fit it. */
 export function settingsOf<Settings>(
   schema: v.GenericSchema<unknown, Settings>,
   values: unknown,

@@ -21,7 +21,7 @@ import { now, unlessAborted } from './waiting.ts';
 
 export type Response = MessageInitShape<typeof CallResponseSchema>;
 
-/** gRPC does not report when the status of a call has left the process. */
+/** The time allowed for sending a failure. gRPC does not report when the status of a call has left the process. */
 const sendingTime: Duration = 20;
 
 export class CallStream implements Call {
@@ -34,7 +34,7 @@ export class CallStream implements Call {
   readonly #isWatched: () => boolean;
   readonly #controller = new AbortController();
   readonly #responses = new PassThrough({ objectMode: true });
-  /** koi answers the questions in their order. */
+  /** The resolvers of the unanswered questions. koi-runner answers in the order in which they were asked. */
   readonly #questions: ((isGranted: boolean) => void)[] = [];
   #fault: string | undefined;
 
@@ -53,12 +53,13 @@ export class CallStream implements Call {
     return this.#controller.signal;
   }
 
-  /** All messages for koi. */
+  /** Yields the messages for koi-runner until the call ends. After `fail` it then throws a gRPC error. */
   async *responses(): AsyncIterable<Response> {
     yield* this.#responses;
     if (this.#fault !== undefined) throw new ServerError(Status.FAILED_PRECONDITION, this.#fault);
   }
 
+  /** Resolves the oldest unanswered question with koi-runner's answer. */
   takeAnswer(isGranted: boolean): void {
     this.#questions.shift()?.(isGranted);
   }
@@ -99,6 +100,7 @@ export class CallStream implements Call {
     for (const answer of this.#questions.splice(0)) answer(false);
   }
 
+  /** Adds the warning about an unreadable password file to a status, and drops `rest` unless koi-runner watches. */
   #completed({ rest, ...reports }: Reports): Reports {
     const text = this.invocation.action === 'status' ? this.passwordRefusal : undefined;
     // A database that cannot take over without the password fails a check of its own.
@@ -111,6 +113,7 @@ export class CallStream implements Call {
     };
   }
 
+  /** Sends a request to koi-runner. Resolves with whether it was granted, and with false if the call has ended. */
   #ask(question: Response): Promise<boolean> {
     if (this.signal.aborted) return Promise.resolve(false);
     this.#send(question);

@@ -4,11 +4,14 @@ import { readFile } from 'node:fs/promises';
 import type { Certificates } from '../core/facts/server-certificates.ts';
 
 export interface TlsFacts extends Certificates {
-  /** When the certificate expires, by the clock of the calendar. */
+  /** When the certificate expires, in milliseconds by the wall clock. */
   readonly endsAt: number;
 }
 
-/** The check configuration-starts reports a file that the server cannot use. */
+/**
+ * Returns the certificates in a PEM file, or none if it is unreadable or invalid. The check configuration-starts
+ * reports a file that the server cannot use.
+ */
 async function certificatesIn(file: string | undefined): Promise<readonly X509Certificate[]> {
   if (file === undefined) return [];
   try {
@@ -24,6 +27,10 @@ function oneLine(name: string | undefined): string {
   return (name ?? '').replaceAll('\n', ', ');
 }
 
+/**
+ * Returns the names, issuer and expiry of the server certificate in `file`, and the client CAs in the file
+ * `authorities`. The result's `certificate` is null if none can be read.
+ */
 export async function readTlsFiles(
   file: string | undefined,
   authorities: string | undefined,

@@ -12,14 +12,17 @@ const LAST_PAUSE = 1_440;
 
 type Files = BootFiles<'copies'>;
 
+/** Records one more attempt to copy the primary's data, with its result. */
 export function countCopy(run: Files, result: 'complete' | 'failed'): void {
   run.write('copies', `${run.read('copies')}${result}\n`);
 }
 
+/** Whether a copy was made or attempted since the server last followed its primary. */
 export function hasUnprovedCopy(run: Files): boolean {
   return run.has('copies');
 }
 
+/** Resets the count of copies, so that the next copy may start without a pause. */
 export function forgetCopies(run: Files): void {
   run.remove('copies');
 }
@@ -29,7 +32,9 @@ export function ageOf(file: string): Duration {
   return Math.abs(Date.now() - statSync(file).mtimeMs);
 }
 
-/** Throws if no further copy is allowed yet. `cause`: why the last one did not help. */
+/**
+ * Throws while the pause after repeated copies of the primary's data lasts. `cause`: why the last copy did not help.
+ */
 export function checkCopyCount(
   run: Files,
   { host, master, cause }: Readonly<Record<'host' | 'master' | 'cause', string>>,

@@ -1,15 +1,15 @@
-// The unexpected ends of a server. koi starts a standby again each time, so only their number shows that it cannot run.
+// Counts a server's crashes. koi restarts a standby after each one, so only their number shows that it cannot run.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { type Check, checkOf } from '../core/facts/check.ts';
 import { now } from './waiting.ts';
 
-/** A server that has answered for so long has got over the cause. */
+/** The time for which a server must answer before its crashes are forgotten. */
 const recoveredAfter: Duration = 5_000;
 
-/** The time between two starts of a server that keeps ending. */
+/** The time between two starts of a server that keeps crashing. */
 const backOff: Duration = 2_000;
 
-/** koi replaces no data for a cause that it does not know (A7). */
+/** Advice for the administrator. koi itself replaces no data for a cause that it does not know (A7). */
 const REMEDY =
   'If its data are damaged and another host is the primary: ' +
   'stop this host, move all files of its data directory away, and start it';
@@ -19,13 +19,14 @@ export class Crashes {
   #cause = '';
   #answersSince: Instant | undefined;
 
-  /** `cause`: the server's last error. */
+  /** Records a crash. `cause`: the server's last error. */
   note(cause: string): void {
     this.#count += 1;
     this.#cause = cause;
     this.#answersSince = undefined;
   }
 
+  /** Records that the server answers, and resets the count once it has answered for long enough. */
   noteAnswer(): void {
     this.#answersSince ??= now();
     if (now() - this.#answersSince >= recoveredAfter) this.#count = 0;
@@ -36,6 +37,7 @@ export class Crashes {
     return this.#count < 2 ? 0 : backOff;
   }
 
+  /** The failed check `stays-up` from the second crash on, and otherwise no check. */
   get checks(): readonly Check[] {
     if (this.#count < 2) return [];
     const text = `the server ends again and again: ${this.#cause}. ${REMEDY}`;

@@ -1,5 +1,5 @@
-// A database's data directory, and how a complete copy replaces what is in it. The copy is made inside: so a link or a
-// mount point stays one.
+// Inspects a database's data directory, and replaces its contents with a complete copy. The copy is made inside the
+// directory, so that the directory can remain a link or a mount point.
 import { existsSync, lstatSync, realpathSync, statfsSync } from 'node:fs';
 import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
@@ -13,6 +13,7 @@ const NEW = 'koi.new';
 const COPY = 'koi.copy';
 const REST = 'koi.rest';
 
+/** Returns the path of the subdirectory of the data directory in which a new copy is made. */
 export function newCopyIn(data: string): string {
   return join(data, NEW);
 }
@@ -21,27 +22,28 @@ export async function removeTree(path: string): Promise<void> {
   await rm(path, { recursive: true, force: true });
 }
 
-/** The names that belong neither to a new copy nor to the file system. */
+/** Lists the entries of a data directory, except for the directories of a new copy and lost+found. */
 export function oldNamesIn(data: string): readonly string[] {
   return namesIn(data).filter((name) => ![NEW, COPY, 'lost+found'].includes(name));
 }
 
-/** The directory itself, if its path is a link. */
+/** Resolves the symbolic links in a path. Returns the path unchanged if it does not exist. */
 export function realPathOf(path: string): string {
   return existsSync(path) ? realpathSync(path) : path;
 }
 
+/** Returns the path if it exists, and otherwise its nearest ancestor that does. */
 export function nearestExisting(path: string): string {
   return existsSync(path) ? path : nearestExisting(dirname(path));
 }
 
-/** The path without links, also if its last parts do not exist yet. */
+/** Resolves the symbolic links in a path, even if its last components do not exist yet. */
 export function futureRealPathOf(path: string): string {
   const existing = nearestExisting(path);
   return join(realpathSync(existing), relative(existing, path));
 }
 
-/** Writes everything to the disks that have these paths, or had them. That is quicker than a sync of each file. */
+/** Flushes the file systems that contain, or contained, these paths. This is quicker than a sync of each file. */
 export async function syncFileSystems(paths: readonly string[]): Promise<void> {
   await outputOf('sync', ['-f', ...paths.map(nearestExisting)]);
 }
@@ -51,7 +53,10 @@ export function freeBytesIn(directory: string): number {
   return bavail * bsize;
 }
 
-/** Why the data are not there, if /etc/fstab lists a file system for them that is not mounted. */
+/**
+ * Returns an error message if /etc/fstab lists a file system for the data directory that is not mounted, and otherwise
+ * undefined.
+ */
 export async function whyUnmounted(data: string): Promise<string | undefined> {
   const home = `${realPathOf(data)}/`;
   const { out } = await runProgram('findmnt', ['-s', '-n', '-o', 'TARGET']);
@@ -63,12 +68,13 @@ export async function whyUnmounted(data: string): Promise<string | undefined> {
   return undefined;
 }
 
+/** Throws if /etc/fstab lists a file system for the data directory that is not mounted. */
 export async function requireMounted(data: string): Promise<void> {
   const absence = await whyUnmounted(data);
   if (absence !== undefined) throw new Error(absence);
 }
 
-/** `table`: the text of /proc/self/mountinfo. */
+/** Returns the paths of the mount points in `table`, the text of /proc/self/mountinfo. */
 export function mountPointsIn(table: string): readonly string[] {
   const letterOf = (_: string, octal: string) => String.fromCharCode(Number.parseInt(octal, 8));
   return table
@@ -76,6 +82,9 @@ export function mountPointsIn(table: string): readonly string[] {
     .map((line) => (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, letterOf));
 }
 
+/**
+ * Creates a directory and its parents with mode 0700. If permission is denied, asks koi-runner to create it as root.
+ */
 export async function makeDirectory(path: string, task: Task): Promise<void> {
   try {
     await mkdir(path, { recursive: true, mode: 0o700 });
@@ -84,17 +93,23 @@ export async function makeDirectory(path: string, task: Task): Promise<void> {
   }
 }
 
-/** Whether `placeCopy` was interrupted. */
+/** Whether `placeCopy` was interrupted while it replaced the contents of this data directory with a copy. */
 export function isHalfPlaced(data: string): boolean {
   return existsSync(join(data, COPY)) || existsSync(join(data, REST));
 }
 
-/** The copy that waits for its place; undefined if there is none, or if its files have begun to move. */
+/**
+ * Returns the path of the copy that will replace the data, or undefined if there is none or its files have begun to
+ * move.
+ */
 export function waitingCopyIn(data: string): string | undefined {
   return [NEW, COPY].map((name) => join(data, name)).find((path) => existsSync(path));
 }
 
-/** A directory of the old data is still there if something in it stays. A link stays if the copy has nothing for it. */
+/**
+ * Moves a file or directory of the copy into place. Merges it into an old directory, which still exists if some of its
+ * contents are kept. Keeps an old link if the copy has only an empty directory for it.
+ */
 async function moveEntry(from: string, to: string): Promise<void> {
   const old = lstatSync(to, { throwIfNoEntry: false });
   const keepsLink =
@@ -104,7 +119,10 @@ async function moveEntry(from: string, to: string): Promise<void> {
   await rmdir(from);
 }
 
-/** Of the old files only `spare` are removed, which are relative to `data`. */
+/**
+ * Replaces the contents of the data directory with the complete copy inside it. Of the old files it removes only
+ * `lastFile` and `spare`, which are relative to `data`. No server starts without `lastFile`, so it is moved last.
+ */
 export async function placeCopy(
   data: string,
   lastFile: string,
@@ -117,8 +135,9 @@ export async function placeCopy(
 }
 
 /**
- * Continues after a crash at any point. No server starts without `lastFile`: so `removeOld` has to remove it first, and
- * it comes last.
+ * Calls `removeOld` to remove the old data, and then moves the complete copy up into the data directory. A repeated
+ * call continues after a crash at any point. No server starts without `lastFile`: so `removeOld` has to remove it
+ * first, and it is moved last.
  */
 export async function placeCopyAfter(
   data: string,
@@ -128,7 +147,7 @@ export async function placeCopyAfter(
   const [copy, rest] = [join(data, COPY), join(data, REST)];
   if (existsSync(newCopyIn(data))) await rename(newCopyIn(data), copy);
   if (existsSync(copy)) {
-    // The name shows that the copy is complete, so it is on disk before anything goes.
+    // The new name shows that the copy is complete, so it must be on disk before anything is removed.
     await syncPath(data);
     await removeOld(copy);
     await rename(copy, rest);

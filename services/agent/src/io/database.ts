@@ -4,14 +4,15 @@ import type { Invocation } from '../core/facts/invocation.ts';
 import type { AnyStep } from '../core/facts/move.ts';
 import type { CallSettings } from './call-settings.ts';
 
-/** The means of one call, or of one job in the background. */
+/** The context of one call or background job: its cancellation, its log, and its requests to koi-runner. */
 export interface Task {
-  /** Ends when koi interrupts the call, or ends the job. Nothing may be changed afterwards. */
+  /** Aborts when koi interrupts the call or ends the job. Nothing may be changed afterwards. */
   readonly signal: AbortSignal;
+  /** Writes a line to koi's log. */
   say(text: string): void;
   /** A5: whether the lease still holds. A job has none. */
   hasLease(): Promise<boolean>;
-  /** Asks koi for so much time from now on. Resolves with whether that is granted. A job has no limit. */
+  /** Asks koi to let the call run for `time` from now on. Resolves with whether that is granted. A job has no limit. */
   needTime(time: Duration): Promise<boolean>;
   /** Orders one of the few steps that only root can take. Resolves with whether that has succeeded. */
   asRoot(name: string, ...words: readonly string[]): Promise<boolean>;
@@ -20,11 +21,13 @@ export interface Task {
 /** The work of a small correction that is due (A3). */
 export type Chore = (task: Task) => Promise<void>;
 
+/** The services that the resident agent offers to a database's code. */
 export interface Agent {
-  /** The means for a job that outlasts its call. */
+  /** Creates the context for a job that outlasts its call. */
   background(signal: AbortSignal): Task;
-  /** Makes the agent look at the server at once, since something has happened. */
+  /** Makes the agent observe the server at once, since something has happened. */
   wake(): void;
+  /** Asks koi-runner to call `status`. */
   askStatus(): void;
   /** Writes to koi's log outside of a call. */
   log(text: string): void;
@@ -33,15 +36,21 @@ export interface Agent {
 /** A step has failed before it has changed anything that matters. */
 export class Declined extends Error {}
 
-/** `Findings`: what the steps find, beyond their success or failure. */
+/**
+ * The io of one kind of database: observes its server and performs steps on it. `Findings`: what the steps find, beyond
+ * their success or failure.
+ */
 export interface Database<Snapshot, Step extends AnyStep, Findings> {
   /** Takes in the invocation and the settings of a call. They hold until the next one. */
   assign(invocation: Invocation, settings: CallSettings): Promise<void>;
-  /** A server that has not answered after `patience` is silent. Only a thorough look has checks and chores. */
+  /**
+   * Returns a snapshot of the server. A server that has not answered within the given time counts as silent. Only a
+   * thorough snapshot has checks and chores.
+   */
   observe(patience: Duration, isThorough: boolean): Promise<Snapshot>;
-  /** Rejects with the cause and its remedy if the step fails. */
+  /** Performs a step that a rule has chosen. Rejects with the cause and its remedy if the step fails. */
   perform(step: Step, task: Task): Promise<Findings | undefined>;
-  /** Says what koi would do with this host's data. Rejects with the reason if it would refuse them. */
+  /** Logs what koi would do with this host's data. Rejects with the reason if it would refuse them. */
   dryRun?(task: Task): Promise<void>;
   /** A file that exists while the server runs. */
   readonly runningFile: string;

@@ -9,7 +9,7 @@ import { Refusal } from './repeated-probe.ts';
 /** Errors of a disk that works. Another host's disk would soon be just as full. */
 const ORDINARY = ['ENOSPC', 'EDQUOT', 'EACCES', 'EPERM', 'ENOENT'];
 
-/** The few bytes that a full disk has left would pass a small write. */
+/** The free bytes below which a disk counts as full. A small write would still fit into the last few bytes. */
 const ROOM_MIN = 2 ** 20;
 
 /** Writes, syncs and removes a file of this name once on each file system of the directories. */

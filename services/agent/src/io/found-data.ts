@@ -1,4 +1,4 @@
-// What the inventories of all databases say about a server's data.
+// Describes an existing server's data for koi-setup. The inventories of all databases share these functions.
 import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { FoundServer } from '@koi/lib/services/host-inventory';
@@ -6,7 +6,10 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { freeBytesIn, nearestExisting } from './data-directory.ts';
 import { runProgram } from './programs.ts';
 
-/** `uncopied`: patterns for the files that a copy leaves out, such as logs. */
+/**
+ * Returns the disk usage of a directory and the free space of its file system, in bytes. `uncopied`: patterns for the
+ * files that are not counted because a copy leaves them out, such as logs.
+ */
 export async function sizesOf(directory: string, uncopied: readonly string[] = []) {
   const options = uncopied.map((pattern) => `--exclude=${pattern}`);
   // du fails if a file is removed meanwhile, and still prints the sum.
@@ -20,7 +23,10 @@ export async function sizesOf(directory: string, uncopied: readonly string[] = [
   return { bytes: kibibytes * 1_024, freeBytes: freeBytesIn(nearestExisting(directory)) };
 }
 
-/** Accounts alone count as data, too. */
+/**
+ * Returns the inventory fields that classify a server's data: `own` if it has contents, such as users' databases, and
+ * otherwise `empty`. Accounts alone count as data, too.
+ */
 export function dataWith(
   contents: readonly string[],
   accounts: readonly string[] | undefined,
@@ -30,7 +36,10 @@ export function dataWith(
   return { data: 'empty', contents, accounts };
 }
 
-/** Unreadable accounts are no obstacle: koi-setup shows the error, and asks before a copy replaces them. */
+/**
+ * Calls `read`, and returns the accounts as `all` or the error's message as `accountsError`. Unreadable accounts are no
+ * obstacle: koi-setup shows the error, and asks before a copy replaces them.
+ */
 export async function tryAccounts<Accounts>(
   read: () => Accounts | Promise<Accounts>,
 ): Promise<{ readonly all?: Accounts; readonly accountsError?: string }> {

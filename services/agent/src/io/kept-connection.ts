@@ -19,11 +19,15 @@ export interface Closable {
  */
 export type AfterSilence = 'wait' | 'fail-early' | 'reconnect';
 
+/** How a `KeptConnection` opens its connection, and how it handles timeouts and losses. */
 export interface Connector<Connection> {
-  /** Calls `onEnd` when the connection has ended. `signal` ends when koi gives it up, perhaps while it still opens. */
+  /**
+   * Opens a connection, and calls `onEnd` when it has ended. `signal` aborts when koi gives the connection up, perhaps
+   * while it still opens.
+   */
   open(onEnd: () => void, signal: AbortSignal): Promise<Connection>;
   readonly afterSilence: AfterSilence;
-  /** An open connection has ended without `close`, so its server may have ended, too. */
+  /** Called when an open connection has ended without `close`. Its server may have ended, too. */
   onLoss?(): void;
 }
 
@@ -47,12 +51,15 @@ export class KeptConnection<Connection extends Closable> {
     this.#connector = connector;
   }
 
-  /** The last one that was open. After its end, the server may still be executing its statement. */
+  /** The connection that was opened last. Even after its end, the server may still be executing its statement. */
   get latest(): Connection | undefined {
     return this.#latest;
   }
 
-  /** For a driver that keeps the order and the time limits of its statements itself. Others need `use`. */
+  /**
+   * Returns the connection, and opens it if needed. This is for a driver that keeps the order and the time limits of
+   * its statements itself. Other drivers need `use`.
+   */
   get(): Promise<Connection> {
     if (this.#present === undefined || this.#present.life.signal.aborted) {
       const life = new AbortController();
@@ -61,7 +68,10 @@ export class KeptConnection<Connection extends Closable> {
     return this.#present.opening;
   }
 
-  /** Runs `work` after all earlier work. If that has not started within the limit, it never does: nothing piles up. */
+  /**
+   * Runs `work` on the connection after all earlier work, and rejects with `NoAnswer` after `limit`. Work that has not
+   * started by then never does, so nothing piles up.
+   */
   async use<Value>(
     limit: Duration,
     work: (connection: Connection) => Promise<Value>,
@@ -83,13 +93,14 @@ export class KeptConnection<Connection extends Closable> {
     }
   }
 
-  /** Waiting work continues on a new connection. */
+  /** Closes the current connection. Waiting work continues on a new one. */
   close(): void {
     this.#present?.life.abort();
     this.#running?.turn.resolve();
     this.#running = undefined;
   }
 
+  /** Waits for the running work until it is `limit` old, or briefly if it is older. Then rejects with `NoAnswer`. */
   async #awaitAnswer({ turn, since }: Running, limit: Duration): Promise<void> {
     const left = Math.max(since + limit - now(), Math.min(limit, overdueMax));
     await within(left, turn.promise).catch(() => Promise.reject(new NoAnswer(limit)));

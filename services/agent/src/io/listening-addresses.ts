@@ -6,6 +6,7 @@ import type { Member } from '../core/facts/invocation.ts';
 import { reachOf } from '../core/rules/differences.ts';
 import { listeningAddresses } from './tcp-table.ts';
 
+/** Whether a socket of this host listens on the port, at this address or at its family's wildcard. */
 async function listensOn(address: string, port: number): Promise<boolean> {
   const [name, family, wildcard] = isIPv6(address)
     ? (['tcp6', 'ipv6', '::'] as const)
@@ -16,13 +17,16 @@ async function listensOn(address: string, port: number): Promise<boolean> {
   return bound.check(address, family) || bound.check(wildcard, family);
 }
 
-/** A kernel without IPv6 has no table for it. */
+/** Returns an empty table for a missing file, and rethrows other errors. A kernel without IPv6 has no table for it. */
 function unlessMissing(error: unknown): string {
   if (hasCode(error, 'ENOENT')) return '';
   throw error;
 }
 
-/** It leaves out names, loopback, wildcards and the hosts' own addresses: none of them moves with the master. */
+/**
+ * Returns those of the addresses that may be virtual IP addresses. It leaves out names, loopback, wildcards and the
+ * hosts' own addresses: none of them moves with the master.
+ */
 export function movableAmong(
   addresses: readonly string[],
   members: readonly Member[],
@@ -33,6 +37,9 @@ export function movableAmong(
   });
 }
 
+/**
+ * Returns those of the addresses that may move with the master, and at which nothing on this host listens on `port`.
+ */
 export async function unboundAmong(
   addresses: readonly string[],
   port: number,

@@ -16,13 +16,19 @@ import {
 } from './owned-files.ts';
 import { Refusal } from './repeated-probe.ts';
 
-/** `isFirstHost`: the setting first-host may have changed since this host was marked as the first. */
+/**
+ * Reads the mark, koi's record of the state of a data directory, from the file next to the directory. A mark `first`
+ * counts as none unless `isFirstHost`: the setting first-host may have changed since it was written.
+ */
 export function readMark(data: string, isFirstHost: boolean): Mark {
   const mark = markIn(textOf(`${data}.koi`));
   return mark.state === 'first' && !isFirstHost ? { state: 'none' } : mark;
 }
 
-/** The mark is on disk when this resolves. */
+/**
+ * Writes the mark, koi's record of the state of a data directory, or removes its file for the state `none`. The change
+ * is on disk when this resolves.
+ */
 export async function writeMark(data: string, mark: Mark, task: Task): Promise<void> {
   const file = `${data}.koi`;
   const [state, second] = markLines(mark);
@@ -38,7 +44,10 @@ export async function writeMark(data: string, mark: Mark, task: Task): Promise<v
   }
 }
 
-/** T1: tries the disk of the mark as a promotion would, if it is not that of the data. Root's step is not tried. */
+/**
+ * Tests whether a promotion could write the mark file next to the data directory, and rejects with a `Refusal` if not
+ * (T1). Does nothing if that file is on the data's file system, or if root has to write it.
+ */
 export async function rehearseMark(data: string): Promise<void> {
   const [file, trial] = [`${data}.koi`, `${data}.koi-trial`];
   try {

@@ -5,7 +5,7 @@ import { textOf } from './owned-files.ts';
 import { runProgram } from './programs.ts';
 import { now } from './waiting.ts';
 
-/** Only a program lists the neighbours with IPv6, so that list is kept for so many milliseconds. */
+/** The milliseconds for which the IPv6 neighbours are cached, because listing them needs an external program. */
 const LIST_AGE_MAX = 5_000;
 
 /** An address, and its interface and hardware address. */
@@ -36,7 +36,10 @@ async function neighboursWithIPv6(): Promise<readonly Neighbour[]> {
   return listed.neighbours;
 }
 
-/** The addresses that share a member's hardware address. */
+/**
+ * Returns each IP address that shares a member's hardware address in the kernel's neighbour tables, with that member's
+ * name.
+ */
 export async function neighboursOf(members: readonly Member[]): Promise<readonly Member[]> {
   const hasIPv6 = members.some(({ address }) => isIPv6(address));
   const neighbours = neighboursWithIPv4().concat(hasIPv6 ? await neighboursWithIPv6() : []);

@@ -14,11 +14,11 @@ export function prepareUser(name: string): () => void {
   if (!initgroups || !setgid || !seteuid || !setuid) throw new Error('this system has no users');
   initgroups(name, name);
   setgid(name);
-  // Node describes only the user that it has.
+  // Node can look up only the effective user.
   seteuid(name);
   const { uid, homedir } = userInfo();
   seteuid(0);
-  // Its programs cannot read the service's directory, nor root's home, where they would look for files.
+  // The user's programs cannot read the service's directory, nor root's home, where they would look for files.
   process.chdir('/');
   process.env['HOME'] = homedir;
   for (const variable of Object.keys(process.env)) {

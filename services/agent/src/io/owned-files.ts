@@ -21,11 +21,15 @@ function isAbsent(error: unknown): boolean {
   return hasCode(error, 'ENOENT') || hasCode(error, 'ENOTDIR');
 }
 
+/** Whether the error means that a disk is full or a quota is exceeded. */
 export function isFull(error: unknown): boolean {
   return hasCode(error, 'ENOSPC') || hasCode(error, 'EDQUOT');
 }
 
-/** Undefined if there is no such file. As latin1, every byte of somebody else's file survives a rewrite. */
+/**
+ * Returns a file's text, or undefined if there is no such file. As latin1, every byte of somebody else's file survives
+ * a rewrite.
+ */
 export function textOf(file: string, encoding: 'utf8' | 'latin1' = 'utf8'): string | undefined {
   try {
     return readFileSync(file, encoding);
@@ -35,12 +39,15 @@ export function textOf(file: string, encoding: 'utf8' | 'latin1' = 'utf8'): stri
   }
 }
 
-/** The same for a file that is usually absent. An error costs several times as much as this test. */
+/**
+ * Returns the text of a file that is usually absent, or undefined if it is. It tests for the file first, because an
+ * error costs several times as much.
+ */
 export function rareTextOf(file: string): string | undefined {
   return statSync(file, { throwIfNoEntry: false }) && textOf(file);
 }
 
-/** None if there is no such directory. */
+/** Returns the names of a directory's entries, or none if there is no such directory. */
 export function namesIn(directory: string): readonly string[] {
   try {
     return readdirSync(directory);
@@ -59,6 +66,7 @@ export function mayAccess(path: string, mode: 'read' | 'write' | 'run'): boolean
   }
 }
 
+/** Whether both paths lead to the same inode. False if either cannot be examined. */
 export function isSameFile(one: string, other: string): boolean {
   try {
     const [first, second] = [statSync(one, { bigint: true }), statSync(other, { bigint: true })];
@@ -73,13 +81,16 @@ export function writtenAt(file: string): number {
   return statSync(file, { throwIfNoEntry: false })?.mtimeMs ?? 0;
 }
 
-/** T1: the file has its room already. */
+/** Overwrites an existing file in place. This works on a full disk, because the file already has its blocks (T1). */
 export function overwriteText(file: string, text: string): void {
   writeFileSync(file, text, { flag: 'r+' });
   truncateSync(file, Buffer.byteLength(text));
 }
 
-/** For a file that a boot removes. A reader finds the old text or the new one, unless the disk is full. */
+/**
+ * Writes a file atomically but without a sync, as suits a file that a boot removes. On a full disk it overwrites the
+ * file in place, so a reader may then see a mix of both texts.
+ */
 export function replaceText(file: string, text: string, mode = 0o666): void {
   try {
     replaceRunFile(file, text, mode);
@@ -89,6 +100,7 @@ export function replaceText(file: string, text: string, mode = 0o666): void {
   }
 }
 
+/** Writes the text to a file as latin1 and syncs the file, but not its directory. */
 export async function writeSynced(
   file: string,
   text: string,
@@ -100,13 +112,13 @@ export async function writeSynced(
   await handle.sync();
 }
 
-/** For an empty file that says something by being there. */
+/** Creates an empty flag file, and syncs it and its directory. */
 export async function createDurably(file: string): Promise<void> {
   await writeSynced(file, '');
   await syncPath(dirname(file));
 }
 
-/** No power cut brings the file back. It need not exist. */
+/** Removes a file if it exists, and syncs its directory, so that no power cut brings the file back. */
 export async function removeDurably(file: string): Promise<void> {
   await rm(file, { force: true });
   if (existsSync(dirname(file))) await syncPath(dirname(file));
@@ -123,20 +135,26 @@ export async function replaceDurably(
 ): Promise<boolean> {
   return await replaceFile(file, Buffer.from(text, 'latin1'), {
     mode: statSync(file, { throwIfNoEntry: false })?.mode,
-    // People call their drafts .new.
+    // The suffix is not .new, which people use for their own drafts.
     draft: `${file}.koi-new`,
     isUnchanged: () => before === undefined || textOf(file, 'latin1') === before,
   });
 }
 
-/** Needs no room. Empty lines replace the rest of the old text, so that a power cut cannot leave a part of that. */
+/**
+ * Overwrites a file in place and syncs it, which needs no free space. The text is padded with newlines to the old size,
+ * so that a power cut cannot leave the end of the old text.
+ */
 export async function overwriteLines(file: string, text: string): Promise<void> {
   const lines = text.padEnd(statSync(file).size, '\n');
   writeFileSync(file, lines, { flag: 'r+', encoding: 'latin1' });
   await syncPath(file);
 }
 
-/** T1: the same as `replaceDurably` for a few lines that a takeover has to write, even to a full disk. */
+/**
+ * Replaces a short file durably and atomically, or overwrites it in place if the disk is full. It is for the few lines
+ * that a takeover has to write (T1).
+ */
 export async function replaceLines(file: string, text: string): Promise<void> {
   try {
     await replaceDurably(file, text);

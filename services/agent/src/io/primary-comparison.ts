@@ -1,5 +1,5 @@
-// What a standby knows of its differences from one primary (T5). That outlasts the primary's death, since the leader
-// then prefers a standby without a failed check. Another primary needs another comparison.
+// Keeps the known differences between a standby and one primary (T5). They outlast the primary's death, since the
+// leader then prefers a standby without a failed check. Another primary needs another comparison.
 import type { Duration } from '@koi/lib/base/time';
 import type { Probe } from '../core/facts/check.ts';
 import { NO_WAIT, waitAfter } from '../core/rules/comparison-wait.ts';
@@ -22,18 +22,23 @@ export class PrimaryComparison {
     return { ...this.#findings, uncomparedFor: this.#wait.time };
   }
 
-  /** The other findings stay. */
+  /** Updates the given findings, and keeps the others. */
   note(findings: Partial<Findings>): void {
     this.#findings = { ...this.#findings, ...findings };
   }
 
-  /** At each look. Only the time with a working primary counts against a standby that has not been compared. */
+  /**
+   * Updates, at each observation, for how long the standby has not been compared. Only time with a working primary
+   * counts.
+   */
   countLook(hasPrimary: boolean): void {
     this.#wait = waitAfter(this.#wait, { madeAt: this.#findings.madeAt, hasPrimary }, now());
   }
 }
 
-/** For a database that asks both servers again for each comparison. No status waits for that. */
+/**
+ * A comparison that runs in the background, for a database that queries both servers each time. No status waits for it.
+ */
 export class RepeatedComparison extends PrimaryComparison {
   readonly #probe: RepeatedProbe;
 
@@ -50,11 +55,12 @@ export class RepeatedComparison extends PrimaryComparison {
     }, onChange);
   }
 
-  /** The database decides whether a failure is the comparison's, or the matter of another check. */
+  /** The result of the last attempt. The database decides whether the comparison or another check reports a failure. */
   get lastAttempt(): Probe | undefined {
     return this.#probe.result;
   }
 
+  /** Starts a comparison if the last one is older than `every`, or if `circumstances` has changed. */
   refresh(every: Duration, circumstances?: string): void {
     void this.#probe.refresh(every, circumstances);
   }

@@ -6,10 +6,10 @@ import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import { signalQuietly } from './server-processes.ts';
 
-/** So many characters of each output are kept, from its end. */
+/** The number of characters that are kept from the end of each output. */
 const OUTPUT_MAX = 200_000;
 
-/** A program has ended when its own process has, even if one that it has started keeps the output open. */
+/** The time to wait for more output after a program's exit. A child of the program may keep the output open. */
 const outputWaitMax: Duration = 200;
 
 export interface ProgramEnd {
@@ -20,19 +20,23 @@ export interface ProgramEnd {
 }
 
 export interface ProgramOptions {
-  /** Kills the program when it ends. */
+  /** Kills the program when the signal aborts. */
   readonly signal?: AbortSignal;
   /** Gives it a process group of its own, which is killed after this time, but outlives the agent. */
   readonly limit?: Duration;
   readonly directory?: string;
   readonly environment?: Readonly<Record<string, string>>;
   readonly input?: string;
-  /** The caller reads the start of an output that may be longer than `OUTPUT_MAX`. */
+  /** Keeps the whole standard output, for a caller that reads the start of one longer than `OUTPUT_MAX`. */
   readonly keepsAll?: boolean;
   /** Sees each line of the error output, and returns whether it shall be left out. */
   readonly takesLine?: (line: string) => boolean;
 }
 
+/**
+ * Runs a program with the arguments `words`, and resolves with its output and whether it exited with 0. A program that
+ * fails or is missing causes no rejection, but an aborted signal does.
+ */
 export function runProgram(
   program: string,
   words: readonly string[],
@@ -77,7 +81,7 @@ export function runProgram(
   });
 }
 
-/** The program's output. Rejects with its error output if it fails. */
+/** Runs a program and returns its standard output. Rejects with its error output if it fails. */
 export async function outputOf(
   program: string,
   words: readonly string[],

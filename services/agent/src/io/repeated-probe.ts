@@ -4,22 +4,22 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Probe } from '../core/facts/check.ts';
 import { NoAnswer, now } from './waiting.ts';
 
-/** A failure is tried again sooner, so that koi is ready soon after its remedy. */
+/** The longest interval after a failed attempt, so that koi is ready soon after the remedy. */
 const retryAfter: Duration = 2_000;
 
-/** An attempt that has not ended by then counts as failed, until it does end. */
+/** The time after which a running attempt counts as failed, until it does end. */
 const answerMax: Duration = 5_000;
 
-/** An error that comes sooner is an answer of some kind, and no time limit. */
+/** The duration from which a failed attempt counts as having waited. An earlier error is an answer, not a timeout. */
 const waitMin: Duration = 1_000;
 
-/** An answer that will not change by itself, unlike silence. */
+/** A definite negative answer. Unlike silence, it will not change by itself. */
 export class Refusal extends Error {}
 
 /** The server works, but its clients use all connections. */
 export class ServerFull extends Refusal {}
 
-/** The server has let koi in, and only refuses a question. That predicts nothing. */
+/** The server has accepted koi's login, and refuses only a query. This predicts nothing about a takeover. */
 export class Withheld extends Refusal {}
 
 export class RepeatedProbe<Value = void> {
@@ -37,6 +37,9 @@ export class RepeatedProbe<Value = void> {
     this.#onChange = onChange;
   }
 
+  /**
+   * The last attempt's result, or a silent failure if the running attempt is overdue. Undefined if there is neither.
+   */
   get result(): Probe | undefined {
     const since = this.#running?.since;
     if (since === undefined || now() - since < answerMax) return this.#result;
@@ -65,14 +68,16 @@ export class RepeatedProbe<Value = void> {
     return (last === undefined ? this.#running?.end : undefined) ?? Promise.resolve();
   }
 
-  /** The same, but it also waits for an attempt that it begins. One that hangs already holds nobody up again. */
+  /**
+   * Like `refresh`, but also waits for an attempt that it starts. An attempt that already hangs delays nobody again.
+   */
   async refreshAndWait(every: Duration): Promise<void> {
     const wasRunning = this.#running !== undefined;
     const firstResult = this.refresh(every);
     await (wasRunning ? firstResult : this.#running?.end);
   }
 
-  /** The result says nothing about what comes next, as after a restart of the server. */
+  /** Discards the last result when it no longer predicts anything, as after a restart of the server. */
   forget(): void {
     this.#result = undefined;
     this.value = undefined;

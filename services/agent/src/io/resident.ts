@@ -12,10 +12,10 @@ import type { Call, RunnerLink } from './call.ts';
 import { type Agent, type Database, Declined, type Task } from './database.ts';
 import { now, unlessAborted, within } from './waiting.ts';
 
-/** How long a process that ends waits until its last words are sent. */
+/** How long the process waits before its exit for its last messages to be sent. */
 const lastWordsMax: Duration = 1_000;
 
-/** The clock by which the probes and snapshots tell their times, too. */
+/** The loop's clock. Probes and snapshots take their times from the same source. */
 const CLOCK: Clock = {
   now,
   wall: Date.now,
@@ -26,6 +26,7 @@ const CLOCK: Clock = {
   },
 };
 
+/** The operations that the agent needs from its own process. */
 export interface ResidentProcess {
   /** Writes to koi's log outside of a call. */
   log(text: string): void;
@@ -104,6 +105,7 @@ export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends C
     this.#process.log(text);
   }
 
+  /** Returns the handler for each kind of effect of the loop. */
   #world(): ByKind<AgentEffect<Call, Step>> {
     return {
       assign: ({ ticket, call }) =>
@@ -154,6 +156,7 @@ export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends C
     };
   }
 
+  /** Starts `work`, and feeds its result or failure to the loop under `ticket`. */
   #work(ticket: number, work: () => Promise<WorkResult<Snapshot, Findings>>): void {
     const report = (result: WorkResult<Snapshot, Findings>) =>
       this.#loop.feed({ kind: 'result', ticket, result });

@@ -1,4 +1,4 @@
-// Finds the processes of a server, tells what they do, and kills them.
+// Finds the processes of a server, reads their state, and kills them.
 import { readdirSync, readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
@@ -11,7 +11,7 @@ export const killMax: Duration = 2_000;
 const SIGHUP_BIT = 1n << 0n;
 const SIGKILL_BIT = 1n << 8n;
 
-/** A file of a process in /proc; empty if the process is gone. */
+/** Returns the text of /proc/ID/FILE, or an empty string if it cannot be read, as when the process is gone. */
 export function processText(id: number, file: string): string {
   try {
     return readFileSync(`/proc/${id}/${file}`, 'utf8');
@@ -20,21 +20,26 @@ export function processText(id: number, file: string): string {
   }
 }
 
+/** Returns the ids of all processes whose command name is one of `names`. */
 export function processesNamed(names: readonly string[]): readonly number[] {
   const ids = readdirSync('/proc').map(Number).filter(Number.isInteger);
   return ids.filter((id) => names.includes(processText(id, 'comm').trim()));
 }
 
-/** A server's processes work in its data directory. After a boot, another process may have the number of one. */
+/**
+ * Whether the working directory of process `id` is `directory`. This identifies a server's processes, which work in its
+ * data directory. The id alone does not: after a boot, another process may have it.
+ */
 export function worksIn(id: number, directory: string): boolean {
   return isSameFile(`/proc/${id}/cwd`, directory);
 }
 
+/** Returns the process ids of the children of a process's main thread, or none if the process is gone. */
 export function childrenOf(id: number): readonly number[] {
   return processText(id, `task/${id}/children`).split(' ').filter(Boolean).map(Number);
 }
 
-/** A process that has already ended is no error. */
+/** Sends a signal to a process, or to a process group if `id` is negative. Ignores a process that has already ended. */
 export function signalQuietly(id: number, signal: NodeJS.Signals): void {
   try {
     process.kill(id, signal);
@@ -43,6 +48,7 @@ export function signalQuietly(id: number, signal: NodeJS.Signals): void {
   }
 }
 
+/** Returns the bit mask of the pending signals in the text of /proc/PID/status. */
 function pendingSignals(status: string): bigint {
   const masks = [...status.matchAll(/^(?:Sig|Shd)Pnd:\s*([0-9a-f]+)$/gm)];
   return masks.reduce((all, [, mask]) => all | BigInt(`0x${mask}`), 0n);
@@ -54,7 +60,7 @@ export function sleepsAfterHangup(id: number): boolean {
   return /^State:\s*S/m.test(status) && (pendingSignals(status) & SIGHUP_BIT) === 0n;
 }
 
-/** A killed process that hangs in the kernel never runs an instruction of its own again. */
+/** Whether SIGKILL is pending for a process. Even if it hangs in the kernel, it never runs its own code again. */
 export function isDoomed(id: number): boolean {
   return (pendingSignals(processText(id, 'status')) & SIGKILL_BIT) !== 0n;
 }

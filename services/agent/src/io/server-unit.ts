@@ -7,13 +7,16 @@ import { processText } from './server-processes.ts';
 
 type UnitFile = Pick<BootFiles<'unit'>, 'read'>;
 
-/** In the order of the lines in /proc/PID/limits, on x86-64 and ARM64. */
+/** prlimit's names of the resource limits, in the order of the lines in /proc/PID/limits on x86-64 and ARM64. */
 const LIMITS = [
   ...['cpu', 'fsize', 'data', 'stack', 'core', 'rss', 'nproc', 'nofile', 'memlock', 'as'],
   ...['locks', 'sigpending', 'msgqueue', 'nice', 'rtprio', 'rttime'],
 ];
 
-/** Only the service's start asks systemd, so that no change of the primary waits for it. */
+/**
+ * Has root save the properties of the server's systemd unit in the boot file `unit`, and logs a warning if that fails.
+ * Does nothing without systemd. Only the service's start calls it, so that no change of the primary waits for systemd.
+ */
 export async function readUnit(task: Task): Promise<void> {
   if (!existsSync('/run/systemd/system') || (await task.asRoot('read-unit'))) return;
   task.say(
@@ -22,19 +25,26 @@ export async function readUnit(task: Task): Promise<void> {
   );
 }
 
+/** Returns a saved property of the server's systemd unit, or an empty string if there is none. */
 export function unitProperty(run: UnitFile, name: string): string {
   const [shown = ''] = run.read('unit').split('\0');
   return propertiesIn(shown, name)[0] ?? '';
 }
 
-/** They may have secrets, and are not for koi's own clients. */
+/**
+ * Returns the environment variables that the server's systemd unit would give it. They may contain secrets, and are not
+ * for koi's own clients.
+ */
 export function variablesOfUnit(run: UnitFile): Variables {
   const [shown = '', ...files] = run.read('unit').split('\0');
   const user = unitProperty(run, 'User');
   return { ...(user !== '' && { USER: user, LOGNAME: user }), ...unitVariables(shown, files) };
 }
 
-/** A limit beyond this process's hard limit would keep the server from starting. */
+/**
+ * Returns prlimit's options for the unit's limits, capped at this process's hard limits. A higher limit would keep the
+ * server from starting.
+ */
 function limitOptions(run: UnitFile, task: Pick<Task, 'say'>): readonly string[] {
   const own = processText(process.pid, 'limits').split('\n').slice(1);
   const size = (limit: string) => (limit === 'unlimited' ? Infinity : Number(limit));
@@ -50,7 +60,10 @@ function limitOptions(run: UnitFile, task: Pick<Task, 'say'>): readonly string[]
   });
 }
 
-/** The command that sets the unit's limits and umask, and then becomes `program` in the same process. */
+/**
+ * Wraps a command so that it runs, in the same process, with the resource limits and umask of the server's systemd
+ * unit. Returns the program and its arguments, unchanged if no unit is known.
+ */
 export function limitedCommand(
   run: UnitFile,
   [program, ...words]: readonly [string, ...string[]],
@@ -62,7 +75,7 @@ export function limitedCommand(
   return ['/bin/sh', ['-c', script, umask, ...limitOptions(run, task), '--', program, ...words]];
 }
 
-/** Whether the process of such a command has yet to become its program. */
+/** Whether a process started from `limitedCommand` is still the wrapper (sh or prlimit), and not yet the program. */
 export function isSettingLimits(id: number | undefined): boolean {
   return id !== undefined && ['sh', 'prlimit'].includes(processText(id, 'comm').trim());
 }

@@ -6,6 +6,10 @@ import { Failure } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type * as v from 'valibot';
 
+/**
+ * Reads koi-setup's JSON request from the standard input, validates it and passes it to `work`. Prints the answer or
+ * the error as JSON, and exits the process.
+ */
 export async function answerSetup<Schema extends v.GenericSchema>(
   schema: Schema,
   work: (request: v.InferOutput<Schema>) => Promise<unknown>,

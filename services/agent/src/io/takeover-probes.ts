@@ -5,17 +5,22 @@ import type { Probes } from '../core/facts/check.ts';
 import { RepeatedProbe } from './repeated-probe.ts';
 import { NoAnswer, within } from './waiting.ts';
 
+/** The interval between two probes of the disks. */
 export const diskEvery: Duration = 5_000;
 
-/** While the server is silent. Its disk may be the cause, and the next look would report that seconds later. */
+/**
+ * The interval of the disk probe while the server is silent. Its disk may be the cause, which the next observation
+ * would report only seconds later.
+ */
 const suspectDiskEvery: Duration = 1_000;
 
-/** Each rejects if it fails: with a `Refusal` if that will not change by itself. */
+/** A database's probe functions. Each rejects if it fails: with a `Refusal` if that will not change by itself. */
 export interface Attempts<Peer> {
-  /** Absent if a takeover writes nothing. */
+  /** Writes to the disks. Absent if a takeover writes nothing. */
   readonly disk?: () => Promise<void>;
+  /** Opens a new connection to this host's server. */
   readonly client: () => Promise<unknown>;
-  /** Resolves with what the host has answered. */
+  /** Logs in to a peer's server, and resolves with its answer. */
   readonly logIn: (host: string) => Promise<Peer>;
 }
 
@@ -58,8 +63,8 @@ export class TakeoverProbes<Peer = void> {
   }
 
   /**
-   * Resolves when each probe has a result. Without `schedules`, as for a silent server, it tries only the disks, and
-   * waits for what they say now.
+   * Starts the probes that are due, and resolves when each has a result. Without `schedules`, as for a silent server,
+   * it probes only the disks, and waits for their new result.
    */
   async refresh(peers: readonly string[], schedules: Schedules | undefined): Promise<void> {
     for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
@@ -91,7 +96,10 @@ export interface FirstResultMax {
   readonly inSeal: Duration;
 }
 
-/** A peer may be dead, so the wait is short. A probe without a result is reported as such. */
+/**
+ * Waits briefly for the probes' first results, and resolves anyway when the time is up. A peer may be dead, so the wait
+ * is short. A probe without a result is reported as such.
+ */
 export async function awaitFirstResults(
   refreshing: Promise<unknown>,
   isSealing: boolean,

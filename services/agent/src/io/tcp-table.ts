@@ -1,7 +1,10 @@
 // Finds a server's sockets in the kernel's tables, /proc/net/tcp and tcp6.
 import { addressIn, LISTENS, socketIn, type TcpSocket } from '@koi/lib/base/tcp-socket';
 
-/** One packet may get lost on any link. The kernel sends it a second time again after some 0.6 s. */
+/**
+ * The number of retransmissions from which a client counts as unresponsive. One packet may get lost on any link. The
+ * kernel's second retransmission comes after some 0.6 s.
+ */
 const RETRANSMISSIONS_MIN = 2;
 
 function socketsOn(table: string, port: number): readonly TcpSocket[] {
@@ -9,6 +12,7 @@ function socketsOn(table: string, port: number): readonly TcpSocket[] {
   return sockets.filter((socket) => socket.port === port);
 }
 
+/** Returns the local addresses at which sockets listen on `port`. `table` is the text of /proc/net/tcp or tcp6. */
 export function listeningAddresses(table: string, port: number): readonly string[] {
   return socketsOn(table, port)
     .filter(({ state }) => state === LISTENS)

@@ -2,15 +2,17 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration, Instant } from '@koi/lib/base/time';
 
+/** Returns the time of the monotonic clock, in milliseconds. */
 export function now(): Instant {
   return performance.now();
 }
 
+/** Sleeps for `duration`. Rejects as soon as the signal aborts. */
 export async function pause(duration: Duration, signal: AbortSignal): Promise<void> {
   await sleep(duration, undefined, { signal });
 }
 
-/** Rejects as soon as the signal ends. The work itself continues. */
+/** Returns the result of `work`, or rejects as soon as the signal aborts. The work itself continues. */
 export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal): Promise<Value> {
   return new Promise((resolve, reject) => {
     const abort = () => reject(signal.reason);
@@ -20,6 +22,7 @@ export function unlessAborted<Value>(work: Promise<Value>, signal: AbortSignal):
   });
 }
 
+/** The error for work that has not finished within its time limit. */
 export class NoAnswer extends Error {
   constructor(limit: Duration) {
     super(
@@ -28,10 +31,13 @@ export class NoAnswer extends Error {
   }
 }
 
-/** A limit is counted in such parts. A pause of the whole host then costs one part, and makes no server look silent. */
+/**
+ * The longest single timer within a time limit. A pause of the whole host then uses up only one such part, and makes no
+ * server look silent.
+ */
 const partMax: Duration = 250;
 
-/** Rejects with `NoAnswer` after the limit. The work itself continues. */
+/** Returns the result of `work`, or rejects with `NoAnswer` after `limit`. The work itself continues. */
 export function within<Value>(limit: Duration, work: Promise<Value>): Promise<Value> {
   return new Promise((resolve, reject) => {
     // After a pause of this process the timer is due first, although the answer may be waiting.
@@ -45,7 +51,7 @@ export function within<Value>(limit: Duration, work: Promise<Value>): Promise<Va
   });
 }
 
-/** Whether something has become true within the limit. */
+/** Polls a condition, and resolves with whether it became true within `limit`. Rejects if the signal aborts. */
 export async function becomesTrue(
   isSo: () => boolean | Promise<boolean>,
   { limit, signal, every = 5 }: { limit: Duration; signal: AbortSignal; every?: Duration },

@@ -11,18 +11,22 @@ const compareEvery: Duration = 30_000;
 
 export class AccountRehearsal {
   readonly #server: MysqlServer;
+  /** When the accounts were last compared or corrected, and for which hosts. */
   #settled = { at: Number.NEGATIVE_INFINITY, hosts: '' };
 
   constructor(server: MysqlServer) {
     this.#server = server;
   }
 
-  /** The server is no standby now. */
+  /** Makes the next call compare the accounts again. Called when the server is no longer a standby. */
   forget(): void {
     this.#settled.at = Number.NEGATIVE_INFINITY;
   }
 
-  /** Undefined if there is nothing to do. */
+  /**
+   * Returns a chore that gives this standby the koi-HOST accounts that it would need as the primary, or undefined if
+   * there is nothing to do.
+   */
   async dueWork(): Promise<Chore | undefined> {
     const { instance } = this.#server;
     const { invocation, isReplica } = instance;
@@ -45,7 +49,9 @@ export class AccountRehearsal {
   }
 }
 
-/** A backup may continue for now: a promotion would end it. */
+/**
+ * Ignores a lock timeout, and rethrows any other error. A backup may keep its lock for now: a promotion would end it.
+ */
 function unlessLocked(error: unknown): true {
   if (numberOf(error) !== ERRORS.lockTimeout) throw error;
   return true;

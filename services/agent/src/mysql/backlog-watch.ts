@@ -9,11 +9,12 @@ import type { MysqlInstance } from './server/instance.ts';
 import { connectionsOf, isSystem, type Look, waitsForLock, writersOf } from './server/questions.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
 
-/** A shorter standstill is not worth a query. */
+/** The time without replay progress after which koi asks for the cause. A shorter standstill is not worth a query. */
 const standstillMin: Duration = 1_000;
 
 export class BacklogWatch {
   readonly #instance: MysqlInstance;
+  /** The executed GTIDs at which the replay stands still, and since when. */
   #still:
     | { readonly executed: string; readonly since: Instant; readonly wasBlocked?: boolean }
     | undefined;
@@ -22,6 +23,10 @@ export class BacklogWatch {
     this.#instance = instance;
   }
 
+  /**
+   * Returns the unexecuted bytes of the relay log. If the replay stands still, also returns the estimated work for its
+   * current transaction, and whether a lock blocks it. Empty for a read replica or a server without a source.
+   */
   async measure(look: Look): Promise<Pick<Standby, 'backlogBytes' | 'work' | 'isReplayBlocked'>> {
     const instance = this.#instance;
     const { channel } = look;
@@ -43,7 +48,7 @@ export class BacklogWatch {
     const own = (await writersOf(session)).filter(({ id }) => threads.some((one) => one.id === id));
     const isBlocked = threads.some(waitsForLock) || own.some(({ state }) => state === 'LOCK WAIT');
     const rows = own.reduce((sum, one) => sum + one.rows, 0n);
-    // An idle standby's two places may differ. That time is no part of the next transaction.
+    // An idle standby's read and executed positions may differ. Idle time is no part of the next transaction.
     if (isBlocked) this.#still = { executed, since: now(), wasBlocked: true };
     else if (!isComplete && rows === 0n) this.#still = undefined;
     const work = workOf({ lasted, isComplete, rows, isBlocked, threads });

@@ -40,22 +40,28 @@ import { eventPlanOf, eventStatements } from './steps/scheduled-events.ts';
 import { restoreLogFormat, setVariables, wantedVariables } from './steps/variables.ts';
 import { TableWatch } from './table-watch.ts';
 
-/** Accounts and events are read less often. */
+/** The interval for reading accounts and events, which are read less often than the server's status. */
 const detailsEvery: Duration = 4_500;
 
-/** Longer than the primary keeps such a standby from joining again. */
+/**
+ * How long a standby remembers that the primary has refused its account. This is longer than the primary keeps such a
+ * standby from joining again.
+ */
 const refusalKeptFor: Duration = 60_000;
 
+/** The facts and the chores that depend on the server's role. */
 interface RoleChores {
   readonly facts: Pick<ChoreFacts, 'primary' | 'standby'>;
   readonly work: ChoreWork;
 }
 
+/** Finds the chores that are due on a running server, and the results of its checks. */
 export class MysqlUpkeep {
   readonly #server: MysqlServer;
   readonly #writes: LoggedWrites;
   readonly #tableWatch: TableWatch;
   readonly #rehearsal: AccountRehearsal;
+  /** The last reading of accounts and events. `of` sums up the circumstances whose change causes a new reading. */
   #details = {
     at: Number.NEGATIVE_INFINITY,
     of: '',
@@ -70,7 +76,7 @@ export class MysqlUpkeep {
   };
   /** Of a standby: why the primary has refused the account with which it confirms commits, at the last attempt. */
   #refusal: string | undefined;
-  /** Why the details could not be read. */
+  /** Why the accounts, events or temporary tables could not be read. */
   #trouble: string | undefined;
   chores = new Map<string, Chore>();
   checks: readonly Check[] = [];
@@ -82,19 +88,25 @@ export class MysqlUpkeep {
     this.#rehearsal = new AccountRehearsal(server);
   }
 
-  /** The next comparison reads everything. */
+  /** Makes the next comparison read the accounts and events again. */
   forget(): void {
     this.#details.at = Number.NEGATIVE_INFINITY;
   }
 
-  /** Before a switchover the next primary learns the latest states of events. */
+  /**
+   * Enables the scheduled events that the last primary ran, and records the states of this primary's events. It also
+   * runs before a switchover, so that the next primary gets the latest states.
+   */
   async noteEvents(): Promise<void> {
     const plan = await eventPlanOf(await this.#server.instance.looks.get());
     const statements = eventStatements(plan);
     if (statements.length > 0 && !this.#writes.isBusy) await this.#writes.begin(statements);
   }
 
-  /** `primary`: only if koi counts on this server as the primary. */
+  /**
+   * Queries the server, and updates `chores` and `checks`. `primary` is given only if koi counts on this server as the
+   * primary.
+   */
   async compare(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
     const server = this.#server;
     const { instance } = server;
@@ -166,6 +178,7 @@ export class MysqlUpkeep {
     this.checks = mysqlChecks(facts, now());
   }
 
+  /** Returns why the primary refuses this standby's koi-HOST account, or undefined unless the refusal has lasted. */
   #lastingRefusal({ channel, isReadOnly }: Look): string | undefined {
     const { instance } = this.#server;
     const user = wantedUser(instance);
@@ -188,7 +201,10 @@ export class MysqlUpkeep {
     return this.#tableWatch.lacking(hosts, tableChanges);
   }
 
-  /** A restore of a dump may lock or drop these tables. A fault of the accounts hides nothing else. */
+  /**
+   * Reads the accounts, and the events or temporary tables, if that is due. The restore of a dump may lock or drop
+   * their tables, so an error about the accounts does not prevent the other reading.
+   */
   async #readDetails(primary: PrimaryFacts | undefined): Promise<void> {
     const { password } = this.#server.instance.settings;
     const isLocked = primary?.accounts.fault !== undefined;
@@ -220,7 +236,7 @@ export class MysqlUpkeep {
 
   async #readAccounts(isStandby: boolean): Promise<void> {
     const { instance } = this.#server;
-    // An earlier process has set them, with the password by which this one has logged in.
+    // An earlier agent process has set the accounts, with the password by which this one has logged in.
     if (isStandby && instance.dialect.opensForAccounts && instance.accounts.size === 0)
       await noteAccounts(instance);
     this.#details.areAccountsSound = await areAccountsAsSet(instance);
@@ -228,7 +244,9 @@ export class MysqlUpkeep {
     this.#details.hasReadOnlyAdmins = (await readOnlyAdminsOf(instance)).length > 0;
   }
 
-  /** Of a primary. The lock of its accounts may cover the events, too. */
+  /**
+   * Reads a primary's scheduled events. `isLocked`: its accounts are locked, and that lock may cover the events, too.
+   */
   async #readEvents(isLocked: boolean): Promise<void> {
     const { looks, tables, dialect } = this.#server.instance;
     this.#hasTemporaryTables = false;
@@ -237,13 +255,14 @@ export class MysqlUpkeep {
     this.#details.events = await eventPlanOf(await looks.get(), form);
   }
 
-  /** Of a standby. */
+  /** Reads whether a standby has temporary tables of the primary's sessions. */
   async #readTemporaryTables(): Promise<void> {
     const { looks, dialect } = this.#server.instance;
     this.#details.events = planEvents([], []);
     this.#hasTemporaryTables = await hasTemporaryTables(await looks.get(), dialect);
   }
 
+  /** Removes the users that have REPLICATION SLAVE again from the flag `shutOut`. */
   async #forgetReadmitted(): Promise<void> {
     const { flags, looks } = this.#server.instance;
     const users = flags.get('shutOut');
@@ -276,7 +295,7 @@ export class MysqlUpkeep {
     this.#tableWatch.forget();
     const { instance } = this.#server;
     const source = sourceOf(instance, look);
-    // While the accounts cannot be read, a check says so.
+    // While the accounts cannot be read, a check reports that.
     const rehearse = this.#trouble === undefined ? await this.#rehearsal.dueWork() : undefined;
     const standby = {
       waits: waits && look.channel !== undefined,

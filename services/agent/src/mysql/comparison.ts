@@ -17,16 +17,20 @@ import { Count, isAnswer, type MysqlSession, Text } from './server/session.ts';
 
 const compareEvery: Duration = 15_000;
 
-/** koi is ready soon after the remedy. */
+/** The interval while a difference fails the check, so that koi is ready soon after the remedy. */
 const retryEvery: Duration = 2_000;
 
-/** The zone's name may be SYSTEM on both hosts, and that of the system depends on the season of the server's start. */
+/**
+ * Queries the server's current offset from UTC. Names cannot be compared: the zone may be SYSTEM on both hosts, and the
+ * system's name for it depends on the season in which the server started.
+ */
 const ZONE = `select timestampdiff(minute, utc_timestamp(), convert_tz(utc_timestamp(), '+00:00', @@global.time_zone))
   minutes`;
 
 const PLUGINS = `select plugin_name \`name\`, plugin_type \`type\` from information_schema.plugins
   where plugin_status = 'ACTIVE'`;
 
+/** Queries the settings, version and plugins that koi compares between two servers. */
 async function traitsOf(session: MysqlSession, dialect: Dialect): Promise<ServerTraits> {
   const values = await variablesOf(session, [...COMPARED, 'version', 'bind_address']);
   const { minutes } = await session.row(ZONE, v.object({ minutes: Text }));
@@ -44,6 +48,7 @@ async function traitsOf(session: MysqlSession, dialect: Dialect): Promise<Server
   };
 }
 
+/** Queries the hosts and plugins of the accounts, and finds the function libraries that this host lacks. */
 async function needsOf(session: MysqlSession): Promise<Needs> {
   const accounts = 'select host `host`, plugin `plugin` from mysql.user';
   const functions = await session.rows(
@@ -72,12 +77,15 @@ export class MysqlComparison {
     return differenceChecks(this.#present.result, intentions, now());
   }
 
-  /** The server is no standby now. */
+  /** Discards the comparison. Called when the server is no longer a standby. */
   forget(): void {
     this.#present = undefined;
   }
 
-  /** `receives`: the standby is connected to the primary, which therefore works. */
+  /**
+   * Starts a comparison with the master's server if one is due. `receives`: the standby is connected to the primary,
+   * which therefore works.
+   */
   refresh(receives: boolean): void {
     const { master, isSealing } = this.#instance.invocation;
     const hasMaster = master !== undefined && !isSealing;
@@ -93,12 +101,12 @@ export class MysqlComparison {
 
   #startWith(primary: string): RepeatedComparison {
     const comparison: RepeatedComparison = new RepeatedComparison(primary, async () => {
-      // If there is no login, the check `logs-in-to-peers` says why.
+      // If the login fails, the check `logs-in-to-peers` reports why.
       const peer = await this.#instance.openPeer(primary);
       try {
         return await peer.use((session) => this.#differencesFrom(primary, session));
       } catch (error) {
-        // A lost connection is the matter of other checks.
+        // Other checks report a lost connection.
         if (isAnswer(error)) comparison.note({ failure: messageOf(error) });
         throw error;
       }
@@ -114,7 +122,10 @@ export class MysqlComparison {
     return serverDifferences({ primary, own, needs, primaryName });
   }
 
-  /** These tables may be long or locked, and no look must wait for that. Only a full server leaves no other way. */
+  /**
+   * Runs `needsOf` on a new connection: its tables may be long or locked, and no status query may wait for that. Uses
+   * the given session only if the server has no free connection.
+   */
   #readNeeds(looks: MysqlSession): Promise<Needs> {
     return this.#instance.openLocal().then(
       (session) => session.use(needsOf),

@@ -1,4 +1,5 @@
-// The part of MariaDB and MySQL in the copy of a configuration. Neither can reload its files.
+// Finds and validates the configuration of MariaDB or MySQL when koi-setup copies it between hosts. Neither server can
+// reload its files.
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { totalmem } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -30,12 +31,13 @@ import {
 import { MysqlSession, Text } from './server/session.ts';
 import { type Settings, settingsIn } from './server/settings.ts';
 
+/** The time limit for the trial, in which the server's program validates a configuration. */
 const trialMax: Duration = 60_000;
 
-/** The trial does not load the plugins that koi loads for semi-synchronous replication. */
+/** Matches errors about semi-synchronous options. The trial does not load the plugins that koi loads for them. */
 const OF_KOIS_PLUGINS = /unknown (variable|option) '(--)?rpl[_-]semi[_-]sync/;
 
-/** koi sets these itself, so a restart would not give them the values in the files. */
+/** Matches the options that koi sets itself. A restart would not give them the values in the files. */
 const DECIDED =
   /^(port|skip_networking|rpl_semi_sync_.*|relay_log_recovery|log_(slave|replica)_updates)$/;
 
@@ -46,11 +48,14 @@ interface Server {
   readonly dialect: Dialect;
   readonly program: string;
   readonly places: MysqlPlaces;
-  /** Those at which it starts to read. */
+  /** The option files that the server reads first, and that may include others. */
   readonly files: readonly string[];
 }
 
-/** A message up to the first value that it quotes. */
+/**
+ * Extracts the configuration errors from the server's error output. An error about an option is reworded, so that it
+ * names the option's place but not its value.
+ */
 function mistakesIn(errors: string, tree: Tree): readonly string[] {
   const lines = errors.split('\n').filter((line) => /\[ERROR\]|^(\S+|error): /.test(line));
   return lines
@@ -70,7 +75,10 @@ function mistakesIn(errors: string, tree: Tree): readonly string[] {
     });
 }
 
-/** One file for the staged ones. What SET PERSIST has stored comes last, as for the real server. */
+/**
+ * Writes an option file that includes the staged files, and returns its path. The values of SET PERSIST come last, as
+ * for the real server.
+ */
 function writeEntry({ files }: Server, { directory, tree }: Stage): string {
   const staged = files.map((path) => `${directory}${path}`).filter((path) => existsSync(path));
   const persisted = tree.files
@@ -84,7 +92,7 @@ function writeEntry({ files }: Server, { directory, tree }: Stage): string {
   return entry;
 }
 
-/** What the program's own check misses, and what koi would refuse at the next start. */
+/** Returns the errors that the program's own check misses, and the options that koi would refuse at the next start. */
 async function furtherMistakes(
   server: Server,
   tree: Tree,
@@ -114,6 +122,7 @@ async function furtherMistakes(
   ].filter((text) => typeof text === 'string');
 }
 
+/** Validates a staged configuration with the server's program, and returns a message for each problem. */
 async function mistakesOf(server: Server, stage: Stage): Promise<readonly string[]> {
   const { dialect, program } = server;
   const entry = writeEntry(server, stage);
@@ -131,6 +140,7 @@ async function mistakesOf(server: Server, stage: Stage): Promise<readonly string
   return await furtherMistakes(server, stage.tree, entry);
 }
 
+/** Returns notes on the settings that need a restart of the server, or the note that it is not running. */
 async function restartsOf({ settings, places }: Server, tree: Tree): Promise<readonly string[]> {
   const login = {
     socketPath: places.socket,
@@ -157,6 +167,10 @@ async function restartsOf({ settings, places }: Server, tree: Tree): Promise<rea
   });
 }
 
+/**
+ * Locates the configuration files of this host's MariaDB or MySQL, and returns them with the functions that koi-setup
+ * needs to copy and validate a configuration. Throws if the server is not installed or refuses its configuration.
+ */
 export async function findMysql({ service, password }: CopyRequest): Promise<ConfiguredServer> {
   const dialect = service.agent === 'mysql' ? MYSQL : MARIADB;
   const settings = settingsIn({ values: service.settings, password });

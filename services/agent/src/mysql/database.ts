@@ -1,4 +1,4 @@
-// MariaDB and MySQL for the resident agent: which file takes which step.
+// Implements `Database` for MariaDB and MySQL: passes each step to the function that performs it.
 
 import type { Duration } from '@koi/lib/base/time';
 import { newRole, withMark } from '../core/earlier/role-text.ts';
@@ -41,7 +41,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
   readonly #open: (invocation: Invocation, settings: CallSettings) => MysqlServer;
   #parts: Parts | undefined;
 
-  /** `directory` belongs to mysql, and a boot removes it. */
+  /** `directory` holds the agent's run-time files. It belongs to the user mysql, and a boot removes it. */
   constructor(
     agent: Agent,
     directory: string,
@@ -111,6 +111,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
     );
   }
 
+  /** Sets the synchronous standbys of a primary. A standby only remembers them for its promotion. */
   async #setConfirmers(confirmers: Confirmers, patience: Duration, task: Task): Promise<void> {
     const { server, observer } = this.#assigned;
     if ((await server.instance.look()).isReadOnly) return observer.planConfirmers(confirmers);
@@ -120,6 +121,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
     await setConfirmers(server.instance, confirmers, patience, task);
   }
 
+  /** Performs a step that returns no findings. */
   async #change(
     step: Exclude<MysqlStep, { kind: 'compare' | 'ask-master' | 'catch-up' }>,
     task: Task,
@@ -159,7 +161,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
         return await this.#setConfirmers(step.confirmers, step.patience, task);
       case 'begin-repair':
         await endAllServers(instance, task);
-        // Root may have to make it, and takes no path with a link.
+        // Root may have to create the directory, and accepts no path with a link.
         await makeDirectory(futureRealPathOf(instance.data), task);
         return instance.repair.begin('waits for the master', (job) => copyPrimary(server, job));
       case 'end-jobs':

@@ -1,6 +1,7 @@
-// A dump with GTIDs adds to MySQL's `gtid_purged`, and then writes its rows past the binary log. Only a copy brings
-// them to a standby, and one that is made during the import would lack the rest. So when the import has ended, koi
-// adds one more GTID, for which the primary refuses every standby with older data.
+// Detects the import of a dump with GTIDs on a MySQL primary. Such a dump adds to `gtid_purged`, and then writes its
+// rows without the binary log. Only a copy brings them to a standby, and a copy made during the import would lack the
+// rest. So when the import has ended, koi adds one more GTID, for which the primary refuses every standby with older
+// data.
 import * as v from 'valibot';
 import { removeDurably, replaceDurably, textOf } from '../io/owned-files.ts';
 import { isImport, mayBeImporting } from './core/missed-changes.ts';
@@ -10,10 +11,10 @@ import { Count, type MysqlSession, Text } from './server/session.ts';
 import { clientsOf } from './steps/clients.ts';
 import { newAnchor } from './steps/mysql-flavor.ts';
 
-/** The name that will mark the end of an import, and the connections that were open at its start. */
+/** The file with the UUID that will mark the end of an import, and the connections that were open at its start. */
 const NOTE = 'koi.import';
 
-/** None if the performance schema is off. */
+/** Queries the connections that write to the binary log. It finds none if the performance schema is off. */
 const LOGGING = `select processlist_id id from performance_schema.threads
   join performance_schema.variables_by_thread using (thread_id)
   where variable_name = 'sql_log_bin' and variable_value = 'ON'`;
@@ -26,7 +27,7 @@ const ADMINISTRATORS = `with recursive admins (name) as (
   ) select name from admins`;
 
 export interface Import {
-  /** The name in the GTID that marks its end. */
+  /** The UUID of the GTID that will mark the import's end. */
   readonly mark: string;
   /** The connections that may still be importing. */
   readonly connections: readonly Connection[];
@@ -34,19 +35,19 @@ export interface Import {
 
 export class ImportWatch {
   readonly #instance: MysqlInstance;
-  /** The primary's transactions at the last look. */
+  /** The primary's GTIDs at the last observation. */
   #logged: string | undefined;
 
   constructor(instance: MysqlInstance) {
     this.#instance = instance;
   }
 
-  /** The server is no primary now. */
+  /** Forgets the last observation. Called when the server is no longer the primary. */
   forget(): void {
     this.#logged = undefined;
   }
 
-  /** Undefined unless an import has begun, and its end is not marked yet. */
+  /** Detects and records an import. Returns it until its end is marked, and otherwise undefined. */
   async find(look: Look, session: MysqlSession): Promise<Import | undefined> {
     const instance = this.#instance;
     const { role, dialect, agent } = instance;

@@ -27,12 +27,17 @@ import { isOpenedByKoi } from './steps/start-server.ts';
 
 const PROGRAMS = [MARIADB.program, MYSQL.program];
 
+/** The patterns of binary logs, which a copy leaves out. */
 const UNCOPIED = ['*-bin.[0-9]*', 'binlog.[0-9]*'];
 
 /** The accounts that an installation or koi has made, as USER@HOST. */
 const INSTALLED =
   /^((root|mysql|mysql\.\w+|mariadb\.sys|debian-sys-maint)@localhost|PUBLIC@|(koi|koi-.*|)@.*)$/;
 
+/**
+ * Describes a data directory for `koi-setup add-service`: whether it is empty, a replica's or koi's already, which
+ * databases and accounts users have made, and which anonymous accounts koi would remove.
+ */
 export async function dataIn(
   places: MysqlPlaces,
   dialect: Dialect,
@@ -70,6 +75,7 @@ export async function dataIn(
   };
 }
 
+/** Returns the configured bind addresses and where they are set, or nothing if the server will listen on all anyway. */
 async function bindOf({ bind }: MysqlPlaces, settings: Settings, dialect: Dialect) {
   if (isOpenedByKoi(bind) || bind === '*') return {};
   const files = await optionFiles(settings, dialect.program);
@@ -130,6 +136,10 @@ async function findServer({ service, password, ports }: InventoryRequest): Promi
   return { servers: [server], versions: [version] };
 }
 
+/**
+ * Answers `koi-setup add-service` with a description of this host's MariaDB or MySQL, or with why koi cannot use it.
+ * The description is empty if no server is installed.
+ */
 export async function answerInventory(request: InventoryRequest): Promise<InventoryAnswer> {
   return { found: await findServer(request) };
 }

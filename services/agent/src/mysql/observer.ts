@@ -48,13 +48,14 @@ import type { MysqlServer } from './steps/flavor.ts';
 import { sourceOf } from './steps/follow-source.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
 
-/** A demotion needs the server's answer, unlike a stop. */
+/** The time for which a demotion waits for the server's status. Unlike a stop, it needs the answer. */
 const answerMin: Duration = 1_000;
 
-/** What a look at a server has shown. */
+/** The result of one observation of the server. */
 interface ServerView {
   readonly server: Server;
   readonly look?: Look;
+  /** Whether a standby's data differ from the primary's through its own writes or through skipped changes. */
   readonly isWrittenTo?: boolean;
 }
 
@@ -68,15 +69,15 @@ export class MysqlObserver {
   readonly #comparison: MysqlComparison;
   readonly upkeep: MysqlUpkeep;
   #accounts = NO_READING;
-  /** The confirmers at this look if the last reading of the accounts still holds. */
+  /** The synchronous standbys at this observation, assuming that the last reading of the accounts still holds. */
   #presumedConfirmers: Confirmers | undefined;
   #plannedConfirmers: Confirmers | undefined;
   /** The most transactions that this server has had as a primary. */
   #highest = 0n;
-  /** How much the standby had received at the last look. */
+  /** The number of transactions that the standby had received at the last observation. */
   #received = 0n;
   #filtering: Filtering = { kind: 'unknown' };
-  /** The error with which the server has answered a query of this look. */
+  /** The error with which the server has answered a query of this observation. */
   #queryError: string | undefined;
   /** The work of the chores that the last snapshot has named. */
   chores: ReadonlyMap<string, Chore> = new Map();
@@ -102,7 +103,10 @@ export class MysqlObserver {
     this.#plannedConfirmers = confirmers;
   }
 
-  /** Why koi cannot prove these confirmers, if nothing else is wrong with them. */
+  /**
+   * Returns why the accounts cannot be read, if only that keeps koi from proving that commits wait for these standbys.
+   * Otherwise returns undefined.
+   */
   whyUnproved({ needed, hosts }: Confirmers): string | undefined {
     const presumed = this.#presumedConfirmers;
     const areSame =
@@ -110,7 +114,9 @@ export class MysqlObserver {
     return areSame ? this.#accounts.fault?.why : undefined;
   }
 
-  /** `isThorough`: for a status, which needs the checks and the chores. */
+  /**
+   * Returns a snapshot of the server and its data. `isThorough`: for a status, which needs the checks and the chores.
+   */
   async observe(patience: Duration, isThorough: boolean): Promise<CommonSnapshot> {
     const instance = this.#instance;
     const { run, flags, role, invocation } = instance;
@@ -152,7 +158,10 @@ export class MysqlObserver {
     return [...this.upkeep.checks, ...resourceChecks(facts, now()), ...this.#comparison.checks];
   }
 
-  /** A server that has told its role keeps it, even if it answers a further query with an error (T6). */
+  /**
+   * Returns the query's result, or records the server's error and returns undefined. A server that has reported its
+   * role keeps it, even if a further query fails (T6).
+   */
   async #unlessRefused<Value>(query: Promise<Value>): Promise<Value | undefined> {
     try {
       return await query;
@@ -163,6 +172,7 @@ export class MysqlObserver {
     }
   }
 
+  /** Derives the mark of the data from koi.role and from the state of the data directory. */
   #markOf({ server }: ServerView): Mark {
     const { role, data, invocation } = this.#instance;
     if (
@@ -199,6 +209,9 @@ export class MysqlObserver {
     };
   }
 
+  /**
+   * Finds out whether the server is stopped, silent, a standby or a primary. `isTended`: also find checks and chores.
+   */
   async #lookAtServer(patience: Duration, isTended: boolean): Promise<ServerView> {
     const instance = this.#instance;
     for (let attempt = 1; instance.process !== undefined; attempt += 1) {
@@ -234,6 +247,7 @@ export class MysqlObserver {
     return { server: { kind: 'stopped', hasRemains: false } };
   }
 
+  /** Updates the checks and the due chores. */
   async #tend(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
     const { steps, invocation } = this.#instance;
     // koi's session has to be open before clients use all connections. A step that needs it reports why it is not.
@@ -252,7 +266,7 @@ export class MysqlObserver {
     this.#plannedConfirmers = undefined;
     this.#comparison.forget();
     const isMaster = isTended && isPromoted && state === 'master';
-    // Before any wait: a demotion may interrupt this look, and clear the flag.
+    // Set before any wait: a demotion may interrupt this observation, and clear the flag.
     if (isMaster && !first.isReadOnly) instance.flags.set('writableIn', epoch);
     if (isMaster) await this.#standbys.refresh(first);
     const look = isMaster ? await instance.look() : first;
@@ -309,7 +323,9 @@ export class MysqlObserver {
     };
   }
 
-  /** T6: it waits for no lock, since commits may be waiting for this look. */
+  /**
+   * Reads which koi-HOST accounts exist. It waits for no lock, since commits may be waiting for this observation (T6).
+   */
   async #readAccounts(session: MysqlSession): Promise<void> {
     try {
       const { impatient } = this.#instance.dialect;
@@ -357,7 +373,7 @@ export class MysqlObserver {
       pending: [],
       isReceiving: channel?.receives === 'yes' && !hasFailed,
       isSealed,
-      // Whoever needs the rest starts the execution again. A read replica fetches it from the next primary.
+      // A step that needs the rest restarts the SQL thread. A read replica fetches it from the next primary.
       hasReplayedAll:
         isSealed && (instance.isReplica || hasExecutedAll(instance, look) || !channel?.executes),
       isPaused: isPaused(instance, look),
@@ -371,7 +387,10 @@ export class MysqlObserver {
     };
   }
 
-  /** Then its data count as changed by hand. No commit depends on a read replica, whose filter only fails a check. */
+  /**
+   * Whether a filter or skip counter may have kept changes from this standby, whose data then count as changed by hand.
+   * Always false for a read replica: no commit depends on it, so its filter only fails a check.
+   */
   #hasSkipped(look: Look, executed: string): boolean {
     const { isReplica, agent } = this.#instance;
     const before = this.#filtering;

@@ -13,12 +13,16 @@ import type { MysqlServer } from './steps/flavor.ts';
 import type { LoggedWrites } from './steps/logged-writes.ts';
 import { releaseReceived } from './steps/waiting-commits.ts';
 
-/** After a reset the position continues so far beyond the highest one seen, since the last second was not seen. */
+/**
+ * After a reset of the binary log, the position continues this many transactions beyond the highest one seen, since koi
+ * has not seen those of the last second.
+ */
 const RESET_MARGIN = 1_000_000n;
 
-/** What a look at a primary has shown. */
+/** The result of one observation of a primary. */
 export interface PrimaryFacts extends OwnReplication {
   readonly followers: readonly Follower[];
+  /** The import that bypasses the binary log, until koi has marked its end. */
   readonly running: Import | undefined;
   /** The accounts of hosts that follow it, but can never get all its transactions. */
   readonly deadEnds: readonly string[];
@@ -26,14 +30,20 @@ export interface PrimaryFacts extends OwnReplication {
   readonly stuck: readonly string[];
   /** The hosts that follow it without the account with which they should confirm commits. */
   readonly lapsing: readonly string[];
+  /** The standbys that may follow it, but do not answer its agent. */
   readonly unseen: readonly Unseen[];
   /** The most transactions that any server has been seen to have. */
   readonly highest: bigint;
   readonly accounts: AccountReading;
 }
 
+/** The function that performs each chore, by the chore's name. */
 export type ChoreWork = { readonly [Name in ChoreName]?: Chore | undefined };
 
+/**
+ * Returns the facts that decide which chores (small corrections) are due on a primary, and a function for each chore.
+ * It runs none of them.
+ */
 export function choresOfPrimary(
   server: MysqlServer,
   writes: LoggedWrites,

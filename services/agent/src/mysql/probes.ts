@@ -17,7 +17,10 @@ async function checkRoom(directories: readonly string[]): Promise<void> {
   if (full !== undefined) throw new Refusal(`${full} is full`);
 }
 
-/** A server that has met a full disk waits for a minute. */
+/**
+ * Rejects if a disk that a takeover needs is full or takes no write. A server that has met a full disk waits for a
+ * minute.
+ */
 async function probeData(instance: MysqlInstance): Promise<void> {
   // A promotion writes to both.
   const directories = [instance.data, logDirectoryOf(instance)];
@@ -58,7 +61,7 @@ export class MysqlProbes {
     return this.#probes.results;
   }
 
-  /** Resolves when each probe has a result. */
+  /** Starts the probes that are due, and resolves when each has a result. Without a status it probes only the disks. */
   async refresh(peers: readonly string[], look: Look | undefined): Promise<void> {
     this.#temporary =
       look?.temporary.split(':').map((one) => resolve(this.#instance.data, one)) ?? [];

@@ -1,4 +1,5 @@
-// The part of MariaDB and MySQL in a hand-back. It logs in with koi's own account, which goes last.
+// Prepares MariaDB or MySQL to run without koi, for `koi-setup hand-back`. It logs in with koi's own account, which it
+// drops last.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
@@ -39,19 +40,24 @@ const DENIALS: readonly unknown[] = [
   ERRORS.noSuchPlugin,
 ];
 
-/** These could give themselves any right, so they have lost none that they were not meant to have. */
+/**
+ * The SQL condition for the accounts that get READ_ONLY ADMIN back. They could give themselves any right, so none gains
+ * a right that it was not meant to have.
+ */
 const ADMINISTRATORS = "super_priv = 'Y' and update_priv = 'Y' and user <> 'koi' and host <> ''";
 
-/** Root may write these values into its own files. */
+/** The server's id and bind address, strictly validated because root may write them into its own files. */
 const Identity = v.object({
   id: v.pipe(v.string(), v.digits()),
   bind: v.pipe(v.string(), v.regex(/^[\w.:,*%/-]+$/)),
 });
 
+/** Ignores a refused login, and rethrows any other error. */
 function unlessDenied(error: unknown): undefined {
   if (!DENIALS.includes(numberOf(error))) throw error;
 }
 
+/** Whether the error means that the server does not listen on its socket yet. */
 function isStarting(error: unknown): boolean {
   return (
     error instanceof Error && ['ENOENT', 'ECONNREFUSED'].some((code) => hasCode(error.cause, code))
@@ -62,7 +68,7 @@ export class MysqlRelease implements ReleasedServer {
   readonly #request: ReleaseRequest;
   readonly #files: ReleasedFiles;
   readonly #dialect: Dialect;
-  /** Each host has its own accounts, so the standbys do not get the statements of this session. */
+  /** A session without binary logging. Each host has its own accounts, so the standbys must not get its statements. */
   readonly #kept = keptSession(() => this.#open('koi', this.#dialect.unlogged));
   #places: Readonly<Record<'data' | 'socket' | 'main', string>>;
 
@@ -118,7 +124,7 @@ export class MysqlRelease implements ReleasedServer {
     const { role } = this.#request;
     try {
       if (role === 'parked') return void (await this.#files.remove(this.#mark));
-      // The mark goes just before the account, and so shows that nothing else was left to do.
+      // The mark is removed just before the account, so its absence shows that nothing else was left to do.
       if (!existsSync(this.#mark) && (await this.#isAccountGone())) return undefined;
       if (role === 'follower') await this.#follow();
       const isLocked = role === 'follower' && this.#dialect.opensForAccounts;
@@ -133,8 +139,9 @@ export class MysqlRelease implements ReleasedServer {
   }
 
   /**
-   * The account that stays may ask for this, unless an anonymous account for localhost hides it. `mariadb-install-db`
-   * creates such a one, and also an account for the server's own user.
+   * Reports whether both replication threads run. The remaining account koi@% may query that, unless an anonymous
+   * account for localhost hides it. `mariadb-install-db` creates such an account, and also one for the server's own
+   * user.
    */
   async follows(): Promise<StepResult> {
     for (const user of ['koi', 'mysql']) {
@@ -151,18 +158,21 @@ export class MysqlRelease implements ReleasedServer {
     );
   }
 
-  /** A parked server can leave koi without its password file. */
+  /**
+   * The service's settings. A parked server gets an empty password, so that it can leave koi without its password file.
+   */
   get #settings(): Settings {
     const { service, role } = this.#request;
     const password = role === 'parked' ? '' : passwordOf(this.#request);
     return settingsIn({ values: service.settings, password });
   }
 
+  /** The path of the mark file. */
   get #mark(): string {
     return join('/', this.#places.data, 'koi.role');
   }
 
-  /** The account koi confirms no commits. A delay stays as it is. */
+  /** Points replication at the primary with the account koi, which confirms no commits. A delay stays as it is. */
   async #follow(): Promise<void> {
     const dialect = this.#dialect;
     const source = { ...this.#settings, address: this.#request.address, user: 'koi' };
@@ -170,6 +180,10 @@ export class MysqlRelease implements ReleasedServer {
     await this.#execute(`stop ${dialect.replica}`, change, `start ${dialect.replica}`);
   }
 
+  /**
+   * Removes the accounts, the table and the mark that only koi needs. On a MariaDB primary, gives administrators
+   * READ_ONLY ADMIN back.
+   */
   async #tidy(): Promise<void> {
     const { role, keepsStandbys, hosts } = this.#request;
     const session = await this.#kept.get();
@@ -190,7 +204,9 @@ export class MysqlRelease implements ReleasedServer {
     await this.#execute('drop user koi@localhost');
   }
 
-  /** Without koi@localhost, a login gets the account of the standbys, if that has stayed. */
+  /**
+   * Whether koi@localhost has been dropped. A login then fails, or gets the standbys' account koi@% if that remains.
+   */
   async #isAccountGone(): Promise<boolean> {
     const session = await this.#open('koi').catch(unlessDenied);
     const row = await session?.use((one) =>

@@ -8,15 +8,24 @@ import { WRITTEN_BY } from '../release/released-server.ts';
 import { OPTIONS } from './core/syntax.ts';
 import type { Dialect } from './server/dialect.ts';
 
-/** The files of a directory are read in the order of their names. */
+/**
+ * The name of koi's option file. It sorts last, since the files of a directory are read in the order of their names.
+ */
 const OPTION_FILE = 'zz-after-koi.cnf';
 
-/** `configured`: log_bin in the host's files. koi's name is there from an earlier hand-back, whose file is replaced. */
+/**
+ * Returns the option `log-bin` that keeps koi's name for the binary log, or no option if the host has its own name.
+ * `configured`: log_bin in the host's files. If that is koi's name, it is from an earlier hand-back, whose file is
+ * replaced.
+ */
 export function logOptions(configured: string): Record<string, string> {
   return ['', 'koi-bin'].includes(basename(configured)) ? { 'log-bin': 'koi-bin' } : {};
 }
 
-/** `found`: the options that koi's server has had. */
+/**
+ * Returns the text of the option file with which a server runs in `role` after koi has handed it back. `found`: further
+ * options that the server has had under koi.
+ */
 export function optionText(
   { name, replica }: Dialect,
   role: LeavingRole,
@@ -49,13 +58,18 @@ export function optionText(
   return [about, '[mysqld]', ...lines, ''].join('\n');
 }
 
-/** The directory that a configuration file includes after all its options. */
+/**
+ * Returns the absolute path of the `!includedir` that ends an option file's text, or undefined if it ends otherwise.
+ */
 export function lastDirectoryIn(text: string): string | undefined {
   const last = OPTIONS.linesIn(text).findLast(({ name }) => name !== '');
   return last?.name === '!includedir' && last.value.startsWith('/') ? last.value : undefined;
 }
 
-/** A file that the server reads after all others: in the last directory that `main` includes, or next to `main`. */
+/**
+ * Returns the path for the option file of a hand-back, which the server must read after all others: in the last
+ * directory that the configuration file `main` includes, or else next to `main`.
+ */
 export function optionFileOf(main: string): string {
   const directory = lastDirectoryIn(textOf(main) ?? '') ?? '';
   const isLast = namesIn(directory).every((name) => !name.endsWith('.cnf') || name <= OPTION_FILE);

@@ -1,4 +1,5 @@
-// A primary does not know how far its standbys have got. So its agent asks their servers at each look.
+// Tracks how far a primary's standbys have got. The primary does not know that, so its agent asks their servers at each
+// observation.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { otherMembers } from '../core/facts/invocation.ts';
@@ -12,16 +13,21 @@ import type { MysqlInstance } from './server/instance.ts';
 import { type Connection, isReplica, type Look } from './server/questions.ts';
 import { confirmerUser, reservedUsers } from './steps/accounts.ts';
 
-/** A look waits so long for hosts that have answered before. */
+/** The time for which an observation waits for a host that has answered before. */
 const waitMax: Duration = 200;
 
-/** A read replica may be far away. If its answer comes later, its lag looks greater by the time between two looks. */
+/**
+ * The shorter wait for a read replica, which may be far away. If its answer comes later, its lag seems greater by the
+ * time between two observations.
+ */
 const replicaWaitMax: Duration = 20;
 
-/** An older answer proves nothing. */
+/** The age after which a standby's answer proves nothing. */
 const ageMax: Duration = 2_000;
 
-/** A host that has so many transactions to execute does not join: it would delay a failover. */
+/**
+ * The number of unexecuted transactions from which a host does not join the hosts in sync: it would delay a failover.
+ */
 const BEHIND_MAX = 1_000n;
 
 /** A host that could not confirm commits may try to join again after this time. */
@@ -29,7 +35,7 @@ const rejoinAfter: Duration = 10_000;
 
 interface Peer {
   asking?: Promise<void> | undefined;
-  /** `purged`: what the primary's binary logs lacked before the question. */
+  /** The host's last status. `purged`: the GTIDs that the primary's binary logs lacked before the query. */
   answer?: { readonly look: Look; readonly at: Instant; readonly purged: string } | undefined;
   failures?: Failures | undefined;
   lapse?: Lapse | undefined;
@@ -44,6 +50,7 @@ export class StandbyWatch {
     this.#instance = instance;
   }
 
+  /** Asks every other host's server for its status, and waits briefly for the answers. */
   async refresh({ purged }: Look): Promise<void> {
     const { invocation } = this.#instance;
     const { readReplicas } = invocation;
@@ -56,7 +63,7 @@ export class StandbyWatch {
       if (peer.failures !== undefined) return undefined;
       return within(readReplicas.includes(name) ? replicaWaitMax : waitMax, peer.asking);
     });
-    // A late answer counts at the next look.
+    // A late answer counts at the next observation.
     await Promise.allSettled(expected);
   }
 
@@ -74,6 +81,7 @@ export class StandbyWatch {
     });
   }
 
+  /** Returns whether a host that should confirm commits follows with its koi-HOST account. */
   #confirmationOf(host: string, look: Look | undefined) {
     const { invocation } = this.#instance;
     const { inSync } = invocation;
@@ -92,7 +100,7 @@ export class StandbyWatch {
     return [...this.#peers].flatMap(([host, { lapse }]) => (lapse ? [host] : []));
   }
 
-  /** `connections`: the primary's. */
+  /** Returns the standbys that may follow the primary, but do not answer its agent. `connections`: the primary's. */
   unseen(connections: readonly Connection[]): readonly Unseen[] {
     const { readReplicas } = this.#instance.invocation;
     const peers = [...this.#peers].map(([host, { answer, failures }]) => ({
@@ -112,7 +120,7 @@ export class StandbyWatch {
     return peers.flatMap(({ answer }) => answer?.look.channel?.user ?? []);
   }
 
-  /** The hosts to which the primary has said that it cannot send the rest of its present binary log. */
+  /** Returns the hosts that have got the error that the primary cannot send the rest of its present binary log. */
   stuckIn(own: Look): readonly string[] {
     const instance = this.#instance;
     return [...this.#peers].flatMap(([host, { answer }]) => {
@@ -123,13 +131,17 @@ export class StandbyWatch {
     });
   }
 
+  /** Whether a connected standby lacks transactions that the primary's binary logs no longer have. */
   #isInDeadEnd({ answer }: Peer): boolean {
     if (answer?.look.channel?.receives !== 'yes' || now() - answer.at > ageMax) return false;
     const { received } = this.#instance.progressOfPeer(answer.look);
     return !this.#instance.contains(received, answer.purged);
   }
 
-  /** `own`: a look at the primary after `refresh`. A host with anything that the primary lacks is no follower. */
+  /**
+   * Returns the hosts that replicate from this primary, with their progress. `own`: the primary's status, read after
+   * `refresh`. A host with any transaction that the primary lacks is no follower.
+   */
   followersOf(own: Look): readonly Follower[] {
     const instance = this.#instance;
     const logs = binaryLogsOf(instance, own);
@@ -143,7 +155,7 @@ export class StandbyWatch {
         instance.positionOf(executed).offset,
       ];
       if (flushed > this.#highest) this.#highest = flushed;
-      // One that joins changes its account.
+      // A host that joins the hosts in sync reconnects with another account.
       const isConnected =
         channel.receives === 'yes' || (channel.receives === 'connecting' && next.includes(host));
       const works = isConnected && channel.executeError === undefined && answer.look.isReadOnly;

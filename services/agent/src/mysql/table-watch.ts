@@ -1,5 +1,6 @@
-// No server reports the writes of a session with `sql_log_bin = 0`. But if it has created or replaced a table, the
-// standbys lack that table. So the primary's agent compares the lists, in the background: they may be long.
+// Finds the primary's tables that its standbys lack. No server reports the writes of a session with `sql_log_bin = 0`.
+// But if the session has created or replaced a table, the standbys lack that table. So the primary's agent compares the
+// lists, in the background: they may be long.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
@@ -18,10 +19,13 @@ const pauseMin: Duration = 3_000;
 const pauseMax: Duration = 600_000;
 const listMax: Duration = 60_000;
 
-/** A standby that is further behind is compared the next time. */
+/** The time that a standby gets to catch up. One that is further behind is compared the next time. */
 const executionMax: Duration = 2_000;
 
-/** The server counts a statement when it begins, so the first comparison may come too early. */
+/**
+ * The number of comparisons after a change. The server counts a statement when it begins, so the first comparison may
+ * come too early.
+ */
 const ROUNDS = 2;
 
 export class TableWatch {
@@ -31,7 +35,10 @@ export class TableWatch {
   #last = { end: Number.NEGATIVE_INFINITY, duration: 0 };
   #isComparing = false;
   #failures = 0;
-  /** What the last two comparisons have missed. A table may be dropped and created again during one. */
+  /**
+   * The tables that each of the last two comparisons has found missing. One comparison is not enough: a table may be
+   * dropped and created again during it.
+   */
   #missed: readonly [readonly string[], readonly string[]] = [[], []];
   readonly #pairs = new Map<string, TablePairs>();
 
@@ -39,14 +46,17 @@ export class TableWatch {
     this.#instance = instance;
   }
 
-  /** The server is no primary now. */
+  /** Discards all results. Called when the server is no longer the primary. */
   forget(): void {
     this.#circumstances = '';
     this.#missed = [[], []];
     this.#pairs.clear();
   }
 
-  /** The tables that these standbys are known to lack, as "crm.customer on b". It waits for no comparison. */
+  /**
+   * Returns the tables that these standbys are known to lack, as "crm.customer on b". Starts a comparison if one is
+   * due, but does not wait for it.
+   */
   lacking(hosts: readonly string[], tableChanges: string): readonly string[] {
     const circumstances = `${tableChanges} ${hosts}`;
     if (circumstances !== this.#circumstances) this.#roundsDue = ROUNDS;
@@ -88,6 +98,7 @@ export class TableWatch {
     this.#isComparing = false;
   }
 
+  /** Compares each host's tables with the primary's once, and returns those that are missing or outdated. */
   async #missedBy(hosts: readonly string[], own: MysqlSession): Promise<readonly string[]> {
     const instance = this.#instance;
     const before = await this.#tablesOf(own);

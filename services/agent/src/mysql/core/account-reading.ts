@@ -2,13 +2,14 @@
 // accounts stay as they are meanwhile, so the last reading counts for a while, but not for ever.
 import type { Duration, Instant } from '@koi/lib/base/time';
 
-/** A GRANT locks the accounts for a moment. */
+/** The time for which a failure to read the accounts is not reported. A GRANT locks them for a moment. */
 const briefLockMax: Duration = 2_000;
 
+/** The time for which the last successful reading counts. */
 const readingAgeMax: Duration = 30_000;
 
 export interface AccountReading {
-  /** The accounts of confirmers, and when they were last read. */
+  /** The users koi-HOST of the synchronous standbys, and when they were last read. */
   readonly users: readonly string[];
   readonly readAt: Instant;
   /** Why they cannot be read now. */
@@ -21,11 +22,17 @@ export const NO_READING: AccountReading = {
   fault: undefined,
 };
 
+/**
+ * Returns the last reading of the accounts with a failure to read them added. A repeated failure keeps its start time.
+ */
 export function afterFailure(before: AccountReading, why: string, now: Instant): AccountReading {
   return { ...before, fault: { since: before.fault?.since ?? now, why } };
 }
 
-/** Undefined if the last reading is too old. An empty list claims only that commits do not wait, which koi sees. */
+/**
+ * Returns the users koi-HOST that may confirm commits, or undefined if the last reading is too old. An empty list never
+ * expires: it claims only that commits do not wait, which koi can see.
+ */
 export function confirmingUsers(
   { users, readAt }: AccountReading,
   now: Instant,
@@ -33,7 +40,10 @@ export function confirmingUsers(
   return users.length === 0 || now - readAt < readingAgeMax ? users : undefined;
 }
 
-/** Why the accounts cannot be read, unless that has only just started. */
+/**
+ * Returns why the accounts cannot be read, or undefined if they can or the failure has only just started. `isLong`: the
+ * failure has outlasted the last reading's validity.
+ */
 export function lastingFault({ fault }: AccountReading, now: Instant) {
   if (fault === undefined || now - fault.since < briefLockMax) return undefined;
   return { why: fault.why, isLong: now - fault.since >= readingAgeMax };

@@ -2,6 +2,7 @@
 import type { GtidForm, OwnLists, PrimaryList } from './gtid-form.ts';
 import { MARIADB_GTIDS } from './mariadb-gtids.ts';
 
+/** Whether koi can adopt a replica that was made without it, or why not. */
 export type Adoption =
   | { readonly kind: 'adopt' }
   | { readonly kind: 'no-gtids' }
@@ -14,7 +15,10 @@ export type RelayLogContents =
   | { readonly received: string }
   | { readonly unread: string; readonly isExecuted: boolean };
 
-/** A replica that was made without koi loses its relay log, and in MariaDB its binary log. */
+/**
+ * Decides whether koi can adopt a replica that was made without it, or returns why not. The primary must have all that
+ * the replica has executed or received, since the replica loses its relay log, and in MariaDB its binary log.
+ */
 export function adoptionOf(
   gtids: GtidForm,
   replica: OwnLists,
@@ -33,9 +37,9 @@ export function adoptionOf(
 }
 
 /**
- * The position with which the new log of such a replica begins, or that of a copy. `note` is the text of the file in
- * which the backup has its position. It is gone if the step was interrupted at its end, and a replica may have one from
- * the day when it was made.
+ * Returns the GTID list with which MariaDB's new binary log begins on a copy or on an adopted replica. `note` is the
+ * text of the file with the backup's position, and counts only for a copy. That file is gone if the step was
+ * interrupted at its end, and a replica may have one from the day when it was made.
  */
 export function logStartOfAdopted(
   from: 'copy' | 'replica',
@@ -46,14 +50,18 @@ export function logStartOfAdopted(
   return MARIADB_GTIDS.merge(from === 'copy' && noted ? [noted] : [logged, applied]);
 }
 
-/** A log that lacks executed transactions was reset by somebody. The first primary always keeps its log. */
+/**
+ * Whether a promotion must reset MariaDB's binary log because it lacks executed transactions, which means that somebody
+ * has reset it before. The first primary always keeps its log.
+ */
 export function resetsLogAtPromotion(logged: string, executed: string, isFirst: boolean): boolean {
   return !isFirst && !MARIADB_GTIDS.contains(logged, executed, 'nobody');
 }
 
 /**
- * An old primary may have commits that nobody has confirmed. At its start MariaDB can take them back, and sometimes
- * confirmed ones too: so it does that only if another primary takes writes.
+ * Whether the server may roll back unconfirmed commits at its start: true for a MariaDB that last ran as the primary
+ * and has had no source since. MariaDB sometimes rolls back confirmed commits too, so the caller must also check that
+ * another primary takes writes.
  */
 export function mayTakeBack(
   database: string,

@@ -36,10 +36,12 @@ export interface MysqlFacts {
   readonly isUnreadForLong: boolean;
 }
 
+/** Lists at most three of the names for a message. */
 function some(names: readonly string[]): string {
   return `${names.slice(0, 3).join(', ')}${names.length > 3 ? ' and others' : ''}`;
 }
 
+/** Returns `text` for a short list of the names, or undefined if there are none. */
 function ifAny(names: readonly string[], text: (names: string) => string): string | undefined {
   return names.length === 0 ? undefined : text(some(names));
 }
@@ -182,6 +184,9 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
   },
 ];
 
+/**
+ * Evaluates the checks that only MariaDB and MySQL have, such as for replication filters, and returns their results.
+ */
 export function mysqlChecks(facts: MysqlFacts, triedAt: Instant): readonly Check[] {
   return checksBy(MYSQL_CHECKS, facts, triedAt);
 }

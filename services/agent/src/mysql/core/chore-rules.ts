@@ -1,9 +1,9 @@
 // Which corrections are due on a server that answers (A3).
 import type { Follower } from '../../core/synchronous/facts/snapshot.ts';
 
-/** What a look at a primary shows about its commits. */
+/** The observed facts about a primary's commits. */
 interface CommitFacts {
-  /** The transactions in its binary log. */
+  /** The number of transactions in its binary log. */
   readonly offset: bigint;
   readonly followers: readonly Follower[];
   /** The hosts that are connected with an account which may confirm. */
@@ -14,9 +14,11 @@ interface CommitFacts {
 export interface PrimaryChoreFacts extends CommitFacts {
   /** A foreign replica is known to confirm commits. */
   readonly hasStranger: boolean;
+  /** A connected standby lacks transactions that no binary log has. */
   readonly hasDeadEnds: boolean;
+  /** A standby cannot get past a place in the present binary log. */
   readonly hasStuckStandby: boolean;
-  /** Of an import past the binary log, until koi has marked its end. */
+  /** The state of an import that bypasses the binary log, until koi has marked its end. */
   readonly import: 'runs' | 'has ended' | undefined;
   readonly hasAnchor: boolean;
   readonly hasEventWork: boolean;
@@ -38,7 +40,9 @@ interface StandbyChoreFacts {
 
 export interface ChoreFacts {
   readonly hasWrongSettings: boolean;
+  /** An earlier release of koi has set binlog_format to ROW. */
   readonly hasEarlierLogFormat: boolean;
+  /** The file koi.paused disagrees with the state of the SQL thread. */
   readonly isPauseMisnoted: boolean;
   readonly hasPassword: boolean;
   readonly areAccountsSound: boolean;
@@ -48,7 +52,10 @@ export interface ChoreFacts {
   readonly standby?: StandbyChoreFacts;
 }
 
-/** A standby may have received a commit before it confirmed any. The primary would wait for that for ever. */
+/**
+ * Whether koi may end the wait of stalled commits, because a synchronous standby has the whole binary log. A standby
+ * may have received a commit before it began to confirm any. The primary would wait for that confirmation for ever.
+ */
 export function mayReleaseCommits(facts: CommitFacts): boolean {
   const { offset, followers, confirming, hasStalledCommits } = facts;
   const hasAll = ({ flushed, bytes }: Follower) => flushed >= offset && bytes?.unflushed === 0n;
@@ -56,8 +63,8 @@ export function mayReleaseCommits(facts: CommitFacts): boolean {
 }
 
 /**
- * I11: the release comes after its look, perhaps after a pause of the host. If the log has grown meanwhile, commits
- * that no standby has may be waiting.
+ * Whether waiting commits may still be released: true if the binary log's GTIDs are the same as when koi decided that
+ * (I11). The host may have paused since. If the log has grown, commits that no standby has may be waiting.
  */
 export function isReleaseStillSafe(loggedAtLook: string, logged: string): boolean {
   return logged === loggedAtLook;
@@ -69,7 +76,7 @@ function ofPrimary(isDue: IsDue<PrimaryChoreFacts>): IsDue {
   return ({ primary }) => primary !== undefined && isDue(primary);
 }
 
-/** For work that needs the binary log. */
+/** Like `ofPrimary`, for a chore that needs the binary log: it is not due while an earlier statement of koi waits. */
 function logged(isDue: IsDue<PrimaryChoreFacts>): IsDue {
   return ofPrimary((primary) => !primary.isLogging && isDue(primary));
 }
@@ -78,7 +85,9 @@ function ofFollower(isDue: IsDue<StandbyChoreFacts>): IsDue {
   return ({ standby }) => standby?.shallFollow === true && isDue(standby);
 }
 
-/** In the order of their work. If that fails, a check of this name does. */
+/**
+ * The condition for each chore, in the order in which the chores run. If a chore fails, so does a check of its name.
+ */
 const CHORE_RULES = {
   'keeps-settings': (facts) => facts.hasWrongSettings,
   'waits-for-nobody': ({ standby }) => standby?.waits === true,
@@ -106,9 +115,13 @@ const CHORE_RULES = {
 
 export type ChoreName = keyof typeof CHORE_RULES;
 
-/** Not `runs-events`: the next primary enables only the events that this chore has noted. */
+/**
+ * The chores that no takeover depends on. `runs-events` is not among them: the next primary enables only the events
+ * that this chore has noted.
+ */
 export const HOUSEKEEPING: readonly ChoreName[] = ['notes-the-pause', 'sends-copies'];
 
+/** Returns the names of the chores (small corrections of the server) that are due, in the order in which they run. */
 export function dueChores(facts: ChoreFacts): readonly ChoreName[] {
   return (Object.keys(CHORE_RULES) as ChoreName[]).filter((name) => CHORE_RULES[name](facts));
 }

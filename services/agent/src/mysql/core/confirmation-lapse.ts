@@ -1,22 +1,29 @@
-// A standby whose own account is refused follows as `koi`: it gets every commit, and confirms none. That is normal for
-// a moment when it joins the hosts in sync. If it lasts, commits would wait in vain.
+// Tracks for how long a standby has failed to confirm commits. If its own account is refused, it follows as `koi`: it
+// gets every commit, and confirms none. That is normal for a moment when it joins the hosts in sync. If it lasts,
+// commits would wait in vain.
 import type { Duration, Instant } from '@koi/lib/base/time';
 
+/** A series of failures: when the first and the latest were seen. */
 export interface Lapse {
   readonly since: Instant;
   readonly lastAt: Instant;
 }
 
-/** `untried`: the host need not confirm now, or nothing is known. */
+/** Whether a standby confirms commits. `untried`: the host need not confirm now, or nothing is known. */
 export type Confirmation = 'works' | 'fails' | 'untried';
 
 const lapseMax: Duration = 5_000;
 
+/** Whether a series of failures has lasted too long to be transient. False if there is none. */
 export function hasLasted(lapse: Lapse | undefined): boolean {
   return lapse !== undefined && lapse.lastAt - lapse.since >= lapseMax;
 }
 
-/** A host that has left the hosts in sync need not confirm any more. So its lapse still counts for `keptFor`. */
+/**
+ * Returns the period in which a standby has failed to confirm commits, updated with one observation, or undefined if
+ * there is none. A host that has left the hosts in sync need not confirm any more, so a lapse that has lasted still
+ * counts for `keptFor`.
+ */
 export function nextLapse(
   before: Lapse | undefined,
   seen: Confirmation,

@@ -34,17 +34,19 @@ export interface Servers {
   readonly needs: Needs;
 }
 
+/** Whether a variable's value on this standby (`here`) would turn away clients that the primary (`there`) serves. */
 type TurnsAway = (here: string, there: string, servers: Servers) => boolean;
 
 const never = () => false;
 const always = () => true;
 const isOnHere: TurnsAway = (here) => here === '1';
 
-/** Not an address, a pattern of addresses, or a network. */
+/** Whether an account's host is a DNS name, and not an address, a pattern of addresses, or a network. */
 function isHostName(host: string): boolean {
   return host !== 'localhost' && !host.includes(':') && /[a-z]/i.test(host);
 }
 
+/** The variables that are compared, each with the test of whether a difference turns clients away. */
 const VARIABLES: Readonly<Record<string, TurnsAway>> = {
   require_secure_transport: isOnHere,
   max_connections: (here, there, { primary }) =>
@@ -99,7 +101,7 @@ function ofVariables(servers: Servers): readonly Difference[] {
   });
 }
 
-/** The whole lists are too long for a check. */
+/** Removes the words of `other` from a comma-separated list. The whole lists are too long for a check's text. */
 function without(list: string, other: string): string {
   return list
     .split(',')
@@ -119,7 +121,7 @@ function ofPlugins({ own, primary, primaryName, needs }: Servers): readonly Diff
   }));
 }
 
-/** Without the packager's suffix. */
+/** Returns the server's version without the packager's suffix. */
 function releaseOf({ version }: ServerTraits): string {
   return /^\d+\.\d+\.\d+/.exec(version)?.[0] ?? '';
 }
@@ -158,6 +160,10 @@ function ofHost({ own, primary, primaryName, needs }: Servers): readonly Differe
   return [...libraries, ...others.filter((one) => one !== false)];
 }
 
+/**
+ * Returns how a standby differs from the primary in plugins, libraries, TLS, addresses, version and variables. Each
+ * difference has a remedy, and states whether it would turn clients away after a takeover.
+ */
 export function serverDifferences(servers: Servers): readonly Difference[] {
   return [...ofPlugins(servers), ...ofHost(servers), ...ofVariables(servers)];
 }

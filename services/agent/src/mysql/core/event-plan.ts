@@ -1,6 +1,7 @@
 // Which scheduled events a primary runs. A standby shows every event as disabled, whether it is or not. So the primary
 // notes their states in a table, and the next primary enables only what is noted there for exactly that version.
 
+/** A row of mysql.koi_events: the state that a scheduled event had on the primary. */
 export interface EventNote {
   readonly schema: string;
   readonly name: string;
@@ -20,9 +21,11 @@ export interface ScheduledEvent extends Omit<EventNote, 'isEnabled'> {
 
 export interface EventPlan {
   readonly enable: readonly ScheduledEvent[];
-  /** Nothing tells whether these were enabled, so they stay disabled. */
+  /** The events without a recorded state. They stay disabled. */
   readonly unknown: readonly ScheduledEvent[];
+  /** The rows to write to mysql.koi_events. */
   readonly note: readonly EventNote[];
+  /** The rows to delete, since their events are gone. */
   readonly forget: readonly EventNote[];
 }
 
@@ -30,6 +33,10 @@ function keyOf({ schema, name }: EventNote | ScheduledEvent): string {
   return `${schema}\0${name}`;
 }
 
+/**
+ * Compares a primary's scheduled events with their recorded states. Returns which replicated events to enable, which
+ * have no record, and which records to write or delete.
+ */
 export function planEvents(
   events: readonly ScheduledEvent[],
   notes: readonly EventNote[],

@@ -15,14 +15,19 @@ export interface OwnLists {
   readonly applied: string;
 }
 
+/** The GTIDs in a primary's binary log, and the name under which it writes. */
 export interface PrimaryList {
   readonly logged: string;
   /** The server's name in GTIDs. */
   readonly writer: string;
 }
 
+/** The operations on lists of GTIDs, in the format of MariaDB or of MySQL. */
 export interface GtidForm {
-  /** One list with all these transactions. It throws on any other text, so the result may be part of a statement. */
+  /**
+   * Returns one list with all these transactions, except those of `local`. It throws on any text that is not a list of
+   * GTIDs, so the result may be part of a statement.
+   */
   merge(lists: readonly string[], local?: Local): string;
   /** The epoch in which the last transaction was written, and how many there are. */
   positionOf(list: string, cluster: string): Position;
@@ -33,12 +38,14 @@ export interface GtidForm {
   /** The highest number that a server has written; 0 if there is none. */
   lastOf(list: string, writer: string): bigint;
   /**
-   * The anchor is a transaction with a random name, which changes nothing. After a reset of its binary log, a server
-   * uses the same GTIDs again. Only the missing anchor then shows that they name other transactions.
+   * Whether the list contains an anchor: a transaction with a random name, which changes nothing. After a reset of its
+   * binary log, a server uses the same GTIDs again. Only the missing anchor then shows that they name other
+   * transactions.
    */
   hasAnchor(list: string): boolean;
 }
 
+/** Returns the greatest of the numbers, and at least 0. */
 export function highest(numbers: readonly bigint[]): bigint {
   return numbers.reduce((one, other) => (other > one ? other : one), 0n);
 }

@@ -11,7 +11,7 @@ export interface JoiningFacts {
   readonly wasReplica: boolean;
   /** A copy has started to replace the data. */
   readonly isHalfPlaced: boolean;
-  /** Those that users have made. */
+  /** The databases that users have made. */
   readonly databases: readonly string[];
 }
 
@@ -69,6 +69,10 @@ export const JOINING_RULES: readonly NamedRule<JoiningFacts, JoiningMove>[] = [
   },
 ];
 
+/**
+ * Decides whether a joining host keeps its data, gets a copy of the primary, or is refused. Returns the decision with
+ * the name of its rule.
+ */
 export function decideJoining(facts: JoiningFacts) {
   return firstRule(JOINING_RULES, facts);
 }

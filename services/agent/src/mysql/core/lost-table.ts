@@ -9,8 +9,8 @@ export interface SessionStatement {
 }
 
 /**
- * The connection that still has the table which the first statement needs. Undefined if it has since dropped more
- * temporary tables than it has created.
+ * Returns the id of the primary's connection that still has the temporary table which the first statement needs.
+ * Undefined if there is no statement, or if the connection has since dropped more temporary tables than it has created.
  */
 export function holderOfTable(statements: readonly SessionStatement[]): number | undefined {
   const holder = statements[0]?.connection;
@@ -25,7 +25,7 @@ export function holderOfTable(statements: readonly SessionStatement[]): number |
 }
 
 export interface LostTableFacts {
-  /** Undefined if the connection has ended. */
+  /** The primary's connection that has the temporary table, or undefined if it has ended. */
   readonly holder: { readonly idleFor: Duration } | undefined;
   /** Commits of the primary wait for a standby, so the session cannot finish. */
   readonly hasStalledCommits: boolean;
@@ -39,6 +39,10 @@ const idleMax: Duration = 60_000;
 const firstWaitMax: Duration = 5 * 60_000;
 const laterWaitMax: Duration = 60 * 60_000;
 
+/**
+ * Whether a standby's copy should keep waiting for the primary's session whose temporary table the standby has lost.
+ * False once the session has ended or is idle for long, if commits are stalled, or after the time limit.
+ */
 export function postponesCopy({
   holder,
   hasStalledCommits,

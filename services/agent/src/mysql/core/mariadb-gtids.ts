@@ -5,10 +5,13 @@ import { type GtidForm, highest } from './gtid-form.ts';
 /** A primary's `server_id` is this number plus its epoch, so each transaction tells its epoch. */
 const PRIMARY_IDS = 127 * 2 ** 24;
 
-/** A standby's is this number plus a digest of its host's name. */
+/** A standby's `server_id` is this number plus a digest of its host's name. */
 export const STANDBY_IDS = 126 * 2 ** 24;
 
-/** The letters "koi!" as a number. Positions leave it out, as releases that do not know it do. */
+/**
+ * The GTID domain of anchors: the letters "koi!" as a number. Positions leave it out, as releases that do not know it
+ * do.
+ */
 export const ANCHOR_DOMAIN = 1_802_463_521;
 
 export interface Gtid {
@@ -17,10 +20,12 @@ export interface Gtid {
   readonly number: bigint;
 }
 
+/** Returns the `server_id` under which a MariaDB primary writes in this epoch. */
 export function primaryId(epoch: number): number {
   return PRIMARY_IDS + (epoch % 2 ** 24);
 }
 
+/** Parses a list of GTIDs. Throws on any other text. */
 function gtidsIn(list: string): readonly Gtid[] {
   const words = list.split(/[,\s]+/).filter((word) => word !== '');
   return words.map((word) => {
@@ -30,11 +35,12 @@ function gtidsIn(list: string): readonly Gtid[] {
   });
 }
 
+/** Formats a GTID as MariaDB does: DOMAIN-SERVER-NUMBER. */
 export function gtidText({ domain, writer, number }: Gtid): string {
   return `${domain}-${writer}-${number}`;
 }
 
-/** The one with the highest number for each key. Of two equal numbers, the later one in the list counts. */
+/** Returns the GTID with the highest number for each key. Of two equal numbers, the later one in the list counts. */
 function latestBy(gtids: readonly Gtid[], keyOf: (gtid: Gtid) => string): readonly Gtid[] {
   const latest = new Map<string, Gtid>();
   for (const gtid of gtids) {
@@ -50,30 +56,35 @@ function lastInDomains(gtids: readonly Gtid[]): readonly Gtid[] {
   return latestBy(gtids, ({ domain }) => `${domain}`);
 }
 
-/** The last transaction of each domain, as `gtid_slave_pos` wants them. */
+/** Reduces a list of GTIDs to the last one of each domain, as `gtid_slave_pos` requires. */
 export function positionList(list: string): string {
   return lastInDomains(gtidsIn(list)).map(gtidText).join();
 }
 
-/** Whether a list has this transaction, or a later one of the same server. */
+/** Returns a test of whether the list has a given GTID, or a later one of the same domain and server. */
 export function hasGtid(list: string): (gtid: Gtid) => boolean {
   const gtids = gtidsIn(list);
   return ({ domain, writer, number }) =>
     gtids.some((one) => one.domain === domain && one.writer === writer && one.number >= number);
 }
 
-/** Whether a list has got as far as this transaction, or further. */
+/** Returns a test of whether the list has reached a GTID's number in that GTID's domain, whichever server wrote it. */
 export function hasPassed(list: string): (gtid: Gtid) => boolean {
   const gtids = gtidsIn(list);
   return ({ domain, number }) => gtids.some((one) => one.domain === domain && one.number >= number);
 }
 
-/** The same for each transaction of `part`. */
+/**
+ * Whether the GTID list `list` has reached the number of each GTID of `part` in its domain, whichever server wrote it.
+ */
 export function hasPassedAll(list: string, part: string): boolean {
   return gtidsIn(part).every(hasPassed(list));
 }
 
-/** The entries of `part` that `whole` lacks, also those that are not the last of their domain. */
+/**
+ * Returns the GTIDs of `part` that `whole` lacks as a comma-separated list, which is empty if there are none. It
+ * includes those that are not the last of their domain.
+ */
 export function lackedBy(whole: string, part: string): string {
   const has = hasGtid(whole);
   return gtidsIn(part)

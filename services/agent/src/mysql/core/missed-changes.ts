@@ -22,12 +22,16 @@ export function isImport(before: string, now: PurgedFacts, cluster: string): boo
   return wasReset ? purged !== '' : !contains(before, purged, now.writer);
 }
 
-/** In seconds. The shell in which somebody has imported a dump may stay open. */
+/**
+ * The idle seconds after which a connection no longer counts as importing. The shell in which somebody has imported a
+ * dump may stay open.
+ */
 const IDLE_MAX = 30n;
 
 /**
- * About a connection that was open when an import began. `logging`: those that are known to use the binary log.
- * `administrators`: the users who can set `gtid_purged`, if they are known.
+ * Whether a connection that was open when the import of a dump began may still be running it. False if it has been idle
+ * for long, is in `logging` (known to use the binary log), or its user is not in `administrators` (the users who can
+ * set `gtid_purged`, if they are known).
  */
 export function mayBeImporting(
   { id, user, command, time }: { id: bigint; user: string; command: string; time: bigint },
@@ -40,12 +44,19 @@ export function mayBeImporting(
 
 /** What a standby has done while a filter or a skip counter was set. */
 export type Filtering =
-  /** `unknown`: koi has not seen it without them, and only a check names them. */
+  /**
+   * `unknown`: koi has not yet seen the standby without filters, so only a check reports them. `skipped`: it has
+   * executed transactions with a filter set.
+   */
   | { readonly kind: 'unknown' | 'skipped' }
-  /** `executed`: its transactions at the last look without them. */
+  /** `executed`: the standby's GTIDs at the last observation without filters. */
   | { readonly kind: 'none' | 'set'; readonly executed: string };
 
-/** Removing a filter does not bring back what it has left out. So `skipped` lasts until the data are replaced. */
+/**
+ * Returns a standby's filter state after one more observation: `skipped` once it has executed transactions while a
+ * replication filter was set. Removing a filter does not bring those back, so `skipped` lasts until the data are
+ * replaced.
+ */
 export function nextFiltering(before: Filtering, hasFilters: boolean, executed: string): Filtering {
   if (before.kind === 'skipped') return before;
   if (!('executed' in before)) return hasFilters ? before : { kind: 'none', executed };
@@ -54,15 +65,16 @@ export function nextFiltering(before: Filtering, hasFilters: boolean, executed: 
   return { kind: hasFilters ? 'set' : 'none', executed };
 }
 
-/** The characters of a statement in SHOW PROCESSLIST. */
+/** The number of characters that SHOW PROCESSLIST shows of a statement. */
 const SHOWN_MAX = 100;
 
 /** InnoDB's own tables have other names on each host, and koi changes the system's tables without the log. */
 const NOT_COMPARED = /^(mysql|sys)\/|^[^/]*$|\/(fts_[0-9a-f]{16}|#sql)|#tmp/i;
 
 /**
- * InnoDB lists a table while its statement still runs, and the log gets it only at the end. The server shows only the
- * start of a statement, so one counts that has nothing but a comment there.
+ * Whether a connection's running statement may create, rename or rebuild a table. InnoDB lists such a table at once,
+ * but the binary log gets it only at the end. The server shows only the start of a statement, so a truncated one that
+ * starts with a comment counts, too.
  */
 export function mayDefineTable({ info }: { readonly info: string }): boolean {
   const statement = /\b(create|alter|rename|truncate|optimize|repair)\b.*\btable\b/is;
@@ -86,7 +98,10 @@ export interface TableLists {
   readonly after: TableIds;
 }
 
-/** `missed`: the tables that the standby lacks, or that only the primary has replaced, as a restore does. */
+/**
+ * Compares the InnoDB tables of the primary and a standby. Returns `missed`, the tables that the standby lacks or that
+ * only the primary has replaced (as a restore does), and `pairs`, the table ids to pass as `known` next time.
+ */
 export function compareTables(known: TablePairs, { before, standby, after }: TableLists) {
   const pairs = new Map([...known].filter(([name]) => after.has(name)));
   const missed: string[] = [];

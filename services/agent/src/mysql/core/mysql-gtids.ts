@@ -3,14 +3,15 @@
 // epoch.
 import { type GtidForm, highest } from './gtid-form.ts';
 
-/** The letters "koi!" in hexadecimal. */
+/** The start of an anchor's UUID: the letters "koi!" in hexadecimal. */
 export const ANCHOR_START = '6b6f6921';
 
 type Range = readonly [first: bigint, last: bigint];
 
-/** By server, or by server and tag. */
+/** The ranges of transaction numbers by server, or by server and tag. */
 type GtidSet = Map<string, readonly Range[]>;
 
+/** Sorts the ranges, and merges those that overlap or touch. */
 function joined(ranges: readonly Range[]): readonly Range[] {
   const result: Range[] = [];
   for (const [first, last] of ranges.toSorted(([one], [other]) => Number(one - other))) {
@@ -21,6 +22,7 @@ function joined(ranges: readonly Range[]): readonly Range[] {
   return result;
 }
 
+/** Parses a set of GTIDs. Throws on any other text. */
 function setIn(list: string): GtidSet {
   const set: GtidSet = new Map();
   for (const entry of list.split(/[,\s]+/).filter((word) => word !== '')) {

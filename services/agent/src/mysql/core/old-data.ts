@@ -9,7 +9,7 @@ export interface OldEntry {
   readonly inner: readonly string[];
 }
 
-/** All paths are relative to the data directory. */
+/** The contents of the old data directory and of the copy. All paths are relative to the data directory. */
 export interface OldData {
   readonly entries: readonly OldEntry[];
   /** The files that the server's configuration and its indexes name as its own. */
@@ -21,7 +21,9 @@ export interface OldData {
   readonly hasTablespaces: (path: string) => boolean;
 }
 
+/** What happens to each old path when a copy replaces the data. */
 export interface Replacement {
+  /** The paths to remove. */
   readonly spare: readonly string[];
   readonly staying: readonly string[];
   /** These stay under a hidden name. */
@@ -30,7 +32,7 @@ export interface Replacement {
   readonly obstacles: readonly string[];
 }
 
-/** The names that no option changes, and the defaults. */
+/** Matches the server's own files: the names that no option changes, and the defaults. */
 const OF_THE_SERVER = [
   /^(ib_logfile\d+|ibtmp\d+|ib_buffer_pool|undo_?\d{3}|undo_\d+_trunc\.log|.+\.ib[du])$/,
   /^#(ib_|innodb_|clone|sql|rocksdb|binlog_cache)/,
@@ -41,14 +43,18 @@ const OF_THE_SERVER = [
   /^koi\.(role|paused|probe|helper|import)(\.(koi-)?new)?$/,
 ];
 
-/** The server encodes all other characters in the name of a database. */
+/** Matches the name of a database's directory. The server encodes all other characters. */
 const DATABASE = /^[\w@$]+$/;
 
-/** A file of InnoDB alone proves no database: it may be an export, or a part of a backup. */
+/**
+ * Matches the files that prove a directory to be a database. A file of InnoDB alone does not: it may be an export, or a
+ * part of a backup.
+ */
 const OF_A_DATABASE = /^db\.opt$|\.(frm|sdi)$/;
 
 const OF_A_TABLE = /\.(frm|ibd|isl|sdi|opt|par|MY[DI]|MA[DI]|MRG|TR[GN]|AR[MZ]|CS[MV])$/;
 
+/** Decides what happens to one entry of the old data directory, or to the files in it. */
 function replacementOf({ name, kind, inner }: OldEntry, old: OldData): Partial<Replacement> {
   const copied = old.copy.find((entry) => entry.name === name);
   const isFilled = copied !== undefined && copied.inner.length > 0;
@@ -76,6 +82,10 @@ function replacementOf({ name, kind, inner }: OldEntry, old: OldData): Partial<R
   return tables.length === 0 ? staying : { spare: paths(tables), staying: paths(foreign) };
 }
 
+/**
+ * Decides which paths in the old data directory are removed, kept or hidden when a copy replaces the data, and which
+ * ones prevent that. It changes no file.
+ */
 export function planReplacement(old: OldData): Replacement {
   const parts = old.entries.map((entry) => replacementOf(entry, old));
   const rest = parts.flatMap(({ staying = [] }) => staying);

@@ -9,6 +9,7 @@ export interface PasswordFacts {
   readonly server: keyof typeof BYTES_MAX;
 }
 
+/** Returns why replication cannot use the password (it is empty or too long), or undefined if it can. */
 export function passwordFault({
   password,
   bytes,
@@ -20,13 +21,14 @@ export function passwordFault({
   return `the password in ${file} is too long: ${server}'s replication allows ${BYTES_MAX[server]} bytes`;
 }
 
+/** The invisible characters that a password may have, each with its description. */
 const UNSEEN = [
   [/^\uFEFF/, 'a byte order mark'],
   [/\uFFFD/, 'bytes that are not UTF-8'],
   [/^\s|\s$/, 'a blank at its start or end'],
 ] as const;
 
-/** Two files may look the same, and yet differ in this. */
+/** Returns advice for a refused login. Password files that look alike may differ in invisible characters. */
 export function deniedRemedy(password: string, file: string): string {
   const unseen = UNSEEN.find(([form]) => form.test(password))?.[1];
   const hint =

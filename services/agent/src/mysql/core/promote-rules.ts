@@ -1,4 +1,5 @@
-// When the step that makes a server the primary refuses that. The common rules have already found the host eligible.
+// Decides whether the step that promotes a server goes ahead or refuses. The common rules have already found the host
+// eligible.
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
 import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
 import type { Execution } from './relay-log-fate.ts';
@@ -22,7 +23,7 @@ interface Refusal {
 export type PromotionMove =
   | Refusal
   | { readonly kind: 'execute-relay-log' }
-  /** It deletes the relay log. `loss`: why that still has a rest. */
+  /** Promotes, which deletes the relay log. `loss`: why that log still has unexecuted transactions. */
   | { readonly kind: 'promote'; readonly confirmers: Confirmers; readonly loss?: string };
 
 function refuseIf(isSo: boolean, why: string): Refusal | undefined {
@@ -76,6 +77,10 @@ export const PROMOTION_RULES: readonly NamedRule<PromotionFacts, PromotionMove>[
   },
 ];
 
+/**
+ * Decides the next move of a standby's promotion: refuse, execute the relay log first, or promote. Returns the move
+ * with the name of its rule.
+ */
 export function decidePromotion(facts: PromotionFacts) {
   return firstRule(PROMOTION_RULES, facts);
 }
@@ -111,6 +116,10 @@ export const FIRST_PRIMARY_RULES: readonly NamedRule<
   },
 ];
 
+/**
+ * Decides whether this server may become the cluster's first primary: not if it is a replica or has no database.
+ * Returns the decision with the name of its rule.
+ */
 export function decideFirstPrimary(facts: FirstPrimaryFacts) {
   return firstRule(FIRST_PRIMARY_RULES, facts);
 }

@@ -9,7 +9,10 @@ export interface RelayLogFiles {
   readonly place: { readonly file: string; readonly offset: bigint } | undefined;
 }
 
-/** Why these files are not the server's relay log. Having found no transaction then proves nothing. */
+/**
+ * Returns why the files do not cover the relay log from the server's position on, or undefined if they do or the server
+ * has no source. With such a gap, finding no transaction in them proves nothing.
+ */
 export function relayLogGap({ index, files, place }: RelayLogFiles): string | undefined {
   if (place === undefined) return undefined;
   const start = files.findIndex(({ name }) => name === place.file);
@@ -28,7 +31,10 @@ export interface RelayLogFacts {
   readonly blocksFetch: boolean;
 }
 
-/** `keep`: until another host gives the standby its commits back, or an administrator accepts their loss. */
+/**
+ * Decides whether a standby executes, deletes or keeps its relay log. It keeps an incomplete one with nothing to
+ * execute until another host gives it its commits back, or an administrator accepts their loss.
+ */
 export function relayLogFate(facts: RelayLogFacts): 'execute' | 'keep' | 'delete' {
   if (facts.hasRest) return 'execute';
   return facts.isComplete || facts.blocksFetch ? 'delete' : 'keep';
@@ -48,7 +54,11 @@ export interface SourceChange {
   };
 }
 
-/** A change of the source deletes the relay log. `refetch`: its rest goes too, and the source has to send it again. */
+/**
+ * Decides whether a standby may change its source, which deletes its relay log. `keep`: not now, since it still
+ * executes the log, or the source lacks some of it. `delete`: yes, all is executed. `refetch`: yes, but the source has
+ * to send the unexecuted rest again.
+ */
 export function fateAtSourceChange(
   gtids: GtidForm,
   { execution, received, source }: SourceChange,
@@ -66,7 +76,10 @@ export interface ReplicaChange {
   readonly isNeeded: boolean;
 }
 
-/** The same for a read replica. It has confirmed nothing, so only its executed transactions count. */
+/**
+ * Decides whether a read replica may delete its relay log to change its source. It keeps the log if it still needs it,
+ * or if the primary lacks some of its transactions. It has confirmed nothing, so only executed transactions count.
+ */
 export function fateAtReplicaChange(
   gtids: GtidForm,
   { executed, primary, isNeeded }: ReplicaChange,

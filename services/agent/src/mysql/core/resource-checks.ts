@@ -31,6 +31,10 @@ const CHECKS: readonly CheckRule<ResourceFacts>[] = [
   },
 ];
 
+/**
+ * Returns the results of the checks that the server can write temporary files and answers all of koi's queries. On a
+ * primary their failures are only warnings.
+ */
 export function resourceChecks(facts: ResourceFacts, triedAt: Instant): readonly Check[] {
   return checksBy(CHECKS, facts, triedAt);
 }

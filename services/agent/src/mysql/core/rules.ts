@@ -23,7 +23,10 @@ export type MysqlStep =
 
 export type MysqlRule<Kind extends Server = Server> = Rule<Situation<Kind>, MysqlStep>;
 
-/** A change of the source and a promotion do nothing until the relay log is executed. */
+/**
+ * Returns the step that ends blocking clients, once per call, if the standby has unexecuted transactions. A change of
+ * the source and a promotion do nothing until the relay log is executed.
+ */
 function unblockFirst(situation: Situation<Standby>): CommonMove | undefined {
   const { replayed, position } = situation.server;
   return replayed < position.offset ? once(situation, { kind: 'unblock-replay' }) : undefined;
@@ -41,7 +44,7 @@ export const UNBLOCK_BEFORE_THE_PROMOTION: MysqlRule<Standby> = {
   move: unblockFirst,
 };
 
-/** D3: its position would hide commits that it has confirmed. */
+/** D3: without this rule, a standby's position would hide commits that it has confirmed. */
 export const FETCH_WHAT_A_POWER_CUT_TOOK: MysqlRule<Standby> = {
   name: 'fetch-what-a-power-cut-took',
   about:

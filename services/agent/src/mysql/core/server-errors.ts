@@ -21,6 +21,7 @@ const WORDS: ReadonlyMap<number, string> = new Map([
   [3873, NO_ROOM],
 ]);
 
+/** Returns "error NUMBER" for a server's error, followed by koi's own description if it has one. */
 export function errorText(number: number): string {
   const words = WORDS.get(number);
   return words === undefined ? `error ${number}` : `error ${number}, ${words}`;
@@ -29,6 +30,9 @@ export function errorText(number: number): string {
 /** An error of the clone plugin that only wraps the primary's, whose number has no field of its own. */
 const DONOR_ERROR = 3862;
 
+/**
+ * Returns the number of the primary's error that a clone error wraps in its `text`. For other errors returns `number`.
+ */
 export function innerNumber(number: number, text: string): number {
   const inner = number === DONOR_ERROR ? /: (\d{4,5}) :/.exec(text)?.[1] : undefined;
   return inner === undefined ? number : Number(inner);
@@ -37,7 +41,10 @@ export function innerNumber(number: number, text: string): number {
 /** Lines about a statement of the replication or of the init file. MySQL logs the latter as MY-000061. */
 const ABOUT_A_STATEMENT = /\b(Slave|Replica)( SQL|:)|MY-000061|Bootstrap|Query:|\bnear '/;
 
-/** A line of the server's log with `[ERROR]`, without any statement, and without the value of an unknown option. */
+/**
+ * Redacts an `[ERROR]` line of the server's log: returns it without any SQL statement, and without the value of an
+ * unknown option.
+ */
 export function harmlessLogLine(line: string): string {
   const option = /^.*?unknown variable '[\w.-]*(?==)/.exec(line)?.[0];
   if (option !== undefined) return `${option}'`;

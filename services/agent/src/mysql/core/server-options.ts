@@ -2,14 +2,14 @@
 // quotes: this only follows its rules for names.
 
 export interface ServerOption {
-  /** As the administrator has written it. */
+  /** The option's name as the administrator has written it. */
   readonly written: string;
-  /** With dashes, and without `loose-`. */
+  /** The normalized name: in lower case, with dashes, and without `loose-`. */
   readonly name: string;
   readonly value: string;
 }
 
-/** From the output of `--print-defaults`, whose first line is a title. */
+/** Parses the options in the output of the server's `--print-defaults`, whose first line is a title. */
 export function optionsIn(output: string): readonly ServerOption[] {
   const words = output
     .slice(output.indexOf('\n'))
@@ -25,10 +25,13 @@ export function optionsIn(output: string): readonly ServerOption[] {
   });
 }
 
-/** MariaDB accepts the start of a name. No other option is so long a start of one that koi asks for. */
+/**
+ * The shortest prefix that counts as an option's name, since MariaDB accepts abbreviations. No other option of this
+ * length is a prefix of one that koi asks for.
+ */
 const ABBREVIATION_MIN = 12;
 
-/** The last one counts. */
+/** Returns the last option with the name `full` or an abbreviation of it, or undefined if there is none. */
 export function optionNamed(
   options: readonly ServerOption[],
   full: string,
@@ -40,7 +43,10 @@ export function optionNamed(
 
 const FILTER = /^(binlog-(do|ignore)|replicate-(do|ignore|wild|rewrite))/;
 
-/** The option with which a standby would not get all changes. */
+/**
+ * Returns a replication filter or skip-errors option, with which a standby would not get all changes. Undefined if
+ * there is none.
+ */
 export function filterIn(options: readonly ServerOption[]): ServerOption | undefined {
   const skips = ['slave', 'replica'].map((word) => optionNamed(options, `${word}-skip-errors`));
   return (
@@ -49,7 +55,10 @@ export function filterIn(options: readonly ServerOption[]): ServerOption | undef
   );
 }
 
-/** With --help, MariaDB then shows a log named 0, which it would not write. */
+/**
+ * Whether the options turn the binary log off, as `skip-log-bin` does. With --help, MariaDB then shows a log named 0,
+ * which it would not write.
+ */
 export function turnsLogOff(options: readonly ServerOption[]): boolean {
   const last = options.findLast(({ name }) => /^((skip|disable)-)?log-bin$/.test(name));
   return last !== undefined && last.name !== 'log-bin';
@@ -57,7 +66,10 @@ export function turnsLogOff(options: readonly ServerOption[]): boolean {
 
 const EXPIRIES = ['binlog-expire-logs-seconds', 'expire-logs-days'];
 
-/** The options that koi adds unless the configuration has them. `hasLog`: it has a binary log without koi. */
+/**
+ * Returns the command-line options for the size and expiry of logs that koi adds unless the configuration has them.
+ * `hasLog`: the server has a binary log without koi.
+ */
 export function defaultOptions(
   options: readonly ServerOption[],
   hasLog: boolean,
@@ -74,7 +86,10 @@ export function defaultOptions(
   ];
 }
 
-/** What applications can no longer do once koi has turned the binary log on. */
+/**
+ * Returns the warning that creating triggers and functions needs SUPER once koi turns the binary log on. Undefined if
+ * the log is on already (`hasLog`), or if log_bin_trust_function_creators is configured.
+ */
 export function logWarning(options: readonly ServerOption[], hasLog: boolean): string | undefined {
   if (hasLog || optionNamed(options, 'log-bin-trust-function-creators')) return undefined;
   return (
@@ -91,7 +106,10 @@ export function systemFilesIn(options: readonly ServerOption[]): readonly string
 
 const INNODB_PLACES = ['data-home-dir', 'log-group-home-dir', 'undo-directory'];
 
-/** The option that puts files of InnoDB elsewhere. A copy has them in the data directory. */
+/**
+ * Returns an option that puts InnoDB's files outside the data directory, or undefined if there is none. A copy has
+ * these files in the data directory.
+ */
 export function outsideOption(
   options: readonly ServerOption[],
   isDataDirectory: (path: string) => boolean,
@@ -103,7 +121,10 @@ export function outsideOption(
     : places.find((option) => option !== undefined && !isDataDirectory(option.value));
 }
 
-/** The file that an option such as `relay_log_index` names. Unlike the server's variable, it keeps any extension. */
+/**
+ * Returns the file name for the value of an option such as `relay_log_index`: adds `.index` unless the value has an
+ * extension. Unlike the server's variable, it keeps any extension.
+ */
 export function indexNamed(value: string): string {
   return /\.[^/]*$/.test(value) ? value : `${value}.index`;
 }

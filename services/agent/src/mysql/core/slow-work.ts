@@ -4,35 +4,38 @@ import { shortened } from '../../core/rules/differences.ts';
 import type { Work } from '../../core/synchronous/facts/snapshot.ts';
 import { withoutLeadingComments } from './harmless-statements.ts';
 
-/** A cautious guess: a rollback is slower than the changes themselves. */
+/** The assumed speed of a rollback. It is a cautious guess: a rollback is slower than the changes themselves. */
 const ROWS_PER_MS = 50;
 
-/** Clients of a switchover would wait so much longer. */
+/** The longest rollback that a switchover accepts, since its clients wait for it. */
 const rollbackMax: Duration = 2_000;
 
 function rollbackOf(rows: bigint): Duration {
   return Math.ceil(Number(rows) / ROWS_PER_MS);
 }
 
-/** A standby's execution that has got no further. */
+/** The state of a standby whose replay has stayed at one transaction. */
 export interface Standstill {
   readonly lasted: Duration;
   /** Whether it has received all of the transaction. Otherwise a takeover rolls back the rows that it has changed. */
   readonly isComplete: boolean;
   readonly rows: bigint;
-  /** A client's lock costs no time, since a takeover ends that client. */
+  /** Whether the replay waits for a client's lock. That costs no time, since a takeover ends the client. */
   readonly isBlocked: boolean;
   /** The threads that execute, each with the start of the primary's statement. */
   readonly threads: readonly { readonly state: string; readonly info: string }[];
 }
 
-/** With a key, even a slow disk finds more rows. */
+/** The rate of rows up to which a replay seems to lack a key. With a key, even a slow disk finds more rows. */
 const SEARCHED_PER_MS = 2;
 
-/** Only the name: the rest of a statement may be secret. */
+/** Captures the table of an UPDATE or DELETE. The rest of a statement may be secret. */
 const CHANGED_TABLE = /^\s*(?:update|delete\s+from)\s+([\w$.`]+)(?:\s+(?:set|where)\b|\s*$)/i;
 
-/** If MariaDB searches for the rows of an UPDATE or DELETE, and gets on as slowly as without a key. */
+/**
+ * Returns advice if MariaDB searches for the rows of an UPDATE or DELETE as slowly as without a key, and otherwise
+ * undefined.
+ */
 function searchText({ lasted, rows, threads }: Standstill): string | undefined {
   const thread = threads.find(({ state }) => /_rows_log_event::find_row/.test(state));
   if (thread === undefined || Number(rows) > SEARCHED_PER_MS * lasted) return undefined;
@@ -41,6 +44,10 @@ function searchText({ lasted, rows, threads }: Standstill): string | undefined {
   return `it searches ${table} for each changed row: wait for the end, and add a primary key if it has none`;
 }
 
+/**
+ * Estimates how long a takeover would need to finish or roll back the transaction at which a standby's replay stands.
+ * Returns one entry with the time and an explanation, or none if that costs no time.
+ */
 export function workOf(standstill: Standstill): readonly Work[] {
   const { lasted, isComplete, rows, isBlocked } = standstill;
   if (isBlocked || (!isComplete && rows === 0n)) return [];
@@ -64,7 +71,10 @@ export interface Writer {
   readonly rows: bigint;
 }
 
-/** Why a demotion would keep clients waiting. Locks and backups do not: it ends their connections. */
+/**
+ * Returns why a demotion would keep clients waiting (stalled commits or a long rollback), or undefined if it would not.
+ * Locks and backups do not count: the demotion ends their connections.
+ */
 export function obstacleToDemotion(
   writers: readonly Writer[],
   commitsWait: boolean,
@@ -79,7 +89,10 @@ export function obstacleToDemotion(
   );
 }
 
-/** One that waits for the lock of a table may begin at any moment, unlike one that waits for `read_only`. */
+/**
+ * Whether a connection's current statement may be changing data. A statement that waits for the lock of a table counts,
+ * since it may begin at any moment. One that waits for `read_only` does not.
+ */
 export function mayBeWriting({ info, state }: Readonly<{ info: string; state: string }>): boolean {
   const isHeld = /^Waiting for (backup|global read) lock$/.test(state);
   return info !== '' && !isHeld && !/^[\s(]*(select|show|do)\b/i.test(withoutLeadingComments(info));
@@ -88,8 +101,9 @@ export function mayBeWriting({ info, state }: Readonly<{ info: string; state: st
 type Statement = Readonly<{ id: bigint; state: string; time: bigint }>;
 
 /**
- * The commits that may be waiting for room: MySQL has no state for that. `earlier`: the result of the last look. Later
- * ones do not count, since a busy disk always has some, and the end of the earlier ones proves that the log is written.
+ * Returns the ids of the connections that have been committing for over a second, and so may be waiting for disk space:
+ * MySQL has no state for that. `earlier`: the previous result, to which this one is limited. Later commits do not
+ * count, since a busy disk always has some, and the end of the earlier ones proves that the log is written.
  */
 export function slowCommits(
   connections: readonly Statement[],

@@ -6,7 +6,7 @@ import type { Finding } from '../../core/synchronous/facts/step.ts';
 export interface StandbyFacts {
   /** Whether the primary has all that the standby has received. Of a read replica, only executed transactions count. */
   readonly isContained: boolean;
-  /** Only a read replica can be. */
+  /** Whether an administrator has paused the replay. Only a read replica can be paused. */
   readonly isPaused: boolean;
   /** The error of a transaction at which it has failed before, and which it has fetched again. */
   readonly repeatedError: string | undefined;
@@ -77,6 +77,10 @@ export const STANDBY_FATE_RULES: readonly NamedRule<StandbyFacts, StandbyFate>[]
   },
 ];
 
+/**
+ * Decides whether a standby can follow the primary with its data, or needs a copy because it has diverged or the
+ * primary's log is gone. Returns the finding with the name of its rule.
+ */
 export function decideStandbyFate(facts: StandbyFacts) {
   return firstRule(STANDBY_FATE_RULES, facts);
 }

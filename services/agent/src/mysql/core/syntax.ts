@@ -1,4 +1,4 @@
-// The configuration files of MariaDB and MySQL, as their copy to another host has to know them.
+// Parses the configuration files of MariaDB and MySQL, and classifies their settings for a copy to another host.
 import {
   type Line,
   remark,
@@ -8,9 +8,10 @@ import {
 import type { SettingKind, SettingRules } from '../../configuration/core/kept-settings.ts';
 import { shownValue } from '../../configuration/core/line-difference.ts';
 
-/** MySQL encrypts these with a key of the host. */
+/** The section of mysqld-auto.cnf whose variables MySQL encrypts with a key of the host. */
 const SENSITIVE = 'mysql_sensitive_variables';
 
+/** The patterns of the settings that belong to one host. */
 const OF_ONE_HOST = [
   'server_(id|uuid)|gtid_domain_id|auto_increment_offset|report_(host|port)|user|(super_)?read_only',
   '(base|data|tmp|plugin_|lc_messages_|character_sets_|(slave|replica)_load_tmp|innodb_tmp)dir',
@@ -39,6 +40,7 @@ function kindOf(name: string): SettingKind {
 
 export const MYSQL_RULES: SettingRules = { kindOf };
 
+/** Whether a line of an option file is in a group that the server reads, such as [mysqld]. */
 export function isForServer({ heading = '' }: Line): boolean {
   return SERVER_HEADING.test(heading);
 }
@@ -47,7 +49,7 @@ function shownOption(name: string, value: string): string {
   return value === '' ? name : `${name} = ${shownValue(name, value)}`;
 }
 
-/** A comment may start in the middle of a line, but not within quotes. */
+/** Parses one line of an option file. A comment may start in the middle of a line, but not within quotes. */
 function optionLine(text: string): Line {
   const [, directive, path = ''] = /^\s*!(include(?:dir)?)[ \t]+(.*\S)/s.exec(text) ?? [];
   if (directive !== undefined) {
@@ -122,7 +124,10 @@ export const PERSISTED: Syntax = {
   },
 };
 
-/** A size in bytes, or the text of any other value as the server would report it. */
+/**
+ * Normalizes an option's value for a comparison with the running server's: a size becomes bytes, a boolean 1 or 0, and
+ * any other value a sorted list in lower case.
+ */
 export function plainValue(value: string): string {
   const [, digits, unit = ''] = /^(\d+(?:\.\d+)?)([kmgt]?)$/i.exec(value) ?? [];
   if (digits !== undefined)

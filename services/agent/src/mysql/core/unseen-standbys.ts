@@ -1,9 +1,9 @@
-// A standby gets in sync only if the primary's agent can ask its server. One whose port is closed still follows, so
-// all its own checks pass.
+// Finds the standbys that the primary's agent cannot query, and that therefore cannot get in sync. A standby whose port
+// is closed still follows, so all its own checks pass.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { hasLasted, type Lapse } from './confirmation-lapse.ts';
 
-/** Longer than a question and the pause before it. */
+/** The time for which a failed query counts as recent: longer than a query and the pause before it. */
 const askedWithin: Duration = 10_000;
 
 /** Questions in a row that have all failed. That is normal for a moment when a server starts. */
@@ -11,11 +11,14 @@ export interface Failures extends Lapse {
   readonly why: string;
 }
 
-/** Only a primary asks, so failures may be left from an earlier time in that role. */
+/**
+ * Whether the last failure is recent. Only a primary asks, so failures may be left from an earlier time in that role.
+ */
 function areRecent(failures: Failures | undefined, now: Instant): failures is Failures {
   return failures !== undefined && now - failures.lastAt < askedWithin;
 }
 
+/** Adds a failed query of a standby to its series of failures, or starts a new series if the last failure is old. */
 export function withFailure(before: Failures | undefined, why: string, now: Instant): Failures {
   return { why, since: areRecent(before, now) ? before.since : now, lastAt: now };
 }
@@ -23,19 +26,22 @@ export function withFailure(before: Failures | undefined, why: string, now: Inst
 export interface AskedPeer {
   readonly host: string;
   readonly isReadReplica: boolean;
-  /** By its last answer. */
+  /** Whether it was receiving from its source at its last answer. */
   readonly isReceiving: boolean;
   readonly failures: Failures | undefined;
 }
 
+/** A standby that the primary's agent cannot query, and the last error. */
 export interface Unseen {
   readonly host: string;
   readonly why: string;
 }
 
 /**
+ * Returns the standbys that may follow the primary, but have not answered its agent for a while.
  * `connected`: how many replicas use koi's accounts on the primary. The server lists them by their DNS names, so koi
- * only counts them. If every one of them has answered, the silent hosts do not follow, and koi says that elsewhere.
+ * only counts them. If all of them have answered, the result is empty: the silent hosts do not follow, which koi
+ * reports elsewhere.
  */
 export function unseenAmong(
   peers: readonly AskedPeer[],

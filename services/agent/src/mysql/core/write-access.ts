@@ -13,10 +13,15 @@ export function staysPrimary(writableIn: number | undefined, invocation: Invocat
 const SUPER = 1n << 15n;
 const READ_ONLY_ADMIN = 1n << 33n;
 
-/** In a row that an earlier version has written, SUPER includes READ_ONLY ADMIN. */
+/**
+ * The version since which READ_ONLY ADMIN is separate. In a row that an earlier version has written, SUPER includes it.
+ */
 const SEPARATE_SINCE = 101_100n;
 
-/** Whether a role of MariaDB has the right itself. A role that only inherits the right loses it with the other one. */
+/**
+ * Whether a MariaDB role itself has READ_ONLY ADMIN, the right to write to a read-only server. A role that only
+ * inherits the right loses it together with the role that has it.
+ */
 export function writesToStandbys(role: {
   readonly rights: bigint;
   readonly version: bigint;

@@ -25,7 +25,7 @@ const COMPRESSED_QUERY = 165;
 /** Stop, rotate, format, earlier GTIDs, and checkpoint: they are about the log itself, and may lack a checksum. */
 const ABOUT_THE_LOG = [3, 4, 15, 35, 161, 163];
 
-/** They have the values of counters, of `RAND()` and of variables for the next statement. */
+/** The types of events with the values of counters, of `RAND()` and of variables for the next statement. */
 const ABOUT_A_STATEMENT = [5, 13, 14];
 
 /** The flag of a statement that depends on its session, as by a temporary table. */
@@ -59,7 +59,10 @@ interface LogEvent {
   readonly body: Buffer;
 }
 
-/** Ends silently where the file ends within an event, as after a crash. */
+/**
+ * Yields a log file's events after verifying their checksums, except for events about the log itself. Ends silently if
+ * the file ends within an event, as after a crash.
+ */
 async function* eventsIn(file: string, only: Selection = {}): AsyncGenerator<LogEvent> {
   if (!existsSync(file)) throw new Unreadable(`${file} is gone`);
   await using handle = await open(file);
@@ -93,7 +96,7 @@ async function* eventsIn(file: string, only: Selection = {}): AsyncGenerator<Log
   }
 }
 
-/** Of a long one only the start. */
+/** Returns the SQL of a query event, truncated if it is long, or undefined for any other event. */
 function statementIn({ type, body }: LogEvent): string | undefined {
   if (type !== QUERY) return undefined;
   // Before it are 13 bytes, the session's variables, and the database with a zero.
@@ -111,12 +114,12 @@ function gtidIn({ type, writer, body }: LogEvent): Gtid | undefined {
   return type === MYSQL_GTID ? { domain: 0, writer, number: body.readBigUInt64LE(17) } : undefined;
 }
 
-/** A status waits for this search. */
+/** The most events that `sessionStatementsIn` reads, since a status waits for that search. */
 const SEARCHED_EVENTS_MAX = 20_000;
 
 /**
- * The statements that depend on their session, from the transaction at `from` on. Empty if that transaction has none.
- * Rejects with `Unreadable`.
+ * Returns the statements in a log file that depend on their session, as by a temporary table, from the transaction at
+ * the byte offset `from` on. Empty if that transaction has none. Rejects with `Unreadable` if the log cannot be read.
  */
 export async function sessionStatementsIn(
   file: string,
@@ -134,7 +137,10 @@ export async function sessionStatementsIn(
   return found;
 }
 
-/** The GTID of each transaction that begins in these files, as a list has it. Rejects with `Unreadable`. */
+/**
+ * Yields, as text, the GTID of each transaction that begins in these binary or relay logs. Rejects with `Unreadable` if
+ * a log cannot be read, or has a transaction with a tagged GTID or with none.
+ */
 export async function* gtidsIn(files: readonly string[]): AsyncGenerator<string> {
   for (const file of files) {
     for await (const event of eventsIn(file)) {
@@ -153,7 +159,10 @@ function uuidIn(bytes: Buffer): string {
   return bytes.toString('hex').replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-');
 }
 
-/** Only complete ones. Rejects with `Unreadable` when it gets to a part that it cannot read. */
+/**
+ * Yields the complete transactions in these binary or relay logs, in order. Rejects with `Unreadable` when it gets to a
+ * part that it cannot read.
+ */
 export async function* transactionsIn(
   files: readonly string[],
   { from, writer }: Selection = {},
@@ -196,7 +205,10 @@ export async function* transactionsIn(
   }
 }
 
-/** The same, but without those between the file in which `hasFound` becomes true and the last file that has any. */
+/**
+ * Yields the complete transactions at the start and the end of a series of logs. It reads to the end of the file in
+ * which `hasFound` becomes true, and then skips to the last file that has any transaction.
+ */
 export async function* transactionsAtEnds(
   files: readonly string[],
   hasFound: () => boolean,

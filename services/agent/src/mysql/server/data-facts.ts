@@ -1,4 +1,4 @@
-// What the files in a data directory tell, without a server.
+// Reads facts from the files in a data directory, without asking a server.
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
 import { namesIn, textOf } from '../../io/owned-files.ts';
@@ -8,10 +8,13 @@ import type { LogPlace, Look } from './questions.ts';
 
 const SYSTEM = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
 
-/** The server's default for the relay log that koi names. */
+/** The default name of the index for koi's relay log. */
 const OWN_RELAY_INDEX = 'koi-relay.index';
 
-/** The databases that users have made. Some installations create an empty one named `test`. */
+/**
+ * Returns the directory names of the databases that users have made. An empty one named `test` does not count, since
+ * some installations create it.
+ */
 export function ownDatabases(instance: Pick<MysqlInstance, 'data'>): readonly string[] {
   if (instance.data === '') return [];
   return namesIn(instance.data).filter((name) => {
@@ -22,6 +25,7 @@ export function ownDatabases(instance: Pick<MysqlInstance, 'data'>): readonly st
   });
 }
 
+/** Returns the absolute paths that the index of a binary or relay log lists, or none if the index does not exist. */
 export function filesInIndex(
   { data }: Pick<MysqlInstance, 'data'>,
   index: string,
@@ -30,7 +34,10 @@ export function filesInIndex(
   return lines.filter((line) => line !== '').map((line) => resolve('/', data, line));
 }
 
-/** The bytes of these logs that come after a place. There may be thousands of earlier ones. */
+/**
+ * Returns how many bytes of these log files come after a position. It does not examine the earlier files, of which
+ * there may be thousands.
+ */
 export function bytesAfter(logs: readonly string[], { file, offset }: LogPlace): bigint {
   const later = logs.filter((path) => basename(path) >= file);
   const bytes = later.reduce(
@@ -40,24 +47,36 @@ export function bytesAfter(logs: readonly string[], { file, offset }: LogPlace):
   return bytes > 0n ? bytes : 0n;
 }
 
-/** The server's own answer would have to wait as long as its commits do. */
+/**
+ * Returns the paths of the server's binary logs from their index file. SHOW BINARY LOGS would have to wait as long as
+ * the server's commits do.
+ */
 export function binaryLogsOf(instance: MysqlInstance, { logIndex }: Look): readonly string[] {
   return filesInIndex(instance, instance.places.binaryIndex || logIndex);
 }
 
-/** `look`: at the server, if it runs. Its places need not name the index. */
+/**
+ * Returns the path of the relay log's index: the configured one, else the one in the running server's status, else
+ * koi's default. It may be relative to the data directory.
+ */
 export function relayIndexOf({ places }: Pick<MysqlInstance, 'places'>, look?: Look): string {
   return places.relayIndex || look?.relayIndex || OWN_RELAY_INDEX;
 }
 
-/** Somebody may have removed the oldest ones. `relayLogGapOf` tells whether they were executed. */
+/**
+ * Returns the paths of the relay logs, from the first one that exists. Somebody may have removed the oldest ones:
+ * `relayLogGapOf` shows whether they were executed.
+ */
 export function relayLogsOf(instance: MysqlInstance, look?: Look): readonly string[] {
   const files = filesInIndex(instance, relayIndexOf(instance, look));
   const first = files.findIndex((file) => existsSync(file));
   return first < 0 ? [] : files.slice(first);
 }
 
-/** Why koi cannot find all of the server's relay log. Its threads must be stopped. */
+/**
+ * Returns why part of the server's unexecuted relay log is missing on disk, or undefined if none is. The replication
+ * threads must be stopped.
+ */
 export function relayLogGapOf(instance: MysqlInstance, look: Look): string | undefined {
   const index = relayIndexOf(instance, look);
   const files = filesInIndex(instance, index).map((path) => ({
@@ -67,6 +86,7 @@ export function relayLogGapOf(instance: MysqlInstance, look: Look): string | und
   return relayLogGap({ index, files, place: look.channel?.relayPlace });
 }
 
+/** Returns the names that the relay log's index may have with this configuration. */
 function configuredRelayIndexes({
   places: { relayLog, relayIndex },
 }: Pick<MysqlInstance, 'places'>): readonly string[] {
@@ -78,7 +98,10 @@ function configuredRelayIndexes({
   ];
 }
 
-/** The relay logs of a server that has run without koi. Their default name depends on the host's name at that time. */
+/**
+ * Returns the paths of the relay logs that the server wrote before it ran under koi. Their default name depends on the
+ * host's name at that time.
+ */
 export function earlierRelayLogsOf(instance: MysqlInstance): readonly string[] {
   const found = namesIn(instance.data).filter((name) => /-relay-bin\.index$/.test(name));
   const indexes = [...configuredRelayIndexes(instance), ...found];

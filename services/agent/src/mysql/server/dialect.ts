@@ -19,7 +19,10 @@ export interface Dialect {
   readonly source: Readonly<Record<'change' | 'prefix' | 'byGtid', string>>;
   /** Shows its connections to all sources. */
   readonly showChannels: string;
-  /** The columns `logged`, `applied`, `purged`, `writer`, `hasTls`, `isOffline` and `marked` of a look. */
+  /**
+   * The SQL for the columns `logged`, `applied`, `purged`, `writer`, `hasTls`, `isOffline` and `marked` of the server's
+   * status.
+   */
   readonly columns: string;
   /** Lists InnoDB's tables, also to an account without rights on them. */
   readonly innodbTables: string;
@@ -29,17 +32,20 @@ export interface Dialect {
   readonly lacksLog: number;
   /** Keep koi's own statements from being replicated, and its password out of the server's logs. */
   readonly unlogged: readonly string[];
-  /** The rights of the account with which hosts look at each other. */
+  /** The rights of the account with which the hosts query each other's servers. */
   readonly peerRights: string;
-  /** Has the password, the lock, the limits and the global rights of each account. */
+  /** The table with the password, the lock, the limits and the global rights of each account. */
   readonly accountTable: string;
   /** The condition that an account has the right and the explicit options of `confirmerStatements`. */
   readonly confirmerOptions: string;
-  /** Administrators can write to a standby while koi changes an account there. So koi does that only if it must. */
+  /**
+   * Whether koi has to turn `super_read_only` off to change an account on a standby. Administrators can write
+   * meanwhile, so koi does that only if it must.
+   */
   readonly opensForAccounts: boolean;
   /** Makes a SELECT fail within a moment if a table is locked. */
   impatient(query: string): string;
-  /** Creates an account, or gives it this password and these rights. */
+  /** Returns the statements that create an account, or give it this password and these rights. */
   account(name: string, password: string, rights: string): readonly Statement[];
 }
 
@@ -50,7 +56,10 @@ interface Source {
   readonly password: string;
 }
 
-/** `more`: further options without their prefix. The server keeps the values of those that are not named. */
+/**
+ * Returns the CHANGE MASTER or CHANGE REPLICATION SOURCE statement that points replication at a source, using GTIDs.
+ * `more`: further options without their prefix. The server keeps the values of those that are not named.
+ */
 export function sourceStatement(
   { source: { change, prefix, byGtid } }: Dialect,
   { address, port, user, password }: Source,
@@ -68,7 +77,10 @@ function settingPassword(name: string, secret: string): Statement {
   return { purpose: `set the password of ${name}`, secret };
 }
 
-/** With rules for passwords, MariaDB refuses a hash by default. As one statement, this also ends if the agent dies. */
+/**
+ * Wraps a statement so that it runs with `strict_password_validation` off: with rules for passwords, MariaDB refuses a
+ * hash by default. The result is one statement, so it restores the setting even if the agent dies.
+ */
 function admittingHashes(statement: string): string {
   const restore = 'set global strict_password_validation = was';
   return [

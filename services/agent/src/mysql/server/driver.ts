@@ -4,15 +4,19 @@ import { type ConnectionOptions, createConnection } from 'mysql2/promise';
 export interface Driver {
   /** The server's number for this connection. */
   readonly id: number;
-  /** Every value in a row comes as a text. */
+  /** Runs a statement and returns its result. Every value in a row comes as a text. */
   query(text: string): Promise<unknown>;
-  /** The statement that an error concerns is rejected with it, and an idle connection just ends. */
+  /**
+   * Calls `listener` when the connection ends or fails. It gets no error: the affected statement is rejected with that,
+   * and an idle connection just ends.
+   */
   onEnd(listener: () => void): void;
   close(): void;
 }
 
 export type Connect = (options: ConnectionOptions) => Promise<Driver>;
 
+/** Opens a connection to a server with mysql2. Its queries return all values as text. */
 export async function connectDriver(options: ConnectionOptions): Promise<Driver> {
   const connection = await createConnection({
     connectTimeout: 1_000,

@@ -21,10 +21,13 @@ type Accounts = readonly Pick<Account, 'user' | 'host'>[];
 // biome-ignore lint/suspicious/noControlCharactersInRegex: the file is binary
 const USER_ROW = /[\0-\x08].{4}([ -~]{255})([ -\xff]{32})\0.{12}[\x01\x02]{29}/gs;
 
-/** The file is that large only with very many tables. */
+/** The largest mysql.ibd that koi reads. The file is that large only with very many tables. */
 const DICTIONARY_MAX = 256 * 2 ** 20;
 
-/** MySQL admits nobody without root's password, and has no program that reads a table without a server. */
+/**
+ * Extracts the accounts from the bytes of mysql.ibd. MySQL admits nobody without root's password, and has no program
+ * that reads a table without a server.
+ */
 function storedByMysql(data: string): Accounts {
   const file = join(data, 'mysql.ibd');
   if (statSync(file).size > DICTIONARY_MAX) throw new Error(`${file} is too large`);
@@ -39,7 +42,7 @@ function storedByMysql(data: string): Accounts {
   throw new Error(`${file} is encrypted, or has an unknown form`);
 }
 
-/** The server's program reads a private copy of the table. */
+/** Reads MariaDB's accounts by running the server's program on a private copy of their table. */
 async function storedByMariadb(data: string, program: string): Promise<Accounts> {
   const stage = await mkdtemp(join(tmpdir(), 'koi-accounts-'));
   try {
@@ -67,7 +70,10 @@ async function storedByMariadb(data: string, program: string): Promise<Accounts>
   }
 }
 
-/** Throws if koi cannot read them. The files of a running server may lack its latest changes. */
+/**
+ * Returns the user and host of each account of a server on which koi has no account yet. Asks a running MariaDB if it
+ * can, and otherwise reads the data files, which may lack a running server's latest changes. Throws if that fails.
+ */
 export async function findAccounts(
   { data, socket }: MysqlPlaces,
   dialect: Dialect,

@@ -45,7 +45,10 @@ type RunFile =
 
 const peerAnswerMax: Duration = 1_500;
 
-/** A login with TLS takes five round trips, and a read replica may be on another continent. */
+/**
+ * The connect timeout to or from a read replica, which may be on another continent. A login with TLS takes five round
+ * trips.
+ */
 const farConnectMax: Duration = 3_000;
 
 const PROCESS_NAMES = ['mariadbd', 'mysqld'];
@@ -62,13 +65,17 @@ export interface Progress {
 export class MysqlInstance {
   readonly agent: Agent;
   readonly dialect: Dialect;
+  /** The files that last until the host boots. */
   readonly run: BootFiles<RunFile>;
   readonly flags: ServerFlags;
+  /** The job that replaces this host's data with a copy. */
   readonly repair: BackgroundJob;
+  /** The job with which a primary serves another host's copy. */
   readonly sending: BackgroundJob;
   readonly crashes = new Crashes();
-  /** Looks have a connection of their own, so that they get an answer while a step waits. */
+  /** The session for status queries. It is separate, so that they get an answer while a step waits. */
   readonly looks = keptSession(() => this.openLocal());
+  /** The session for the statements of steps. */
   readonly steps = keptSession(() => this.openLocal());
   readonly tables = new TableSurvey(
     () => this.openLocal(),
@@ -102,7 +109,7 @@ export class MysqlInstance {
     this.#places = placesIn(this.run.read('places'));
   }
 
-  /** Of the last call. A job sees those of later calls, too. */
+  /** The invocation of the last call. A background job sees those of later calls, too. */
   get invocation(): Invocation {
     return this.#invocation;
   }
@@ -120,13 +127,14 @@ export class MysqlInstance {
     this.#settings = settings;
   }
 
-  /** A server that runs keeps its places. */
+  /** Reads the server's paths from its configuration and stores them, unless the server runs and so keeps its paths. */
   async findPlaces(): Promise<void> {
     if (this.process !== undefined) return;
     this.run.write('places', await askPlaces(this.settings, this.dialect));
     this.#places = placesIn(this.run.read('places'));
   }
 
+  /** The data directory, or an empty string if it is not known. */
   get data(): string {
     return this.places.data;
   }
@@ -135,11 +143,15 @@ export class MysqlInstance {
     return join('/', this.data, ...names);
   }
 
+  /** Returns the path of one of the server's programs, or just its name if it is not found. */
   program(name: string): string {
     return findProgram(this.settings, name) ?? name;
   }
 
-  /** The server that koi has started. Its directory may be hidden even from its own user, but not its options. */
+  /**
+   * The process id of the server that koi has started, or undefined if none runs. It is found by its options, since its
+   * working directory may be hidden even from its own user.
+   */
   get process(): number | undefined {
     const isOwn = (id: number) => {
       const words = processText(id, 'cmdline').split('\0');
@@ -150,14 +162,14 @@ export class MysqlInstance {
     return this.#process;
   }
 
-  /** The `server_id` of this host alone. */
+  /** The `server_id` that is derived from this host's name. */
   get hostId(): number {
     return (
       STANDBY_IDS + createHash('md5').update(`${this.invocation.host}\n`).digest().readUIntBE(0, 3)
     );
   }
 
-  /** Undefined if the data are not this cluster's. */
+  /** The contents of koi.role, or undefined if the data are not this cluster's. */
   get role(): Role | undefined {
     const role = this.data === '' ? undefined : roleIn(textOf(this.inData('koi.role')));
     const { value } = this.invocation;
@@ -175,7 +187,7 @@ export class MysqlInstance {
     await this.writeRole({ ...role, ...changes });
   }
 
-  /** Whether this host only follows, so that no confirmed commit depends on it. */
+  /** Whether this host is a read replica: it only follows, so that no confirmed commit depends on it. */
   get isReplica(): boolean {
     return isReadReplica(this.invocation);
   }
@@ -199,6 +211,7 @@ export class MysqlInstance {
     return address;
   }
 
+  /** Opens a new session to this host's server through its socket. Its statements are not replicated. */
   openLocal(): Promise<MysqlSession> {
     const options = {
       socketPath: this.places.socket,
@@ -210,6 +223,7 @@ export class MysqlInstance {
     return MysqlSession.open(options, [unlimited, ...unlogged], this.connect);
   }
 
+  /** Opens a new session to another host's server. A denied login is rejected with advice about the password file. */
   async openPeer(host: string, user = 'koi'): Promise<MysqlSession> {
     try {
       return await this.#logIn(host, user);
@@ -221,8 +235,8 @@ export class MysqlInstance {
   }
 
   /**
-   * With TLS once that server is known to have it: it logs each failed attempt. The servers do not check each other's
-   * certificates either.
+   * Logs in to another host's server. Tries TLS first only once that server is known to have it, since it logs each
+   * failed attempt. The certificate is not verified: the servers do not check each other's either.
    */
   async #logIn(host: string, user: string): Promise<MysqlSession> {
     const { port, password } = this.settings;
@@ -253,7 +267,7 @@ export class MysqlInstance {
     }
   }
 
-  /** By a connection that stays open. */
+  /** Queries the status of another host's server, on a connection that stays open. */
   async lookAtPeer(host: string): Promise<Look> {
     const kept = this.#peers.get(host) ?? keptSession(() => this.openPeer(host));
     this.#peers.set(host, kept);
@@ -268,7 +282,10 @@ export class MysqlInstance {
     for (const statement of statements) await session.run(statement, limit);
   }
 
-  /** If that fails, the statement has its limit, and the agent ends if that is too long. */
+  /**
+   * Kills the running statement of a step, without waiting. If that fails, the statement still has its time limit, and
+   * the agent ends if that is too long.
+   */
   cancelStatement(): void {
     const id = this.steps.latest?.id;
     if (id === undefined) return;
@@ -278,11 +295,15 @@ export class MysqlInstance {
       .catch(() => {});
   }
 
+  /** Queries the status of this host's server. */
   async look(limit?: Duration): Promise<Look> {
     return await this.#lookBy(this.looks, limit);
   }
 
-  /** A connection keeps the rights that its account had at the login. So only a new one gets those that came later. */
+  /**
+   * Queries a server's status, and closes the session if it lacks a right. A connection keeps the rights that its
+   * account had at the login, so only a new one gets those that came later.
+   */
   async #lookBy(kept: KeptConnection<MysqlSession>, limit: Duration | undefined): Promise<Look> {
     const session = await kept.get();
     try {
@@ -293,7 +314,7 @@ export class MysqlInstance {
     }
   }
 
-  /** From this host's server. A copy may be using the other connections. */
+  /** Closes the kept sessions to this host's server. Those to other hosts stay, since a copy may be using them. */
   disconnect(): void {
     this.looks.close();
     this.steps.close();
@@ -304,7 +325,7 @@ export class MysqlInstance {
     return this.dialect.name === 'MariaDB' ? `${this.hostId}` : writer;
   }
 
-  /** Of this host's server. */
+  /** Returns the GTIDs that this host's server has executed and received, without its own writes as a standby. */
   progressOf(look: Look): Progress {
     const { isReadOnly, logged, applied, channel } = look;
     const { gtids } = this.dialect;
@@ -320,7 +341,10 @@ export class MysqlInstance {
     };
   }
 
-  /** Of another host's server. `known`: this host's own list, which shows what that one has written as a primary. */
+  /**
+   * Returns the GTIDs that another host's server has executed and received. `known`: this host's own list, which shows
+   * what the other server has written as a primary. If it is given, that server's writes as a standby are left out.
+   */
   progressOfPeer({ isReadOnly, logged, applied, writer, channel }: Look, known?: string): Progress {
     const { gtids } = this.dialect;
     const local = known === undefined ? undefined : { writer, after: gtids.lastOf(known, writer) };
@@ -331,11 +355,12 @@ export class MysqlInstance {
     };
   }
 
-  /** `writer`: the name of a primary that has `whole`. */
+  /** Whether the GTID list `whole` has all transactions of `part`. `writer`: the name of a primary that has `whole`. */
   contains(whole: string, part: string, writer = 'nobody'): boolean {
     return this.dialect.gtids.contains(whole, part, writer);
   }
 
+  /** Converts a GTID list to koi's position: the epoch of its last transaction, and the number of transactions. */
   positionOf(list: string): Position {
     return this.dialect.gtids.positionOf(list, this.role?.cluster ?? this.invocation.value);
   }

@@ -9,10 +9,15 @@ import { binaryLogsOf } from './data-facts.ts';
 import type { MysqlInstance } from './instance.ts';
 import type { LogPlace, Look } from './questions.ts';
 
-/** koi.role is written a moment after the look that it notes. */
+/**
+ * The margin for comparing a log's time with that of koi.role, which is written a moment after the observation that it
+ * records.
+ */
 const noteMax: Duration = 60_000;
 
-/** Whether a standby's binary log may have changes that it has made itself. */
+/**
+ * Whether a binary log file may have data changes that this standby has made itself. True if the file is unreadable.
+ */
 export async function hasLocalWrites(
   { role, hostId }: MysqlInstance,
   file: string,
@@ -30,7 +35,7 @@ export async function hasLocalWrites(
 
 export class LocalWrites {
   readonly #instance: MysqlInstance;
-  /** The end of the log after the last look. The next look covers everything before it. */
+  /** The end of the log after the last observation. The next observation covers everything before it. */
   #end: LogPlace | undefined;
   /** Nothing before this place has changed data. */
   #clean: LogPlace | undefined;
@@ -40,7 +45,10 @@ export class LocalWrites {
     this.#instance = instance;
   }
 
-  /** About the transactions that koi.role does not know yet; undefined if there are none. */
+  /**
+   * Examines the standby's own transactions that koi.role does not record yet. Returns the number of the last one and
+   * whether all are harmless, or undefined if there are none.
+   */
   async judge(look: Look) {
     const { logged, writer } = look;
     const { role, dialect, hostId } = this.#instance;
@@ -59,13 +67,14 @@ export class LocalWrites {
     return this.#verdict;
   }
 
-  /** The server has stopped, and may get other logs. */
+  /** Discards all results. Called when the server has stopped, and may get other logs. */
   forget(): void {
     this.#end = undefined;
     this.#clean = undefined;
     this.#verdict = undefined;
   }
 
+  /** Whether the logs prove that the standby's own transactions after `known`, up to `last`, have changed no data. */
   async #areHarmless(all: readonly string[], known: bigint, last: bigint): Promise<boolean> {
     const instance = this.#instance;
     const { file = '', offset } = this.#clean ?? {};

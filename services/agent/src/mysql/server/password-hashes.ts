@@ -10,7 +10,7 @@ function digestOf(algorithm: string, ...parts: readonly Buffer[]): Buffer {
   return createHash(algorithm).update(Buffer.concat(parts)).digest();
 }
 
-/** For `mysql_native_password`. */
+/** Returns the password's hash as the plugin `mysql_native_password` stores it. */
 export function nativeHash(password: string): string {
   const digest = digestOf('sha1', digestOf('sha1', Buffer.from(password)));
   return `*${digest.toString('hex').toUpperCase()}`;
@@ -37,7 +37,7 @@ function shaCrypt(key: Buffer, salt: Buffer): Buffer {
   return digest;
 }
 
-/** SHA-crypt's own order of the bytes, and its own digits. */
+/** Encodes a digest with SHA-crypt's own order of the bytes, and its own digits. */
 function textOfDigest(digest: Buffer): string {
   const triples = Array.from({ length: 10 }, (_, at) =>
     [0, 10, 20].map((step) => (21 * at + step) % 30),
@@ -49,7 +49,7 @@ function textOfDigest(digest: Buffer): string {
   return groups.flat().join('');
 }
 
-/** For `caching_sha2_password`. */
+/** Returns the password's hash, with a random salt, as the plugin `caching_sha2_password` stores it. */
 export function sha2Hash(password: string): string {
   const salt = randomBytes(15).toString('base64');
   return `$A$005$${salt}${textOfDigest(shaCrypt(Buffer.from(password), Buffer.from(salt)))}`;

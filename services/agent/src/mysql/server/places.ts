@@ -16,16 +16,21 @@ import {
 import type { Dialect } from './dialect.ts';
 import type { Settings } from './settings.ts';
 
-/** These follow `PLACE_OPTIONS`. With --help, the server would show defaults for them that koi's own options change. */
+/**
+ * The options that follow `PLACE_OPTIONS` in the text of the places. They are read from the configuration: with --help,
+ * the server would show defaults for them that koi's own options change.
+ */
 const CONFIGURED = ['log-bin-index', 'relay-log-index', 'master-info-file', 'relay-log-info-file'];
 
 /** The server follows included files to this depth. */
 const DEPTH_MAX = 10;
 
+/** The paths of a server's files, and its bind address. */
 export interface MysqlPlaces {
-  /** Empty if the server's program cannot tell it. */
+  /** The data directory. Empty if the server's program cannot report it. */
   readonly data: string;
   readonly socket: string;
+  /** The error log. */
   readonly log: string;
   /** The values of these options; empty if they are not set. */
   readonly bind: string;
@@ -39,6 +44,7 @@ export interface MysqlPlaces {
   readonly relayPlaceFile: string;
 }
 
+/** Parses the text from `askPlaces` into the server's paths (data directory, socket, logs), and fills in defaults. */
 export function placesIn(text: string): MysqlPlaces {
   const values = text
     .split('\n')
@@ -73,7 +79,10 @@ export function placesIn(text: string): MysqlPlaces {
   };
 }
 
-/** Undefined if the host lacks it. Red Hat's family has the server in /usr/libexec. */
+/**
+ * Returns the path of an executable, or undefined if the host lacks it. Searches the setting `programs`, PATH,
+ * /usr/sbin and /usr/libexec, where Red Hat's family has the server.
+ */
 export function findProgram({ programs }: Settings, name: string): string | undefined {
   const directories = [
     programs,
@@ -85,18 +94,25 @@ export function findProgram({ programs }: Settings, name: string): string | unde
   return paths.find((path) => mayAccess(path, 'run'));
 }
 
-/** The first argument of each program that reads the configuration. */
+/**
+ * Returns the argument `--defaults-file` for the setting `configuration`, or none if that is not set. It must be the
+ * first argument of each program that reads the configuration.
+ */
 export function configurationWords({ configuration }: Settings): readonly string[] {
   return configuration === '' ? [] : [`--defaults-file=${configuration}`];
 }
 
+/** Runs one of the server's programs with its configuration, and returns the standard output even if it fails. */
 async function ask(settings: Settings, name: string, words: readonly string[]): Promise<string> {
   const all = [...configurationWords(settings), ...words];
   const options = { limit: 20_000, keepsAll: true };
   return (await runProgram(findProgram(settings, name) ?? name, all, options)).out;
 }
 
-/** Only the server knows all groups that it reads, such as [mysqld-8.4]. */
+/**
+ * Returns the options in the server's configuration files, by running its program with `--print-defaults`. Only the
+ * server knows all groups that it reads, such as [mysqld-8.4].
+ */
 export async function optionsOf(
   settings: Settings,
   dialect: Dialect,
@@ -104,7 +120,10 @@ export async function optionsOf(
   return optionsIn(await ask(settings, dialect.program, ['--print-defaults']));
 }
 
-/** The values that the server would have with its configuration. */
+/**
+ * Returns the value that the server would have for each named option, as `--verbose --help` prints it. An option that
+ * is not listed gets an empty string.
+ */
 export async function askValues(
   settings: Settings,
   dialect: Dialect,
@@ -114,7 +133,10 @@ export async function askValues(
   return names.map((name) => new RegExp(`^${name} +(.*)$`, 'm').exec(help)?.[1] ?? '');
 }
 
-/** The text for `placesIn`. */
+/**
+ * Asks the server's program for its configured paths (data directory, socket, logs) and bind address. Returns one value
+ * per line, which `placesIn` parses.
+ */
 export async function askPlaces(settings: Settings, dialect: Dialect): Promise<string> {
   const values = await askValues(settings, dialect, PLACE_OPTIONS);
   const options = await optionsOf(settings, dialect);
@@ -125,6 +147,7 @@ export async function askPlaces(settings: Settings, dialect: Dialect): Promise<s
   return `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
 }
 
+/** Returns the unreadable paths among `path` and the option files and directories that it includes. */
 function unreadableIn(path: string, depth: number): readonly string[] {
   let isDirectory: boolean;
   try {
@@ -142,7 +165,10 @@ function unreadableIn(path: string, depth: number): readonly string[] {
   return inner.flatMap((one) => unreadableIn(one, depth + 1));
 }
 
-/** The files at which a program starts to read. They need not exist. */
+/**
+ * Returns the top-level option files that a program reads: the setting `configuration`, or else the program's defaults.
+ * They need not exist.
+ */
 export async function optionFiles(settings: Settings, program: string): Promise<readonly string[]> {
   if (settings.configuration !== '') return [settings.configuration];
   const help = await ask(settings, program, ['--verbose', '--help']);

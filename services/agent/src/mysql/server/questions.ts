@@ -16,7 +16,7 @@ const State = v.object({
   /** The GTIDs in its binary log, and those that MariaDB notes apart as replicated. */
   logged: Text,
   applied: Text,
-  /** Those of MySQL that no binary log has. */
+  /** MySQL's GTIDs that no binary log has. */
   purged: Text,
   /** What it does with the changes of a session with `skip_replication`. */
   marked: Text,
@@ -32,7 +32,7 @@ const State = v.object({
   temporary: Text,
 });
 
-/** In MariaDB's words. */
+/** A row of SHOW SLAVE STATUS, with MariaDB's column names. */
 const ChannelRow = v.looseObject({
   Master_Host: Text,
   Master_User: Text,
@@ -54,6 +54,7 @@ const ChannelRow = v.looseObject({
   Retrieved_Gtid_Set: Text,
 });
 
+/** A position in a binary log or relay log. */
 export interface LogPlace {
   readonly file: string;
   readonly offset: bigint;
@@ -63,7 +64,9 @@ export interface LogPlace {
 export interface Channel {
   readonly address: string;
   readonly user: string;
+  /** The state of the I/O thread. */
   readonly receives: 'yes' | 'connecting' | 'no';
+  /** Whether the SQL thread runs. */
   readonly executes: boolean;
   readonly state: string;
   /** It executes transactions so many seconds late. */
@@ -72,22 +75,27 @@ export interface Channel {
   readonly hasUntil: boolean;
   /** The complete transactions that it has received. */
   readonly retrieved: string;
+  /** How far it has received the source's binary log. */
   readonly readTo: LogPlace;
+  /** How far it has executed the source's binary log. */
   readonly executedTo: LogPlace;
-  /** The same in its relay log. */
+  /** How far it has executed its own relay log. */
   readonly relayPlace: LogPlace;
   readonly receiveError: { readonly number: number; readonly text: string } | undefined;
-  /** Without the server's text, which has the statement. */
+  /** The SQL thread's error, without the server's text, which has the statement. */
   readonly executeError: string | undefined;
   readonly filters: readonly string[];
 }
 
+/** A server's status at one moment: whether it is read-only, its GTIDs, and the state of its replication. */
 export type Look = v.InferOutput<typeof State> & {
+  /** The default replication channel, or undefined if it has no source. */
   readonly channel: Channel | undefined;
   /** The addresses of sources that somebody else has given it, and from which it receives. */
   readonly feeds: readonly string[];
 };
 
+/** Converts a row of either server's replica status to a `Channel`. */
 function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
   const entries = Object.entries(answer);
   const renamed = entries.map(([name, value]) => [
@@ -122,6 +130,10 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
   };
 }
 
+/**
+ * Queries a server's status: whether it is read-only, its GTIDs, and the state of its replication. `limit` is the
+ * timeout of each query.
+ */
 export async function lookAt(
   session: MysqlSession,
   dialect: Dialect,
@@ -150,7 +162,7 @@ export function filtersOf({ channel, marked }: Look): readonly string[] {
   return [...(channel?.filters ?? []), ...ofMarks];
 }
 
-/** The clock of a replicated statement may be ahead. */
+/** A time in the process list. A negative one counts as 0: the clock of a replicated statement may be ahead. */
 const Seconds = v.pipe(
   Text,
   v.transform((text) => (/^\d+$/.test(text) ? BigInt(text) : 0n)),
@@ -167,6 +179,7 @@ const ProcessRow = v.object({
   Info: Text,
 });
 
+/** A row of the server's process list. */
 export interface Connection {
   readonly id: bigint;
   /** What MariaDB's `kill` needs to cancel exactly this statement; 0 unless it comes from `statementsOf`. */
@@ -193,12 +206,18 @@ async function processesOf(session: MysqlSession, query: string): Promise<readon
   }));
 }
 
-/** Unlike the table with the same list, this needs no temporary file. */
+/**
+ * Returns the server's connections by SHOW PROCESSLIST. Unlike the table with the same list, this needs no temporary
+ * file.
+ */
 export function connectionsOf(session: MysqlSession): Promise<readonly Connection[]> {
   return processesOf(session, 'show processlist');
 }
 
-/** Only MariaDB: with `query`, and more of each statement. It fails while `tmpdir` is full. */
+/**
+ * Returns MariaDB's connections like `connectionsOf`, but with their query ids and more of each statement. It fails
+ * while `tmpdir` is full, and does not work for MySQL.
+ */
 export function statementsOf(session: MysqlSession): Promise<readonly Connection[]> {
   const columns = ['Id', 'Query_id', 'User', 'Host', 'Command', 'State', 'Time'].map(
     (name) => `${name} \`${name}\``,
@@ -209,7 +228,7 @@ export function statementsOf(session: MysqlSession): Promise<readonly Connection
   );
 }
 
-/** A thread of the server's replication. */
+/** Whether the connection is one of the server's own replication threads. */
 export function isSystem({ user }: Connection): boolean {
   return user === 'system user';
 }
@@ -218,33 +237,41 @@ export function waitsForLock({ state }: Connection): boolean {
   return /^Waiting for .*(lock|flush)/.test(state);
 }
 
-/** A commit that no standby has confirmed for more than a second. */
+/** Whether the connection's commit has waited for a standby's confirmation for more than a second. */
 export function isStalled(connection: Connection): boolean {
   return waitsForStandby(connection) && connection.time > 1n;
 }
 
+/** Whether the connection sends the binary log to a replica. */
 export function isReplica({ command }: Connection): boolean {
   return command.startsWith('Binlog Dump');
 }
 
-/** The other hosts' agents can only look. */
+/**
+ * Whether the connection is a client's: not a thread of the server, a replica, or another host's agent, which can only
+ * read the status. koi's local sessions count as clients.
+ */
 export function isClient(one: Connection): boolean {
   const isOfServer = one.command === 'Daemon' || isSystem(one) || one.user === 'event_scheduler';
   return !isOfServer && !isReplica(one) && (one.user !== 'koi' || one.host.startsWith('localhost'));
 }
 
+/** Whether the connection's commit waits for a semi-synchronous confirmation. */
 export function waitsForStandby({ state }: Connection): boolean {
   return state.startsWith('Waiting for semi');
 }
 
-/** The open transactions that have changed rows, or wait for the lock of one. */
+/**
+ * Returns the open InnoDB transactions that have changed rows or wait for a row lock, each with its connection's id,
+ * its number of changed rows and its state.
+ */
 export function writersOf(session: MysqlSession) {
   const query = `select trx_mysql_thread_id id, trx_rows_modified \`rows\`, trx_state \`state\`
     from information_schema.innodb_trx where trx_rows_modified > 0 or trx_state = 'LOCK WAIT'`;
   return session.rows(query, v.object({ id: Count, rows: Count, state: Text }));
 }
 
-/** The values of global variables. */
+/** Queries global variables, and returns a map from their names to their values as text. */
 export async function variablesOf(session: MysqlSession, names: readonly string[]) {
   const columns = names.map((name) => `@@global.${name} ${name}`);
   return new Map(
@@ -252,11 +279,12 @@ export async function variablesOf(session: MysqlSession, names: readonly string[
   );
 }
 
+/** Queries the value of one global variable, as text. */
 export async function variableOf(session: MysqlSession, name: string): Promise<string | undefined> {
   return (await variablesOf(session, [name])).get(name);
 }
 
-/** What a primary is asked at each look. */
+/** The state of a primary's replication, which koi queries at each observation. */
 export interface Replication {
   /** Replicas, koi's accounts, and commits that wait. */
   readonly connections: readonly Connection[];
@@ -265,10 +293,14 @@ export interface Replication {
   readonly clients: number;
   /** It changes when somebody creates, alters or drops an event. */
   readonly eventChanges: string;
-  /** The same for new tables. */
+  /** It changes when somebody creates a table. */
   readonly tableChanges: string;
 }
 
+/**
+ * Queries a primary's replication state: the connections of replicas, of koi and of waiting commits, the
+ * semi-synchronous status, and the counters of changed events and created tables.
+ */
 export async function replicationOf(session: MysqlSession, dialect: Dialect): Promise<Replication> {
   const all = await connectionsOf(session);
   // koi may have to release a commit, or to read the request for a copy.
@@ -304,6 +336,7 @@ export async function replicationOf(session: MysqlSession, dialect: Dialect): Pr
   };
 }
 
+/** Whether a standby's replication has open temporary tables of the primary's sessions. */
 export async function hasTemporaryTables(
   session: MysqlSession,
   { replica }: Dialect,
@@ -316,7 +349,10 @@ const Account = v.object({ user: Text, host: Text, secret: Text });
 
 export type Account = v.InferOutput<typeof Account>;
 
-/** As they are on disk. A restored dump changes that, and the server notices it only at its next start. */
+/**
+ * Returns the accounts in mysql.user that match an SQL condition. `form` may rewrite the query. These are the accounts
+ * on disk: a restored dump changes them, and the server notices that only at its next start.
+ */
 export function accountsOf(
   session: MysqlSession,
   condition: string,

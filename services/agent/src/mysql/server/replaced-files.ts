@@ -9,6 +9,7 @@ import { type ServerOption, systemFilesIn } from '../core/server-options.ts';
 import { relayIndexOf } from './data-facts.ts';
 import type { MysqlPlaces } from './places.ts';
 
+/** The paths and options that show which files belong to the server. */
 export interface Layout {
   readonly places: MysqlPlaces;
   readonly options: readonly ServerOption[];
@@ -16,7 +17,7 @@ export interface Layout {
   readonly scansDirectories: boolean;
 }
 
-/** Links may form a circle. */
+/** The depth limit of the search for tablespaces, since links may form a cycle. */
 const DEPTH_MAX = 5;
 
 function hasTablespaces(path: string, depth = 0): boolean {
@@ -37,13 +38,16 @@ function entriesIn(directory: string): readonly OldEntry[] {
   });
 }
 
-/** With the links in its directory resolved, as the server would find it. */
+/** Resolves a name against the data directory, and the links in its directory, as the server would. */
 function pathOf(data: string, name: string): string {
   const path = resolve(realPathOf(data), name);
   return join(realPathOf(dirname(path)), basename(path));
 }
 
-/** The server may cut an extension from the name of its logs. Only a list of logs counts as an index in any case. */
+/**
+ * Returns the possible paths of the binary log's index: the configured one, or else the defaults with and without the
+ * extension of the log's name, which the server may cut. Only a file that lists logs counts as an index in any case.
+ */
 export function binaryIndexesOf({ binaryIndex, binaryLog }: MysqlPlaces): readonly string[] {
   const start = binaryLog || 'koi-bin';
   const defaults = [start, start.replace(/\.[^./]*$/, '')].map((name) => `${name}.index`);
@@ -57,7 +61,10 @@ function filesOfIndex(data: string, index: string): readonly string[] {
   return [...logs.flatMap((log) => [`${log}.idx`, log]), index].map((name) => pathOf(data, name));
 }
 
-/** Also those outside the data directory. Old binary logs would add their transactions to those of the copy. */
+/**
+ * Returns the server's binary logs and relay logs with their indexes and state files, also outside the data directory.
+ * Old binary logs would add their transactions to those of the copy.
+ */
 function logFilesOf(places: MysqlPlaces): readonly string[] {
   const { data, sourceFile, relayPlaceFile } = places;
   const present = [...binaryIndexesOf(places), relayIndexOf({ places })];
@@ -76,7 +83,10 @@ function logFilesOf(places: MysqlPlaces): readonly string[] {
   return [...new Set(all)].filter((path) => existsSync(path));
 }
 
-/** `logs` has whole paths, and the other lists are relative to the data directory. */
+/**
+ * Reads the data directory, and returns which old files the copy in `copy` would remove, keep or hide, and which are in
+ * its way. It changes nothing. `logs` has absolute paths, and the other lists are relative to the data directory.
+ */
 export function replacementBy(copy: string, { places, options, scansDirectories }: Layout) {
   const { data } = places;
   const logs = logFilesOf(places);

@@ -7,11 +7,15 @@ import type { Look } from './questions.ts';
 
 const FILE = 'koi.paused';
 
+/** Whether the file koi.paused records that an administrator has paused this read replica's replay. */
 export function isPauseNoted(instance: MysqlInstance): boolean {
   return existsSync(instance.inData(FILE));
 }
 
-/** A thread that runs up to a certain transaction counts as paused, too. */
+/**
+ * Whether this is a read replica whose SQL thread an administrator has stopped. A thread that runs only up to a certain
+ * transaction counts as paused, too.
+ */
 export function isPaused(instance: MysqlInstance, { channel }: Look): boolean {
   const { isReplica, flags } = instance;
   if (!isReplica) return false;
@@ -21,6 +25,7 @@ export function isPaused(instance: MysqlInstance, { channel }: Look): boolean {
   return channel.executeError === undefined && (!channel.executes || channel.hasUntil);
 }
 
+/** Records durably whether the read replica's replay is paused, by creating or removing the file koi.paused. */
 export async function notePause(instance: MysqlInstance, isSo: boolean): Promise<void> {
   if (isSo === isPauseNoted(instance)) return;
   const file = instance.inData(FILE);

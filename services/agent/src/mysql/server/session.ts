@@ -42,6 +42,7 @@ export const ERRORS = {
   lockedForBackup: 3857,
 } as const;
 
+/** The errors that become a `Refusal`: the server works, but does not admit koi. */
 const REFUSALS: readonly number[] = [
   ERRORS.denied,
   ERRORS.hostBlocked,
@@ -63,8 +64,13 @@ const REFUSALS: readonly number[] = [
   ERRORS.lockedInMariadb,
 ];
 
+/** The default timeout of a statement. */
 const answerMax: Duration = 5_000;
 
+/**
+ * Returns the `errno` of an error or of its causes, or undefined if there is none. A server's errors have positive
+ * numbers.
+ */
 export function numberOf(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
   return 'errno' in error && typeof error.errno === 'number' ? error.errno : numberOf(error.cause);
@@ -76,7 +82,7 @@ export function isAnswer(error: unknown): boolean {
   return number > 0 && number !== ERRORS.shutsDown && number !== ERRORS.connectionKilled;
 }
 
-/** A text as part of a statement. Every session has the `sql_mode` that this needs. */
+/** Quotes and escapes a text as an SQL string literal. Every session has the `sql_mode` that this needs. */
 export function literal(text: string): string {
   return quoted(text);
 }
@@ -90,16 +96,19 @@ interface SecretStatement {
 
 export type Statement = string | SecretStatement;
 
+/** Returns the SQL of a statement, including any password in it. */
 export function textOfStatement(statement: Statement): string {
   return typeof statement === 'string' ? statement : statement.secret;
 }
 
+/** Quotes an SQL identifier with backticks. */
 export function quotedName(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
 }
 
-/** Every value comes as a text. */
+/** The schema of a text column, in which NULL becomes an empty string. The driver returns every value as a text. */
 export const Text = v.nullish(v.string(), '');
+/** The schema of an unsigned integer column, in which NULL becomes 0. */
 export const Count = v.pipe(
   v.nullish(v.string(), '0'),
   v.regex(/^\d{1,20}$/),
@@ -116,7 +125,10 @@ export class MysqlSession {
     driver.onEnd(() => this.close());
   }
 
-  /** Rejects with a `Refusal` if the server does not let koi in. `pinned`: further statements that prepare it. */
+  /**
+   * Connects, and sets the session variables that koi relies on. `pinned`: further statements that prepare the session.
+   * Rejects with a `Refusal` if the server does not let koi in.
+   */
   static async open(
     options: ConnectionOptions,
     pinned: readonly string[] = [],
@@ -135,7 +147,7 @@ export class MysqlSession {
     return session;
   }
 
-  /** Calls `onEnd` when it has ended, for any reason. */
+  /** Registers `onEnd` to be called when the session has ended, for any reason. */
   watch(onEnd: () => void): this {
     this.#onEnd = onEnd;
     if (this.#isClosed) onEnd();
@@ -146,7 +158,10 @@ export class MysqlSession {
     return BigInt(this.#driver.id);
   }
 
-  /** After the limit the connection is closed, but the server may still execute the statement. */
+  /**
+   * Executes a statement and returns its unvalidated result. After `limit` it rejects and closes the connection, but
+   * the server may still execute the statement.
+   */
   async run(statement: Statement, limit = answerMax): Promise<unknown> {
     try {
       return await within(limit, this.#driver.query(textOfStatement(statement)));
@@ -193,7 +208,10 @@ export class MysqlSession {
   }
 }
 
-/** It has no cause either, since the driver's error has the whole statement. */
+/**
+ * Returns an error with only the statement's purpose and the error's number. It has no cause either, since the driver's
+ * error has the whole statement.
+ */
 function withoutText(error: unknown, { purpose }: SecretStatement): Error {
   if (error instanceof NoAnswer) return error;
   // The system's errors have negative numbers.
@@ -202,6 +220,7 @@ function withoutText(error: unknown, { purpose }: SecretStatement): Error {
   return Object.assign(new Error(`cannot ${purpose}: ${why}`), { errno });
 }
 
+/** Wraps a driver's error in `ServerFull`, `Refusal` or a plain error, by its number. */
 function classified(error: unknown): unknown {
   if (error instanceof NoAnswer) return error;
   if (numberOf(error) === ERRORS.tooManyConnections)
@@ -210,7 +229,10 @@ function classified(error: unknown): unknown {
   return new Kind(messageOf(error), { cause: error });
 }
 
-/** Use it by `get`. The driver keeps the order of statements, and the session closes itself after a silence. */
+/**
+ * Returns a holder that opens a session when it is needed, keeps it, and reopens it after its end. Use it by `get`: the
+ * driver keeps the order of statements, and the session closes itself after a timeout.
+ */
 export function keptSession(open: () => Promise<MysqlSession>): KeptConnection<MysqlSession> {
   return new KeptConnection({
     open: async (onEnd) => (await open()).watch(onEnd),

@@ -6,7 +6,7 @@ import { literal, type MysqlSession, Text } from './session.ts';
 
 const surveyEvery: Duration = 600_000;
 
-/** While there is a warning. */
+/** The interval of the survey while it finds such tables, and so causes a warning. */
 const retryEvery: Duration = 30_000;
 
 const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
@@ -14,20 +14,24 @@ const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'pe
 /** These engines store rows, and have no transactions. */
 const IS_UNSAFE = "engine in ('MEMORY', 'MyISAM', 'Aria', 'CSV', 'ARCHIVE')";
 
+/** Returns up to four users' tables that match an SQL condition, as SCHEMA.TABLE. */
 async function someTables(session: MysqlSession, condition: string, limit?: Duration) {
   const query = `select concat(table_schema, '.', table_name) name from information_schema.tables
     where ${condition} and ${OF_USERS} limit 4`;
   return (await session.rows(query, v.object({ name: Text }), limit)).map(({ name }) => name);
 }
 
-/** Some tables whose rows MySQL's clone plugin would leave out. A locked table does not tell whether it has any. */
+/**
+ * Returns the names of up to four tables whose rows MySQL's clone plugin would leave out, since they are not InnoDB. A
+ * locked table counts, because its number of rows is unknown.
+ */
 export async function unclonedTablesOf(session: MysqlSession): Promise<readonly string[]> {
   await session.run('set information_schema_stats_expiry = 0');
   const hasRows = `if(${IS_UNSAFE} and engine <> 'MEMORY', ifnull(table_rows, 1), 0) > 0`;
   return await someTables(session, hasRows, surveyEvery);
 }
 
-/** A table without transactions that a statement is using now. */
+/** Returns the name of a non-transactional table that a statement is using now, or undefined if there is none. */
 export async function unsafeTableInUse(session: MysqlSession): Promise<string | undefined> {
   const Open = v.object({ Database: Text, Table: Text });
   for (const one of await session.rows('show open tables where In_use > 0', Open)) {
@@ -39,7 +43,10 @@ export async function unsafeTableInUse(session: MysqlSession): Promise<string | 
   return undefined;
 }
 
-/** With many tables the survey takes long. So it runs rarely, and no look waits for it. */
+/**
+ * Looks for non-transactional tables in the background. With many tables that takes long, so it runs rarely, and no
+ * observation waits for it.
+ */
 export class TableSurvey {
   readonly #probe: RepeatedProbe;
   /** Some tables that are not InnoDB. */

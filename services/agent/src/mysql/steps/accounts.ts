@@ -11,10 +11,14 @@ import { type Account, accountsOf } from '../server/questions.ts';
 import { literal, type MysqlSession, type Statement, Text } from '../server/session.ts';
 import type { MysqlServer } from './flavor.ts';
 
-/** The server prefers an anonymous account for a certain host to `koi@%`. `mariadb-install-db` creates one. */
+/**
+ * The hosts of anonymous accounts that do not lock koi out. The server prefers an anonymous account for any other host
+ * to `koi@%`, and `mariadb-install-db` creates one.
+ */
 const HARMLESS_HOSTS = ['', 'localhost', '%'];
 const LOCKS_OUT = `user = '' and host not in (${HARMLESS_HOSTS.map(literal).join(', ')})`;
 
+/** Whether this is an anonymous account for a specific host, which the server would prefer to `koi@%` at a login. */
 export function locksKoiOut({ user, host }: Pick<Account, 'user' | 'host'>): boolean {
   return user === '' && !HARMLESS_HOSTS.includes(host);
 }
@@ -22,11 +26,12 @@ export function locksKoiOut({ user, host }: Pick<Account, 'user' | 'host'>): boo
 /** MySQL allows 32 characters in the name of a user. */
 export const HOST_NAME_MAX = 28;
 
+/** Returns the user name, koi-HOST, with which a host replicates while it is a synchronous standby. */
 export function confirmerUser(host: string): string {
   return `koi-${host}`;
 }
 
-/** The names that koi reserves for the cluster's hosts, whether or not their accounts exist. */
+/** Returns the user names koi-HOST that koi reserves for the cluster's hosts, whether or not their accounts exist. */
 export function reservedUsers({ host, members, inSync }: Invocation): readonly string[] {
   const inSet = inSync ? [...inSync.members, ...inSync.next] : [];
   const hosts = new Set([host, ...members.map(({ name }) => name), ...inSet]);
@@ -34,15 +39,19 @@ export function reservedUsers({ host, members, inSync }: Invocation): readonly s
 }
 
 /**
- * The condition for koi's accounts koi-HOST. The owner may have accounts with that prefix too, so the account of a
- * host that has left the cluster counts only if it has the options that koi sets.
+ * Returns the SQL condition that selects koi's accounts koi-HOST. The owner may have accounts with that prefix too, so
+ * one that is not in `reserved`, as of a host that has left the cluster, counts only if it has the options that koi
+ * sets.
  */
 export function confirmerCondition(dialect: Dialect, reserved: readonly string[]): string {
   const signs = [...reserved.map((user) => `user = ${literal(user)}`), dialect.confirmerOptions];
   return `user like 'koi-%' and host = '%' and (${signs.join(' or ')})`;
 }
 
-/** The users of koi's accounts koi-HOST that exist. */
+/**
+ * Queries which of koi's accounts koi-HOST exist on the server, and returns their user names. `form` may rewrite the
+ * query.
+ */
 export async function presentConfirmers(
   { dialect, invocation }: MysqlInstance,
   session: MysqlSession,
@@ -52,6 +61,7 @@ export async function presentConfirmers(
   return (await accountsOf(session, condition, form)).map(({ user }) => user);
 }
 
+/** Formats an account for SQL, as 'user'@'host'. */
 export function accountName({ user, host }: Pick<Account, 'user' | 'host'>): string {
   return `${literal(user)}@${literal(host)}`;
 }
@@ -65,12 +75,18 @@ function ownAccountStatements({ dialect, settings }: MysqlInstance): readonly St
   ];
 }
 
-/** The server may still know an account that a dump has removed from its table, and then refuses to create it. */
+/**
+ * Returns the statement DROP USER IF EXISTS for an account. koi also runs it before a creation: the server may still
+ * know an account that a dump has removed from its table, and then refuses to create it.
+ */
 export function dropStatement(account: Pick<Account, 'user' | 'host'>): string {
   return `drop user if exists ${accountName(account)}`;
 }
 
-/** `Dialect.confirmerOptions` recognises the result, so change both together. */
+/**
+ * Returns the statements that create or reset a synchronous standby's replication account. `Dialect.confirmerOptions`
+ * recognises the result, so change both together.
+ */
 export function confirmerStatements(
   { dialect, settings }: MysqlInstance,
   user: string,
@@ -82,7 +98,10 @@ export function confirmerStatements(
   ];
 }
 
-/** The server executes them before it admits a client. */
+/**
+ * Returns the init file's statements that set up koi's accounts, in MySQL also those of the standbys. The server
+ * executes them before it admits a client.
+ */
 export function accountStatementsAtStart(instance: MysqlInstance): readonly Statement[] {
   const { dialect, invocation } = instance;
   const standbys = otherMembers(invocation).filter(
@@ -95,7 +114,10 @@ export function accountStatementsAtStart(instance: MysqlInstance): readonly Stat
   return [...ownAccountStatements(instance), ...(dialect.opensForAccounts ? forPromotion : [])];
 }
 
-/** By name. A state changes with the password in its file, and with anything that somebody does to the account. */
+/**
+ * Returns a fingerprint for each of koi's accounts and each account that locks koi out, by USER@HOST. It changes with
+ * the password in its file, and with anything that somebody does to the account.
+ */
 async function accountStates({ looks, dialect, settings, invocation }: MysqlInstance) {
   const query = `select * from ${dialect.accountTable}
     where user = 'koi' or ${confirmerCondition(dialect, reservedUsers(invocation))} or ${LOCKS_OUT}`;
@@ -105,7 +127,10 @@ async function accountStates({ looks, dialect, settings, invocation }: MysqlInst
   );
 }
 
-/** koi has just set the accounts of these users, or all of its own. */
+/**
+ * Remembers the present state of the accounts of `users`, or of all of koi's, to detect later changes. Call it after
+ * koi has set them.
+ */
 export async function noteAccounts(
   instance: MysqlInstance,
   users?: readonly string[],
@@ -115,6 +140,10 @@ export async function noteAccounts(
       instance.accounts.set(name, state);
 }
 
+/**
+ * Whether koi's accounts exist, they and the password are unchanged since koi set them, and no anonymous account locks
+ * koi out.
+ */
 export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean> {
   const states = await accountStates(instance);
   return (
@@ -123,6 +152,10 @@ export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean
   );
 }
 
+/**
+ * Creates or resets koi's accounts on this host's server with the present password and rights, and drops the anonymous
+ * accounts that would lock koi out.
+ */
 export async function setAccounts(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   const session = await instance.steps.get();

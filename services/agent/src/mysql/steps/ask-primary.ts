@@ -16,7 +16,11 @@ import { needsRelayLog } from './follow-as-replica.ts';
 import { noteLostTable } from './postpone-copy.ts';
 import { hasExecutedAll } from './relay-log.ts';
 
-/** `primary`: the look at it, if it accepts writes. A new one does so in a moment. */
+/**
+ * Polls the master's server for the given time until it accepts writes, as a new primary does in a moment. Returns the
+ * finding `follows` with its status as `primary` if it does, `early` if it is still read-only, and `refused` or
+ * `silent` if it cannot be asked.
+ */
 export async function askPrimary(
   instance: MysqlInstance,
   patience: Duration,
@@ -38,19 +42,23 @@ export async function askPrimary(
   }
 }
 
-/** Whether the standby has failed at the same transaction before. */
+/** Whether the standby's replay has failed again at a transaction that it has already fetched a second time. */
 export function isBeyondRepair(instance: MysqlInstance, look: Look): boolean {
   const hasFailedBefore = instance.flags.get('refetchedAt') === instance.progressOf(look).executed;
   return hasFailedBefore && look.channel?.executeError !== undefined;
 }
 
+/**
+ * Compares this standby with the primary, and returns whether it can follow or needs a copy (`diverged`, `removed`). If
+ * the primary takes no writes within the given time, returns the finding of `askPrimary`.
+ */
 export async function compare(
   server: MysqlServer,
   patience: Duration,
   task: Task,
 ): Promise<Findings> {
   const { instance } = server;
-  // This one first: meanwhile both get further.
+  // Query this server before the primary, since both advance meanwhile.
   const look = await instance.look();
   const { primary, ...findings } = await askPrimary(instance, patience, task);
   if (primary === undefined) return findings;

@@ -30,7 +30,11 @@ function drains(link: Writable, limit: Duration): Promise<boolean> {
   });
 }
 
-/** At the speed of the link, but without waiting for it while clients wait. The link stays open. */
+/**
+ * Copies the backup's `output` to `link`, and leaves the link open. It keeps to the link's speed, but buffers in memory
+ * while clients wait for the backup's lock. Rejects if the link closes, or if the buffer fills up and `yieldsToClients`
+ * is set.
+ */
 export async function forward(
   output: Readable,
   link: Writable,

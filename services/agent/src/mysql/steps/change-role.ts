@@ -37,7 +37,10 @@ async function checkLease(task: Task): Promise<void> {
     throw new Declined('its lease has ended before the server became writable');
 }
 
-/** The only place that makes a server writable. Nothing that can block stands between the lease and that (A5). */
+/**
+ * Turns `read_only` off, or rejects with `Declined` if the lease has ended. This is the only place that makes a server
+ * writable, and nothing that can block stands between the check and the statement (A5).
+ */
 export async function allowWrites(instance: MysqlInstance, task: Task): Promise<void> {
   const session = await instance.steps.get();
   await checkLease(task);
@@ -46,7 +49,10 @@ export async function allowWrites(instance: MysqlInstance, task: Task): Promise<
   instance.flags.set('writableIn', instance.invocation.epoch);
 }
 
-/** The accounts are there already, unless the hosts in sync have changed. Only a spare one endangers data. */
+/**
+ * Gives exactly these hosts an account koi-HOST during a promotion. The accounts exist already, unless the hosts in
+ * sync have changed. Only a surplus account endangers data, so a failure to create one is only logged.
+ */
 async function correctAccounts(
   server: MysqlServer,
   hosts: readonly string[],
@@ -54,7 +60,7 @@ async function correctAccounts(
 ): Promise<void> {
   const { instance } = server;
   if (hosts.length === 0 || (await admitsExactly(instance, hosts))) return;
-  // The server stays open: an administrator's commit waits for a standby by now, and would hold up the closing.
+  // `super_read_only` stays off: an administrator's commit waits for a standby by now, and would block turning it on.
   if (instance.dialect.opensForAccounts) await instance.execute(['set global super_read_only = 0']);
   await dismissOthers(instance, hosts);
   await admitMissing(instance, hosts).catch((error) =>
@@ -62,10 +68,13 @@ async function correctAccounts(
   );
 }
 
-/** After `correctAccounts`. A commit that holds this up would be confirmed when the server follows another one. */
+/**
+ * Turns `super_read_only` back on after a failed promotion, since `correctAccounts` may have turned it off. Kills the
+ * server if that fails: a commit that holds this up would be confirmed when the server follows another one.
+ */
 async function closeAgain(instance: MysqlInstance, task: Task): Promise<void> {
   if (!instance.dialect.opensForAccounts) return;
-  // It does nothing to a server that has become writable, or is closed.
+  // This changes nothing on a server that has become writable, or already has `super_read_only`.
   const closing = 'set global super_read_only = @@global.read_only';
   await instance.execute([closing]).catch((error) => {
     task.say(`kills the server, to which administrators may be writing: ${messageOf(error)}`);
@@ -73,7 +82,10 @@ async function closeAgain(instance: MysqlInstance, task: Task): Promise<void> {
   });
 }
 
-/** Nobody can write until its last statement, and by then commits wait for the standbys (D1). */
+/**
+ * Makes the server the writable primary of this epoch. Nobody can write until the last statement, and by then commits
+ * wait for the standbys (D1).
+ */
 async function becomePrimary(
   server: MysqlServer,
   { hosts }: Confirmers,
@@ -82,7 +94,7 @@ async function becomePrimary(
 ): Promise<void> {
   const { instance } = server;
   const prepare = async () => {
-    // Their locks would hold up what follows.
+    // The clients' locks would hold up the following statements.
     await endClients(instance);
     await server.forgetSource(task);
     await checkLease(task);
@@ -108,6 +120,7 @@ async function becomePrimary(
   if (instance.dialect.opensForAccounts) instance.accounts.clear();
 }
 
+/** Stops receiving, and waits for the relay log to be executed. Returns how far that has got, and any error. */
 async function executeRest(server: MysqlServer, task: Task) {
   const { instance } = server;
   await withRightOfWay(instance, task, () => stopReceiving(server, task));
@@ -116,7 +129,10 @@ async function executeRest(server: MysqlServer, task: Task) {
   return { state, error };
 }
 
-/** `confirmers`: the hosts for which commits shall wait afterwards. */
+/**
+ * Makes this standby execute its relay log and become the writable primary, whose commits wait for the given standbys.
+ * Rejects with `Declined` if a promotion rule refuses, or if the lease has ended.
+ */
 export async function promoteServer(
   server: MysqlServer,
   confirmers: Confirmers | undefined,
@@ -137,7 +153,10 @@ export async function promoteServer(
   await becomePrimary(server, move.confirmers, false, task);
 }
 
-/** The first primary continues with its present data. A running server is restarted under koi. */
+/**
+ * Starts this host's server with its present data, and makes it the cluster's first primary. A running server is
+ * restarted under koi. Rejects with `Declined` if the host or its data are unsuitable.
+ */
 export async function makeFirst(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   await checkHost(server, task).catch((error) => Promise.reject(new Declined(messageOf(error))));
@@ -155,7 +174,10 @@ export async function makeFirst(server: MysqlServer, task: Task): Promise<void> 
   await becomePrimary(server, confirmersOfSet(invocation, inSyncOf(invocation)), true, task);
 }
 
-/** Before a switchover, while clients still write. Rejects with `Declined` if they would have to wait for long. */
+/**
+ * Checks before a switchover, while clients still write, that the primary can be demoted. Rejects with `Declined` if
+ * clients would have to wait for long, or if a full disk could cost commits.
+ */
 export async function checkDemotion(instance: MysqlInstance, task: Task): Promise<void> {
   // The demotion may have to kill the server, and the standbys need not have its last commits.
   if (instance.invocation.commits === 'off' && (await isLogDiskFull(instance)))
@@ -167,7 +189,10 @@ export async function checkDemotion(instance: MysqlInstance, task: Task): Promis
   await declineDuringUnsafeWrite(instance, task);
 }
 
-/** Clients connect to the next primary, which must have the last transaction. */
+/**
+ * Makes the running primary a read-only server that follows nobody, and disconnects its clients. They connect to the
+ * next primary, which must have the last transaction.
+ */
 export async function demoteServer(
   server: MysqlServer,
   patience: Duration,
@@ -181,7 +206,7 @@ export async function demoteServer(
     task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
   if (channel !== undefined || feeds.length > 0) await server.stopFeeds(task);
   const refuseWrites = async () => {
-    // Somebody may have got that right since the last status.
+    // Somebody may have got READ_ONLY ADMIN since the last status.
     await revokeReadOnlyAdmin(instance, task);
     await awaitLogWriters(instance, patience, task);
     // `read_only` waits for running writes. A kill is quicker, if they can be rolled back.

@@ -12,6 +12,7 @@ import type { MysqlInstance } from '../server/instance.ts';
 import { optionsOf, unreadableFiles } from '../server/places.ts';
 import type { MysqlServer } from './flavor.ts';
 
+/** Returns why replication cannot use the configured password (it is empty or too long), or undefined if it can. */
 export function passwordFaultOf({ settings, dialect }: MysqlInstance): string | undefined {
   const { password, passwordFile: file } = settings;
   return passwordFault({
@@ -23,8 +24,8 @@ export function passwordFaultOf({ settings, dialect }: MysqlInstance): string | 
 }
 
 /**
- * A server that root has started may have settings that it would lose under koi. One that is koi's already has to
- * start again, if it can.
+ * Throws if the user mysql cannot read a configuration file: a server that root has started may have settings that it
+ * would lose under koi. Only warns if the server is koi's already, since it has to start again if it can.
  */
 async function checkConfiguration(instance: MysqlInstance, task: Task): Promise<void> {
   const unreadable = await unreadableFiles(instance.settings);
@@ -35,6 +36,10 @@ async function checkConfiguration(instance: MysqlInstance, task: Task): Promise<
   task.say(`warning: ${objection}, so its settings do not apply: ${remedy}`);
 }
 
+/**
+ * Throws, with a remedy, if koi cannot run a server on this host because of its programs, its password, its
+ * configuration or an unmounted data directory.
+ */
 export async function checkHost(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   await server.checkPrograms();
@@ -62,7 +67,10 @@ export async function checkHost(server: MysqlServer, task: Task): Promise<void> 
   await requireMounted(data);
 }
 
-/** Whether the host keeps its data or gets a copy. Throws if it would lose something. */
+/**
+ * Returns whether the host keeps its data or gets a copy of the primary. Throws if koi refuses the data, as when a copy
+ * would destroy users' databases.
+ */
 export function planJoining(instance: MysqlInstance): JoiningMove {
   const { role, data, invocation } = instance;
   const isFirst = invocation.value === '' && invocation.host === invocation.firstHost;

@@ -14,14 +14,16 @@ import {
 } from '../server/questions.ts';
 import { isAnswer, type MysqlSession } from '../server/session.ts';
 
+/** Returns the server's client connections, without this agent's two kept sessions. */
 export async function clientsOf(instance: MysqlInstance, session: MysqlSession) {
   const own = [instance.steps.latest?.id, instance.looks.latest?.id];
   return (await connectionsOf(session)).filter((one) => isClient(one) && !own.includes(one.id));
 }
 
 /**
- * Also those that an interrupted step has left. One that waits for a standby stays: other commits wait with it, and
- * would return without a confirmation.
+ * Kills the client connections, except those for which `stays` is true. That includes sessions left by an interrupted
+ * step. A connection that waits for a standby stays too: other commits wait with it, and would return without a
+ * confirmation.
  */
 export async function endClients(
   instance: MysqlInstance,
@@ -33,7 +35,10 @@ export async function endClients(
     if (!waitsForStandby(one) && !stays?.(one)) await session.kill(`${one.id}`);
 }
 
-/** The wait for a row's lock has no state of its own. If the server cannot tell, the takeover comes first (T2). */
+/**
+ * Whether one of these replication threads waits for a row lock, which has no state in the process list. True if the
+ * server refuses the query, since the takeover comes first (T2).
+ */
 async function waitsForRow(
   session: MysqlSession,
   threads: readonly Connection[],
@@ -52,7 +57,7 @@ async function waitsForRow(
   }
 }
 
-/** Ends them if the standby waits for a lock, as during a dump. */
+/** Kills all client connections if the standby's replay waits for a lock, as during a dump. */
 export async function endBlockingClients(instance: MysqlInstance, task: Task): Promise<void> {
   const session = await instance.steps.get();
   const threads = (await connectionsOf(session)).filter(isSystem);

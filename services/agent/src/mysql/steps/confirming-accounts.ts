@@ -27,7 +27,10 @@ import {
 import { endLateConfirmers } from './late-confirmers.ts';
 import { endBackups, withRightOfWay } from './right-of-way.ts';
 
-/** A replica that connects or leaves is not counted everywhere at once. */
+/**
+ * The time for the server's counts of replicas to settle. One that connects or leaves is not counted everywhere at
+ * once.
+ */
 const settlesWithin: Duration = 100;
 
 export interface OwnReplication extends Replication {
@@ -35,6 +38,10 @@ export interface OwnReplication extends Replication {
   readonly ownUsers: readonly string[];
 }
 
+/**
+ * Returns the replication state with `ownUsers` added: the users koi-HOST of the cluster's hosts, and those in
+ * `present`.
+ */
 export function withOwnUsers(
   { invocation }: MysqlInstance,
   replication: Replication,
@@ -43,7 +50,10 @@ export function withOwnUsers(
   return { ...replication, ownUsers: [...reservedUsers(invocation), ...present] };
 }
 
-/** `users`: the accounts that exist, if they are known. Undefined if the server does not do what they stand for. */
+/**
+ * Returns the standbys that commits really wait for, derived from `users`, the existing accounts koi-HOST. Undefined if
+ * those are unknown, if the semi-synchronous state does not match them, or if a dropped account is still connected.
+ */
 export function confirmersInForce(
   users: readonly string[] | undefined,
   isEnabled: boolean,
@@ -59,7 +69,10 @@ export function confirmersInForce(
   };
 }
 
-/** The statement has no effect on a server that has given up waiting, unless it is turned off first. */
+/**
+ * Turns the semi-synchronous wait of commits for a standby on or off. Turning it on has no effect on a server that has
+ * given up waiting, so there it is turned off first.
+ */
 export async function setWaiting(instance: MysqlInstance, shallWait: boolean): Promise<void> {
   const name = `${instance.dialect.semiSync}_enabled`;
   const session = await instance.steps.get();
@@ -86,6 +99,9 @@ async function wrongUsers(
   };
 }
 
+/**
+ * Whether exactly these hosts have an account koi-HOST for confirming commits, and no other host is connected with one.
+ */
 export async function admitsExactly(
   instance: MysqlInstance,
   hosts: readonly string[],
@@ -94,7 +110,10 @@ export async function admitsExactly(
   return missing.length + others.length === 0;
 }
 
-/** Afterwards no other host can confirm a commit. */
+/**
+ * Drops the accounts koi-HOST of all hosts but these, and kills their connections. Afterwards no other host can confirm
+ * a commit.
+ */
 export async function dismissOthers(
   instance: MysqlInstance,
   hosts: readonly string[],
@@ -110,6 +129,7 @@ export async function dismissOthers(
   );
 }
 
+/** Creates the account koi-HOST, with which a standby confirms commits, for each of these hosts that lacks it. */
 export async function admitMissing(
   instance: MysqlInstance,
   hosts: readonly string[],
@@ -124,6 +144,7 @@ export async function admitMissing(
   }
 }
 
+/** Creates and drops accounts koi-HOST so that exactly these hosts can confirm commits. */
 export async function admitConfirmers(
   instance: MysqlInstance,
   hosts: readonly string[],
@@ -132,7 +153,10 @@ export async function admitConfirmers(
   await admitMissing(instance, hosts);
 }
 
-/** On a primary. */
+/**
+ * Makes a primary's commits wait for one of `hosts`, or for nobody if `needed` is 0. Throws if more than one is needed.
+ * Unless commits are strict, the wait for a first standby starts only if it connects within the given time.
+ */
 export async function setConfirmers(
   instance: MysqlInstance,
   { needed, hosts }: Confirmers,
@@ -158,7 +182,11 @@ export async function setConfirmers(
     await setWaiting(instance, true);
 }
 
-/** The foreign replicas, if more replicas confirm than koi has. The server does not tell which ones do. */
+/**
+ * Detects replicas that are not koi's but confirm commits. Returns undefined unless more replicas confirm than koi has.
+ * The server does not show which ones do: `users` has all candidates, and `culprits` their connections only if the
+ * numbers leave no doubt.
+ */
 export function suspectsIn({ connections, clients, waits, ownUsers }: OwnReplication) {
   const replicas = connections.filter(isReplica);
   const foreign = replicas.filter(({ user }) => !ownUsers.includes(user));
@@ -171,7 +199,10 @@ export function suspectsIn({ connections, clients, waits, ownUsers }: OwnReplica
   };
 }
 
-/** A commit that only such a replica has would be lost in a failover. It would connect again at once after a kill. */
+/**
+ * Revokes REPLICATION SLAVE from foreign replicas that confirm commits, and kills their connections. A commit that only
+ * such a replica has would be lost in a failover. After a kill alone it would connect again at once.
+ */
 export async function shutOutStrangers(instance: MysqlInstance, task: Task): Promise<void> {
   const { flags, dialect } = instance;
   const session = await instance.steps.get();

@@ -11,7 +11,10 @@ import { checkEngines } from './mysql-clone.ts';
 import { checkLostTable } from './postpone-copy.ts';
 import { checkReplaceable, layoutOf, replaceData, saveLocalWrites } from './replace-data.ts';
 
-/** No server with these data may run. */
+/**
+ * Fetches a full copy of the primary's data and replaces this host's data with it, or finishes an interrupted
+ * replacement. No server with these data may run.
+ */
 export async function copyPrimary(server: MysqlServer, task: JobTask): Promise<void> {
   const { instance } = server;
   const { data, run, flags, places } = instance;

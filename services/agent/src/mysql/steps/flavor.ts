@@ -22,15 +22,19 @@ export interface Pace {
 
 export const AT_ONCE: Pace = { delay: 0, isPaused: false };
 
+/** The operations on this host's server that MariaDB and MySQL implement differently. */
 export interface MysqlServer {
   readonly instance: MysqlInstance;
   /** Rejects if the host lacks a program, or has the wrong one. */
   checkPrograms(): Promise<void>;
-  /** Its own part of the command line. With `takesBack` it removes the commits that it has not finished, if it can. */
+  /**
+   * Returns this flavor's part of the command line. With `takesBack` the server rolls back unfinished commits at its
+   * start, if it can.
+   */
   options(takesBack: boolean): readonly string[];
   /** Prepares the files for a start with these options. */
   beforeStart(options: readonly string[], task: Task): Promise<void>;
-  /** Its own part of the variables that koi decides. */
+  /** Returns this flavor's part of the global variables that koi enforces. */
   variables(isPrimary: boolean): Readonly<Record<string, string>>;
   /** Runs `work`, which changes accounts, also on a standby. */
   withAccounts(work: () => Promise<void>): Promise<void>;
@@ -44,7 +48,7 @@ export interface MysqlServer {
   keepRelayLog(task: Task): Promise<void>;
   /** Starts to execute the relay log while nothing is received, and loses none of it. */
   executeRelayLog(look: Look, task: Task): Promise<void>;
-  /** Makes it execute its relay log at once, and loses none of that. */
+  /** Ends the replication delay, so that the server executes its relay log at once, and loses none of it. */
   endDelay(task: Task): Promise<void>;
   /** Receives nothing more from the sources that somebody else has given it. */
   stopFeeds(task: Task): Promise<void>;
@@ -59,7 +63,9 @@ export interface MysqlServer {
   beginHistory(executed: string, isFirst: boolean): Promise<void>;
   /** The statements that write an anchor. After a reset, `offset` is where the position has to continue. */
   anchorStatements(look: Look, offset: bigint | undefined): readonly string[];
-  /** Resolves when the commits that have begun are confirmed, and nobody can begin another. */
+  /**
+   * Makes the primary read-only. Resolves when the commits that have begun are confirmed, and nobody can begin another.
+   */
   refuseWrites(limit: Duration, task: Task): Promise<void>;
   /** Ends the wait of commits that a standby has, but has received before it confirmed any. */
   releaseCommits(connections: readonly Connection[]): Promise<void>;

@@ -16,7 +16,10 @@ async function stopReceiver(instance: MysqlInstance): Promise<void> {
     await instance.execute([`stop ${instance.dialect.replica} io_thread`], stopMax);
 }
 
-/** Its SQL thread stays as it is. The relay log may be all that is left of the primary. */
+/**
+ * Makes a read replica stop receiving from its source. It keeps the state of its SQL thread, and its relay log, which
+ * may be the last copy of the primary's transactions.
+ */
 export async function leaveSource(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   await stopReceiver(instance);
@@ -33,7 +36,10 @@ export async function leaveSource(server: MysqlServer, task: Task): Promise<void
   instance.flags.set('isChangingSource', false);
 }
 
-/** Whether only its relay log has what it executes next. A primary that was copied lately has no older log. */
+/**
+ * Whether a read replica's next transactions are only in its relay log, because the binary log of `host` begins later.
+ * A primary that was copied lately has no older log.
+ */
 export async function needsRelayLog(
   server: MysqlServer,
   look: Look,
@@ -45,7 +51,10 @@ export async function needsRelayLog(
   return !(await (await instance.openPeer(host)).use((peer) => server.hasLogAfter(peer, executed)));
 }
 
-/** It changes nothing while it needs its relay log, or has executed something that the primary lacks. */
+/**
+ * Deletes a read replica's relay log and makes it follow the source as `user`, with its delay and any pause. Does
+ * nothing while it needs its relay log, or has executed something that the primary lacks.
+ */
 export async function connectAsReplica(
   server: MysqlServer,
   { host, epoch }: Source,

@@ -17,12 +17,18 @@ import { AT_ONCE, type MysqlServer } from './flavor.ts';
 import { connectAsReplica, leaveSource } from './follow-as-replica.ts';
 import { awaitExecution, stopMax, stopReceiving } from './relay-log.ts';
 
-/** Hosts that decline are elected again after 2 s. A status has to fit in between, or this host would never seal. */
+/**
+ * The time for which a step waits for the relay log or the primary. Hosts that decline are elected again after 2 s. A
+ * status has to fit in between, or this host would never seal.
+ */
 const briefly: Duration = 500;
 
 const fetchMax: Duration = 5_000;
 
-/** Whom koi has told the server to follow. If it receives from anybody else, no epoch is known. */
+/**
+ * Returns the host and epoch that koi has told the server to follow, or undefined if there is none. If the server
+ * receives from another source, returns that address without an epoch.
+ */
 export function sourceOf(
   { flags, isReplica }: MysqlInstance,
   look: Look | undefined,
@@ -37,7 +43,9 @@ export function sourceOf(
   return source && { host: source.host, epoch: source.epoch };
 }
 
-/** The account with which this host shall follow the master. */
+/**
+ * Returns the user with which this host shall follow the master: koi-HOST for a synchronous standby, and otherwise koi.
+ */
 export function wantedUser({ invocation }: MysqlInstance): string {
   const { inSync, master, host } = invocation;
   const confirms =
@@ -45,7 +53,10 @@ export function wantedUser({ invocation }: MysqlInstance): string {
   return confirms ? confirmerUser(host) : 'koi';
 }
 
-/** Resolves with whether the server follows now: the source has to have everything that is here. */
+/**
+ * Stops receiving, executes the relay log, and points replication at the source. Resolves with whether the server
+ * follows now: false if it is still executing, or if the source lacks some of its transactions.
+ */
 async function connectTo(
   server: MysqlServer,
   { host, epoch }: Source,
@@ -86,7 +97,10 @@ async function connectTo(
   return true;
 }
 
-/** The relay log is complete with everything that `host` has now, since that has all that this server has confirmed. */
+/**
+ * Waits up to `limit` until this standby has received all that `host` has now, and then sets the flag
+ * `isRelayLogComplete`. `host` has every commit that this server has confirmed. A timeout is no error.
+ */
 export async function completeRelayLog(
   instance: MysqlInstance,
   host: string,
@@ -102,7 +116,10 @@ export async function completeRelayLog(
     instance.flags.set('isRelayLogComplete', true);
 }
 
-/** It changes nothing while the master or this server is not ready for that. */
+/**
+ * Points replication at `source`, or stops receiving if there is none. The new source is not set until the master takes
+ * writes and this server can give up its relay log.
+ */
 export async function follow(
   server: MysqlServer,
   source: Source | undefined,
@@ -141,7 +158,11 @@ export async function followAgain(
     await instance.execute([`stop ${replica} io_thread`, `start ${replica} io_thread`], stopMax);
 }
 
-/** After a switchover the old primary is still sending the rest. */
+/**
+ * Starts to replicate from `host` without confirming commits, to fetch missing transactions. Keeps an existing
+ * connection: after a switchover the old primary is still sending the rest. Throws if the source cannot be changed in
+ * time.
+ */
 export async function fetchFrom(server: MysqlServer, host: string, task: Task): Promise<void> {
   const { instance } = server;
   const { channel } = await instance.look();
@@ -153,7 +174,11 @@ export async function fetchFrom(server: MysqlServer, host: string, task: Task): 
     );
 }
 
-/** Resolves with why the relay log is not complete yet, if that is known. */
+/**
+ * Fetches from `host` the transactions that this standby's relay log may have lost, and then stops receiving. Resolves
+ * with the error that prevented this, if one is known. Undefined does not mean success: `isRelayLogComplete` shows
+ * that.
+ */
 export async function catchUp(
   server: MysqlServer,
   host: string,
@@ -174,7 +199,10 @@ export async function catchUp(
   return error?.text;
 }
 
-/** Whether a standby that has been told to follow the master does not do so as it should. */
+/**
+ * Whether a standby that should follow the master must connect again: its replication is missing or has stopped, or has
+ * the wrong account or delay. False if it is paused or only a copy helps. `confirms`: semi-sync is enabled on it.
+ */
 export function needsReconnection(instance: MysqlInstance, look: Look, confirms: boolean): boolean {
   const { channel } = look;
   if (channel === undefined) return true;
@@ -190,14 +218,18 @@ export function needsReconnection(instance: MysqlInstance, look: Look, confirms:
   return hasStopped || hasWrongLogin || hasWrongDelay || error === ERRORS.denied;
 }
 
+/** The result of trying this host's replication accounts on the primary. */
 export interface Admission {
-  /** Undefined if the primary does not let this host in. */
+  /** The user that could log in, or undefined if the primary does not let this host in. */
   readonly user: string | undefined;
   /** Why it has refused the account with which this host confirms commits. */
   readonly refusal: string | undefined;
 }
 
-/** The primary creates the account of a confirmer a moment later. */
+/**
+ * Tries to log in at `host` with this host's wanted replication user, and then as koi. Returns the first user that
+ * works, and why koi-HOST was refused. The primary creates a new synchronous standby's account only a moment later.
+ */
 export async function tryAccounts(instance: MysqlInstance, host: string): Promise<Admission> {
   let refusal: string | undefined;
   for (const user of new Set([wantedUser(instance), 'koi'])) {
@@ -213,7 +245,10 @@ export async function tryAccounts(instance: MysqlInstance, host: string): Promis
   return { user: undefined, refusal };
 }
 
-/** `user`: an account that the primary admits. */
+/**
+ * Restarts replication from `source` as `user`, an account that the primary admits. Keeps the relay log if it can. Does
+ * nothing while the primary takes no writes, or if a working connection is better left alone for now.
+ */
 export async function reconnect(
   server: MysqlServer,
   source: Source,

@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { becomesTrue } from '../../io/waiting.ts';
 import type { Connection } from '../server/questions.ts';
 
-/** A login through the socket needs no network, so it takes milliseconds. */
+/** The longest wait for a login through the socket. It needs no network, so it takes milliseconds. */
 const localLoginMax: Duration = 500;
 
 type Login = Pick<Connection, 'id' | 'user' | 'host'>;
@@ -18,14 +18,15 @@ function isLoggingIn({ user }: Login): boolean {
   return user.startsWith('unauth');
 }
 
-/** Over TCP the host has a port. */
+/** Whether this is an unfinished login through the socket. Over TCP the host would have a port. */
 function isLocalLogin(one: Login): boolean {
   return isLoggingIn(one) && one.host === 'localhost';
 }
 
 /**
- * `users`: those that must not confirm. A local login gets time to show its user: it may be mariadb-backup, which
- * sends a copy to the very host that is dismissed.
+ * Kills the connections of `users`, which must not confirm commits any more, and all unfinished logins, which may be
+ * theirs. A local login first gets time to show its user: it may be mariadb-backup, which sends a copy to the very host
+ * that is dismissed.
  */
 export async function endLateConfirmers(server: Server, users: readonly string[]): Promise<void> {
   const endAmong = async (logins: readonly Login[]) => {

@@ -1,5 +1,6 @@
-// A client that waits for room has written half an event to the binary log. If it is killed, MariaDB continues its log
-// after that half, and no standby can read past it. The death of the whole server does no such harm.
+// Keeps a demotion from killing a client that waits for disk space, and so has written half an event to the binary log.
+// MariaDB would continue its log after that half, and no standby could read past it. The death of the whole server does
+// no such harm.
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { fullAmong } from '../../io/disk-probe.ts';
@@ -10,16 +11,20 @@ import type { MysqlInstance } from '../server/instance.ts';
 import { type Connection, waitsForStandby } from '../server/questions.ts';
 import { clientsOf } from './clients.ts';
 
+/** Whether the file system of the binary logs is full. */
 export async function isLogDiskFull(instance: MysqlInstance): Promise<boolean> {
   return (await fullAmong([logDirectoryOf(instance)])) !== undefined;
 }
 
-/** The wait lasts for up to a minute after somebody has made room. */
+/** Whether the connection waits for disk space. The wait lasts for up to a minute after somebody has made room. */
 function waitsForRoom({ state }: Connection): boolean {
   return state === 'Waiting for someone to free space';
 }
 
-/** Resolves when the clients can be killed. Rejects if one of them may still be waiting for room. */
+/**
+ * Waits up to `limit` for slow commits to end, so that killing the clients cannot damage the binary log. Rejects if a
+ * client may still be waiting for disk space.
+ */
 export async function awaitLogWriters(
   instance: MysqlInstance,
   limit: Duration,
@@ -33,7 +38,7 @@ export async function awaitLogWriters(
     if (all.some((one) => waitsForRoom(one) || (isFull && one.info !== '')))
       throw new Error('a statement waits for room on its disk');
     slow = slowCommits(all, slow);
-    // Then the others wait for that one, and not for the disk.
+    // If a commit waits for a standby, the others wait for that commit, and not for the disk.
     return all.some(waitsForStandby) || slow.length === 0;
   };
   if (!(await becomesTrue(haveEnded, { limit, signal, every: 50 })))

@@ -7,7 +7,10 @@ import type { MysqlInstance } from '../server/instance.ts';
 const waitMax: Duration = 300;
 const DAY: Duration = 86_400_000;
 
-/** Resolves when all are committed. */
+/**
+ * Executes statements on a new local session with the binary log on, so that they are replicated. Resolves when all are
+ * committed.
+ */
 export async function writeLogged(
   instance: MysqlInstance,
   statements: readonly string[],
@@ -18,7 +21,7 @@ export async function writeLogged(
   });
 }
 
-/** One such work at a time. */
+/** Runs replicated statements in the background. Callers check `isBusy` to run one batch at a time. */
 export class LoggedWrites {
   readonly #instance: MysqlInstance;
   #running: Promise<void> | undefined;
@@ -31,7 +34,10 @@ export class LoggedWrites {
     return this.#running !== undefined;
   }
 
-  /** Waits only for a moment. A later failure is logged, and the next look finds the work undone. */
+  /**
+   * Starts the statements, and waits only for a moment. A later failure is logged, and the next observation finds the
+   * work undone.
+   */
   async begin(statements: readonly string[]): Promise<void> {
     const running = writeLogged(this.#instance, statements).finally(() => {
       this.#running = undefined;

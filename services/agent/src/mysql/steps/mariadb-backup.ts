@@ -35,7 +35,7 @@ const silenceMax: Duration = 600_000;
 
 const REQUEST = /^do 'koi copy (\S+) (\d{1,5}) ([0-9a-f]{64})'/;
 
-/** Resolves with whether it has succeeded, and with the end of its messages. */
+/** Waits for a child process to end. Resolves with whether it has succeeded, and with the end of its error output. */
 async function endOf(child: ChildProcess) {
   let text = '';
   child.stderr?.setEncoding('utf8').on('data', (more: string) => {
@@ -51,7 +51,10 @@ export function positionFileIn(directory: string): string {
   return existsSync(newer) ? newer : join(directory, 'xtrabackup_binlog_info');
 }
 
-/** The GTIDs there lack each domain in which the primary has written nothing itself. */
+/**
+ * Replaces the GTIDs in a copy's position file with the full list from the primary. The backup's own list lacks each
+ * domain in which the primary has written nothing itself.
+ */
 async function completePosition(
   instance: MysqlInstance,
   host: string,
@@ -68,6 +71,7 @@ async function completePosition(
   await writeFile(file, `${log}\t${offset}\t${MARIADB_GTIDS.merge([list])}\n`);
 }
 
+/** Extracts the backup from the socket into `directory`. Throws if the copy is incomplete. */
 async function unpack(
   socket: TLSSocket,
   host: string,
@@ -95,6 +99,10 @@ async function unpack(
   throw new Error(`mbstream cannot write the copy of ${host} to ${directory}: ${first}`);
 }
 
+/**
+ * Asks the MariaDB primary on `host` for a backup, receives it over TLS into the new `directory`, and prepares it for a
+ * start. Throws if the copy is incomplete or unusable.
+ */
 export async function receiveCopy(
   instance: MysqlInstance,
   host: string,
@@ -132,12 +140,18 @@ export async function receiveCopy(
   if (!succeeded) throw new Error(`the copy cannot be used: ${errors.split('\n').at(-1)}`);
 }
 
-/** Any user can type the statement. */
+/**
+ * Whether the connection runs a standby's request for a copy. It must be of the user koi, since any user can type the
+ * statement.
+ */
 export function isCopyRequest({ user, info }: Connection): boolean {
   return user === 'koi' && REQUEST.test(info);
 }
 
-/** The backup gets its lock as soon as the commits have ended. */
+/**
+ * Ends strict commits that hold up the backup while no standby can confirm them. The backup gets its lock as soon as
+ * they have ended.
+ */
 async function passWaitingCommits(instance: MysqlInstance, task: JobTask): Promise<void> {
   const { connections } = await replicationOf(await instance.steps.get(), instance.dialect);
   const isHeldUp = connections.some(
@@ -156,6 +170,7 @@ async function holdsUpClients({ steps }: MysqlInstance): Promise<boolean> {
   return connections.some(({ user, state }) => user !== 'koi' && state.endsWith('backup lock'));
 }
 
+/** Streams mariadb-backup's output to the host `name`, followed by the file that marks the copy as complete. */
 async function sendBackup(
   instance: MysqlInstance,
   name: string,
@@ -204,7 +219,10 @@ async function sendBackup(
   await pipeline(marker.stdout, socket, { signal: task.signal });
 }
 
-/** It goes only to a host of the cluster. */
+/**
+ * Answers the copy request on this connection: streams a backup over TLS to the requesting host, and then kills the
+ * request. Only a host of the cluster gets a copy. A failed transfer is logged, not thrown.
+ */
 export async function sendCopy(
   instance: MysqlInstance,
   { id, info }: Connection,

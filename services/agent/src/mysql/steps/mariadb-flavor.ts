@@ -40,15 +40,21 @@ import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
 import { distrustRelayLog, relayLogBlocksFetch, stopMax } from './relay-log.ts';
 
-/** It changes nothing, but is logged. */
+/** A statement that changes nothing, but is logged. */
 const EMPTY_TRANSACTION = 'drop procedure if exists mysql.koi_none';
 
 const KEEP_POSITION = 'set global gtid_slave_pos = @@global.gtid_binlog_pos';
 
-/** A delayed replica may have hours of relay logs. koi reads only the first and the last, and those in seconds. */
+/**
+ * The size of a read replica's relay log files. A delayed replica may have hours of them. koi reads only the first and
+ * the last, and those in seconds.
+ */
 const REPLICA_LOG_BYTES = 32 * 2 ** 20;
 
-/** Clients wait meanwhile, and a session that ends later costs at most a copy. */
+/**
+ * The time for which a demotion waits for killed sessions to end. Clients wait meanwhile, and a session that ends later
+ * costs at most a copy.
+ */
 const sessionEndMax: Duration = 2_000;
 
 export class MariadbFlavor implements MysqlServer {
@@ -72,20 +78,26 @@ export class MariadbFlavor implements MysqlServer {
       throw new Error('MariaDB is too old: koi needs 10.11 or later');
   }
 
-  /** Early releases of 10.11 go by the second option, and later ones by the first (MDEV-33465). */
+  /**
+   * Returns MariaDB's own options. For `takesBack`, early releases of 10.11 go by the second option, and later ones by
+   * the first (MDEV-33465).
+   */
   options(takesBack: boolean): readonly string[] {
     return [
       `--init-rpl-role=${takesBack ? 'SLAVE' : 'MASTER'}`,
       `--rpl-semi-sync-slave-enabled=${Number(takesBack)}`,
       '--replicate-events-marked-for-skip=REPLICATE',
-      // A7: only so does the primary itself say that its log is damaged.
+      // A7: only with this option does the primary itself report that its log is damaged.
       '--master-verify-checksum=1',
     ];
   }
 
   async beforeStart(): Promise<void> {}
 
-  /** A standby logs statements such as FLUSH, too, and in strict mode refuses the primary's with the same number. */
+  /**
+   * Returns MariaDB's own variables. Only a primary has `gtid_strict_mode`: a standby logs statements such as FLUSH,
+   * too, and would then refuse the primary's transaction with the same number.
+   */
   variables(isPrimary: boolean): Readonly<Record<string, string>> {
     return {
       gtid_domain_id: '0',
@@ -100,7 +112,7 @@ export class MariadbFlavor implements MysqlServer {
     return work();
   }
 
-  /** The position of such data is not in their own binary log. */
+  /** Starts a new binary log at the position of the copy or replica. That position is not in their own binary log. */
   async adoptData(from: 'copy' | 'replica'): Promise<void> {
     const { instance } = this;
     const file = positionFileIn(instance.data);
@@ -109,6 +121,7 @@ export class MariadbFlavor implements MysqlServer {
     if (from === 'copy') await rm(file, { force: true });
   }
 
+  /** Deletes the binary logs, and starts a new one at these GTIDs. */
   async #beginBinaryLog(list: string): Promise<void> {
     const state = `set global gtid_binlog_state = '${positionList(list)}'`;
     await this.instance.execute(['reset master', state, KEEP_POSITION]);
@@ -118,7 +131,10 @@ export class MariadbFlavor implements MysqlServer {
     return receiveCopy(this.instance, host, directory, task);
   }
 
-  /** The first transaction that is not executed, and all that can be executed from there on. */
+  /**
+   * Scans the relay log. `rest` is its first unexecuted transaction, with the GTIDs that can be executed from there on.
+   * If the log has a gap, it is flagged as incomplete.
+   */
   async #readRelayLog(look: Look, task: Task) {
     const { instance } = this;
     const { executed, received } = instance.progressOf(look);
@@ -156,7 +172,10 @@ export class MariadbFlavor implements MysqlServer {
     return { rest: first && { ...first, list }, isComplete: gap === undefined };
   }
 
-  /** With GTIDs the server would delete the relay log first. By file and offset it does not. */
+  /**
+   * Points the SQL thread at a transaction of the relay log, by file and offset. With GTIDs the server would delete the
+   * relay log first.
+   */
   async #pointAt(rest: LoggedTransaction & { readonly list: string }): Promise<void> {
     const { instance } = this;
     instance.flags.set('received', rest.list);
@@ -217,7 +236,7 @@ export class MariadbFlavor implements MysqlServer {
     ]);
   }
 
-  /** Its oldest log begins with the list of what came before, such as "[0-1-8]". */
+  /** Compares `executed` with the start of the peer's oldest log, which lists the earlier GTIDs, such as "[0-1-8]". */
   async hasLogAfter(peer: MysqlSession, executed: string): Promise<boolean> {
     const Event = v.object({ Event_type: Text, Info: Text });
     const events = await peer.rows('show binlog events limit 3', Event);
@@ -271,7 +290,7 @@ export class MariadbFlavor implements MysqlServer {
     ]);
   }
 
-  /** The others wait for the first one. */
+  /** Kills the query of the first waiting commit. The others wait for that one. */
   async releaseCommits(connections: readonly Connection[]): Promise<void> {
     const first = connections.find(waitsForStandby);
     if (first !== undefined)

@@ -20,7 +20,7 @@ import { Count, ERRORS, literal, MysqlSession, numberOf } from '../server/sessio
 import { unclonedTablesOf } from '../server/table-survey.ts';
 import { hasConfirmer, withoutWriters } from './waiting-commits.ts';
 
-/** The plugin insists on the primary's values. */
+/** The variables that the helper server takes from the primary, since the plugin insists on equal values. */
 const MIRRORED = [
   'character_set_server',
   'collation_server',
@@ -31,11 +31,15 @@ const MIRRORED = [
 
 const WEEK: Duration = 604_800_000;
 
-/** The plugin would wait five minutes for a primary that has died. */
+/**
+ * The number of polls in a row without a writable primary after which koi gives up. The plugin would wait five minutes
+ * for a primary that has died.
+ */
 const SILENCES_MAX = 5;
 
 const RELEASES_MAX = 5;
 
+/** Returns the command line of the empty helper server that runs the clone in the directory `helper`. */
 async function helperOptions(
   instance: MysqlInstance,
   host: string,
@@ -64,7 +68,7 @@ async function helperOptions(
   ];
 }
 
-/** Resolves only by rejecting. */
+/** Reports the clone's progress, and rejects when the primary no longer accepts writes. It never resolves. */
 async function watchClone(
   instance: MysqlInstance,
   host: string,
@@ -88,6 +92,7 @@ async function watchClone(
   throw new Error(`the copy is incomplete: ${host} no longer accepts writes`);
 }
 
+/** Runs CLONE INSTANCE on the helper server, and retries while the primary is sending another copy. */
 async function clone(
   instance: MysqlInstance,
   host: string,
@@ -111,7 +116,10 @@ async function clone(
   }
 }
 
-/** A standby with such empty tables would count as complete, even after their conversion on the primary. */
+/**
+ * Throws if `host` has rows in tables that are not InnoDB, which a clone would leave empty. A standby with such empty
+ * tables would count as complete, even after their conversion on the primary.
+ */
 export async function checkEngines(instance: MysqlInstance, host: string): Promise<void> {
   const tables = await (await instance.openPeer(host)).use(unclonedTablesOf);
   if (tables.length === 0) return;
@@ -121,6 +129,9 @@ export async function checkEngines(instance: MysqlInstance, host: string): Promi
   );
 }
 
+/**
+ * Copies the data of the MySQL primary on `host` into `directory`, with the clone plugin of a temporary helper server.
+ */
 export async function cloneFrom(
   instance: MysqlInstance,
   host: string,
@@ -155,18 +166,22 @@ export async function cloneFrom(
     ]);
   } finally {
     isOver.abort();
-    // The copy is complete without it.
+    // The copy is complete without a clean shutdown of the helper.
     server.kill('SIGKILL');
     await end;
   }
   await checkEngines(instance, host);
 }
 
+/** Whether the connection is another koi host's clone of this server. */
 export function isClone({ user, command }: Connection): boolean {
   return user === 'koi' && command === 'clone';
 }
 
-/** Only turning semi-sync off ends a commit's wait. It stays off until they have ended, or they may wait again. */
+/**
+ * Ends the wait of commits by turning semi-sync off for a moment, which is the only way. It stays off until they have
+ * ended, or they may wait again.
+ */
 async function releaseCommits(instance: MysqlInstance, session: MysqlSession, task: JobTask) {
   const name = 'rpl_semi_sync_source_enabled';
   const noneWaits = async () => !(await connectionsOf(session)).some(waitsForStandby);
@@ -181,7 +196,11 @@ async function releaseCommits(instance: MysqlInstance, session: MysqlSession, ta
   throw new Error('commits go on waiting for a standby, although their clients are gone');
 }
 
-/** On the primary. A clone waits for commits only at its end, so writers wait before them until then. */
+/**
+ * Unblocks clones on a primary whose commits wait for a standby: disconnects the clients and ends their commits. A
+ * clone waits for commits only at its end, so new writers are held back until the clones have ended or a synchronous
+ * standby connects.
+ */
 export async function letClonesPass(instance: MysqlInstance, task: JobTask): Promise<void> {
   const meanwhile = async (session: MysqlSession) => {
     await releaseCommits(instance, session, task);

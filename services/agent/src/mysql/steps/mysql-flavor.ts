@@ -31,17 +31,21 @@ import { distrustRelayLog, hasExecutedAll, relayLogBlocksFetch, stopMax } from '
 import { whileUnlocked } from './unlocked-standby.ts';
 import { waitsWithoutConfirmer } from './waiting-commits.ts';
 
-/** It changes nothing, but is logged. Each one locks another name. */
+/** The start of a statement that changes nothing, but is logged. Each use adds a suffix, and so locks another name. */
 const NUDGE = 'drop procedure if exists mysql.koi_none_';
 
 /** Earlier names of options that koi decides. */
 const ALIASES = /^((log|skip)_slave_[a-z]+|slave_(net_timeout|preserve_commit_order|exec_mode))$/;
 
-/** It is allowed while nobody can write. */
+/** Returns the statements that commit an empty transaction with this GTID. That is allowed on a read-only server. */
 function emptyTransaction(gtid: string): readonly string[] {
   return [`set gtid_next = '${gtid}'`, 'begin', 'commit', 'set gtid_next = automatic'];
 }
 
+/**
+ * Returns a random UUID with koi's prefix, for the GTID of an anchor: a transaction that changes nothing, and whose
+ * absence later shows that the binary log was reset.
+ */
 export function newAnchor(): string {
   return `${ANCHOR_START}${randomUUID().slice(ANCHOR_START.length)}`;
 }
@@ -87,7 +91,7 @@ export class MysqlFlavor implements MysqlServer {
       '--enforce-gtid-consistency=ON',
       '--replicate-same-server-id=1',
       '--replica-preserve-commit-order=1',
-      // A7: only so does the primary itself say that its log is damaged.
+      // A7: only with this option does the primary itself report that its log is damaged.
       '--source-verify-checksum=1',
       '--plugin-load-add=semisync_source.so;semisync_replica.so;mysql_clone.so',
       // A plugin with the older names would keep these from loading.
@@ -103,7 +107,10 @@ export class MysqlFlavor implements MysqlServer {
     await this.#removePersisted(options);
   }
 
-  /** At its start the server drops the rest of a damaged relay log without an error. */
+  /**
+   * Flags the relay log as incomplete if it is unreadable. At its start the server drops the rest of a damaged relay
+   * log without an error.
+   */
   async #checkRelayLog(task: Task): Promise<void> {
     const { flags } = this.instance;
     try {
@@ -116,7 +123,7 @@ export class MysqlFlavor implements MysqlServer {
     }
   }
 
-  /** Values from SET PERSIST would override the command line. */
+  /** Removes these options from mysqld-auto.cnf. Values from SET PERSIST would override the command line. */
   async #removePersisted(options: readonly string[]): Promise<void> {
     const file = this.instance.inData('mysqld-auto.cnf');
     const text = textOf(file, 'latin1');
@@ -163,7 +170,7 @@ export class MysqlFlavor implements MysqlServer {
     if (fate === 'delete') await this.forgetSource(task);
   }
 
-  /** The change keeps the relay log only while the other thread runs. */
+  /** Sets the delay to 0. That change keeps the relay log only while the I/O thread runs. */
   async endDelay(task: Task): Promise<void> {
     const change = ['stop replica sql_thread', 'change replication source to source_delay = 0'];
     await this.#despiteBackups(
@@ -177,8 +184,8 @@ export class MysqlFlavor implements MysqlServer {
   }
 
   /**
-   * If the primary has died in the middle of sending a transaction, `stop replica` would wait a minute for the rest. A
-   * killed applier rolls it back at once.
+   * Stops and resets replication, after killing an applier that is inside a transaction. If the primary has died in the
+   * middle of sending one, `stop replica` would wait a minute for the rest. A killed applier rolls it back at once.
    */
   async forgetSource(task: Task): Promise<void> {
     const { signal } = task;
@@ -197,7 +204,10 @@ export class MysqlFlavor implements MysqlServer {
     await this.#despiteBackups(['stop replica', 'reset replica all'], task);
   }
 
-  /** While a backup has locked the instance, the server refuses to stop its SQL thread, and does not wait. */
+  /**
+   * Executes the statements, and kills the clients and retries while a backup has locked the instance. The server then
+   * refuses to stop its SQL thread, and does not wait.
+   */
   async #despiteBackups(statements: readonly string[], task: Task): Promise<void> {
     const { instance } = this;
     const deadline = now() + stopMax;
@@ -213,7 +223,9 @@ export class MysqlFlavor implements MysqlServer {
     }
   }
 
-  /** By default, MySQL gives up after ten attempts to connect. */
+  /**
+   * Starts replication with practically unlimited retries. By default, MySQL gives up after ten attempts to connect.
+   */
   async startFollowing(
     { address, user }: Login,
     _executed: string,
@@ -253,11 +265,15 @@ export class MysqlFlavor implements MysqlServer {
     }
   }
 
+  /** The GTID of this epoch's first transaction. */
   get #epochMark(): string {
     return `${this.instance.role?.cluster}:${this.instance.invocation.epoch}`;
   }
 
-  /** Only a reset removes the epochs. */
+  /**
+   * Returns the statements that write an anchor. If the GTIDs have no epoch, which only a reset causes, they also
+   * restore the epoch and `offset`.
+   */
   anchorStatements({ logged }: Look, offset: bigint | undefined): readonly string[] {
     const anchor = newAnchor();
     if (offset === undefined || this.instance.positionOf(logged).history > 0)
@@ -265,7 +281,10 @@ export class MysqlFlavor implements MysqlServer {
     return [`set global gtid_purged = '+${this.#epochMark},${anchor}:1-${offset}'`];
   }
 
-  /** The wait for standbys stays on until the next role: while one is connected, its end would take a second. */
+  /**
+   * Turns `super_read_only` on. The wait for standbys stays on until the next role: while one is connected, turning it
+   * off would take a second.
+   */
   async refuseWrites(limit: Duration): Promise<void> {
     const patience = `set lock_wait_timeout = ${Math.ceil(limit / 1_000)}`;
     const session = await this.instance.openLocal();
@@ -275,7 +294,10 @@ export class MysqlFlavor implements MysqlServer {
     });
   }
 
-  /** Only the confirmation of a later commit ends a wait. That one may wait too, so the pauses double. */
+  /**
+   * Writes a transaction that changes nothing, since only the confirmation of a later commit ends a wait. That commit
+   * may wait too, so the pauses between attempts double.
+   */
   async releaseCommits(connections: readonly Connection[]): Promise<void> {
     const ages = connections.flatMap(({ info, time }) => (info.startsWith(NUDGE) ? [time] : []));
     if (ages.every((age) => age >= 2 ** ages.length))

@@ -9,7 +9,10 @@ import { connectionsOf, isClient, isStalled, type Look } from '../server/questio
 
 const MISSING_TABLE = errorText(1146);
 
-/** Records the session at whose statement the standby has failed. Only a running server shows that place. */
+/**
+ * If the standby's replay has failed for lack of a temporary table, records the primary's connection that has the table
+ * in the boot file `lost-table`. Otherwise removes that file. Only a running server shows where it has failed.
+ */
 export async function noteLostTable(
   { run, data }: MysqlInstance,
   { channel }: Look,
@@ -25,7 +28,10 @@ export async function noteLostTable(
   if (holder !== undefined) run.write('lost-table', `${master}\n${holder}\n`);
 }
 
-/** Throws while a copy would not help. */
+/**
+ * Throws while a copy should wait, because a session on the primary still has a temporary table that this standby has
+ * lost and that the copy would lack too.
+ */
 export async function checkLostTable(instance: MysqlInstance, master: string): Promise<void> {
   const { run } = instance;
   const [host, id] = run.lines('lost-table');

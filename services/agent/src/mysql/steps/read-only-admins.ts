@@ -12,7 +12,7 @@ import { endClients } from './clients.ts';
 const GRANTEES =
   "select grantee from information_schema.user_privileges where privilege_type = 'READ_ONLY ADMIN'";
 
-/** The list of grantees leaves out roles. PUBLIC is a role, too. */
+/** Queries the roles, which the list of grantees leaves out. PUBLIC is a role, too. */
 const ROLES = `select user name, json_value(priv, '$.access') rights, json_value(priv, '$.version_id') version
   from mysql.global_priv where json_value(priv, '$.is_role') in ('1', 'true')`;
 
@@ -24,7 +24,7 @@ async function privilegedAccounts(session: MysqlSession): Promise<readonly strin
   return accounts.filter(({ user, host }) => grantees.has(`'${user}'@'${host}'`)).map(accountName);
 }
 
-/** The accounts and roles with that right, as a statement names them. */
+/** Returns MariaDB's accounts and roles with READ_ONLY ADMIN, except koi's, quoted for SQL. None for MySQL. */
 export async function readOnlyAdminsOf(
   instance: MysqlInstance,
   kept = instance.looks,
@@ -36,6 +36,10 @@ export async function readOnlyAdminsOf(
   return [...(await privilegedAccounts(session)), ...names];
 }
 
+/**
+ * Revokes READ_ONLY ADMIN from all of MariaDB's accounts and roles except koi's. If any had it on a read-only server,
+ * also disconnects the clients.
+ */
 export async function revokeReadOnlyAdmin(instance: MysqlInstance, task: Task): Promise<void> {
   const names = await readOnlyAdminsOf(instance, instance.steps);
   for (const name of names) {

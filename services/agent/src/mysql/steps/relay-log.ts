@@ -1,5 +1,5 @@
-// A standby confirms a commit when it is in its relay log, and a change of the source deletes that. So it first stops
-// receiving, and executes the rest.
+// Stops a standby's receiving, and executes the rest of its relay log. That must precede a change of the source, which
+// deletes the relay log: a standby confirms a commit as soon as it is in that log.
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue, now } from '../../io/waiting.ts';
@@ -9,29 +9,40 @@ import type { Look } from '../server/questions.ts';
 import { endBlockingClients } from './clients.ts';
 import type { MysqlServer } from './flavor.ts';
 
-/** MariaDB says goodbye to its source first, which may be dead. */
+/** The timeout for stopping replication. MariaDB first contacts its source, which may be dead. */
 export const stopMax: Duration = 8_000;
 
-/** An execution that is not blocked reacts sooner. */
+/** The interval at which koi looks for clients that block the replay. A replay that is not blocked reacts sooner. */
 const unblockEvery: Duration = 200;
 
+/** Whether the server has executed every transaction that it has received. */
 export function hasExecutedAll(instance: MysqlInstance, look: Look): boolean {
   const { executed, received } = instance.progressOf(look);
   return instance.contains(executed, received);
 }
 
-/** The standby may lack commits that it has confirmed. So it does not seal until it has fetched them again (D3). */
+/**
+ * Flags the relay log as incomplete, and logs why. The standby may lack commits that it has confirmed, so it does not
+ * seal until it has fetched them again (D3).
+ */
 export function distrustRelayLog({ flags }: MysqlInstance, why: string, task: Task): void {
   task.say(`cannot execute its relay log, and fetches it from the primary again: ${why}`);
   flags.set('isRelayLogComplete', false);
 }
 
-/** With stopped threads a read replica would count as paused, and a delay would never end. */
+/**
+ * Whether an incomplete relay log must be deleted before the server can fetch its transactions again: true for a read
+ * replica, a delayed server, or one with unexecuted transactions. With stopped threads a read replica would count as
+ * paused, and a delay would never end.
+ */
 export function relayLogBlocksFetch(instance: MysqlInstance, look: Look): boolean {
   return instance.isReplica || Boolean(look.channel?.delay) || !hasExecutedAll(instance, look);
 }
 
-/** Execution continues, even if somebody has stopped it. */
+/**
+ * Makes a standby stop receiving from its source, and ends any delay. It continues to execute its relay log, even if
+ * somebody has stopped that.
+ */
 export async function stopReceiving(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   const { replica } = instance.dialect;
@@ -51,7 +62,10 @@ export async function stopReceiving(server: MysqlServer, task: Task): Promise<vo
     await server.executeRelayLog(look, task);
 }
 
-/** A dump that holds the execution up is ended. */
+/**
+ * Waits up to `limit` for the standby to execute its relay log, and kills the clients if one blocks that, as a dump
+ * does. Returns `done`, `stuck` if the SQL thread has stopped, or `busy` if the time is up.
+ */
 export async function awaitExecution(
   instance: MysqlInstance,
   limit: Duration,

@@ -15,13 +15,19 @@ import { hasLocalWrites } from '../server/local-writes.ts';
 import { askPlaces, optionsOf, placesIn } from '../server/places.ts';
 import { binaryIndexesOf, type Layout, replacementBy } from '../server/replaced-files.ts';
 
-/** koi notices a write to a standby within seconds, but each restart since then has begun another log. */
+/**
+ * The number of binary logs that are searched for a standby's own writes. koi notices such a write within seconds, but
+ * each restart since then has begun another log.
+ */
 const RECENT_LOGS = 10;
 
 /** So many paths are named in a message. */
 const NAMED_MAX = 20;
 
-/** As the next server will have it. The last one may have run with an older configuration. */
+/**
+ * Reads the paths and options that the server will have at its next start: it may last have run with an older
+ * configuration. Throws if the data directory has changed.
+ */
 export async function layoutOf({ settings, dialect, data }: MysqlInstance): Promise<Layout> {
   const places = placesIn(await askPlaces(settings, dialect));
   if (places.data !== data)
@@ -30,6 +36,7 @@ export async function layoutOf({ settings, dialect, data }: MysqlInstance): Prom
   return { places, options, scansDirectories: dialect.name === 'MySQL' };
 }
 
+/** Throws if something in the data directory, such as a mount point, keeps a copy from replacing the data. */
 export function checkReplaceable(layout: Layout): void {
   const { data } = layout.places;
   const { obstacles } = replacementBy(newCopyIn(data), layout);
@@ -40,7 +47,11 @@ export function checkReplaceable(layout: Layout): void {
   );
 }
 
-/** Clients may have got a confirmation for these changes, and no other host has them. */
+/**
+ * Before a copy replaces a standby that was changed by hand, saves the binary logs with those changes as
+ * koi.unreplicated.* in its data directory. Clients may have got a confirmation for the changes, and no other host has
+ * them.
+ */
 export async function saveLocalWrites(instance: MysqlInstance, { places }: Layout, task: Task) {
   if (instance.role?.divergence !== 'by-hand') return;
   const logs = binaryIndexesOf(places).flatMap((index) => filesInIndex(instance, index));
@@ -50,7 +61,7 @@ export async function saveLocalWrites(instance: MysqlInstance, { places }: Layou
       `koi.unreplicated.${Math.floor(writtenAt(log) / 1_000)}.${basename(log)}`,
     );
     if (existsSync(saved)) continue;
-    // A second name needs no room.
+    // A hard link needs no disk space.
     await link(log, saved).catch((error) =>
       hasCode(error, 'EXDEV') ? copyFile(log, saved) : Promise.reject(error),
     );
@@ -64,6 +75,10 @@ function bytesOf(path: string): number {
   return namesIn(path).reduce((sum, name) => sum + bytesOf(join(path, name)), 0);
 }
 
+/**
+ * Removes the old files that the copy replaces, `lastFile` first, and hides foreign tablespaces. Logs what it removes
+ * and what it keeps.
+ */
 async function removeSpare(
   copy: string,
   layout: Layout,
@@ -93,9 +108,13 @@ async function removeSpare(
   }
 }
 
+/**
+ * Removes the server's old files, and moves the complete copy inside the data directory into their place. Other files
+ * stay. A repeated call continues after a crash.
+ */
 export async function replaceData(layout: Layout, task: Task): Promise<void> {
   const { data } = layout.places;
-  // No server starts without it.
+  // No server starts without the first file of the system tablespace.
   const lastFile = basename(systemFilesIn(layout.options)[0] ?? '');
   await placeCopyAfter(data, lastFile, (copy) => removeSpare(copy, layout, lastFile, task));
 }

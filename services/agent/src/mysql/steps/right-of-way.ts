@@ -14,10 +14,10 @@ import {
 } from '../server/questions.ts';
 import { endClients } from './clients.ts';
 
-/** A statement that is not blocked ends sooner. */
+/** The interval at which koi checks whether its statement is blocked. A statement that is not blocked ends sooner. */
 const lookEvery: Duration = 200;
 
-/** A statement of koi may also wait for a thread of the replication, and that for a lock. */
+/** Whether a running statement of koi waits for a lock, or may be waiting for a replication thread that does. */
 async function isHeldUp({ looks }: MysqlInstance): Promise<boolean> {
   const session = await looks.get();
   const all = await connectionsOf(session);
@@ -31,7 +31,10 @@ async function isHeldUp({ looks }: MysqlInstance): Promise<boolean> {
   return own.length > 0 && [...own, ...all.filter(isSystem)].some(waitsForLock);
 }
 
-/** Ends the clients whenever a statement of `work` waits for a lock. */
+/**
+ * Runs `work` and returns its result. Whenever one of its statements waits for a lock, calls `endOthers`, which by
+ * default kills the clients.
+ */
 export async function withRightOfWay<Value>(
   instance: MysqlInstance,
   task: Task,
@@ -65,8 +68,9 @@ function isOwn({ user }: Connection): boolean {
 }
 
 /**
- * For a primary whose commits wait. In MariaDB, a client that is killed just as it begins to commit may let others
- * return as confirmed. So there only the statements of backups are ended, which commit nothing.
+ * Ends the backups on a primary whose commits wait. In MySQL it kills the clients. In MariaDB, a client that is killed
+ * just as it begins to commit may let others return as confirmed. So there it kills only waiting FLUSH, BACKUP and LOCK
+ * statements, which commit nothing.
  */
 export async function endBackups(instance: MysqlInstance): Promise<void> {
   const { looks, dialect } = instance;

@@ -21,7 +21,10 @@ const EVENTS = `select event_schema \`schema\`, event_name name, last_altered al
 
 const NAMES = { schema: Text, name: Text, altered: Text };
 
-/** `form` changes each query, as `Dialect.impatient` does. */
+/**
+ * Reads the scheduled events and their states in mysql.koi_events, and returns which events to enable and which records
+ * to change. `form` rewrites each query, as `Dialect.impatient` does.
+ */
 export async function eventPlanOf(
   session: MysqlSession,
   form = (query: string) => query,
@@ -44,7 +47,10 @@ export async function eventPlanOf(
   );
 }
 
-/** The event gets the definer, the character set and the collation of this statement. A role has no host. */
+/**
+ * Returns the statements that enable an event. They repeat its definer, character set and collation, which ALTER EVENT
+ * would replace. A definer that is a role has no host.
+ */
 function enabling({
   schema,
   name,
@@ -67,7 +73,10 @@ function enabling({
   ];
 }
 
-/** None if there is nothing to do. */
+/**
+ * Returns the statements that carry out the plan: they enable scheduled events and update mysql.koi_events. None if
+ * there is nothing to do.
+ */
 export function eventStatements({ enable, note, forget }: EventPlan): readonly string[] {
   const rows = note.map(
     ({ schema, name, altered, isEnabled }) =>

@@ -25,11 +25,15 @@ import type { MysqlServer } from './flavor.ts';
 import { endAllServers, waitPatiently } from './stop-server.ts';
 import { wantedVariables } from './variables.ts';
 
-/** By default, Debian's server listens on loopback alone. Clients may use an address that moves with the primary. */
+/**
+ * Whether koi replaces this configured bind address with all addresses: true if it is unset or 127.0.0.1, Debian's
+ * default. Clients may use an address that moves with the primary.
+ */
 export function isOpenedByKoi(bind: string): boolean {
   return bind === '' || bind === '127.0.0.1';
 }
 
+/** Returns the bind address for the start: all addresses, or the configured ones including this host's own. */
 function bindAddress({ places: { bind }, invocation: { members, host } }: MysqlInstance): string {
   if (isOpenedByKoi(bind)) return '*';
   const own = members.find(({ name }) => name === host)?.address ?? '';
@@ -38,7 +42,7 @@ function bindAddress({ places: { bind }, invocation: { members, host } }: MysqlI
   return isReached ? bind : `${bind},${own}`;
 }
 
-/** The command line overrides all configuration files. */
+/** Returns the options with which koi starts a read-only server. The command line overrides all configuration files. */
 function commandLineOf(server: MysqlServer, takesBack: boolean): readonly string[] {
   const { instance } = server;
   const { places, settings, dialect, run } = instance;
@@ -62,7 +66,10 @@ function commandLineOf(server: MysqlServer, takesBack: boolean): readonly string
   ];
 }
 
-/** The server creates koi's account itself. So koi needs no password of root, and cannot be locked out. */
+/**
+ * Writes the init file: the statements that create koi's accounts, followed by the configured `init_file`. So koi needs
+ * no password of root, and cannot be locked out.
+ */
 async function writeInitFile(instance: MysqlInstance): Promise<void> {
   const { places, run, dialect } = instance;
   const statements = [
@@ -80,7 +87,10 @@ async function writeInitFile(instance: MysqlInstance): Promise<void> {
   await writeSynced(run.pathOf('init.sql'), `${text.toString('latin1')}${own}`);
 }
 
-/** Says the server's last errors. Resolves with a sentence about the last. */
+/**
+ * Copies the last errors from the server's log to koi's, without their statements. Returns a sentence with the last
+ * error, if any, and the log's path.
+ */
 export async function tellErrors({ places: { log } }: MysqlInstance, task: Task): Promise<string> {
   const { out } = await runProgram('tail', ['-c', '200000', log], { signal: task.signal });
   const errors = out
@@ -92,7 +102,10 @@ export async function tellErrors({ places: { log } }: MysqlInstance, task: Task)
   return last === undefined ? `${log} says why` : `${last}. ${log} says more`;
 }
 
-/** Recovery after a crash, or an upgrade, takes as long as the data need. */
+/**
+ * Waits until the started server admits koi, and throws with its last error if it does not. Recovery after a crash, or
+ * an upgrade, takes as long as the data need.
+ */
 async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> {
   let trouble: unknown;
   const isOver = async () => {
@@ -112,6 +125,10 @@ async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> 
   throw new Error(`the server does not start: ${cause}`);
 }
 
+/**
+ * Ends any server with these data, and starts one that is read-only and does not replicate. Resolves when it answers
+ * and has koi's accounts. With `takesBack`, MariaDB rolls back unconfirmed commits.
+ */
 export async function launchServer(
   server: MysqlServer,
   takesBack: boolean,

@@ -17,11 +17,15 @@ import { awaitExecution } from './relay-log.ts';
 import { launchServer } from './start-server.ts';
 import { stopServer, waitPatiently } from './stop-server.ts';
 
-/** A longer relay log is executed while the server stands by. */
+/** The time for which a start waits for the relay log. A longer one is executed while the server stands by. */
 const executionMax: Duration = 2_000;
 
 const GTIDS_AT_ONCE = 1_000;
 
+/**
+ * Starts the server as a read-only standby that follows nobody yet, and lets it execute its relay log unless it is a
+ * paused read replica.
+ */
 export async function startStandby(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   await pause(instance.crashes.delay, task.signal);
@@ -32,7 +36,7 @@ export async function startStandby(server: MysqlServer, task: Task): Promise<voi
     mayTakeBack(instance.dialect.name, instance.role) &&
     (await askPrimary(instance, 0, task)).primary !== undefined;
   if (takesBack) {
-    // Its relay log is not complete until it has fetched the confirmed ones from that primary.
+    // Its relay log is not complete until it has fetched the confirmed commits from that primary.
     instance.flags.set('isRelayLogComplete', false);
     await instance.changeRole({ source: master?.name ?? '' });
   }
@@ -48,7 +52,10 @@ export async function startStandby(server: MysqlServer, task: Task): Promise<voi
   if (!isReplica) await awaitExecution(instance, executionMax, task);
 }
 
-/** Under koi the relay log has another name, so the server does not tell what the earlier one has. */
+/**
+ * Reads the GTIDs in the relay log files of a replica from before koi. Under koi the relay log has another name, so the
+ * server does not report what the earlier one has.
+ */
 async function readRelayLog(
   instance: MysqlInstance,
   { channel }: Look,
@@ -70,7 +77,7 @@ async function readRelayLog(
   return { received: gtids.merge(lists) };
 }
 
-/** Why the replica cannot continue under koi. */
+/** Returns why the replica cannot continue under koi, or undefined if it can. */
 async function objectionTo(server: MysqlServer, task: Task): Promise<string | undefined> {
   const { instance } = server;
   const { data, invocation, dialect } = instance;
@@ -108,6 +115,10 @@ async function objectionTo(server: MysqlServer, task: Task): Promise<string | un
   }
 }
 
+/**
+ * Restarts a replica that was made without koi as a standby of this cluster, with its present data. Stops it and throws
+ * if koi cannot show that the primary has all its transactions.
+ */
 export async function takeOverReplica(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   task.say(`takes over the replica in ${instance.data}`);

@@ -13,12 +13,16 @@ import { hasTemporaryTables } from '../server/questions.ts';
 const HOUR: Duration = 3_600_000;
 const temporaryTablesMax: Duration = 10_000;
 
-/** Its other threads keep its files and its port until they have ended, too. */
+/** Whether a process is gone, or is a zombie without other threads. Those would keep its files and its port. */
 function hasEnded(id: number): boolean {
   const status = processText(id, 'status');
   return status === '' || (/^State:\s*Z/m.test(status) && /^Threads:\s*1$/m.test(status));
 }
 
+/**
+ * Kills koi's server with SIGKILL, if it runs, and waits briefly for its end. A process that hangs in the kernel is
+ * only logged.
+ */
 export async function killServer(instance: MysqlInstance, task: Task): Promise<void> {
   const id = instance.process;
   instance.flags.set('isStarted', false);
@@ -47,7 +51,10 @@ async function outwaitTemporaryTables(
     task.say("this stop loses temporary tables of the primary's sessions, which may cost a copy");
 }
 
-/** A primary is killed: while it shuts down, it may confirm commits that no standby has. */
+/**
+ * Stops the server. A standby that answers gets the given time for a clean shutdown, unless it is stopped for a
+ * failure. A primary is killed at once: while it shuts down, it may confirm commits that no standby has.
+ */
 export async function stopServer(
   instance: MysqlInstance,
   patience: Duration,
@@ -76,7 +83,10 @@ export async function stopServer(
   await killServer(instance, task);
 }
 
-/** Waits for something that takes as long as the data need, and asks koi for more time if that is necessary. */
+/**
+ * Polls a condition that takes as long as the data need, and asks koi for an hour more if that is necessary. Resolves
+ * with whether it became true in time.
+ */
 export async function waitPatiently(
   instance: MysqlInstance,
   isSo: () => Promise<boolean>,
@@ -88,6 +98,7 @@ export async function waitPatiently(
   return await wait((await task.needTime(HOUR)) ? HOUR * 0.8 : timeLimit * 0.4);
 }
 
+/** Whether something accepts connections at this Unix socket. */
 async function answersAt(path: string): Promise<boolean> {
   const socket = connect(path);
   return await once(socket, 'connect')

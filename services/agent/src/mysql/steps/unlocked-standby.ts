@@ -3,7 +3,10 @@ import type { KeptConnection } from '../../io/kept-connection.ts';
 import { variableOf } from '../server/questions.ts';
 import type { MysqlSession } from '../server/session.ts';
 
-/** Locks the standby again even if `work` fails, or loses the connection. */
+/**
+ * Runs `work` on a MySQL standby with `super_read_only` and the event scheduler off. Turns `super_read_only` on again
+ * and restores the scheduler, even if `work` fails or loses the connection.
+ */
 export async function whileUnlocked(
   kept: KeptConnection<MysqlSession>,
   work: () => Promise<void>,

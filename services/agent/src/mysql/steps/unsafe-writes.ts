@@ -9,10 +9,16 @@ import type { MysqlInstance } from '../server/instance.ts';
 import { unsafeTableInUse } from '../server/table-survey.ts';
 import { clientsOf, endClients } from './clients.ts';
 
-/** Clients would wait for a longer statement twice: the next primary has to execute it, too. */
+/**
+ * The time for which a switchover waits for such a write. Clients would wait for a longer statement twice: the next
+ * primary has to execute it, too.
+ */
 const statementMax: Duration = 500;
 
-/** Undefined if there are none. The server does not tell which of the writers uses the table. */
+/**
+ * Returns a non-transactional table that is in use and all clients that may be writing, or undefined if either is
+ * absent. The server does not show which of the writers uses the table.
+ */
 async function unsafeWrites(instance: MysqlInstance) {
   const session = await instance.looks.get();
   const writers = (await clientsOf(instance, session)).filter(
@@ -22,7 +28,10 @@ async function unsafeWrites(instance: MysqlInstance) {
   return table === undefined ? undefined : { table, writers };
 }
 
-/** An error must not fail a demotion, since koi would then kill the server. */
+/**
+ * Whether all running writes would be rolled back if their clients were killed: no non-transactional table is known or
+ * being written. False after an error, which must not fail a demotion, since koi would then kill the server.
+ */
 export async function areWritesRevocable(instance: MysqlInstance, task: Task): Promise<boolean> {
   try {
     return instance.tables.unsafe.length === 0 && (await unsafeWrites(instance)) === undefined;
@@ -32,6 +41,9 @@ export async function areWritesRevocable(instance: MysqlInstance, task: Task): P
   }
 }
 
+/**
+ * Rejects with `Declined` if a statement that may be writing to a non-transactional table does not end within a moment.
+ */
 export async function declineDuringUnsafeWrite(
   instance: MysqlInstance,
   { signal }: Task,
@@ -52,7 +64,10 @@ export async function declineDuringUnsafeWrite(
   );
 }
 
-/** While `read_only` waits, only a session that has locked its tables can begin a write. */
+/**
+ * Kills the client connections, except koi's and those that may be writing to a non-transactional table. While
+ * `read_only` waits, only a session that has locked its tables can begin a write.
+ */
 export async function endAllButUnsafeWriters(instance: MysqlInstance): Promise<void> {
   const isInUse = (await unsafeTableInUse(await instance.looks.get())) !== undefined;
   await endClients(

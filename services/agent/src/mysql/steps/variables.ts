@@ -1,4 +1,4 @@
-// The server's variables on which koi's promises rest. It compares them at each look, and sets them back (A3).
+// The server's variables on which koi's promises rest. koi compares them at each observation, and sets them back (A3).
 import type { Task } from '../../io/database.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { askValues } from '../server/places.ts';
@@ -6,6 +6,7 @@ import { variableOf } from '../server/questions.ts';
 import { literal } from '../server/session.ts';
 import type { MysqlServer } from './flavor.ts';
 
+/** Returns the global variables that koi enforces on a primary or on a standby, with their values. */
 export function wantedVariables(
   server: MysqlServer,
   isPrimary: boolean,
@@ -24,6 +25,7 @@ export function wantedVariables(
   };
 }
 
+/** Sets and logs each of these global variables. `wrong` has their names with the values that they should have. */
 export async function setVariables(
   { instance }: MysqlServer,
   wrong: readonly (readonly [name: string, value: string])[],
@@ -35,7 +37,10 @@ export async function setVariables(
   }
 }
 
-/** Takes back the ROW of a00140ec, which was safe only while that release watched the tables. */
+/**
+ * Sets `binlog_format` back to its configured value if koi's release a00140ec has set it to ROW. That was safe only
+ * while that release watched the tables.
+ */
 export async function restoreLogFormat(instance: MysqlInstance, task: Task): Promise<void> {
   const [format] = await askValues(instance.settings, instance.dialect, ['binlog-format']);
   if (!format) throw new Error('cannot read binlog_format: correct the configuration of MariaDB');

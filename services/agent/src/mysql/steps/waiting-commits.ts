@@ -19,6 +19,7 @@ import { endClients } from './clients.ts';
 const closeMax: Duration = 2_000;
 const DAY: Duration = 86_400_000;
 
+/** Whether one of the connections is a synchronous standby's, which uses an account koi-HOST. */
 export function hasConfirmer(
   { invocation }: MysqlInstance,
   connections: readonly Connection[],
@@ -27,6 +28,7 @@ export function hasConfirmer(
   return connections.some(({ user }) => reserved.includes(user));
 }
 
+/** Whether commits are stalled while no synchronous standby is connected that could confirm them. */
 export function waitsWithoutConfirmer(
   instance: MysqlInstance,
   connections: readonly Connection[],
@@ -39,7 +41,10 @@ interface WaitingServer {
   releaseCommits(connections: readonly Connection[]): Promise<void>;
 }
 
-/** Confirms the waiting commits, since a standby has the log of `received`. */
+/**
+ * Lets the waiting commits return as confirmed, since a standby has the binary log up to `received`. Does nothing if
+ * the log has grown since.
+ */
 export async function releaseReceived(
   server: WaitingServer,
   received: Pick<Look, 'logged'>,
@@ -49,7 +54,11 @@ export async function releaseReceived(
     await server.releaseCommits(connections);
 }
 
-/** Nobody can begin to write until `meanwhile` has ended, and no client that has begun gets an answer. */
+/**
+ * Blocks new writes, kills the clients including those whose commits wait, and runs `meanwhile` before it allows writes
+ * again. No client that has begun a write gets an answer. Skips the kills and `meanwhile` if its lock request is not
+ * seen waiting in time.
+ */
 export async function withoutWriters(
   instance: MysqlInstance,
   meanwhile: (session: MysqlSession) => Promise<void>,
@@ -62,7 +71,7 @@ export async function withoutWriters(
     const connections = () => connectionsOf(session);
     const gate = await instance.openLocal();
     try {
-      // It keeps new writers out while it waits for the commits, too. The kill below ends it.
+      // This lock keeps new writers out even while it waits for the commits. The kill below ends it.
       await gate.run('set lock_wait_timeout = 86400');
       void gate.run('flush tables with read lock', DAY).catch(() => {});
       const isClosed = async () =>
@@ -71,7 +80,7 @@ export async function withoutWriters(
         );
       if (!(await becomesTrue(isClosed, { limit: closeMax, signal: task.signal, every: 10 })))
         return;
-      // In MariaDB, the one that waits does so for the others, which have to go first.
+      // In MariaDB, one commit waits on behalf of the others, which have to be killed first.
       await endClients(instance, ({ user }) => user === 'koi');
       for (const { id } of (await connections()).filter(waitsForStandby))
         await session.kill(`${id}`);
