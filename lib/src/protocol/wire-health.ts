@@ -8,7 +8,7 @@ import type { Readings as WireReadings } from '@koi/gen/koi/runner/v1/runner_ser
 import * as w from '../rpc/wire-table.ts';
 import { enumCodec } from '../rpc/wire-value.ts';
 import { withMeaning } from './earlier-sentences.ts';
-import {
+import { type Lag, type Progress, type Takeover, type ScriptRule,
   CHECK_NAME_PATTERN,
   CHECKS_MAX,
   type Check,
@@ -36,7 +36,7 @@ const check = w.message('check', {
   age: w.maybe(w.duration),
   untried: w.rareFlag,
   prevents,
-});
+} satisfies w.Table<Check>);
 
 export const checks = w.listOf<Check, WireCheck, ReturnType<typeof check.toWire>>(
   { ...check, fromWire: (wire) => withMeaning(check.fromWire(wire)) },
@@ -44,7 +44,7 @@ export const checks = w.listOf<Check, WireCheck, ReturnType<typeof check.toWire>
 );
 
 export const lags = w.listOf(
-  w.message('lag', { host: w.name, bytes: w.count, replayBytes: w.maybe(w.count) }),
+  w.message('lag', { host: w.name, bytes: w.count, replayBytes: w.maybe(w.count) } satisfies w.Table<Lag>),
   LAGS_MAX,
 );
 
@@ -53,7 +53,7 @@ export const progress = w.maybe(
     text: w.text,
     doneBytes: w.maybe(w.count),
     totalBytes: w.maybe(w.count),
-  }),
+  } satisfies w.Table<Progress>),
 );
 
 export const takeover = w.maybe(
@@ -61,13 +61,13 @@ export const takeover = w.maybe(
     backlog: w.needed(w.duration),
     promotion: w.needed(w.duration),
     text: w.text,
-  }),
+  } satisfies w.Table<Takeover>),
 );
 
 /** The most rules accepted for one service. This release sends two. */
 const RULES_MAX = 16;
 
-export const rules = w.listOf(w.message('rule', { action: w.word, rule: w.text }), RULES_MAX);
+export const rules = w.listOf(w.message('rule', { action: w.word, rule: w.text } satisfies w.Table<ScriptRule>), RULES_MAX);
 
 const serviceReadings = w.message('readings', {
   service: w.serviceName,
@@ -77,7 +77,7 @@ const serviceReadings = w.message('readings', {
   progress,
   takeover,
   rules: w.orMissing(rules, []),
-});
+} satisfies w.Table<Readings>);
 
 /** Returns the protobuf codec for a list of the health readings of at most `max` services. */
 export function readingsUpTo(max: number) {

@@ -99,19 +99,19 @@ export function listOf<Value, Wire, Init>(item: Codec<Value, Wire, Init>, max: n
 type Fields = Readonly<
   Record<string, { toWire(value: never): unknown; fromWire(wire: never, field: string): unknown }>
 >;
-type Values<Table extends Fields> = {
-  readonly [Key in keyof Table]: ReturnType<Table[Key]['fromWire']>;
+type Values<Entries extends Fields> = {
+  readonly [Key in keyof Entries]: ReturnType<Entries[Key]['fromWire']>;
 };
-type Wires<Table extends Fields> = {
-  readonly [Key in keyof Table]: Parameters<Table[Key]['fromWire']>[0];
+type Wires<Entries extends Fields> = {
+  readonly [Key in keyof Entries]: Parameters<Entries[Key]['fromWire']>[0];
 };
-type Inits<Table extends Fields> = { [Key in keyof Table]: ReturnType<Table[Key]['toWire']> };
+type Inits<Entries extends Fields> = { [Key in keyof Entries]: ReturnType<Entries[Key]['toWire']> };
 
 /**
  * Returns the codec for a protobuf message, from a table with the codec of each field. The fields have the same names
  * in the core. Error messages start with `title`, as in "charter.epoch".
  */
-export function message<Table extends Fields>(title: string, table: Table) {
+export function message<Entries extends Fields>(title: string, table: Entries) {
   // TypeScript cannot see that a value and its codec belong to the same field.
   const codecs = Object.entries(table as unknown as Record<string, Codec<unknown, unknown>>);
   const fields = codecs.map(([key, codec]) => {
@@ -119,15 +119,15 @@ export function message<Table extends Fields>(title: string, table: Table) {
     return { key, codec, field: `${title}.${field}` };
   });
   return {
-    toWire(value: Partial<Values<Table>>) {
+    toWire(value: Partial<Values<Entries>>) {
       const wire: Record<string, unknown> = {};
       for (const { key, codec } of fields) wire[key] = codec.toWire(value[key]);
-      return wire as Inits<Table>;
+      return wire as Inits<Entries>;
     },
-    fromWire(wire: Partial<Wires<Table>>) {
+    fromWire(wire: Partial<Wires<Entries>>) {
       const value: Record<string, unknown> = {};
       for (const { key, codec, field } of fields) value[key] = codec.fromWire(wire[key], field);
-      return value as Values<Table>;
+      return value as Values<Entries>;
     },
   };
 }
@@ -145,3 +145,12 @@ export function orMissing<Value, Wire extends { readonly length: number }, Init>
       wire.length === 0 ? undefined : fromWire(wire, field),
   };
 }
+
+/**
+ * A table with an entry for each field of `Value`, except those that other code translates. End each table with
+ * `satisfies Table<…>`: otherwise a new optional field compiles, and is never sent.
+ */
+export type Table<Value, Elsewhere extends keyof NonNullable<Value> = never> = Record<
+  Exclude<keyof NonNullable<Value>, Elsewhere>,
+  unknown
+>;

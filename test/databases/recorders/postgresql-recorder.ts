@@ -22,6 +22,7 @@ import {
   LOOK,
   PEER,
   STATE,
+  WATCHED_PARAMETERS,
 } from '../../../services/agent/src/postgresql/server/questions.ts';
 import { connectionsOf } from '../../../services/agent/src/postgresql/server/server-parts.ts';
 import type { Session } from '../../../services/agent/src/postgresql/server/session.ts';
@@ -87,7 +88,8 @@ function record(name: string, hosts: readonly Host[], isSilent = false): Promise
       const asking = (async () => {
         for (const question of [LOOK, FILES, STATE, PEER]) {
           const raw = { ...question, answer: v.unknown() };
-          await answers.to(host, keyOf(question), async () => (await opening).ask(raw));
+const values = question === FILES || question === STATE ? WATCHED_PARAMETERS : undefined;
+await answers.to(host, keyOf(question), async () => (await opening).ask(raw, values));
         }
         (await opening).close();
       })();

@@ -30,6 +30,7 @@ import {
   type Look,
   type ServerFacts,
   STATE,
+  WATCHED_PARAMETERS,
 } from './server/questions.ts';
 import { tlsFaultOf } from './server/server-certificate.ts';
 import { CANNOT_CONNECT_NOW, codeOf } from './server/session.ts';
@@ -263,8 +264,8 @@ export class PostgresObserver {
 
   async #readDetails({ loadedAt }: Look, patience: Duration): Promise<void> {
     const { local } = this.#instance;
-    const files = await local.ask(FILES, undefined, patience);
-    const { role, slots, ...state } = await local.ask(STATE, undefined, patience);
+    const files = await local.ask(FILES, WATCHED_PARAMETERS, patience);
+    const { role, slots, ...state } = await local.ask(STATE, WATCHED_PARAMETERS, patience);
     this.#details = { role, slots, configuration: { ...files, ...state, readAt: now() } };
     this.#detailsLoadedAt = loadedAt;
   }

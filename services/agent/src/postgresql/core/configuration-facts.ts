@@ -2,6 +2,26 @@
 import type { Instant } from '@koi/lib/base/time';
 import { MIRRORED } from './server-settings.ts';
 
+/** The settings that the agent fetches from the server. A check can read no others. */
+export const WATCHED = [
+  ...MIRRORED,
+  'synchronous_commit',
+  'synchronized_standby_slots',
+  'recovery_min_apply_delay',
+  'default_transaction_read_only',
+  'archive_mode',
+  'archive_command',
+  'restore_command',
+  'wal_segment_size',
+  'fsync',
+  'ssl',
+  'ssl_cert_file',
+  'ssl_key_file',
+  'ssl_ca_file',
+] as const;
+
+export type WatchedSetting = (typeof WATCHED)[number];
+
 /** A line of a configuration file, as in pg_file_settings. */
 export interface FileLine {
   readonly name: string | null;
@@ -38,7 +58,7 @@ export interface Configuration {
 }
 
 /** Returns a setting's value as pg_settings shows it in koi's session, or undefined if the agent has not fetched it. */
-export function runningValue({ settings }: Configuration, name: string): string | undefined {
+export function runningValue({ settings }: Configuration, name: WatchedSetting): string | undefined {
   return settings.find((one) => one.name === name)?.setting;
 }
 
@@ -56,7 +76,7 @@ export function isOn(value: string | undefined): boolean {
  * Returns a setting's last value in the configuration files, even if the command line overrides it. Undefined if no
  * fetched line sets it.
  */
-export function fileValue({ lines }: Configuration, name: string): string | undefined {
+export function fileValue({ lines }: Configuration, name: WatchedSetting): string | undefined {
   return lines.findLast((line) => line.name === name)?.setting ?? undefined;
 }
 
@@ -64,7 +84,7 @@ export function fileValue({ lines }: Configuration, name: string): string | unde
  * Returns a setting's server-wide value, or undefined if that is unknown. If the agent's own session overrides it, as
  * for the role postgres or its database, the value comes from the files.
  */
-export function serverValue(configuration: Configuration, name: string): string | undefined {
+export function serverValue(configuration: Configuration, name: WatchedSetting): string | undefined {
   const running = configuration.settings.find((one) => one.name === name);
   const isOwn = running !== undefined && /user|database|client/.test(running.source);
   return isOwn ? fileValue(configuration, name) : running?.setting;
@@ -80,9 +100,10 @@ export function pendingSettings(
   hostCount: number,
 ): readonly string[] {
   const pending = configuration.settings.filter(({ name, setting, source, isPending }) => {
-    const own = fileValue(configuration, name);
+    const mirrored = MIRRORED.find((one) => one === name);
+    const own = mirrored && fileValue(configuration, mirrored);
     // With a leading zero, a number is octal.
-    if (MIRRORED.some((one) => one === name) && /^(0|[1-9]\d*)$/.test(own ?? '')) {
+    if (/^(0|[1-9]\d*)$/.test(own ?? '')) {
       return Number(setting) !== Math.max(Number(own), name === 'max_wal_senders' ? hostCount : 0);
     }
     if (!isPending || source === 'command line') return false;

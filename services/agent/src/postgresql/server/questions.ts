@@ -2,8 +2,8 @@
 
 import * as v from 'valibot';
 import { GAP_SETTING } from '../core/checks.ts';
-import type { Configuration } from '../core/configuration-facts.ts';
-import { MIRRORED, WAITING_VALUES } from '../core/server-settings.ts';
+import { type Configuration, WATCHED } from '../core/configuration-facts.ts';
+import { WAITING_VALUES } from '../core/server-settings.ts';
 import { LACKED_RIGHTS } from './public-rights.ts';
 import { Offset, type Question } from './session.ts';
 
@@ -107,25 +107,8 @@ export const LOOK: Question<Look> = {
     from pg_is_in_recovery() as standby where ${READS_CATALOGS}`,
 };
 
-/** The settings whose values the agent needs. */
-const WATCHED = [
-  ...MIRRORED,
-  'synchronous_commit',
-  'synchronized_standby_slots',
-  'recovery_min_apply_delay',
-  'default_transaction_read_only',
-  'archive_mode',
-  'archive_command',
-  'restore_command',
-  'wal_segment_size',
-  'fsync',
-  'ssl',
-  'ssl_cert_file',
-  'ssl_key_file',
-  'ssl_ca_file',
-];
-
-const WATCHED_LIST = WATCHED.map((name) => `'${name}'`).join(', ');
+/** The parameters of `FILES` and `STATE`. Recorded answers depend on a query's text, so the list is not part of it. */
+export const WATCHED_PARAMETERS = [`{${WATCHED.join(',')}}`];
 
 const Files = v.object({
   loads: v.boolean(),
@@ -144,7 +127,7 @@ export const FILES: Question<v.InferOutput<typeof Files>> = {
       'loads', coalesce(bool_or(applied), false),
       'lines', json_agg(json_build_object('name', lower(name), 'setting', setting,
         'place', sourcefile || ':' || sourceline, 'error', error) order by seqno)
-        filter (where error is not null or lower(name) in (${WATCHED_LIST})),
+        filter (where error is not null or lower(name) = any($1::text[])),
       'ruleError', (select coalesce(to_jsonb(line) ->> 'file_name', current_setting('hba_file')) || ':' || line_number
         from pg_hba_file_rules as line where error is not null limit 1))
     from pg_file_settings`,
@@ -223,7 +206,7 @@ export const STATE: Question<State> = {
   answer: State,
   text: `select json_build_object(
       'settings', (select json_agg(json_build_object('name', name, 'setting', setting, 'source', source,
-        'isPending', pending_restart)) from pg_settings where pending_restart or name in (${WATCHED_LIST})),
+        'isPending', pending_restart)) from pg_settings where pending_restart or name = any($1::text[])),
       'unarchived', (${UNARCHIVED}),
       'gap', (select min(split_part(line, '=', 2)) from pg_roles, unnest(rolconfig) as line
         where rolname = 'koi' and starts_with(line, '${GAP_SETTING}=')),

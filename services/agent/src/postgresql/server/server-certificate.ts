@@ -2,7 +2,7 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { mayAccess } from '../../io/owned-files.ts';
-import { type Configuration, fileValue, isOn, runningValue } from '../core/configuration-facts.ts';
+import { type WatchedSetting, type Configuration, fileValue, isOn, runningValue } from '../core/configuration-facts.ts';
 
 /** The bits of a key's mode that PostgreSQL refuses. Root's key may be readable for its group. */
 const TOO_OPEN = { own: 0o077, root: 0o037 };
@@ -12,10 +12,10 @@ const TOO_OPEN = { own: 0o077, root: 0o037 };
  * or if the files are readable and the key has a safe owner and mode.
  */
 export function tlsFaultOf(configuration: Configuration, data: string): string | undefined {
-  const valueFor = (name: string) =>
+  const valueFor = (name: WatchedSetting) =>
     fileValue(configuration, name) ?? runningValue(configuration, name);
   if (!isOn(valueFor('ssl'))) return undefined;
-  for (const name of ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file']) {
+  for (const name of ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file'] as const) {
     const value = valueFor(name);
     if (!value) continue;
     const file = resolve(data, value);

@@ -53,7 +53,7 @@ export function createEventWatch(options: AdminServiceOptions) {
     while (!context.signal.aborted) {
       const leader = core.leader ?? '';
       if (leader !== self.name) refuseSecondRelay(context, self, leader);
-      yield viewToWire(WatchEventsResponseSchema, { leader });
+      yield viewToWire(WatchEventsResponseSchema, { events: [], leader });
       last = yield* withoutGap(last, eventsOf(leader, orderedBy, context.signal));
     }
   };

@@ -14,16 +14,21 @@ import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { groupWarnings } from '../../core/views/cluster-view.ts';
 import { verdictOf, wholeVerdictOf } from '../../core/views/verdict.ts';
 import type { CertificateDates } from './certificate-dates.ts';
+import type { UnfilledFields } from './unfilled-fields.ts';
 
 /**
  * Converts a view to a protobuf message of this schema, field by field. Fields have the same names in both forms,
  * except for moments: `at` and `promotedAt` become `event_time` and `promoted_time`. Other fields of the view are left
  * out.
  */
-export function viewToWire<Schema extends DescMessage>(
+export function viewToWire<Schema extends DescMessage, View extends object>(
   schema: Schema,
-  view: object,
+  view: View & NoInfer<Record<UnfilledFields<MessageShape<Schema>, View>, unknown>>,
 ): MessageShape<Schema> {
+  return messageToWire(schema, view);
+}
+
+function messageToWire<Schema extends DescMessage>(schema: Schema, view: object): MessageShape<Schema> {
   const fields = schema.fields.map((field) => {
     const value = valueIn(view, field.localName);
     const wire = Array.isArray(value)
@@ -45,7 +50,7 @@ function valueToWire({ message, enum: enumType, scalar }: DescField, value: unkn
   if (value === undefined) return undefined;
   if (message?.typeName === DurationSchema.typeName) return durationToWire(Number(value));
   if (message?.typeName === TimestampSchema.typeName) return wallToWire(Number(value));
-  if (message !== undefined) return viewToWire(message, Object(value));
+  if (message !== undefined) return messageToWire(message, Object(value));
   if (enumType !== undefined) {
     const name = String(value).replaceAll('-', '_').toUpperCase();
     return enumType.values.find(({ localName }) => localName === name)?.number;
@@ -83,7 +88,8 @@ export function clusterToWire(
     groups: view.groups?.map((group) => ({
       ...group,
       verdict: verdictOf(group),
-      runners: group.runners.map(withReport),
+      // A host has one certificate, which the cluster's own list of runners shows.
+      runners: group.runners.map((runner) => ({ ...withReport(runner), certificateExpiry: undefined })),
     })),
     warnings: [
       ...(certificates?.warnings() ?? []),

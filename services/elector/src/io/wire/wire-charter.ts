@@ -20,7 +20,7 @@ import {
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, enumCodec, wallFromWire, wallToWire } from '@koi/lib/rpc/wire-value';
-import {
+import { type Version, type Role, type Restart,
   CHANGES_MAX,
   type Charter,
   DECISIONS_MAX,
@@ -73,6 +73,9 @@ function ruleCodec<Known extends string>(): w.Codec<Known | UnknownRule, string>
   };
 }
 
+/** The fields that only the events of certain rules have. */
+type DetailField = 'lostLease' | 'service' | 'choiceReason' | 'silence';
+
 const event = w.message('event', {
   number: w.count,
   term: w.count,
@@ -86,10 +89,10 @@ const event = w.message('event', {
       runner: w.text,
       rule: ruleCodec<Rejection['rule']>(),
       reason: w.text,
-    }),
+    } satisfies w.Table<Rejection>),
     NAMES_MAX,
   ),
-});
+} satisfies w.Table<Decision, 'at' | 'group' | DetailField>);
 
 /** The fields that only some events have. */
 const details = w.message('event', {
@@ -97,7 +100,7 @@ const details = w.message('event', {
   service: w.maybe(w.text),
   choiceReason: w.maybe(w.text),
   silence: w.maybe(w.duration),
-});
+} satisfies w.Table<Pick<Decision, DetailField>>);
 
 /** Adds the fields that only some events have. For an event from an earlier release they are parsed from its text. */
 function withDetails(found: Decision, wire: Event): Decision {
@@ -129,7 +132,7 @@ export const decisionCodec: w.Codec<Decision, Event, MessageInitShape<typeof Eve
   },
 };
 
-export const versionCodec = w.message('version', { term: w.count, index: w.count });
+export const versionCodec = w.message('version', { term: w.count, index: w.count } satisfies w.Table<Version>);
 
 const role = {
   maintenanceAcknowledged: w.count,
@@ -148,7 +151,7 @@ const role = {
   inSync: inSyncSets,
 };
 
-const group = w.message('group', { name: w.name, ...role });
+const group = w.message('group', { name: w.name, ...role } satisfies w.Table<Role & { name: string }>);
 
 const restart = w.message('restart', {
   number: w.count,
@@ -159,7 +162,10 @@ const restart = w.message('restart', {
   failure: w.text,
   synced: w.listOf(w.serviceName, NAMES_MAX),
   reviews: w.flag,
-});
+} satisfies w.Table<Restart>);
+
+/** The fields that only a group's view of the charter has. They are neither sent nor stored. */
+type DerivedField = 'otherMasters' | 'seenBy';
 
 const whole = w.message('charter', {
   version: w.needed(versionCodec),
@@ -170,7 +176,7 @@ const whole = w.message('charter', {
   ...role,
   notified: w.maybe(w.count),
   decisions: w.listOf(decisionCodec, EVENTS_MAX),
-});
+} satisfies w.Table<Charter, 'groups' | 'groupEpoch' | 'restart' | DerivedField>);
 
 export const charterCodec = {
   toWire: (charter: Charter): MessageInitShape<typeof CharterSchema> => ({
@@ -204,9 +210,9 @@ const kept = w.message('record', {
   grantedTo: w.maybeName,
   charter: w.maybe(charterCodec),
   reach: w.maybe(
-    w.message('reach', { binding: w.needed(w.duration), mastership: w.needed(w.duration) }),
+    w.message('reach', { binding: w.needed(w.duration), mastership: w.needed(w.duration) } satisfies w.Table<ElectorRecord['reach']>),
   ),
-});
+} satisfies w.Table<ElectorRecord>);
 
 export const recordCodec = {
   toWire: kept.toWire,

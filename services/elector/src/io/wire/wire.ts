@@ -30,12 +30,12 @@ import {
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, enumCodec, present } from '@koi/lib/rpc/wire-value';
-import {
+import { type Deliveries,
   DELIVERIES_MAX,
   type HostCondition,
   type HttpReach,
 } from '../../core/facts/host-condition.ts';
-import {
+import { type DurablePosition,
   type Body,
   DURABLE_POSITIONS_MAX,
   type Introduction,
@@ -53,6 +53,11 @@ export interface Identity {
 
 export type ResponseInit = MessageInitShape<typeof ConverseResponseSchema>;
 
+/** The table for a body of this kind. Protobuf has the kind as the case of a oneof. */
+type BodyTable<Kind extends Body['kind'], Elsewhere extends string = never> = w.Table<
+  Omit<Body & { kind: Kind }, 'kind' | Elsewhere>
+>;
+
 const reasons = enumCodec<RefusalReason, WireRefusalReason>(WireRefusalReason);
 const reason = {
   toWire: reasons.toWire,
@@ -65,7 +70,7 @@ const durablePosition = w.message('durable_position', {
   host: w.name,
   epoch: w.count,
   position: someData,
-});
+} satisfies w.Table<DurablePosition, 'group'>);
 
 /** D9's positions in a message. If there are none, the core's form has no such field. */
 const positions = {
@@ -84,7 +89,7 @@ const positions = {
 const introduction = w.message('introduction', {
   digest: w.digest,
   charter: w.maybe(charterCodec),
-});
+} satisfies w.Table<Introduction, 'durable' | 'knowsGroups'>);
 
 const introducing = {
   toWire(told: Introduction, { cluster, name }: Identity) {
@@ -106,7 +111,7 @@ const introducing = {
   },
 };
 
-const sender = w.message('relayed_report', { runner: w.name, session: w.name, digest: w.digest });
+const sender = w.message('relayed_report', { runner: w.name, session: w.name, digest: w.digest } satisfies BodyTable<'relayed-report', 'group' | 'report'>);
 
 const httpReach = enumCodec<HttpReach, WireHttpReach>(WireHttpReach);
 
@@ -118,15 +123,15 @@ const condition = w.message('condition', {
   httpProblem: w.text,
   diskProblem: w.text,
   stopping: w.maybe(w.flag),
-  deliveries: w.maybe(w.message('deliveries', { sending: eventNumbers, sent: eventNumbers })),
-});
+  deliveries: w.maybe(w.message('deliveries', { sending: eventNumbers, sent: eventNumbers } satisfies w.Table<Deliveries>)),
+} satisfies w.Table<HostCondition>);
 
 const heartbeat = w.message('heartbeat', {
   leading: w.flag,
   term: w.count,
   round: w.count,
   condition: w.maybe<HostCondition, WireHostCondition, object>(condition),
-});
+} satisfies BodyTable<'heartbeat', 'standstill'>);
 
 const grant = w.message('grant', {
   term: w.count,
@@ -135,7 +140,7 @@ const grant = w.message('grant', {
   residue: w.needed(w.duration),
   carriesCharter: w.flag,
   charter: w.maybe(charterCodec),
-});
+} satisfies BodyTable<'grant', 'durable'>);
 
 const willingness = w.message('prospect', {
   probe: w.count,
@@ -143,7 +148,7 @@ const willingness = w.message('prospect', {
   boundTo: w.maybeName,
   boundFor: w.duration,
   highestTerm: w.count,
-});
+} satisfies w.Table<Prospect, 'reason'>);
 
 const prospect = {
   toWire: (told: Prospect) => ({
@@ -172,14 +177,14 @@ const bodies: { readonly [Kind in Body['kind']]: BodyCodec<Extract<Body, { kind:
       standstill: absenceFromWire(wire, field),
     }),
   },
-  heard: w.message('heard', { round: w.count, fewer: w.flag }),
-  election: w.message('election', { probe: w.count }),
+  heard: w.message('heard', { round: w.count, fewer: w.flag } satisfies BodyTable<'heard'>),
+  election: w.message('election', { probe: w.count } satisfies BodyTable<'election'>),
   answer: {
     toWire: (body) => ({ prospect: prospect.toWire(body) }),
     fromWire: (wire: Answer) => prospect.fromWire(present(wire.prospect, 'answer.prospect')),
   },
   prospect,
-  coordinator: w.message('coordinator', { term: w.count, round: w.count }),
+  coordinator: w.message('coordinator', { term: w.count, round: w.count } satisfies BodyTable<'coordinator'>),
   grant: {
     toWire: (body) => ({ ...grant.toWire(body), ...positions.toWire(body) }),
     fromWire: (wire: Grant) => ({ ...grant.fromWire(wire), ...positions.fromWire(wire) }),
@@ -190,11 +195,11 @@ const bodies: { readonly [Kind in Body['kind']]: BodyCodec<Extract<Body, { kind:
     reason,
     boundTo: w.maybeName,
     boundFor: w.duration,
-  }),
-  resign: w.message('resign', { term: w.count }),
-  handover: w.message('handover', { term: w.count }),
-  store: w.message('store', { charter: w.needed(charterCodec) }),
-  stored: w.message('stored', { version: w.needed(versionCodec) }),
+  } satisfies BodyTable<'refusal'>),
+  resign: w.message('resign', { term: w.count } satisfies BodyTable<'resign'>),
+  handover: w.message('handover', { term: w.count } satisfies BodyTable<'handover'>),
+  store: w.message('store', { charter: w.needed(charterCodec) } satisfies BodyTable<'store'>),
+  stored: w.message('stored', { version: w.needed(versionCodec) } satisfies BodyTable<'stored'>),
   'relayed-report': {
     toWire: ({ report, ...from }) => ({ ...from, report: reportToWire(report, from.runner) }),
     fromWire: (wire: RelayedReport) => ({
