@@ -50,6 +50,7 @@ const DIRECTORY_ORDER = {
   ],
   'services/agent/src': [
     'core/facts',
+    'core/stored',
     'core/earlier',
     'core/rules',
     'core',

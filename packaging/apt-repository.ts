@@ -22,7 +22,7 @@ export interface Signer {
 
 /** Returns gpg's reason why it cannot sign with this key, or undefined if it can. It tries by signing an empty text. */
 export function whyCannotSign(signer: Signer): string | undefined {
-  const { status, stderr, error } = spawnSync('gpg', signing(signer, '--clearsign'), {
+  const { status, stderr, error } = spawnSync('gpg', signingArguments(signer, '--clearsign'), {
     input: '',
     encoding: 'utf8',
   });
@@ -41,16 +41,16 @@ export function signRepository(directory: string, signer: Signer): void {
     (field) => `-oAPT::FTPArchive::Release::${field}=${ORIGIN}`,
   );
   const release = output('apt-ftparchive', [...fields, 'release', '.']);
-  write('InRelease', output('gpg', signing(signer, '--clearsign'), release));
+  write('InRelease', output('gpg', signingArguments(signer, '--clearsign'), release));
   const packages = readdirSync(directory).filter((name) => /\.(deb|rpm|tar\.gz)$/.test(name));
   const sums = output('sha256sum', ['--', ...packages.toSorted()]);
   write('SHA256SUMS', sums);
-  write('SHA256SUMS.asc', output('gpg', signing(signer, '--detach-sign'), sums));
-  write(KEY_FILE, output('gpg', [...common(signer), '--export', '--', signer.key]));
+  write('SHA256SUMS.asc', output('gpg', signingArguments(signer, '--detach-sign'), sums));
+  write(KEY_FILE, output('gpg', [...gpgArguments(signer), '--export', '--', signer.key]));
 }
 
 /** Returns the arguments that every call of gpg needs. */
-function common({ home }: Signer): readonly string[] {
+function gpgArguments({ home }: Signer): readonly string[] {
   return [...(home === undefined ? [] : ['--homedir', home]), '--batch', '--armor'];
 }
 
@@ -58,6 +58,6 @@ function common({ home }: Signer): readonly string[] {
  * Returns gpg's arguments for a signing command. They demand SHA-512, since an old key may prefer SHA-1, which apt
  * refuses.
  */
-function signing(signer: Signer, command: string): readonly string[] {
-  return [...common(signer), '--local-user', signer.key, '--digest-algo', 'SHA512', command];
+function signingArguments(signer: Signer, command: string): readonly string[] {
+  return [...gpgArguments(signer), '--local-user', signer.key, '--digest-algo', 'SHA512', command];
 }

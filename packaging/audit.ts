@@ -5,7 +5,7 @@ import { spawnSync } from 'node:child_process';
 import { ROOT } from './bundles.ts';
 
 /** Options that keep npm from waiting long for a registry that does not answer. */
-const PATIENCE = ['--fetch-retries=0', '--fetch-timeout=30000'];
+const TIMEOUT_OPTIONS = ['--fetch-retries=0', '--fetch-timeout=30000'];
 
 /** The needed part of what `npm audit --json` prints. */
 interface Report {
@@ -53,7 +53,7 @@ function parsed(output: string): Report {
 }
 
 if (import.meta.main) {
-  const args = ['audit', '--json', ...PATIENCE, ...process.argv.slice(2)];
+  const args = ['audit', '--json', ...TIMEOUT_OPTIONS, ...process.argv.slice(2)];
   const options = { cwd: ROOT, encoding: 'utf8', maxBuffer: 64 * 1024 * 1024 } as const;
   const { stdout, error } = spawnSync('npm', args, options);
   const { exit, text } = auditVerdict(error === undefined ? stdout : error.message);

@@ -3,7 +3,7 @@
 // writes the bill of materials and the licences, dist/sbom.cdx.json and dist/third-party-licenses.txt.
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { BUNDLES, makeBundle, makeDemo, ROOT } from './bundles.ts';
-import { makeSbom, writeSbom } from './sbom.ts';
+import { formatSbom, makeSbom } from './sbom.ts';
 import { bundledPackages, licenceTexts, privateNode, readLock } from './shipped-packages.ts';
 
 const demo = makeDemo();
@@ -28,7 +28,7 @@ const packages = bundledPackages(bundles, lock);
 const node = privateNode(lock);
 const { SOURCE_DATE_EPOCH: epoch } = process.env;
 const files = {
-  'dist/sbom.cdx.json': writeSbom(makeSbom(packages, node, epoch)),
+  'dist/sbom.cdx.json': formatSbom(makeSbom(packages, node, epoch)),
   'dist/third-party-licenses.txt': licenceTexts(packages, node),
 };
 mkdirSync(`${ROOT}/dist`, { recursive: true });

@@ -1,10 +1,10 @@
 // Tests that the generated documentation is up to date, and that every dependency has an allowed licence.
 import test from 'ava';
-import { boundsIn, knownServices, rightsTable, withPart, writtenPages } from './documents.ts';
+import { boundsIn, generatedPages, knownServices, rightsTable, withPart } from './documents.ts';
 import { ALLOWED_LICENCES, isAllowed } from './licence-rule.fixture.ts';
 import { readLock } from './shipped-packages.ts';
 
-for (const { path, present, wanted } of await writtenPages()) {
+for (const { path, present, wanted } of await generatedPages()) {
   test(`${path} says what the code says`, (t) => {
     t.is(present, wanted, '`npm run docs` brings it up to date');
   });

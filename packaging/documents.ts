@@ -18,7 +18,7 @@ import { rulesPage } from './rules-page.ts';
  * Returns each generated page of docs/ with its path, its `present` text and the `wanted` text that follows from the
  * code. Writes nothing.
  */
-export async function writtenPages() {
+export async function generatedPages() {
   return [
     referencePage('agents', withPageLinks(await agentsPage())),
     wholePage(
@@ -257,7 +257,7 @@ export function boundsIn(text: string): readonly string[] {
 }
 
 if (import.meta.main) {
-  for (const { path, present, wanted } of await writtenPages()) {
+  for (const { path, present, wanted } of await generatedPages()) {
     if (present !== wanted) writeFileSync(join(ROOT, path), wanted);
     console.log(`${present === wanted ? 'unchanged' : 'written'} ${path}`);
   }

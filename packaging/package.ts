@@ -30,7 +30,7 @@ import {
   OWN_PROCESSOR,
   PROCESSORS,
 } from './processors.ts';
-import { withNode, writeSbom } from './sbom.ts';
+import { formatSbom, withNode } from './sbom.ts';
 
 /** Paths in the checkout and in the package. If the second one ends with a slash, the file keeps its name. */
 const FILES: readonly (readonly [string, string])[] = [
@@ -113,7 +113,7 @@ function layOut(place: string, node: string): void {
   const sbom = JSON.parse(readFileSync(join(ROOT, 'dist/sbom.cdx.json'), 'utf8'));
   writeText(
     join(payload, 'usr/share/koi/sbom.cdx.json'),
-    writeSbom(withNode(sbom, lockedNode(processor))),
+    formatSbom(withNode(sbom, lockedNode(processor))),
   );
   for (const { folder, file } of BUNDLES) {
     const text = readFileSync(join(ROOT, folder, 'dist', file), 'utf8');

@@ -7,7 +7,7 @@ import test from 'ava';
 import { ROOT } from './bundles.ts';
 import { isAllowed } from './licence-rule.fixture.ts';
 import { makeBundles } from './made-bundles.fixture.ts';
-import { type Component, makeSbom, type Sbom, writeSbom } from './sbom.ts';
+import { type Component, formatSbom, makeSbom, type Sbom } from './sbom.ts';
 import {
   bundledPackages,
   licenceTexts,
@@ -25,7 +25,7 @@ async function made(epoch?: string): Promise<Sbom> {
 }
 
 /** The bill after writing and reading it, so that missing fields are really missing. */
-const sbom: Sbom = JSON.parse(writeSbom(await made()));
+const sbom: Sbom = JSON.parse(formatSbom(await made()));
 
 const ofType = (type: Component['type']) => sbom.components.filter((one) => one.type === type);
 const fullName = ({ group, name }: Component) => (group === undefined ? name : `${group}/${name}`);
@@ -114,12 +114,12 @@ test('the private Node is in it, with its libraries', (t) => {
 });
 
 test('it is the same each time, and contains a time only if one is given', async (t) => {
-  t.is(writeSbom(await made()), writeSbom(sbom));
-  t.false(writeSbom(sbom).includes('timestamp'));
-  t.false(writeSbom(sbom).includes(ROOT));
+  t.is(formatSbom(await made()), formatSbom(sbom));
+  t.false(formatSbom(sbom).includes('timestamp'));
+  t.false(formatSbom(sbom).includes(ROOT));
   const timed = await made('1700000000');
   t.is(timed.metadata.timestamp, '2023-11-14T22:13:20Z');
-  t.is(writeSbom(await made('1700000000')), writeSbom(timed));
+  t.is(formatSbom(await made('1700000000')), formatSbom(timed));
   await t.throwsAsync(made('yesterday'), { message: /SOURCE_DATE_EPOCH is "yesterday"/ });
 });
 

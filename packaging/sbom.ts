@@ -68,7 +68,7 @@ export function withNode(sbom: Sbom, node: LockedPackage): Sbom {
 }
 
 /** Returns the bill of materials as indented JSON. */
-export function writeSbom(sbom: Sbom): string {
+export function formatSbom(sbom: Sbom): string {
   return `${JSON.stringify(sbom, null, 2)}\n`;
 }
 

@@ -121,7 +121,7 @@ export function licenceTexts(
 ): string {
   const sections = packages.map((one) => section(one, noticeOf(one, packages) ?? textsOf(one)));
   // The packages for both processors get this text.
-  if (node !== undefined) sections.push(section({ ...node, name: 'node' }, filesOf(node)));
+  if (node !== undefined) sections.push(section({ ...node, name: 'node' }, readLicenceFiles(node)));
   return `The third-party software in koi's programs, and its licences.\n\n${sections.join('\n\n')}\n\n`;
 }
 
@@ -130,7 +130,7 @@ function section({ name, version, license }: LockedPackage, texts: readonly stri
 }
 
 /** Returns the contents of a package's licence and notice files. */
-function filesOf({ path }: LockedPackage): readonly string[] {
+function readLicenceFiles({ path }: LockedPackage): readonly string[] {
   return readdirSync(join(ROOT, path))
     .filter((name) => LICENCE_FILE.test(name))
     .toSorted()
@@ -153,7 +153,7 @@ function noticeOf(
 ): readonly string[] | undefined {
   const copyright = COPYRIGHTS[one.name];
   if (copyright === undefined || one.license !== 'MIT') return undefined;
-  const texts = all.filter(({ license }) => license === 'MIT').flatMap(filesOf);
+  const texts = all.filter(({ license }) => license === 'MIT').flatMap(readLicenceFiles);
   const [terms] =
     /^Permission is hereby granted.*?IN\s+THE\s+SOFTWARE\./ms.exec(texts.join('\n')) ?? [];
   return terms === undefined ? undefined : [copyright, '', terms];
@@ -173,7 +173,7 @@ function readmeSectionOf({ path }: LockedPackage): readonly string[] {
  * of its sources. Throws if there is none.
  */
 function textsOf(one: BundledPackage): readonly string[] {
-  const licences = filesOf(one);
+  const licences = readLicenceFiles(one);
   if (licences.length > 0) return licences;
   const inReadme = readmeSectionOf(one);
   if (inReadme.length > 0) return inReadme;

@@ -9,14 +9,14 @@ import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters
 import { checkout, type DemoFiles, hostNames, makeDemoFiles } from './demo-files.ts';
 
 /** The time limit for starting or killing a host. It takes milliseconds, but longer on an overloaded machine. */
-const scriptMax = 10_000;
+const SCRIPT_MAX = 10_000;
 
 /** How long to wait before koi-admin is started again, if no elector has answered it yet. */
-const retryAfter = 300;
+const RETRY_AFTER = 300;
 
 /** How often the web service is asked for its host, and how long it may take to answer. */
-const webEvery = 200;
-const answerMax = 1_000;
+const WEB_EVERY = 200;
+const ANSWER_MAX = 1_000;
 
 // koi refuses files that other users may write to. With a wider umask it would refuse all files of the demo.
 process.umask(0o022);
@@ -34,16 +34,16 @@ process.on('uncaughtException', (error) => {
   console.error(error);
   end(1);
 });
-process.on('exit', remove);
+process.on('exit', cleanUp);
 
 console.log(introduction(files));
 for (const name of hostNames) run('start-host', name);
-say('hosts a, b and c start: an elector and a runner each');
+printTimed('hosts a, b and c start: an elector and a runner each');
 watchEvents();
 await watchWeb(`http://127.0.0.1:${files.webPort}`);
 
 /** Prints a line with the seconds since the start of the demo. */
-function say(sentence: string): void {
+function printTimed(sentence: string): void {
   const seconds = ((performance.now() - begun) / 1_000).toFixed(1);
   // Names, reasons and answers can contain control characters, which must not reach the terminal.
   console.log(`${seconds.padStart(7)} s  ${escapeControlCharacters(sentence)}`);
@@ -54,21 +54,21 @@ function watchEvents(): void {
   const admin = join(checkout, 'services/admin-cli/bin/koi-admin');
   const words = ['events', '--follow', '--output', 'json', '--config', files.adminFile];
   watcher = spawn(admin, words, { stdio: ['ignore', 'pipe', 'ignore'] });
-  watcher.once('exit', () => setTimeout(watchEvents, retryAfter));
+  watcher.once('exit', () => setTimeout(watchEvents, RETRY_AFTER));
   if (watcher.stdout === null) return;
   createInterface({ input: watcher.stdout }).on('line', (line) => {
     const { rule, text } = JSON.parse(line);
-    say(rule === 'service-restarted' ? `${text}: koi restarts it in place` : text);
+    printTimed(rule === 'service-restarted' ? `${text}: koi restarts it in place` : text);
   });
 }
 
 /** Reports each time another host answers at the address of the web service. */
 async function watchWeb(address: string): Promise<never> {
-  for (let last = ''; ; await sleep(webEvery)) {
-    const now = await fetch(address, { signal: AbortSignal.timeout(answerMax) })
+  for (let last = ''; ; await sleep(WEB_EVERY)) {
+    const now = await fetch(address, { signal: AbortSignal.timeout(ANSWER_MAX) })
       .then(async (response) => `answers: ${(await response.text()).trim()}`)
       .catch(() => 'is silent');
-    if (now !== last) say(`${address} ${now}`);
+    if (now !== last) printTimed(`${address} ${now}`);
     last = now;
   }
 }
@@ -83,7 +83,7 @@ function run(script: string, ...names: readonly string[]): void {
 function runShell(words: readonly string[], what: string): void {
   const result = spawnSync('sh', words, {
     stdio: ['ignore', 'ignore', 'inherit'],
-    timeout: scriptMax,
+    timeout: SCRIPT_MAX,
   });
   if (result.status !== 0) console.error(`${what} failed`);
 }
@@ -94,7 +94,7 @@ function end(code: number): void {
 }
 
 /** Kills the demo's processes and deletes its directory. Further calls do nothing. */
-function remove(): void {
+function cleanUp(): void {
   if (ended) return;
   ended = true;
   watcher?.kill();

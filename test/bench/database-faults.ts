@@ -8,7 +8,7 @@ import type { FaultyServers } from './faulty-servers.ts';
 import { median, type Result, worst } from './figure.ts';
 
 /** The longest time to wait until a server accepts writes. */
-const patience: Duration = 180_000;
+const PATIENCE: Duration = 180_000;
 
 export interface Scene {
   readonly network: TestNetwork;
@@ -79,7 +79,7 @@ export async function playFault(
   const before = confirmed.findLast((one) => one.host === primary && one.at <= at)?.connection;
   // If the same server is restarted, the client has to open a new connection.
   const isOld = (one: Confirmation) => one.host === primary && one.connection === before;
-  const next = await writer.untilRow((one) => !isOld(one), at, patience);
+  const next = await writer.untilRow((one) => !isOld(one), at, PATIENCE);
   const last = confirmed.findLast((one) => isOld(one) && one.at < next.at);
   await beforeRepair?.();
   end();

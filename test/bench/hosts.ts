@@ -8,7 +8,7 @@ import { openHostStage } from '../daemons/hosts/host-stage.ts';
 import { type Figure, median, type Result, worst } from './figure.ts';
 
 /** The longest time without a master, at default times. */
-const withoutMasterMax: Duration = 3_000;
+const WITHOUT_MASTER_MAX: Duration = 3_000;
 
 export const hostFigures: readonly Figure[] = hostFaults.map((fault) => ({
   name: `hosts-${fault.name}`,
@@ -54,7 +54,7 @@ function resultsOf(
   const gap: Result = {
     what: `${what}, nobody is master`,
     value: worst(gaps),
-    bound: withoutMasterMax,
+    bound: WITHOUT_MASTER_MAX,
     remark: `worst of ${rounds.length}, median ${median(gaps).toFixed(0)} ms; ${rate}`,
   };
   if (outcome === 'bounded') return [gap];
@@ -71,5 +71,5 @@ function resultsOf(
   if (outcome === 'nothing') return [needless];
   const remark = `worst of ${rounds.length}, median ${median(failovers).toFixed(0)} ms`;
   const time = { what: `${what}, until another is promoted`, value: worst(failovers), remark };
-  return [{ ...time, bound: withoutMasterMax }, gap, needless];
+  return [{ ...time, bound: WITHOUT_MASTER_MAX }, gap, needless];
 }

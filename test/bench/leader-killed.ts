@@ -7,7 +7,7 @@ import { TestCluster } from '../daemons/cluster/test-cluster.ts';
 import { type Figure, worst } from './figure.ts';
 
 /** If there is no leader after this time, there never will be one. */
-const leaderMax: Duration = 10_000;
+const LEADER_MAX: Duration = 10_000;
 
 /** Kills the leader with SIGKILL while another host is master. */
 export const leaderKilledFigure: Figure = {
@@ -54,7 +54,7 @@ async function killLeader(
   await cluster.admin.of(leader).promoteRunner({ runner: master });
   const { term } = await cluster.untilSettled(master);
   const stop = new AbortController();
-  const signal = AbortSignal.any([stop.signal, AbortSignal.timeout(leaderMax)]);
+  const signal = AbortSignal.any([stop.signal, AbortSignal.timeout(LEADER_MAX)]);
   const successions = cluster
     .others(leader)
     .map((elector) => succession(cluster.admin.of(elector), term, signal));

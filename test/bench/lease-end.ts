@@ -12,7 +12,7 @@ import { type Figure, median, type Result, worst } from './figure.ts';
 import { inMemory } from './in-memory.ts';
 import { StillDisk } from './still-disk.ts';
 
-const bound: Duration = 50;
+const BOUND: Duration = 50;
 
 /** What the host is doing when the lease ends. */
 interface Load {
@@ -75,7 +75,12 @@ async function measureLoads(
       }
       const middle = median(delays).toFixed(0);
       const remark = `worst of ${rounds}, median ${middle} ms; up to 12 ms are the clock's step`;
-      results.push({ what: `lease end to demote, ${name}`, value: worst(delays), bound, remark });
+      results.push({
+        what: `lease end to demote, ${name}`,
+        value: worst(delays),
+        bound: BOUND,
+        remark,
+      });
     }
     const overlap = worst(overlapsIn(cluster.log()).map(({ lasts }) => lasts));
     const where = disk === undefined ? '' : ', a disk that stands still';

@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { durationMs } from '@bufbuild/protobuf/wkt';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
-import { PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
+import { longestToleratedPause, PRESETS, type PresetName } from '@koi/lib/config/timing-rules';
 import { readText } from '../../services/runner/src/io/process/text-file.ts';
 import { startBusyLoops } from '../daemons/cluster/busy-loops.ts';
 import { signalProcess } from '../daemons/cluster/host-processes.ts';
@@ -28,7 +28,7 @@ const CALM_QUOTA = 1;
 
 const SEED = 1;
 const PAUSE_MIN: Duration = 500;
-const PAUSE_MAX = pauseHeld(PRESETS.virtual);
+const PAUSE_MAX = longestToleratedPause(PRESETS.virtual);
 
 /** From the end of one pause to the next. The shorter time is less than the manual demands. */
 const GAP_MIN: Duration = 3_000;

@@ -16,7 +16,7 @@ export const missingPacemaker = PROGRAMS.every((program) => existsSync(program))
   : `Pacemaker is not installed: apt-get install --no-install-recommends ${PACKAGES}`;
 
 /** The longest time until all hosts are online on a busy machine. */
-const patience: Duration = 120_000;
+const PATIENCE: Duration = 120_000;
 
 /** Each host sees a folder of its own here, which contains only an agent that does nothing. */
 const AGENTS = '/usr/lib/ocf/resource.d/pacemaker';
@@ -54,7 +54,7 @@ export async function openPacemaker(
   isScripted: boolean,
 ): Promise<() => Promise<void>> {
   const configurations = [corosyncOf(network), pacemakerWith(isScripted ? RESOURCE : '')];
-  const signal = AbortSignal.timeout(patience);
+  const signal = AbortSignal.timeout(PATIENCE);
   const starts = SERVER_HOSTS.map(async (host) => {
     const { stdout } = network.start(
       host,
@@ -77,7 +77,7 @@ export async function openPacemaker(
     if (stdout !== null) await once(stdout, 'data', { signal });
   });
   await Promise.all(starts).catch((cause) => {
-    throw new Error(`Pacemaker was not ready after ${patience / 1_000} s`, { cause });
+    throw new Error(`Pacemaker was not ready after ${PATIENCE / 1_000} s`, { cause });
   });
   // All processes end with the network.
   return async () => {};

@@ -16,7 +16,7 @@ import { type Figure, median, worst } from './figure.ts';
 const CONNECTIONS = 500;
 const ERRORS_WITHIN: Duration = 300;
 /** A client that waits longer counts with this time. */
-const patience: Duration = 30_000;
+const PATIENCE: Duration = 30_000;
 
 /**
  * Unlike a real host, a network namespace keeps its closing sockets through a power cut. When it is master again, they
@@ -45,7 +45,7 @@ async function playRound(site: ApplicationSite): Promise<Duration> {
     await sleep(QUIET_AFTER);
     site.cutPower(master);
     const first = site.writer.untilRow(({ host }) => host !== master);
-    await Promise.race([errors, sleep(patience, undefined, { ref: false })]);
+    await Promise.race([errors, sleep(PATIENCE, undefined, { ref: false })]);
     const lastError = performance.now();
     const { at } = await first;
     site.boot(master);

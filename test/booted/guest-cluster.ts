@@ -37,8 +37,8 @@ import { makeCommonLayer, writeHostNames } from './guest-layer.ts';
 
 export const guestNames = ['a', 'b', 'c'] as const;
 
-const lookEvery: Duration = 50;
-const lookEveryMax: Duration = 1_000;
+const LOOK_EVERY: Duration = 50;
+const LOOK_EVERY_MAX: Duration = 1_000;
 
 /** Long enough that a killed koi-runner returns within its lease, even on a busy machine. */
 const TIMES = 'masterLease: 4s';
@@ -290,7 +290,7 @@ export class GuestCluster {
     let took: Duration = 0;
     const look = async () => {
       // A look that starts programs must leave the processors to the hosts.
-      await sleep(Math.min(2 * took, lookEveryMax));
+      await sleep(Math.min(2 * took, LOOK_EVERY_MAX));
       const begun = performance.now();
       const found = await find();
       took = performance.now() - begun;
@@ -298,7 +298,7 @@ export class GuestCluster {
     };
     // The test ends before it can look for two masters, so their signs come first.
     const explain = () => [...this.faults(), this.tell()].join('\n');
-    return await until(look, { what, limit: this.untilMax, every: lookEvery, explain });
+    return await until(look, { what, limit: this.untilMax, every: LOOK_EVERY, explain });
   }
 
   /** Waits until one host has promoted all its services, and every other running host with koi has started them. */
@@ -327,7 +327,7 @@ export class GuestCluster {
   async untilReadyWithoutWarning(name: string): Promise<void> {
     const line =
       'said=$(koi-admin get-cluster --check); echo "$said"; grep -qx "READY[^;]*" <<<"$said"';
-    await this.guest(name).untilSucceeds(line, lookEveryMax);
+    await this.guest(name).untilSucceeds(line, LOOK_EVERY_MAX);
   }
 
   /** The scripts that have run since a moment, except `status`, on one guest or on all. */

@@ -32,8 +32,8 @@ export interface Spoken {
 
 const PATH = '/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin';
 
-const runMax: Duration = 300_000;
-const lookEvery: Duration = 50;
+const RUN_MAX: Duration = 300_000;
+const LOOK_EVERY: Duration = 50;
 
 /** The exit code of a guest that wants to reboot. The test has to boot it. */
 export const REBOOTED = 133;
@@ -140,14 +140,14 @@ export class Guest {
   }
 
   /** Types a line as root, in root's home directory. Throws if it fails. */
-  async type(line: string, limit = runMax): Promise<string> {
+  async type(line: string, limit = RUN_MAX): Promise<string> {
     const { code, out, err } = await this.attempt(line, limit);
     if (code !== 0) throw new Error(`${this.name}# ${line}\nended with ${code}:\n${out}${err}`);
     return out;
   }
 
   /** Types a line that may fail. */
-  async attempt(line: string, limit = runMax): Promise<Spoken> {
+  async attempt(line: string, limit = RUN_MAX): Promise<Spoken> {
     const [command = '', ...parameters] = this.#enter(line);
     const child = spawn(command, parameters, {
       stdio: ['ignore', 'pipe', 'pipe'],
@@ -170,7 +170,7 @@ export class Guest {
   }
 
   /** Types a line again and again until it succeeds. Returns its output. */
-  async untilSucceeds(line: string, every = lookEvery): Promise<string> {
+  async untilSucceeds(line: string, every = LOOK_EVERY): Promise<string> {
     let said = '';
     const look = async () => {
       const { code, out, err } = await this.attempt(line);
@@ -239,7 +239,7 @@ ${line}`,
       return /^(running|degraded)$/.test(out.trim());
     };
     const what = `${this.name} has booted`;
-    await until(hasBooted, { what, every: lookEvery, explain: () => this.#console });
+    await until(hasBooted, { what, every: LOOK_EVERY, explain: () => this.#console });
   }
 }
 

@@ -16,7 +16,7 @@ export function hasCode(caught: unknown, code: string): boolean {
 }
 
 /** Error codes of the system and the resolver after which the same attempt may succeed later. */
-const PASSING: ReadonlySet<unknown> = new Set([
+const TEMPORARY_CODES: ReadonlySet<unknown> = new Set([
   // The network is not up yet (DHCP has not assigned an address), or another process uses the port for a moment.
   'EADDRNOTAVAIL',
   'EADDRINUSE',
@@ -46,7 +46,7 @@ const PASSING: ReadonlySet<unknown> = new Set([
 /** Whether the same attempt may succeed later, judged by the error and its causes. */
 export function isTemporary(caught: unknown): boolean {
   for (let at = caught; at instanceof Error; at = at.cause) {
-    if ('code' in at && PASSING.has(at.code)) return true;
+    if ('code' in at && TEMPORARY_CODES.has(at.code)) return true;
   }
   return false;
 }

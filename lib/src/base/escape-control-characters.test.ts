@@ -3,7 +3,7 @@ import test from 'ava';
 import {
   escapeControlCharacters,
   escapeInJson,
-  isHarmless,
+  isSafeToPrint,
   quoted,
 } from './escape-control-characters.ts';
 
@@ -32,8 +32,8 @@ test('hidden text, halves of surrogate pairs and tags beyond the first plane are
   );
   const text = 'a\u{e0041}b\u00adc';
   const clean = escapeInJson(JSON.stringify(text));
-  t.true(isHarmless(clean));
+  t.true(isSafeToPrint(clean));
   t.is(JSON.parse(clean), text);
-  t.false(isHarmless(text));
+  t.false(isSafeToPrint(text));
   t.is(quoted('x\n'.repeat(100), 4), '"x\\nx\\n…"');
 });

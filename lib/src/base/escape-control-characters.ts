@@ -23,7 +23,7 @@ export function escapeInJson(json: string): string {
 }
 
 /** Whether a text is safe to print: it has no control characters or invisible characters that would need escaping. */
-export function isHarmless(text: string): boolean {
+export function isSafeToPrint(text: string): boolean {
   return text.search(HARMFUL) < 0;
 }
 

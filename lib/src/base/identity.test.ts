@@ -2,10 +2,10 @@
 import test from 'ava';
 import {
   certifiedNames,
+  formatIdentity,
   identitiesOf,
   identityUri,
   readIdentity,
-  writeIdentity,
 } from './identity.ts';
 
 test('a certificate may contain several identities, each with a role and a name', (t) => {
@@ -62,7 +62,7 @@ test("only a bare name from the cluster's own CA is a reader without a URI", (t)
 test('an identity is written and read alike', (t) => {
   const identity = { role: 'admin', name: 'alice' } as const;
   t.is(identityUri('shop', identity), 'spiffe://shop/admin/alice');
-  t.deepEqual(readIdentity(writeIdentity(identity)), identity);
+  t.deepEqual(readIdentity(formatIdentity(identity)), identity);
   t.is(readIdentity('king/alice'), undefined);
   t.is(readIdentity('admin/alice/b'), undefined);
 });

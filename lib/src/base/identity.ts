@@ -23,7 +23,7 @@ export function identityUri(cluster: string, { role, name }: Identity): string {
 }
 
 /** Formats an identity for people: `elector/a`. */
-export function writeIdentity({ role, name }: Identity): string {
+export function formatIdentity({ role, name }: Identity): string {
   return `${role}/${name}`;
 }
 

@@ -1,6 +1,6 @@
 // Which names are allowed. Names appear in output, environment variables, certificates and file names, and are compared
 // as text.
-import { isHarmless } from './escape-control-characters.ts';
+import { isSafeToPrint } from './escape-control-characters.ts';
 
 /** For hosts, clusters and administrators: at most 64 letters, digits, dots, hyphens and underscores. */
 export const NAME_PATTERN: RegExp = /^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$/;
@@ -22,6 +22,6 @@ export function objectionToServiceName(name: string): string {
   }
   if (name.includes('/')) return 'it has a slash in its name';
   if (name.includes(NO_TEXT)) return 'its name is not UTF-8';
-  if (isHarmless(name)) return '';
+  if (isSafeToPrint(name)) return '';
   return 'it has a control character in its name, or one that reverses or hides text';
 }

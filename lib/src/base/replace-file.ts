@@ -30,7 +30,7 @@ interface Replacement extends NewFile {
  * Returns a random path for a temporary file next to `path`. Its name starts with a dot, so servers skip it when they
  * read the directory.
  */
-export function draftOf(path: string): string {
+export function draftPathOf(path: string): string {
   return join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
 }
 
@@ -63,7 +63,7 @@ export async function replaceFile(
   content: Content,
   options: Replacement = {},
 ): Promise<boolean> {
-  const { draft = draftOf(path), isUnchanged = () => true, isVolatile } = options;
+  const { draft = draftPathOf(path), isUnchanged = () => true, isVolatile } = options;
   const discard = () => rm(draft, { force: true });
   await discard();
   try {

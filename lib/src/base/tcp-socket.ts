@@ -6,7 +6,7 @@ export const ESTABLISHED = '01';
 export const LISTENS = '0A';
 
 export interface TcpSocket {
-  /** Both in hexadecimal: see `addressIn`. */
+  /** Both in hexadecimal: see `parseHexAddress`. */
   readonly address: string;
   readonly remoteAddress: string;
   readonly port: number;
@@ -16,7 +16,7 @@ export interface TcpSocket {
 }
 
 /** Parses one row of /proc/net/tcp or /proc/net/tcp6. */
-export function socketIn(row: string): TcpSocket {
+export function parseSocketRow(row: string): TcpSocket {
   const [, local = '', remote = '', state = '', , , retransmissions = ''] = row.trim().split(/\s+/);
   const [address = '', port = ''] = local.split(':');
   const [remoteAddress = '', remotePort = ''] = remote.split(':');
@@ -34,7 +34,7 @@ export function socketIn(row: string): TcpSocket {
  * Converts a hexadecimal address from /proc/net/tcp or tcp6 to dotted IPv4 or unabbreviated IPv6. The kernel prints an
  * address as words of four bytes, in the processor's byte order.
  */
-export function addressIn(hex: string): string {
+export function parseHexAddress(hex: string): string {
   const bytes = Buffer.from(hex, 'hex');
   if (endianness() === 'LE') bytes.swap32();
   return bytes.length === 4 ? bytes.join('.') : bytes.toString('hex').replace(/.{4}(?!$)/g, '$&:');

@@ -41,11 +41,11 @@ export function isLoopbackHost(host: string): boolean {
 }
 
 /** Normalises an IPv6 address to the form that `ip` prints. Returns names and IPv4 addresses unchanged. */
-export function printedHost(host: string): string {
+export function normalisedHost(host: string): string {
   return isIP(host) === 6 ? new SocketAddress({ address: host, family: 'ipv6' }).address : host;
 }
 
 /** Returns the name of each elector, with the normalised host part of its address. */
 export function electorHosts(electors: readonly Readonly<Record<'name' | 'address', string>>[]) {
-  return electors.map(({ name, address }) => ({ name, host: printedHost(hostOf(address)) }));
+  return electors.map(({ name, address }) => ({ name, host: normalisedHost(hostOf(address)) }));
 }

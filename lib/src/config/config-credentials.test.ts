@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { ConfigError } from './config-error.ts';
 import { parseConfig } from './config-file.ts';
-import { unsafeParts } from './config-safety.ts';
+import { unsafeFileProblems } from './config-safety.ts';
 import { CREDENTIAL_BYTES_MAX } from './config-value.ts';
 
 /** The directory that systemd would provide. */
@@ -80,7 +80,7 @@ tls: { ca: credential:ca, certificate: "credential:certificate", key: credential
     t.is(config.recovery.factor, 1.5);
     t.is(config.timing.drift, 0.04);
     // Mode 0440 is allowed for this key, since systemd decides who may open it.
-    const keys = (await unsafeParts(config, 'runner')).map(({ key }) => key);
+    const keys = (await unsafeFileProblems(config, 'runner')).map(({ key }) => key);
     t.false(
       keys.some((key) => key.startsWith('tls') || key === 'runner.fence'),
       keys.join(),

@@ -24,7 +24,7 @@ export function readDuration(text: string): Duration | undefined {
 }
 
 /** Formats a duration to the millisecond, so that `readDuration` can parse it: "607 ms", "1.407 s", "30 m". */
-export function writeDuration(duration: Duration): string {
+export function formatDuration(duration: Duration): string {
   if (duration >= 3_600_000 && duration % 3_600_000 === 0) return `${duration / 3_600_000} h`;
   if (duration >= 60_000 && duration % 60_000 === 0) return `${duration / 60_000} m`;
   if (duration >= 1_000) return `${Number((duration / 1_000).toFixed(3))} s`;

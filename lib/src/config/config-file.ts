@@ -15,7 +15,7 @@ export interface LoadOptions {
   /** The daemon that will run with it. An elector must find its host in the elector list. */
   readonly daemon?: Daemon;
   /** Accepts only regular files. A pipe may never end, and a running daemon must not wait for it. */
-  readonly lasting?: boolean;
+  readonly regularFileOnly?: boolean;
 }
 
 /** Size of a configuration file; a larger one is refused. */
@@ -48,12 +48,15 @@ export function parseConfig(
  * Reads a file in UTF-8, or in UTF-16 with a byte-order mark. Rejects with a `ConfigError` if it is unreadable or too
  * large. The option restricts it to regular files, as in `LoadOptions`.
  */
-export async function readConfigText(file: string, { lasting = false } = {}): Promise<string> {
+export async function readConfigText(
+  file: string,
+  { regularFileOnly = false } = {},
+): Promise<string> {
   try {
     const found = await stat(file);
     if (found.size > CONFIG_BYTES_MAX) throw new Error('it is larger than 256 KiB');
     const isOther = !found.isFile() && !found.isDirectory();
-    if (lasting && isOther) throw new Error('it is not a regular file');
+    if (regularFileOnly && isOther) throw new Error('it is not a regular file');
     const bytes = await readFile(file);
     const mark = bytes.toString('latin1', 0, 2);
     const encoding = { '\xff\xfe': 'utf-16le', '\xfe\xff': 'utf-16be' }[mark] ?? 'utf-8';

@@ -7,20 +7,20 @@ import { ConfigError, type ConfigProblem, problemWith } from './config-error.ts'
 import { type LoadOptions, loadConfig } from './config-file.ts';
 import { isCredential } from './config-value.ts';
 import {
-  exposure,
-  lookAt,
+  cachedPathStatus,
   objectionsToPath,
-  type PathQuestion,
-  type SeenPaths,
+  type PathCheckOptions,
+  type PathStatusCache,
   whyNotExecutable,
+  whyNotPrivate,
 } from './path-safety.ts';
 
 /** A file that a configuration names, and how it is checked. */
-interface Named {
+interface NamedFile {
   /** Empty: the configuration file itself. */
   readonly key: string;
   readonly path: string;
-  readonly question?: PathQuestion;
+  readonly question?: PathCheckOptions;
   /** Only its owner may be able to open it. */
   readonly secret?: true;
   /** Set for a program: the consequence that the warning names if the program cannot be run. */
@@ -30,7 +30,7 @@ interface Named {
 /** Reads a configuration for a daemon. Rejects with a `ConfigError` if it is wrong or if others could change it. */
 export async function loadSafeConfig(file: string, options: LoadOptions & { daemon: Daemon }) {
   const config = await loadConfig(file, options);
-  const unsafe = await unsafeParts(config, options.daemon);
+  const unsafe = await unsafeFileProblems(config, options.daemon);
   if (unsafe.length > 0) throw new ConfigError(unsafe);
   return config;
 }
@@ -39,15 +39,18 @@ export async function loadSafeConfig(file: string, options: LoadOptions & { daem
  * Returns a problem for the configuration file, and for each file that it names, if other users could change that file
  * or read the private key. A daemon then refuses to start or to reload. Without `daemon`, checks for both daemons.
  */
-export async function unsafeParts(config: Config, daemon?: Daemon): Promise<ConfigProblem[]> {
-  const seenPaths: SeenPaths = new Map();
+export async function unsafeFileProblems(
+  config: Config,
+  daemon?: Daemon,
+): Promise<ConfigProblem[]> {
+  const seenPaths: PathStatusCache = new Map();
   const problems: ConfigProblem[] = [];
   for (const { key, path, question, secret } of namedBy(config, daemon)) {
     // systemd lets only itself and the daemon open a credential. Its access list makes the mode look wider.
     if (isCredential(path)) continue;
     const objections = await objectionsToPath(path, question, seenPaths);
-    const seen = secret && (await lookAt(path, seenPaths));
-    const exposed = seen && exposure(path, seen);
+    const seen = secret && (await cachedPathStatus(path, seenPaths));
+    const exposed = seen && whyNotPrivate(path, seen);
     if (exposed) objections.push(exposed);
     if (objections.length === 0) continue;
     const text = `is refused, because others could ${secret ? 'use' : 'change'} it: ${objections.join('; ')}`;
@@ -76,9 +79,9 @@ export function configWarnings(config: Config, daemon?: Daemon): readonly string
 }
 
 /** Lists the files to check for a daemon: the configuration file and those that it names. */
-function namedBy(config: Config, daemon: Daemon | undefined): readonly Named[] {
+function namedBy(config: Config, daemon: Daemon | undefined): readonly NamedFile[] {
   const { elector, notify, runner, tls } = config;
-  const named: Named[] = [{ key: '', path: resolve(config.file) }];
+  const named: NamedFile[] = [{ key: '', path: resolve(config.file) }];
   if (typeof tls === 'object') {
     // The key belongs to the elector's user, and the runner uses it as root.
     const question = { anyOwner: true };

@@ -5,10 +5,10 @@ import { readFileSync, statSync } from 'node:fs';
 import { join, resolve, sep } from 'node:path';
 import * as v from 'valibot';
 import { messageOf } from '../base/caught-error.ts';
-import { isHarmless } from '../base/escape-control-characters.ts';
+import { isSafeToPrint } from '../base/escape-control-characters.ts';
 import { NAME_PATTERN } from '../base/name-pattern.ts';
 import { readAddress } from './config-address.ts';
-import { DURATION_MAX, readDuration, writeDuration } from './config-duration.ts';
+import { DURATION_MAX, formatDuration, readDuration } from './config-duration.ts';
 
 /** Formats a configuration value for an error message: as JSON cut to 60 characters, or "nothing" if it is missing. */
 export function shown(value: unknown): string {
@@ -93,7 +93,7 @@ function text<Output>(what: string, read: (text: string) => Output | undefined, 
 
 /** Returns a schema that parses a duration such as `1.6s` into milliseconds, from `min` to `max`. */
 export function duration(min: number, max = DURATION_MAX) {
-  const range = `from ${writeDuration(min)} to ${writeDuration(max)}`;
+  const range = `from ${formatDuration(min)} to ${formatDuration(max)}`;
   return text(`a duration ${range}, like 200ms, 1.6s, 6m or 1h`, (written) => {
     const value = readDuration(written) ?? Number.NaN;
     return value >= min && value <= max ? value : undefined;
@@ -124,12 +124,12 @@ export function integer(min: number, max: number) {
  * Parses a boolean, or returns undefined if the input is not one. Also accepts yes, no, on and off, which older
  * versions of YAML and many people use.
  */
-export function truthOf(input: unknown): boolean | undefined {
+export function parseBoolean(input: unknown): boolean | undefined {
   if (/^(yes|on|true)$/i.test(String(input))) return true;
   return /^(no|off|false)$/i.test(String(input)) ? false : undefined;
 }
 
-export const flag = text('true or false', truthOf);
+export const flag = text('true or false', parseBoolean);
 
 /** Returns a schema that accepts exactly one of these words. */
 export function word<const Word extends string>(...words: readonly Word[]) {
@@ -172,7 +172,7 @@ export function pathIn(folder: string) {
   return readBy<string>((input) => {
     const credential = credentialName(input);
     if (credential !== undefined) return findCredential(credential);
-    const isPath = typeof input === 'string' && input !== '' && isHarmless(input);
+    const isPath = typeof input === 'string' && input !== '' && isSafeToPrint(input);
     return isPath && Buffer.byteLength(input) <= PATH_BYTES_MAX
       ? { value: resolve(folder, input) }
       : wanted('a path')({ input });

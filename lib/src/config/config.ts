@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { GROUP_NAME } from '../base/group-name.ts';
 import { COMMON_ACTIONS } from '../base/service-action.ts';
 import type { Duration } from '../base/time.ts';
-import { writeDuration } from './config-duration.ts';
+import { formatDuration } from './config-duration.ts';
 import * as value from './config-value.ts';
 import { PRESET_NAMES, PRESETS } from './timing-rules.ts';
 
@@ -95,7 +95,7 @@ const httpSection = value.optionalSection(
 );
 const httpOn = value.mapped(httpSection, ({ listen }) => listen);
 const httpOff = value.mapped(v.unknown(), () => undefined);
-const http = v.lazy((input) => (value.truthOf(input) === false ? httpOff : httpOn));
+const http = v.lazy((input) => (value.parseBoolean(input) === false ? httpOff : httpOn));
 
 /** A destination of notifications. */
 export type Receiver =
@@ -120,7 +120,7 @@ function notifySchema(path: ReturnType<typeof value.pathIn>) {
   const section = v.pipe(
     value.section({
       people: v.optional(v.lazy((input) => (String(input).startsWith('/') ? program : address))),
-      after: v.optional(value.duration(1_000), writeDuration(NOTIFY_AFTER)),
+      after: v.optional(value.duration(1_000), formatDuration(NOTIFY_AFTER)),
       webhook: v.optional(value.mapped(value.webhook, toUrl)),
       program: v.optional(program),
     }),

@@ -48,7 +48,7 @@ export function firstLineOf(file: string, head: Buffer): FirstLine {
     );
   }
   const argument = rest.replace(/^[ \t]+|[ \t]+$/g, '');
-  if (program.endsWith('\r') || isSpoilt(program, argument)) {
+  if (program.endsWith('\r') || hasHarmfulCarriageReturn(program, argument)) {
     const command = String.raw`sed -i 's/\r$//' ${typed}`;
     const what = String.raw`a carriage return (\r) is a part of its first line`;
     return none(`${file} has Windows line ends, so that ${what}: ${command}`);
@@ -70,7 +70,7 @@ export function soughtByEnv(program: string, argument: string): string | undefin
 }
 
 /** Whether the argument ends with a carriage return that this interpreter would not ignore. */
-function isSpoilt(program: string, argument: string): boolean {
+function hasHarmfulCarriageReturn(program: string, argument: string): boolean {
   if (!argument.endsWith('\r') || !STRICT.test(basename(program))) return false;
   return !argument.startsWith('-S');
 }

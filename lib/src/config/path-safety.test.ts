@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { missingRoot, skipIfMissing } from '../base/needs.fixture.ts';
-import { objectionsToPath, type PathQuestion } from './path-safety.ts';
+import { objectionsToPath, type PathCheckOptions } from './path-safety.ts';
 
 /** A user that owns nothing else. */
 const STRANGER = 54_321;
@@ -34,7 +34,10 @@ function place(t: ExecutionContext) {
   return { top, folder, file };
 }
 
-async function objections(path: string, question: PathQuestion = {}): Promise<readonly string[]> {
+async function objections(
+  path: string,
+  question: PathCheckOptions = {},
+): Promise<readonly string[]> {
   return objectionsToPath(path, question);
 }
 

@@ -8,7 +8,7 @@ import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '../base/caught-error.ts';
 
 /** The result of lstat and readlink for a path. */
-export interface Look {
+export interface PathStatus {
   readonly owner: number;
   readonly mode: number;
   readonly kind: 'directory' | 'link' | 'other';
@@ -17,10 +17,10 @@ export interface Look {
 }
 
 /** A cache of lstat results by path, kept for as long as the caller trusts them. */
-export type SeenPaths = Map<string, Promise<Look | undefined>>;
+export type PathStatusCache = Map<string, Promise<PathStatus | undefined>>;
 
 /** Which parts of a path are checked. */
-export interface PathQuestion {
+export interface PathCheckOptions {
   /** Whether the file itself is checked, or only the directories above it. */
   readonly itself?: boolean;
   /** Whether the file may belong to any user: only a user who can write to its directory could have put it there. */
@@ -37,8 +37,11 @@ const STICKY = 0o1000;
  * Returns a path's owner, mode, kind and link target, by lstat, and caches them in `seen`. Undefined if the path does
  * not exist, or this user may not see it.
  */
-export function lookAt(path: string, seen: SeenPaths): Promise<Look | undefined> {
-  const known = seen.get(path) ?? lookOnce(path);
+export function cachedPathStatus(
+  path: string,
+  seen: PathStatusCache,
+): Promise<PathStatus | undefined> {
+  const known = seen.get(path) ?? readPathStatus(path);
   seen.set(path, known);
   return known;
 }
@@ -50,10 +53,10 @@ export function lookAt(path: string, seen: SeenPaths): Promise<Look | undefined>
  */
 export async function objectionsToPath(
   path: string,
-  { itself = true, anyOwner = false }: PathQuestion = {},
-  seenPaths: SeenPaths = new Map(),
+  { itself = true, anyOwner = false }: PathCheckOptions = {},
+  seenPaths: PathStatusCache = new Map(),
 ): Promise<string[]> {
-  const root = await lookAt('/', seenPaths);
+  const root = await cachedPathStatus('/', seenPaths);
   // The owner of / counts as root: in a user namespace that is a user from outside of it.
   const trusted = new Set([0, process.geteuid?.() ?? 0, root?.owner ?? 0]);
   const found: string[] = [];
@@ -70,7 +73,7 @@ export async function objectionsToPath(
       continue;
     }
     const here = join(at, name);
-    const seen = await lookAt(here, seenPaths);
+    const seen = await cachedPathStatus(here, seenPaths);
     // A missing file is reported by the code that opens it. It only matters here if others could create it.
     if (seen === undefined) {
       if (open && link !== '') {
@@ -104,7 +107,10 @@ export async function objectionsToPath(
 }
 
 /** Returns a message with the remedy if a secret file's mode gives its group or others any access, else undefined. */
-export function exposure(path: string, { mode }: Pick<Look, 'mode'>): string | undefined {
+export function whyNotPrivate(
+  path: string,
+  { mode }: Pick<PathStatus, 'mode'>,
+): string | undefined {
   if ((mode & 0o077) === 0) return undefined;
   const text = `${path} may be opened by others than its owner (mode ${octal(mode)})`;
   return `${text}: chmod 0600 ${quotePath(path)}`;
@@ -139,7 +145,7 @@ export function quotePath(path: string): string {
   return /^[A-Za-z0-9_./+:@%=,-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
-async function lookOnce(path: string): Promise<Look | undefined> {
+async function readPathStatus(path: string): Promise<PathStatus | undefined> {
   try {
     const found = await lstat(path);
     const target = found.isSymbolicLink() ? await readlink(path) : '';

@@ -1,7 +1,13 @@
 // Tests the bounds of PROTOCOL.md as numbers, and the failover times of the presets.
 import test from 'ava';
-import { readDuration, writeDuration } from './config-duration.ts';
-import { checkTimes, failover, masterLeaseMin, PRESETS, pauseHeld } from './timing-rules.ts';
+import { formatDuration, readDuration } from './config-duration.ts';
+import {
+  checkTimes,
+  failover,
+  longestToleratedPause,
+  masterLeaseMin,
+  PRESETS,
+} from './timing-rules.ts';
 
 test('all presets hold for one to five electors', (t) => {
   for (const times of Object.values(PRESETS)) {
@@ -57,7 +63,7 @@ for (const [name, takes] of [
 ] as const)
   test(`the ${name} times hold a pause of 5 s, and are no longer than that needs`, (t) => {
     const times = PRESETS[name];
-    t.is(pauseHeld(times), 5_000);
+    t.is(longestToleratedPause(times), 5_000);
     t.true(times.masterLease - masterLeaseMin(times, 5) < 100);
     t.is(Math.round(failover(times, 3).masterDies), takes);
   });
@@ -84,6 +90,6 @@ test('durations are read with their unit and written so that they can be read ag
   ];
   for (const [text, expected] of cases) t.is(readDuration(text), expected, text);
   for (const duration of [1, 99.5, 607, 1_407, 90_000, 360_000, 7_200_000]) {
-    t.is(readDuration(writeDuration(duration)), duration, writeDuration(duration));
+    t.is(readDuration(formatDuration(duration)), duration, formatDuration(duration));
   }
 });

@@ -1,7 +1,7 @@
 // Checks that the protocol times are safe together, as PROTOCOL.md requires, and computes the failover times and the
 // safety margin that follow from them. These are pure calculations: no file or clock is read.
 import type { Duration } from '../base/time.ts';
-import { writeDuration } from './config-duration.ts';
+import { formatDuration } from './config-duration.ts';
 import { KILL_SHARE, type ProtocolTimes } from './lost-lease-times.ts';
 
 export const PRESET_NAMES = ['default', 'fast', 'virtual', 'patient'] as const;
@@ -18,8 +18,8 @@ export const PRESETS: Readonly<Record<PresetName, ProtocolTimes>> = {
     drift: 0.03,
   },
   fast: { heartbeat: 50, leaderLease: 250, masterLease: 500, demoteGrace: 250, drift: 0.03 },
-  // For virtual and busy hosts. The leader's lease is the shortest that outlasts a pause of 5 s (`pauseHeld`), and the
-  // master's is the shortest that five electors allow with it (`masterLeaseMin`).
+  // For virtual and busy hosts. The leader's lease is the shortest that outlasts a pause of 5 s
+  // (`longestToleratedPause`), and the master's is the shortest that five electors allow with it (`masterLeaseMin`).
   virtual: {
     heartbeat: 250,
     leaderLease: 7_250,
@@ -108,7 +108,7 @@ export function streamSilenceMax({
 }
 
 /** The longest pause of any one whole host that costs neither the leader nor the master its lease. */
-export function pauseHeld(times: ProtocolTimes): Duration {
+export function longestToleratedPause(times: ProtocolTimes): Duration {
   const waking = streamSilenceMax(times) + WAKING_HEARTBEATS * times.heartbeat;
   return Math.max(0, times.leaderLease - waking);
 }
@@ -119,7 +119,7 @@ export function pauseHeld(times: ProtocolTimes): Duration {
  */
 export function timesWarnings({ leaderLease, masterLease }: ProtocolTimes): readonly string[] {
   if (masterLease <= LEASES_RATIO_MAX * leaderLease) return [];
-  const [long, short] = [masterLease, leaderLease].map(writeDuration);
+  const [long, short] = [masterLease, leaderLease].map(formatDuration);
   const cause = `timing.masterLease is ${long}, but timing.leaderLease only ${short}`;
   const effect =
     'busy hosts keep replacing their leader, and the master can lose even the long lease';
@@ -137,24 +137,24 @@ export function checkTimes(times: ProtocolTimes, electors: number): TimingProble
     refuse('drift', percent(times.drift), bound);
   }
   if (times.demoteGrace < DEMOTE_GRACE_MIN) {
-    const bound = writeDuration(DEMOTE_GRACE_MIN);
-    refuse('demoteGrace', writeDuration(times.demoteGrace), bound);
+    const bound = formatDuration(DEMOTE_GRACE_MIN);
+    refuse('demoteGrace', formatDuration(times.demoteGrace), bound);
   }
-  const heartbeat = writeDuration(times.heartbeat);
-  const leaderLease = writeDuration(times.leaderLease);
+  const heartbeat = formatDuration(times.heartbeat);
+  const leaderLease = formatDuration(times.leaderLease);
   const leaderLeaseMin = LEADER_LEASE_HEARTBEATS * times.heartbeat;
   if (times.leaderLease < leaderLeaseMin) {
     const sum = `${LEADER_LEASE_HEARTBEATS} × timing.heartbeat (${heartbeat})`;
-    const bound = `${sum} = ${writeDuration(leaderLeaseMin)}`;
+    const bound = `${sum} = ${formatDuration(leaderLeaseMin)}`;
     refuse('leaderLease', leaderLease, bound);
   }
   const least = masterLeaseMin(times, electors);
   if (times.masterLease < least) {
-    const more = writeDuration(least - times.leaderLease);
-    const sum = `timing.leaderLease (${leaderLease}) + ${more} = ${writeDuration(least)}`;
+    const more = formatDuration(least - times.leaderLease);
+    const sum = `timing.leaderLease (${leaderLease}) + ${more} = ${formatDuration(least)}`;
     const count = electors === 1 ? '1 elector' : `${electors} electors`;
     const bound = `${sum} with ${count} and a heartbeat of ${heartbeat}`;
-    refuse('masterLease', writeDuration(times.masterLease), bound);
+    refuse('masterLease', formatDuration(times.masterLease), bound);
   }
   return problems;
 }

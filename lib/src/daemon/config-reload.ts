@@ -67,7 +67,7 @@ export class ConfigReload {
   async #reload(orderedBy: string): Promise<ReloadOutcome> {
     const { log, daemon, tls } = this.#options;
     try {
-      const config = await loadSafeConfig(this.file, { daemon, lasting: true });
+      const config = await loadSafeConfig(this.file, { daemon, regularFileOnly: true });
       // Turning certificates on or off needs a restart. New files, and new contents, are used now.
       const renewed = typeof config.tls === 'object' && (await tls?.reload(config.tls));
       const outcome = this.#take(config);

@@ -7,25 +7,25 @@ import type { Clock } from '../base/time.ts';
 import { VERSION } from '../base/version.ts';
 import type { Config, Daemon, TlsFiles } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
-import { configWarnings, loadSafeConfig, unsafeParts } from '../config/config-safety.ts';
+import { configWarnings, loadSafeConfig, unsafeFileProblems } from '../config/config-safety.ts';
 import { createLog, endLog, type Log } from '../log/log.ts';
 import { createClock } from '../loop/clock.ts';
 import { addressBook } from '../rpc/address-book.ts';
 import { TlsFileError } from '../tls/tls-files.ts';
 import { TlsReload } from '../tls/tls-reload.ts';
 import { ConfigReload } from './config-reload.ts';
-import { priorityObjection } from './scheduling.ts';
+import { priorityWarning } from './scheduling.ts';
 import {
+  blockUntilMinimumAge,
   EXIT_CONFIGURATION,
   EXIT_FAULT,
   EXIT_STOPPED,
   exitOnFault,
-  standStill,
   tolerateClosedOutput,
 } from './signals.ts';
 import { StartWait, WaitEnded } from './start-wait.ts';
-import { openStateDirectory, proveRoom } from './state-directory.ts';
-import { connectNotifier, muteReason, type Notifier } from './systemd-notifier.ts';
+import { openStateDirectory, requireFreeSpace } from './state-directory.ts';
+import { connectNotifier, type Notifier, whyCannotNotify } from './systemd-notifier.ts';
 
 /** The default configuration file. */
 export const CONFIG_FILE = '/etc/koi/koi.yaml';
@@ -97,7 +97,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
   });
   for (const warning of configWarnings(config, daemon)) log.warn(warning);
   const notifier = connectNotifier();
-  if (muteReason() !== '') log.warn(muteReason());
+  if (whyCannotNotify() !== '') log.warn(whyCannotNotify());
   try {
     const clock = createClock();
     const wait = new StartWait({ clock, log, notifier });
@@ -130,7 +130,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
     stop = await options.start({ config, log, tls, reload, notifier, wait, exit, onFault });
     tls?.start();
     started = true;
-    if (priorityObjection() !== '') log.warn(priorityObjection());
+    if (priorityWarning() !== '') log.warn(priorityWarning());
     notifier?.ready();
     for (; early > 0; early -= 1) stop();
   } catch (error) {
@@ -143,7 +143,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
     } else {
       log.fatal({ err: error }, `cannot start: ${messageOf(error)}`);
       await endLog(log);
-      if (isTemporary(error)) standStill();
+      if (isTemporary(error)) blockUntilMinimumAge();
       process.exit(EXIT_FAULT);
     }
   }
@@ -155,7 +155,7 @@ async function openState(config: Config, daemon: Daemon): Promise<void> {
   try {
     await openStateDirectory(stateDirectory);
     // koi-runner runs no script without a record of it. An elector with a full disk still runs, but does not vote.
-    if (daemon === 'runner') proveRoom(stateDirectory);
+    if (daemon === 'runner') requireFreeSpace(stateDirectory);
   } catch (error) {
     const text = `cannot use ${daemon}.stateDirectory: ${messageOf(error)}`;
     throw new StartRefusal(text, { cause: error });
@@ -177,7 +177,7 @@ async function openTls(config: Config, daemon: Daemon, clock: Clock, log: Log) {
   const { tls, cluster, name } = config;
   if (typeof tls === 'string') return undefined;
   const unsafe = async (files: TlsFiles) => {
-    const problems = await unsafeParts({ ...config, tls: files }, daemon);
+    const problems = await unsafeFileProblems({ ...config, tls: files }, daemon);
     return problems.filter(({ key }) => key.startsWith('tls'));
   };
   // Files that did not exist when the configuration was read have not been checked yet.

@@ -9,7 +9,7 @@ import { chmod, mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { connect, createServer, type Socket } from 'node:net';
 import { join } from 'node:path';
 import type { Duration } from '../base/time.ts';
-import { answers, SOCKET_PATH_BYTES_MAX } from '../server/unix-socket.ts';
+import { acceptsConnections, SOCKET_PATH_BYTES_MAX } from '../server/unix-socket.ts';
 import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from './state-directory.ts';
 
 const LOCK = /^lock\.[0-9a-f]+$/;
@@ -65,7 +65,7 @@ export async function lockDirectory(directory: string, asked?: () => void) {
     if (other === name || !LOCK.test(other)) continue;
     const theirs = join(directory, other);
     await untilClosed(theirs);
-    if (await answers(theirs)) {
+    if (await acceptsConnections(theirs)) {
       await release();
       throw new DirectoryInUse(
         `another process uses ${directory}: stop it, or configure another stateDirectory`,

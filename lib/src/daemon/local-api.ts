@@ -1,6 +1,6 @@
 // Serves koi.local.v1, with which koi-admin asks a single daemon about itself. Both daemons offer it on their own
 // sockets.
-import { writeIdentity } from '../base/identity.ts';
+import { formatIdentity } from '../base/identity.ts';
 import type { Clock, Duration, Instant } from '../base/time.ts';
 import { VERSION } from '../base/version.ts';
 import { ConfigError } from '../config/config-error.ts';
@@ -58,7 +58,7 @@ export function createLocalApi<Own extends object>(
         reason,
         lastTime: wallToWire(last),
       })),
-      identities: tls?.current.identities.map(writeIdentity) ?? [],
+      identities: tls?.current.identities.map(formatIdentity) ?? [],
       certificateExpiry: optional(tls?.current.validTo, wallToWire),
       ...own(),
     }),

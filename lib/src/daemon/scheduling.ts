@@ -20,7 +20,7 @@ export function readScheduling(processId: number) {
 }
 
 /** Returns a warning if this process has no real-time priority, and so may be late on a busy host. Otherwise ''. */
-export function priorityObjection(): string {
+export function priorityWarning(): string {
   if (readScheduling(process.pid)?.realTime !== false) return '';
   const effect = 'on a busy host it may lose its lease, and demote its services too late';
   return `it has no real-time priority: ${effect}`;

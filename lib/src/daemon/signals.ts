@@ -10,7 +10,7 @@ export const EXIT_FAULT = 70;
 export const EXIT_CONFIGURATION = 78;
 
 /** How long the process waits for its log to be written after a fault, in milliseconds. */
-const LAST_WORDS = 100;
+const LOG_FLUSH_WAIT = 100;
 
 /**
  * How long a process lives at least if it ends for lack of a resource: systemd gives up after ten starts in a minute.
@@ -21,7 +21,7 @@ export const LIFE_MIN: Duration = 7_000;
  * Blocks the thread until the process is `LIFE_MIN` old, so that its exit does not use up systemd's limit on restarts.
  * Meanwhile the process looks dead to others.
  */
-export function standStill(): void {
+export function blockUntilMinimumAge(): void {
   const left = LIFE_MIN - process.uptime() * 1_000;
   if (left > 0) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, left);
 }
@@ -37,9 +37,9 @@ export function exitOnFault(report: (error: unknown) => void): (error: unknown) 
     fault = true;
     // Even if the report fails, a daemon with a fault must not continue.
     setTimeout(() => {
-      if (isTemporary(error)) standStill();
+      if (isTemporary(error)) blockUntilMinimumAge();
       process.exit(EXIT_FAULT);
-    }, LAST_WORDS);
+    }, LOG_FLUSH_WAIT);
     report(error);
   };
   process.on('uncaughtException', end);

@@ -16,7 +16,7 @@ export const RETRY_EVERY: Duration = 500;
 export const READY_AFTER: Duration = 5_000;
 
 /** How often a waiting daemon reports to systemd. */
-const TELL_EVERY: Duration = 1_000;
+const NOTIFY_EVERY: Duration = 1_000;
 
 /** The daemon was told to end while it waited. There is nothing to undo. */
 export class WaitEnded extends Error {}
@@ -57,7 +57,7 @@ export class StartWait {
           const why = messageOf(error);
           this.#log.warn(`cannot start yet, and tries again until it can: ${why}`);
           hush();
-          hush = this.#keepTelling(why, readyAt);
+          hush = this.#keepNotifying(why, readyAt);
         }
         await this.#pause();
       }
@@ -85,13 +85,13 @@ export class StartWait {
    * Keeps reporting to systemd, even during an attempt: a name server can take half a minute. Returns a function that
    * stops it.
    */
-  #keepTelling(why: string, readyAt: number): () => void {
+  #keepNotifying(why: string, readyAt: number): () => void {
     const now = this.#clock.now();
     this.#notifier?.status(`waiting: ${why}`);
     if (now >= readyAt) this.#notifier?.ready();
     this.#notifier?.alive(now);
-    let cancel = this.#clock.at(now + TELL_EVERY, () => {
-      cancel = this.#keepTelling(why, readyAt);
+    let cancel = this.#clock.at(now + NOTIFY_EVERY, () => {
+      cancel = this.#keepNotifying(why, readyAt);
     });
     return () => cancel();
   }

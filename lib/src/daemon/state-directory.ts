@@ -15,7 +15,7 @@ const ROOM_MIN = 131_072;
  * Writes and removes a test file in the directory, and throws if that fails. On a full file system a daemon could start
  * to work, but not continue.
  */
-export function proveRoom(directory: string): void {
+export function requireFreeSpace(directory: string): void {
   const path = join(directory, 'room');
   try {
     writeFileSync(path, Buffer.alloc(ROOM_MIN), { mode: STATE_FILE_MODE });

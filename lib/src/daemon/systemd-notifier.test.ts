@@ -1,6 +1,6 @@
 // Tests the messages to systemd and their moments. test/programs/package tests with a real socket that they arrive.
 import test from 'ava';
-import { connectNotifier, muteReason } from './systemd-notifier.ts';
+import { connectNotifier, whyCannotNotify } from './systemd-notifier.ts';
 
 const WATCHED = { WATCHDOG_USEC: '20000000', WATCHDOG_PID: String(process.pid) };
 
@@ -21,14 +21,14 @@ function connect(env: Readonly<Record<string, string>> = WATCHED) {
 
 test('without systemd there are no messages', (t) => {
   t.is(connectNotifier({}), undefined);
-  t.is(muteReason({}), '');
+  t.is(whyCannotNotify({}), '');
 });
 
 test('a unit without the launcher causes a warning, since systemd would wait in vain', (t) => {
   const unit = { NOTIFY_SOCKET: '/run/systemd/notify' };
   t.is(connectNotifier(unit), undefined);
-  t.regex(muteReason(unit), /only if its launcher has started it/);
-  t.is(muteReason({ ...unit, KOI_NOTIFY_DESCRIPTOR: '3' }), '');
+  t.regex(whyCannotNotify(unit), /only if its launcher has started it/);
+  t.is(whyCannotNotify({ ...unit, KOI_NOTIFY_DESCRIPTOR: '3' }), '');
 });
 
 test('the watchdog gets three signs of life in its time, and only from the loop', (t) => {

@@ -22,7 +22,7 @@ export function connectNotifier(env: Environment = process.env, notify = notifyB
  * Returns a warning if systemd expects notifications that this process cannot send, because its launcher has not
  * started it. Otherwise ''.
  */
-export function muteReason(env: Environment = process.env): string {
+export function whyCannotNotify(env: Environment = process.env): string {
   if (env['NOTIFY_SOCKET'] === undefined || notifyBy(env) !== undefined) return '';
   return (
     'systemd waits for messages that this daemon can send only if its launcher has started it: start ' +

@@ -8,14 +8,14 @@ export const THROTTLE_INTERVAL: Duration = 60_000;
 /** How many different messages are remembered. Above that, the oldest is forgotten. */
 export const SENTENCES_MAX = 100;
 
-type Tell = (text: string) => void;
+type WriteLine = (text: string) => void;
 
 interface Repeated {
   /** How often the message was repeated since it was last logged. */
   left: number;
   /** The latest text of the message, and the function that logs it. */
   last: string;
-  tell: Tell;
+  emit: WriteLine;
   cancel: () => void;
 }
 
@@ -36,20 +36,20 @@ export class LogThrottle {
   }
 
   /** Logs a message, or counts it. `about`: its subject, if the text does not name it. */
-  say(sentence: string, tell: Tell, about = ''): void {
+  say(sentence: string, emit: WriteLine, about = ''): void {
     const key = keyOf(sentence, about);
     const found = this.#recent.get(key);
     if (found !== undefined) {
       found.left += 1;
       found.last = sentence;
-      found.tell = tell;
+      found.emit = emit;
       return;
     }
-    const message: Repeated = { left: 0, last: sentence, tell, cancel: () => {} };
+    const message: Repeated = { left: 0, last: sentence, emit, cancel: () => {} };
     this.#recent.set(key, message);
     this.#wait(key, message);
     if (this.#recent.size > SENTENCES_MAX) this.#forgetOldest();
-    tell(sentence);
+    emit(sentence);
   }
 
   /** Logs the count of repetitions after each minute, and forgets the message after a minute without any. */
@@ -79,9 +79,9 @@ function keyOf(sentence: string, about = ''): string {
 }
 
 function writeCount(message: Repeated): void {
-  const { left, last, tell } = message;
+  const { left, last, emit } = message;
   message.left = 0;
-  tell(`${last} (${left} more within the last minute)`);
+  emit(`${last} (${left} more within the last minute)`);
 }
 
 /** The subject of a message, as fields of its line. */
@@ -98,15 +98,15 @@ export type LogSink = Readonly<Record<Level, (fields: Fields, sentence: string) 
 export function throttledLog(
   sink: LogSink,
   clock: Pick<Clock, 'now' | 'at'>,
-  sparing: readonly Level[] = ['warn', 'error'],
+  throttledLevels: readonly Level[] = ['warn', 'error'],
 ): SentenceLog {
   const repetition = new LogThrottle(clock);
   const at =
     (level: Level) =>
     (sentence: string, fields: Fields = {}) => {
-      const tell = (text: string) => sink[level](fields, text);
-      if (sparing.includes(level)) repetition.say(sentence, tell, JSON.stringify(fields));
-      else tell(sentence);
+      const emit = (text: string) => sink[level](fields, text);
+      if (throttledLevels.includes(level)) repetition.say(sentence, emit, JSON.stringify(fields));
+      else emit(sentence);
     };
   return { info: at('info'), warn: at('warn'), error: at('error') };
 }

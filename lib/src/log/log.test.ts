@@ -1,7 +1,7 @@
 // Tests the lines of the log. The log runs in a separate process, since it writes to a file descriptor.
 import { spawnSync } from 'node:child_process';
 import test from 'ava';
-import { isHarmless } from '../base/escape-control-characters.ts';
+import { isSafeToPrint } from '../base/escape-control-characters.ts';
 import { cutText, LOG_TEXT_MAX } from './log.ts';
 
 const source = JSON.stringify(new URL('./log.ts', import.meta.url).href);
@@ -65,7 +65,7 @@ test('control characters are escaped, and JSON readers get the same text', (t) =
     log.info({ service: ${JSON.stringify(text)} }, ${JSON.stringify(text)}); await endLog(log);`;
   const args = ['--input-type=module', '-e', code];
   const { stderr } = spawnSync(process.execPath, args, { encoding: 'utf8', timeout: 60_000 });
-  t.true(isHarmless(stderr.trimEnd()), stderr);
+  t.true(isSafeToPrint(stderr.trimEnd()), stderr);
   t.like(JSON.parse(stderr), { msg: text, service: text });
 });
 

@@ -13,7 +13,7 @@ export const LOG_TEXT_MAX = 4_096;
 const LOG_BUFFER_MAX = 1_048_576;
 
 /** How long a process that ends waits until its log was read. */
-export const LAST_WORDS_MAX: Duration = 300;
+export const LOG_FLUSH_MAX: Duration = 300;
 
 /** The destinations of the logs that have not ended. */
 const destinations = new WeakMap<Log, ReturnType<typeof pino.destination>>();
@@ -61,7 +61,7 @@ export function createLog(program: string, name: string): Log {
 }
 
 /**
- * Flushes and closes a log. Resolves when every line is written, in order, but after `LAST_WORDS_MAX` in any case.
+ * Flushes and closes a log. Resolves when every line is written, in order, but after `LOG_FLUSH_MAX` in any case.
  * Later messages are dropped. A process that exits without this call may lose or swap its last lines.
  */
 export function endLog(log: Log): Promise<void> {
@@ -69,7 +69,7 @@ export function endLog(log: Log): Promise<void> {
   if (destination === undefined) return Promise.resolve();
   destinations.delete(log);
   return new Promise((resolve) => {
-    setTimeout(resolve, LAST_WORDS_MAX).unref();
+    setTimeout(resolve, LOG_FLUSH_MAX).unref();
     destination.once('close', resolve);
     destination.end();
   });

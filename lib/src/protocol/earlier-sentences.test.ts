@@ -2,7 +2,7 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { ReportSchema } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import test from 'ava';
-import { withMeaning } from './earlier-sentences.ts';
+import { withInferredFields } from './earlier-sentences.ts';
 import { reportOf } from './report.fixture.ts';
 import type { LostLease } from './report.ts';
 import { reportFromWire, reportToWire } from './wire-report.ts';
@@ -50,8 +50,8 @@ test('the name and the text of a check stand in for its fields', (t) => {
     result: 'failed',
     text: 'has not been tried yet',
   } as const;
-  t.deepEqual(withMeaning(check), { ...check, untried: true, prevents: 'serving' });
-  t.is(withMeaning({ ...check, prevents: 'move' }).prevents, 'move');
+  t.deepEqual(withInferredFields(check), { ...check, untried: true, prevents: 'serving' });
+  t.is(withInferredFields({ ...check, prevents: 'move' }).prevents, 'move');
   const other = { ...check, name: 'disk', text: 'it is full' };
-  t.deepEqual(withMeaning(other), other);
+  t.deepEqual(withInferredFields(other), other);
 });

@@ -55,7 +55,7 @@ const PREVENTED_BY_NAME: ReadonlyMap<string, Prevented> = new Map([
  * Returns the check with `prevents` and `untried` inferred from its name and text if they are not set, as in earlier
  * releases. A check that has passed gets neither field.
  */
-export function withMeaning({ untried, prevents, ...check }: Check): Check {
+export function withInferredFields({ untried, prevents, ...check }: Check): Check {
   if (check.result === 'passed') return check;
   const prevented = prevents ?? PREVENTED_BY_NAME.get(check.name);
   const isUntried = untried || check.text.startsWith('has not been tried');

@@ -67,7 +67,7 @@ export const IN_SYNC_SETS_MAX = 32;
  * Returns the words for what a failure may lose, for messages: "confirmed commits", or "writes" under the policy `off`,
  * with which replicas confirm nothing.
  */
-export function losableIn({ commits }: InSyncSet): string {
+export function describeLosable({ commits }: InSyncSet): string {
   return commits === 'off' ? 'writes' : 'confirmed commits';
 }
 

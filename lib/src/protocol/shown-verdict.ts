@@ -3,7 +3,7 @@
 import { type Cluster, type Verdict, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
-import { withMeaning } from './earlier-sentences.ts';
+import { withInferredFields } from './earlier-sentences.ts';
 import { RUNNING_CHECK } from './report.ts';
 import { prevents } from './wire-health.ts';
 
@@ -62,7 +62,13 @@ function outageOf(service: Service, host: string): string | undefined {
   const check = service.checks
     .filter(({ result }) => result === CheckResult.FAILED)
     .map(({ name, text, untried, prevents: wire }) =>
-      withMeaning({ name, text, untried, result: 'failed', prevents: prevents.fromWire(wire) }),
+      withInferredFields({
+        name,
+        text,
+        untried,
+        result: 'failed',
+        prevents: prevents.fromWire(wire),
+      }),
     )
     .find((one) => one.name === RUNNING_CHECK || (one.prevents === 'serving' && !one.untried));
   if (check === undefined) return undefined;

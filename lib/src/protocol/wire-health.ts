@@ -7,15 +7,19 @@ import {
 import type { Readings as WireReadings } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import * as w from '../rpc/wire-table.ts';
 import { enumCodec } from '../rpc/wire-value.ts';
-import { withMeaning } from './earlier-sentences.ts';
-import { type Lag, type Progress, type Takeover, type ScriptRule,
+import { withInferredFields } from './earlier-sentences.ts';
+import {
   CHECK_NAME_PATTERN,
   CHECKS_MAX,
   type Check,
   type CheckResult,
   LAGS_MAX,
+  type Lag,
   type Prevented,
+  type Progress,
   type Readings,
+  type ScriptRule,
+  type Takeover,
 } from './service-health.ts';
 
 export const checkResult = enumCodec<CheckResult, WireCheckResult>(WireCheckResult);
@@ -39,12 +43,16 @@ const check = w.message('check', {
 } satisfies w.Table<Check>);
 
 export const checks = w.listOf<Check, WireCheck, ReturnType<typeof check.toWire>>(
-  { ...check, fromWire: (wire) => withMeaning(check.fromWire(wire)) },
+  { ...check, fromWire: (wire) => withInferredFields(check.fromWire(wire)) },
   CHECKS_MAX,
 );
 
 export const lags = w.listOf(
-  w.message('lag', { host: w.name, bytes: w.count, replayBytes: w.maybe(w.count) } satisfies w.Table<Lag>),
+  w.message('lag', {
+    host: w.name,
+    bytes: w.count,
+    replayBytes: w.maybe(w.count),
+  } satisfies w.Table<Lag>),
   LAGS_MAX,
 );
 
@@ -67,7 +75,10 @@ export const takeover = w.maybe(
 /** The most rules accepted for one service. This release sends two. */
 const RULES_MAX = 16;
 
-export const rules = w.listOf(w.message('rule', { action: w.word, rule: w.text } satisfies w.Table<ScriptRule>), RULES_MAX);
+export const rules = w.listOf(
+  w.message('rule', { action: w.word, rule: w.text } satisfies w.Table<ScriptRule>),
+  RULES_MAX,
+);
 
 const serviceReadings = w.message('readings', {
   service: w.serviceName,

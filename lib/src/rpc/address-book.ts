@@ -9,7 +9,7 @@ import type { Duration } from '../base/time.ts';
 import { readConfigText } from '../config/config-file.ts';
 
 /** How long the resolver has before a remembered address is used. An attempt to connect may have only 125 ms. */
-const LOOKUP_PATIENCE: Duration = 30;
+const LOOKUP_TIMEOUT: Duration = 30;
 
 type Addresses = readonly string[];
 
@@ -38,12 +38,12 @@ export class AddressBook {
     const fresh = this.#lookups.get(name) ?? this.#lookUp(name);
     const known = this.#known.get(name);
     if (known === undefined) return await fresh;
-    return await Promise.race([fresh.catch(() => known), sleep(LOOKUP_PATIENCE, known)]);
+    return await Promise.race([fresh.catch(() => known), sleep(LOOKUP_TIMEOUT, known)]);
   };
 
   /** Loads a file that `keepIn` has written. A missing or damaged one only means that nothing is known. */
   async learnFrom(file: string): Promise<void> {
-    const text = await readConfigText(file, { lasting: true }).catch(() => '');
+    const text = await readConfigText(file, { regularFileOnly: true }).catch(() => '');
     for (const [name = '', ...addresses] of text.split('\n').map((line) => line.split(' '))) {
       if (addresses.length > 0 && addresses.every(isIP)) this.#known.set(name, addresses);
     }

@@ -1,6 +1,6 @@
 // Tests that the waits are short enough for the leases that must survive them.
 import test from 'ava';
-import { PRESETS, pauseHeld } from '../config/timing-rules.ts';
+import { longestToleratedPause, PRESETS } from '../config/timing-rules.ts';
 import { reconnectPolicyOf } from './reconnect-policy.ts';
 
 for (const [name, times] of Object.entries(PRESETS)) {
@@ -15,7 +15,7 @@ for (const name of ['virtual', 'patient'] as const)
   test(`${name}: a leader reaches the only other elector after its pause, with a heartbeat to spare`, (t) => {
     const times = PRESETS[name];
     const { attemptMax, waitMax } = reconnectPolicyOf(times);
-    const back = times.heartbeat + pauseHeld(times) + attemptMax + waitMax;
+    const back = times.heartbeat + longestToleratedPause(times) + attemptMax + waitMax;
     t.true(back + times.heartbeat < times.leaderLease);
   });
 

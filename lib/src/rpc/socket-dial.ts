@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import type { Duration } from '../base/time.ts';
 import { type Address, readAddress } from '../config/config-address.ts';
-import { type DialTls, secure } from '../tls/tls-dial.ts';
+import { type DialTls, startClientTls } from '../tls/tls-dial.ts';
 import { addressBook } from './address-book.ts';
 import { type DialProgress, describeConnectError, describeTimeout } from './dial-error.ts';
 
@@ -67,6 +67,6 @@ export class SocketDial {
     });
     this.#progress = 'connected';
     if (tls === undefined) return this.#socket;
-    return (await secure(this.#socket, tls)).on('error', () => {});
+    return (await startClientTls(this.#socket, tls)).on('error', () => {});
   }
 }

@@ -9,11 +9,11 @@ import {
   digestFromWire,
   durationFromWire,
   durationToWire,
-  namePresent,
+  nameFromWire,
   optional,
   optionalName,
   present,
-  serviceNamePresent,
+  serviceNameFromWire,
   wordFromWire,
 } from './wire-value.ts';
 
@@ -31,8 +31,8 @@ function plain<Value>(fromWire: (wire: Value, field: string) => Value): Codec<Va
 export const flag = plain((wire: boolean) => wire);
 export const whole = plain((wire: number) => wire);
 export const digest = plain(digestFromWire);
-export const name = plain(namePresent);
-export const serviceName = plain(serviceNamePresent);
+export const name = plain(nameFromWire);
+export const serviceName = plain(serviceNameFromWire);
 export const word = plain(wordFromWire);
 export const text = { toWire: boundedText, fromWire: (wire: string) => boundedText(wire) };
 export const count = { toWire: countToWire, fromWire: countFromWire };

@@ -92,7 +92,7 @@ export function present<Message>(wire: Message | undefined, field: string): Mess
  * Validates and returns a received name: of a host, a cluster, or the random name of a process. Throws REQUEST_INVALID
  * if it is empty or malformed.
  */
-export function namePresent(name: string, field: string): string {
+export function nameFromWire(name: string, field: string): string {
   if (NAME_PATTERN.test(name)) return name;
   if (name === '') throw koiError('REQUEST_INVALID', `${field} is empty`);
   throw koiError(
@@ -104,11 +104,11 @@ export function namePresent(name: string, field: string): string {
 
 /** Validates and returns a received name, or undefined if it is empty. Throws REQUEST_INVALID if it is malformed. */
 export function optionalName(name: string, field: string): string | undefined {
-  return name === '' ? undefined : namePresent(name, field);
+  return name === '' ? undefined : nameFromWire(name, field);
 }
 
 /** Returns a received service name, which may contain nearly any character. Throws REQUEST_INVALID if it is invalid. */
-export function serviceNamePresent(name: string, field: string): string {
+export function serviceNameFromWire(name: string, field: string): string {
   const objection = objectionToServiceName(name);
   if (objection === '') return name;
   throw koiError('REQUEST_INVALID', `${field} is ${quoted(name)}: ${objection}`);

@@ -6,7 +6,7 @@ import { TokenBucket } from '../base/token-bucket.ts';
 import { koiError } from '../rpc/errors.ts';
 import * as limits from '../rpc/limits.ts';
 import { CallQueue } from './call-queue.ts';
-import { type Caller, mayBe, namesOf } from './caller.ts';
+import { type Caller, mayActAs, namesOf } from './caller.ts';
 
 /** The part of a large message that counts as one more message. */
 const UNIT_BYTES = 4_096;
@@ -63,7 +63,7 @@ export class CallerRates {
     const open = this.#watches.get(path) ?? [];
     const { all, each } = limits.WATCHES_RESERVE;
     const hasFew = open.filter((one) => one === name).length < each;
-    const hasReserve = hasFew && (mayBe(caller, 'admin') || mayBe(caller, 'elector'));
+    const hasReserve = hasFew && (mayActAs(caller, 'admin') || mayActAs(caller, 'elector'));
     if (open.length >= limits.WATCHES_MAX + (hasReserve ? all : 0)) {
       const text = `all callers together have reached the limit of ${limits.WATCHES_MAX} such watches`;
       throw koiError('OVERLOADED', `${text}: end some, or ask another elector`);

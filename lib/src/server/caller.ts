@@ -1,7 +1,7 @@
 // The caller of a call, as its listener has identified it, and the roles and names that it may use.
 import type { DescService } from '@bufbuild/protobuf';
 import type { CallContext as GrpcContext, ServiceImplementation } from 'nice-grpc';
-import { type Identity, type IdentityRole, writeIdentity } from '../base/identity.ts';
+import { formatIdentity, type Identity, type IdentityRole } from '../base/identity.ts';
 import { koiError } from '../rpc/errors.ts';
 import type { GrpcDefinition } from '../rpc/rpc-definition.ts';
 
@@ -34,7 +34,7 @@ export type Service<Of extends DescService> = ServiceImplementation<
 
 /** Returns the identities in a caller's certificate as one text, `elector/b+runner/b`, or '' without a certificate. */
 export function namesOf({ identities }: Caller): string {
-  return identities.map(writeIdentity).join('+');
+  return identities.map(formatIdentity).join('+');
 }
 
 /** The caller in log messages: the identities in its certificate, and its address. */
@@ -47,7 +47,7 @@ export function describeCaller(caller: Caller): string {
  * Whether a caller may act in a role, and under `name` if one is given. With TLS its certificate decides. A caller on
  * the socket file is `root` only, and on a listener without TLS everything is allowed.
  */
-export function mayBe(caller: Caller, role: IdentityRole, name?: string): boolean {
+export function mayActAs(caller: Caller, role: IdentityRole, name?: string): boolean {
   if (caller.trust === 'open') return true;
   if (caller.trust === 'socket') return role === 'root';
   return caller.identities.some(
@@ -57,9 +57,9 @@ export function mayBe(caller: Caller, role: IdentityRole, name?: string): boolea
 
 /** Throws PERMISSION_DENIED unless the caller's certificate has this role and name. Without TLS any name passes. */
 export function requireName(caller: Caller, role: IdentityRole, name: string): void {
-  if (mayBe(caller, role, name)) return;
+  if (mayActAs(caller, role, name)) return;
   throw koiError(
     'PERMISSION_DENIED',
-    `it calls itself ${role} ${name}, and its certificate is for ${caller.identities.map(writeIdentity).join(', ')}`,
+    `it calls itself ${role} ${name}, and its certificate is for ${caller.identities.map(formatIdentity).join(', ')}`,
   );
 }

@@ -10,7 +10,7 @@ import type { Clock, Duration } from '../base/time.ts';
 import { TokenBucket } from '../base/token-bucket.ts';
 import { isLoopback } from '../config/config-address.ts';
 import { ConnectionLimits } from './connection-limits.ts';
-import { whereOf } from './edge.ts';
+import { resolveListenAddress } from './edge.ts';
 import { ReadQueue, TOO_MANY_READS } from './read-queue.ts';
 import type { RefusalLog } from './refusal-log.ts';
 
@@ -34,7 +34,7 @@ export interface Reply {
 }
 
 /** A parsed request. */
-export interface Asked {
+export interface HttpQuery {
   readonly path: string;
   /** The names and values of the query parameters. */
   readonly parameters: readonly (readonly [string, string])[];
@@ -45,7 +45,7 @@ export interface HttpOptions {
   readonly address: string;
   readonly clock: Clock;
   readonly refusals: Pick<RefusalLog, 'note'>;
-  readonly answer: (asked: Asked) => Reply | Promise<Reply>;
+  readonly answer: (asked: HttpQuery) => Reply | Promise<Reply>;
 }
 
 const METHODS: ReadonlySet<string | undefined> = new Set(['GET', 'HEAD', 'OPTIONS']);
@@ -128,7 +128,7 @@ export async function listenHttp({ address, clock, refusals, answer }: HttpOptio
   server.on('connection', admit);
   // A process without free file descriptors cannot accept connections, and must keep running.
   server.on('error', () => {});
-  server.listen(await whereOf(address));
+  server.listen(await resolveListenAddress(address));
   await once(server, 'listening');
   return {
     async stop(): Promise<void> {

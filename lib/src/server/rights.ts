@@ -1,8 +1,8 @@
 // The table of rights: which roles, by the caller's certificate, may call which service. Nobody may call a service
 // that is not listed. The table in docs/reference/security.md is generated from this one.
-import { type IdentityRole, onlyReads, ROLES, writeIdentity } from '../base/identity.ts';
+import { formatIdentity, type IdentityRole, onlyReads, ROLES } from '../base/identity.ts';
 import { koiError } from '../rpc/errors.ts';
-import { type Caller, mayBe } from './caller.ts';
+import { type Caller, mayActAs } from './caller.ts';
 
 export interface Right {
   readonly service: string;
@@ -63,9 +63,9 @@ export function requireRole(
   path: string,
   roles: readonly IdentityRole[] = rolesFor(path),
 ): void {
-  if (caller.trust === 'open' || roles.some((role) => mayBe(caller, role))) return;
+  if (caller.trust === 'open' || roles.some((role) => mayActAs(caller, role))) return;
   const who =
-    caller.trust === 'socket' ? 'root' : caller.identities.map(writeIdentity).join(' and ');
+    caller.trust === 'socket' ? 'root' : caller.identities.map(formatIdentity).join(' and ');
   const why = onlyReads(caller.identities)
     ? `its certificate can only read. ${remedyFor(roles)}`
     : `it needs the role ${roles.join(' or ')}`;

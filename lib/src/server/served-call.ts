@@ -130,7 +130,7 @@ export function statusOf(error: KoiError): StatusObject {
  * client with its reason. nice-grpc logs unexpected errors, and does not send their text, since it may contain
  * anything.
  */
-export function tellCallerAndReasons(
+export function callerAndErrorMiddleware(
   caller: Caller,
   { refusals }: Serving,
 ): ServerMiddleware<{ readonly caller: Caller }> {

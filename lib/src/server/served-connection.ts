@@ -9,11 +9,11 @@ import { type Caller, describeCaller } from './caller.ts';
 import { nameOrAddressOf } from './caller-rates.ts';
 import { TOO_MANY_READS } from './read-queue.ts';
 import {
+  callerAndErrorMiddleware,
   guardCalls,
   type OpenStreams,
   type Serving,
   statusOf,
-  tellCallerAndReasons,
 } from './served-call.ts';
 
 const SERVER_OPTIONS = {
@@ -66,7 +66,7 @@ function refuseConnection(socket: Duplex, reason: KoiError): ServedConnection {
 }
 
 function addMethods(server: Server, caller: Caller, serving: Serving): void {
-  const middleware = tellCallerAndReasons(caller, serving);
+  const middleware = callerAndErrorMiddleware(caller, serving);
   for (const [path, { method, implementation }] of serving.methods) {
     const definition = {
       ...method,

@@ -26,7 +26,7 @@ export async function claimSocket(path: string, mode = SOCKET_MODE) {
   if (found !== undefined && !found.isSocket()) {
     throw new Error(`${path} is not a socket: move it away or configure another socket`);
   }
-  if (found !== undefined && (await answers(path))) {
+  if (found !== undefined && (await acceptsConnections(path))) {
     throw new Error(`${path} is served by another process: stop that one first`);
   }
   await mkdir(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
@@ -44,7 +44,7 @@ export async function claimSocket(path: string, mode = SOCKET_MODE) {
 }
 
 /** Whether a process accepts connections on a socket file. */
-export async function answers(path: string): Promise<boolean> {
+export async function acceptsConnections(path: string): Promise<boolean> {
   const socket = connect(path);
   try {
     await once(socket, 'connect');

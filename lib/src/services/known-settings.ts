@@ -7,10 +7,10 @@ import { pathsInAgent } from '../settings/local-agent.ts';
 import { RANGES_FILE } from '../settings/number-ranges.ts';
 import { readServiceFile, SERVICE_FILE, type ServiceSettings } from '../settings/service-file.ts';
 import { CONFIGURATIONS } from '../settings/usual-cluster.ts';
-import { ABSENT, printOf } from './script-fingerprint.ts';
+import { ABSENT, readFingerprint } from './script-fingerprint.ts';
 import type { FolderEntry } from './service-place.ts';
 
-const MISTAKES_TOLD_MAX = 3;
+const MISTAKES_SHOWN_MAX = 3;
 
 export interface SettingsInForce {
   /** Undefined: the file has never been valid. */
@@ -49,19 +49,19 @@ export class KnownSettings {
   /** The settings in force for the service in a directory; undefined: it has no such file. */
   async of(directory: string): Promise<SettingsInForce | undefined> {
     const file = join(directory, SERVICE_FILE);
-    const print = await printOf(file);
+    const print = await readFingerprint(file);
     if (print === ABSENT) {
       this.#valid.set(directory, { settings: NONE, prints: '' });
       return undefined;
     }
     const valid = this.#valid.get(directory);
-    const prints = await printsWith(print, valid?.settings ?? NONE);
+    const prints = await withAgentFingerprints(print, valid?.settings ?? NONE);
     if (valid?.prints === prints) return { settings: valid.settings, mistake: '', print, prints };
     try {
       return { settings: await readServiceFile(file, this.#agents), mistake: '', print, prints };
     } catch (error) {
       if (!(error instanceof ConfigError)) throw error;
-      const told = error.problems.slice(0, MISTAKES_TOLD_MAX).map(describeProblem);
+      const told = error.problems.slice(0, MISTAKES_SHOWN_MAX).map(describeProblem);
       const more = error.problems.length - told.length;
       const mistake = `${told.join('; ')}${more > 0 ? ` (and ${more} more)` : ''}`;
       const isAgentWrong = error.problems.every((problem) => problem.file !== file);
@@ -77,11 +77,11 @@ export class KnownSettings {
 }
 
 /** Appends the fingerprints of the other files on which the settings depend to that of the koi-service.yaml. */
-async function printsWith(print: string, settings: ServiceSettings): Promise<string> {
+async function withAgentFingerprints(print: string, settings: ServiceSettings): Promise<string> {
   const files = (await filesReadFor(settings)).map((file) => join(settings.agent, file));
   // PostgreSQL may be installed after its service.
   if (agentNameOf(settings) === 'postgresql') files.push(CONFIGURATIONS);
-  return [print, ...(await Promise.all(files.map(printOf)))].join(' ');
+  return [print, ...(await Promise.all(files.map(readFingerprint)))].join(' ');
 }
 
 /** The files of an agent from which these settings follow. */

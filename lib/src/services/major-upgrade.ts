@@ -123,7 +123,9 @@ export const UpgradeRequest = v.variant('step', [
   v.object({
     step: v.picklist(UPGRADE_STEPS),
     upgrade: Upgrade,
-    /** The text of `standingOf` that the sender expects on this host. With another, a second command is at work. */
+    /**
+     * The text of `numberAndStageOf` that the sender expects on this host. With another, a second command is at work.
+     */
     expected: v.string(),
   }),
 ]);
@@ -214,6 +216,6 @@ export const UPGRADE_FILE = '/etc/koi/postgresql-upgrade.json';
  * Returns an upgrade's number and stage as one text, such as "2 open", or '' without an upgrade. A host compares it
  * with the text that a command expects, to detect a second command.
  */
-export function standingOf(upgrade: Upgrade | undefined): string {
+export function numberAndStageOf(upgrade: Upgrade | undefined): string {
   return upgrade === undefined ? '' : `${upgrade.number} ${upgrade.stage}`;
 }

@@ -7,7 +7,7 @@ import { stat } from 'node:fs/promises';
 export const ABSENT = '-';
 
 /** Returns the fingerprint of a file from its status, or `ABSENT` if there is no status. */
-function fingerprintOf(
+function fingerprintFromStats(
   found: Pick<Stats, 'mtimeMs' | 'size' | 'mode' | 'ino' | 'uid'> | undefined,
 ): string {
   if (found === undefined) return ABSENT;
@@ -20,12 +20,12 @@ function fingerprintOf(
  * Returns a file's fingerprint, made of its modification time, size, mode, inode and owner, without reading the file.
  * Returns `ABSENT` if the file is missing or inaccessible.
  */
-export async function printOf(path: string): Promise<string> {
-  return fingerprintOf(await stat(path).catch(() => undefined));
+export async function readFingerprint(path: string): Promise<string> {
+  return fingerprintFromStats(await stat(path).catch(() => undefined));
 }
 
 /** Removes the file modes from fingerprints separated by spaces, so that a chmod does not count as a change. */
-export function contentsOf(prints: string): string {
+export function withoutModes(prints: string): string {
   return prints.replace(/\/\d+(\/\d+(?:\/u\d+)?)(?= |$)/g, '$1');
 }
 
@@ -34,5 +34,5 @@ export function contentsOf(prints: string): string {
  */
 export function isUnchanged(file: string, print: string): boolean {
   const found = statSync(file, { throwIfNoEntry: false });
-  return contentsOf(fingerprintOf(found)) === contentsOf(print);
+  return withoutModes(fingerprintFromStats(found)) === withoutModes(print);
 }

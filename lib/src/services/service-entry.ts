@@ -8,21 +8,21 @@ import { escapeControlCharacters } from '../base/escape-control-characters.ts';
 import { groupOfFolder } from '../base/group-name.ts';
 import { objectionToServiceName } from '../base/name-pattern.ts';
 import { ACTIONS, type Action, COMMON_ACTIONS, EXTRA_ACTIONS } from '../base/service-action.ts';
-import { objectionsToPath, type SeenPaths, whyNotExecutable } from '../config/path-safety.ts';
+import { objectionsToPath, type PathStatusCache, whyNotExecutable } from '../config/path-safety.ts';
 import { scriptFlaw } from '../config/script-check.ts';
 import { SERVICE_FILE } from '../settings/service-file.ts';
 import type { KnownSettings, SettingsInForce } from './known-settings.ts';
-import { ABSENT, contentsOf, printOf } from './script-fingerprint.ts';
+import { ABSENT, readFingerprint, withoutModes } from './script-fingerprint.ts';
 import type { ServiceDefinition } from './service-description.ts';
 import { actionsOf, type FolderEntry, scriptFile } from './service-place.ts';
 import { partInSuspension } from './suspending-agents.ts';
 
-const OBJECTIONS_TOLD_MAX = 3;
+const OBJECTIONS_SHOWN_MAX = 3;
 
 const PRIORITY_FORM = 'a priority has one or two digits and a hyphen, as in 90-web';
 
 /** The scripts that take a service down. Another host's promotion may have to wait for them. */
-const WAY_DOWN: readonly Action[] = ['demote', 'stop'];
+const TAKEDOWN_SCRIPTS: readonly Action[] = ['demote', 'stop'];
 
 interface AgentFiles {
   readonly files: readonly string[];
@@ -33,7 +33,7 @@ interface AgentFiles {
 export interface FolderReading {
   readonly directory: string;
   readonly settings: KnownSettings;
-  readonly seen: SeenPaths;
+  readonly seen: PathStatusCache;
   readonly agents: Map<string, Promise<AgentFiles>>;
   readonly interpreters: Map<string, Promise<string>>;
   /** The scripts that are not in the listing of their directory. Most services lack some, and errors are costly. */
@@ -52,7 +52,7 @@ export function parseName(entry: string): Pick<ServiceDefinition, 'name' | 'prio
  * Returns why an entry of the services directory is ignored because of its name, or '' if it is not. Editors and
  * package managers leave such files behind.
  */
-export function objectionTo(entry: string): string {
+export function whyNameIsIgnored(entry: string): string {
   if (entry.includes('.')) return 'it has a dot in its name';
   if (entry.endsWith('~')) return 'its name ends in ~';
   if (entry.startsWith('#') && entry.endsWith('#')) return 'its name is between # and #';
@@ -69,7 +69,7 @@ export async function readEntry(
   path = join(reading.directory, entry),
 ): Promise<FolderEntry | undefined> {
   if (groupOfFolder(entry) !== undefined) return undefined;
-  let objection = objectionTo(entry);
+  let objection = whyNameIsIgnored(entry);
   try {
     if (objection === '') {
       const found = await stat(path);
@@ -83,7 +83,13 @@ export async function readEntry(
         await access(path, constants.X_OK);
         const place = { kind: 'executable', file: path } as const;
         const unsafe = await objectionToScripts([path], reading);
-        return { ...name, disabled: false, fingerprint: await printOf(path), place, ...unsafe };
+        return {
+          ...name,
+          disabled: false,
+          fingerprint: await readFingerprint(path),
+          place,
+          ...unsafe,
+        };
       }
       // Often this is a note for people, and not a mistake.
       objection = 'it is neither a directory nor executable';
@@ -113,7 +119,7 @@ export async function withScriptFlaws(
     actions.map((action) => scriptFlaw(scriptFile(place, action), directory, interpreters)),
   );
   const down = flaws.find(
-    (flaw, index) => flaw !== '' && WAY_DOWN.includes(actions[index] ?? 'start'),
+    (flaw, index) => flaw !== '' && TAKEDOWN_SCRIPTS.includes(actions[index] ?? 'start'),
   );
   // The reason why a service is not promoted is logged when it would be promoted.
   problems.push(...new Set(flaws.filter((flaw) => flaw !== '' && flaw !== down)));
@@ -128,7 +134,8 @@ async function readDirectory(
   reading: FolderReading,
 ): Promise<Omit<FolderEntry, 'name' | 'priority'>> {
   const own = new Set(await readdir(path));
-  const disabled = own.has('disabled') && (await printOf(join(path, 'disabled'))) !== ABSENT;
+  const disabled =
+    own.has('disabled') && (await readFingerprint(join(path, 'disabled'))) !== ABSENT;
   const inForce = await reading.settings.of(path);
   const { agent: folder = '', variables = {}, restart, isIdleStandby } = inForce?.settings ?? {};
   const agent = await agentIn(folder, reading);
@@ -150,7 +157,9 @@ async function readDirectory(
   for (const action of actions) if (!isListed(action)) reading.absent.add(join(path, action));
   const scripts = actions.filter(isListed).map((action) => scriptFile(place, action));
   const prints = await Promise.all(
-    actions.map((action) => (isListed(action) ? printOf(scriptFile(place, action)) : ABSENT)),
+    actions.map((action) =>
+      isListed(action) ? readFingerprint(scriptFile(place, action)) : ABSENT,
+    ),
   );
   const there = new Set([...shared, ...actions.filter((_, index) => prints[index] !== ABSENT)]);
   const files = inForce === undefined ? [] : [join(path, SERVICE_FILE), ...agent.files];
@@ -203,16 +212,16 @@ function settingsInForce(found: SettingsInForce): Partial<ServiceDefinition> {
 
 /** All files of an agent, since its scripts may read them, and a fingerprint that changes with them. */
 function agentIn(folder: string, { agents }: FolderReading): Promise<AgentFiles> {
-  const known = agents.get(folder) ?? lookAt(folder);
+  const known = agents.get(folder) ?? readAgentFiles(folder);
   agents.set(folder, known);
   return known;
 }
 
-async function lookAt(folder: string): Promise<AgentFiles> {
+async function readAgentFiles(folder: string): Promise<AgentFiles> {
   if (folder === '') return { files: [], print: '' };
   const names = await readdir(folder, { recursive: true }).catch((): string[] => []);
   const files = names.toSorted().map((name) => join(folder, name));
-  const prints = contentsOf((await Promise.all(files.map(printOf))).join(' '));
+  const prints = withoutModes((await Promise.all(files.map(readFingerprint))).join(' '));
   return { files, print: createHash('sha256').update(prints).digest('hex').slice(0, 16) };
 }
 
@@ -229,8 +238,8 @@ async function objectionToScripts(
     for (const one of await objectionsToPath(script, {}, seen)) found.add(one);
   }
   if (found.size === 0) return {};
-  const told = [...found].slice(0, OBJECTIONS_TOLD_MAX).join('; ');
-  const more = found.size - OBJECTIONS_TOLD_MAX;
+  const told = [...found].slice(0, OBJECTIONS_SHOWN_MAX).join('; ');
+  const more = found.size - OBJECTIONS_SHOWN_MAX;
   const rest = more > 0 ? ` (and ${more} more)` : '';
   return { objection: `its scripts are not run, because others could change them: ${told}${rest}` };
 }

@@ -22,7 +22,7 @@ export function actionsOf(place: ServicePlace): readonly Action[] {
 }
 
 /** Returns the fingerprint that a service's script for this action had when the services directory was read. */
-export function printIn(
+export function scriptFingerprintIn(
   { place, fingerprint: prints }: Pick<FolderEntry, 'place' | 'fingerprint'>,
   action: Action,
 ): string {

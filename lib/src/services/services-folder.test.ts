@@ -5,7 +5,7 @@ import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import test, { type ExecutionContext } from 'ava';
-import { objectionTo, parseName } from './service-entry.ts';
+import { parseName, whyNameIsIgnored } from './service-entry.ts';
 import type { FolderEntry } from './service-place.ts';
 import {
   createFolderReader,
@@ -53,7 +53,7 @@ for (const [entry, ignored] of [
   ['#web', false],
 ] as const) {
   test(`${entry} is ${ignored ? '' : 'not '}ignored`, (t) => {
-    t.is(objectionTo(entry) !== '', ignored);
+    t.is(whyNameIsIgnored(entry) !== '', ignored);
   });
 }
 

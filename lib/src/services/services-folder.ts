@@ -7,12 +7,12 @@ import { messageOf } from '../base/caught-error.ts';
 import { groupOfFolder } from '../base/group-name.ts';
 import { type AgentFolders, agentFoldersOf } from '../settings/agent-folders.ts';
 import { KnownSettings } from './known-settings.ts';
-import { contentsOf } from './script-fingerprint.ts';
+import { withoutModes } from './script-fingerprint.ts';
 import {
   type FolderReading,
-  objectionTo,
   parseName,
   readEntry,
+  whyNameIsIgnored,
   withScriptFlaws,
 } from './service-entry.ts';
 import type { FolderEntry } from './service-place.ts';
@@ -97,7 +97,7 @@ export function createFolderReader(
    * any other service, remembers their fingerprints.
    */
   function withDescent(entry: FolderEntry): FolderEntry {
-    const contents = contentsOf(entry.fingerprint);
+    const contents = withoutModes(entry.fingerprint);
     if (entry.objection !== undefined) {
       return { ...entry, descends: safe.get(pathOf(entry)) === contents };
     }
@@ -149,7 +149,7 @@ export async function servicesIn(
   for (const folder of [whole, ...groups.map((group) => join(whole, group))]) {
     if (folder === except) continue;
     for (const entry of await namesIn(folder)) {
-      if (objectionTo(entry) === '') found.set(parseName(entry).name, folder);
+      if (whyNameIsIgnored(entry) === '') found.set(parseName(entry).name, folder);
     }
   }
   return found;

@@ -24,7 +24,7 @@ export interface Agent {
 /** Reads the agent.yaml in an agent's directory. Rejects with a `ConfigError` that lists its problems. */
 export async function readAgent(folder: string): Promise<Agent> {
   const file = join(folder, AGENT_FILE);
-  return parseAgent(await readConfigText(file, { lasting: true }), file);
+  return parseAgent(await readConfigText(file, { regularFileOnly: true }), file);
 }
 
 /** Reads the agent.yaml of all shipped and local agents, and skips invalid ones. Names are those that services use. */

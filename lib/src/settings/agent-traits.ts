@@ -60,7 +60,7 @@ export async function readTraits(
     'idle-standby': v.optional(sectionOf(setting, prose, 'a section of settings')),
     refuses: v.optional(v.array(refusal, wanted('a list of refusals'))),
   };
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   // A misspelt `restart` stays an error: koi would stop a service with the wrong settings.
   const later = Object.keys(source.content ?? {}).filter(
     (key) => nearest(key, Object.keys(known)) === undefined,

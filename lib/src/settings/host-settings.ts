@@ -44,7 +44,7 @@ export async function readHostSettings(
   const isText = (name: string) => settings.some((one) => one.name === name && one.type === 'text');
   const setting = v.pipe(v.string(), v.check(isText, 'is not a text in agent.yaml'));
   const need = v.picklist(NEEDS, wanted(`one of ${NEEDS.join(', ')}`));
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   const schema = sectionOf(setting, need, 'a section of settings');
   return new Map(Object.entries(checkedContent(source, schema)));
 }
@@ -73,7 +73,7 @@ export async function checkHostNames(
     .filter(({ name }) => !listedNames(config).includes(name));
   if (unlisted.length === 0) return found;
   const cluster = await ask();
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   for (const { key, index, name, need } of unlisted) {
     const finding = judgeHostName(name, need, config, cluster);
     const path = source.has([key, index]) ? [key, index] : [key];

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { messageOf } from '../base/caught-error.ts';
 import { ACTIONS, type Action } from '../base/service-action.ts';
 import { ConfigError, type ConfigProblem, problemWith } from '../config/config-error.ts';
-import { objectionsToPath, type SeenPaths } from '../config/path-safety.ts';
+import { objectionsToPath, type PathStatusCache } from '../config/path-safety.ts';
 import { scriptFlaw } from '../config/script-check.ts';
 
 /**
@@ -65,7 +65,7 @@ async function flawsOf(files: readonly string[]): Promise<readonly ConfigProblem
  */
 export async function checkLocalAgent(folder: string): Promise<void> {
   const scripts = (await localActionsIn(folder)).map((action) => join(folder, action));
-  const seen: SeenPaths = new Map();
+  const seen: PathStatusCache = new Map();
   const paths = await pathsInAgent(folder);
   const objections = await Promise.all(
     paths.map((path) => objectionsToPath(join(folder, path), {}, seen)),

@@ -29,7 +29,7 @@ export async function readRanges(
   const isNumber = (name: string) =>
     settings.some((one) => one.name === name && one.type === 'number');
   const setting = v.pipe(v.string(), v.check(isNumber, 'is not a number in agent.yaml'));
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   const schema = sectionOf(setting, rangeSchema, 'a section of settings');
   return new Map(Object.entries(checkedContent(source, schema)));
 }

@@ -26,7 +26,7 @@ import { type AgentTraits, readTraits } from './agent-traits.ts';
 import { hashOfAgent, localActionsIn } from './local-agent.ts';
 import { readRanges } from './number-ranges.ts';
 import { notAChoice, valueSchema, variableOf } from './setting.ts';
-import { leavesClusterOpen, usualCluster } from './usual-cluster.ts';
+import { defaultPostgresCluster, leavesClusterOpen } from './usual-cluster.ts';
 
 /** The name of this file in a service's directory. */
 export const SERVICE_FILE = 'koi-service.yaml';
@@ -100,7 +100,7 @@ export async function readServiceFile(
   file: string,
   agents: AgentFolders,
 ): Promise<ServiceSettings> {
-  return parseServiceFile(await readConfigText(file, { lasting: true }), file, agents);
+  return parseServiceFile(await readConfigText(file, { regularFileOnly: true }), file, agents);
 }
 
 /**
@@ -132,7 +132,9 @@ export async function parseServiceFile(
   const hint = agent === undefined ? '. For the settings of an agent, name it: agent: NAME' : '';
   const content: Readonly<Record<string, unknown>> = checkedContent(source, schema, hint);
   const isOpen = agent?.name === 'postgresql' && leavesClusterOpen(content);
-  const found: typeof content = isOpen ? { ...content, cluster: await usualCluster() } : content;
+  const found: typeof content = isOpen
+    ? { ...content, cluster: await defaultPostgresCluster() }
+    : content;
   const variables = Object.fromEntries(
     settings.map((one) => [variableOf(one), String(found[one.name] ?? one.unset)]),
   );

@@ -1,18 +1,18 @@
 // The settings of agents: how a value in a koi-service.yaml becomes the text in a script's environment.
 import { isIP } from 'node:net';
 import * as v from 'valibot';
-import { printedHost } from '../config/config-address.ts';
+import { normalisedHost } from '../config/config-address.ts';
 import {
   duration,
   flag,
   mapped,
   nearest,
+  parseBoolean,
   pathIn,
   type Reading,
   readBy,
   section,
   shown,
-  truthOf,
   wanted,
 } from '../config/config-value.ts';
 
@@ -133,7 +133,7 @@ function schemaOf(rule: ValueRule, folder: string): v.GenericSchema<unknown, str
       return mapped(duration(0), (time) => String(Math.round(time)));
     case 'boolean':
       return textBy('yes or no', (text) => {
-        const truth = truthOf(text);
+        const truth = parseBoolean(text);
         return truth === undefined ? undefined : truth ? 'yes' : 'no';
       });
     case 'choice':
@@ -205,7 +205,7 @@ function ipAddress(text: string, hasPrefix: boolean): string | undefined {
   if (version === 0 || hasPrefix !== (length !== undefined)) return undefined;
   // An address with a zone, as in fe80::1%eth0, stays as it is.
   const isZoned = host.includes('%');
-  const address = isZoned ? host : printedHost(host);
+  const address = isZoned ? host : normalisedHost(host);
   if (!hasPrefix) return address;
   const lengthMax = version === 4 ? 32 : 128;
   return isZoned || Number(length) > lengthMax ? undefined : `${address}/${Number(length)}`;

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { ConfigError } from '../config/config-error.ts';
-import { leavesClusterOpen, usualCluster } from './usual-cluster.ts';
+import { defaultPostgresCluster, leavesClusterOpen } from './usual-cluster.ts';
 
 const programs = (version: number) => `usr/lib/postgresql/${version}/bin/postgres`;
 const configuration = (key: string) => `etc/postgresql/${key}`;
@@ -45,13 +45,13 @@ const HOSTS: readonly (readonly [string, readonly string[], string])[] = [
 
 for (const [title, paths, cluster] of HOSTS) {
   test(`the usual cluster of a host ${title} is ${cluster}`, async (t) => {
-    t.is(await usualCluster(hostWith(t, paths)), cluster);
+    t.is(await defaultPostgresCluster(hostWith(t, paths)), cluster);
   });
 }
 
 test('an older cluster that is created later does not replace the one that koi runs', async (t) => {
   const root = hostWith(t, [...whole(17), data('17/main.koi'), ...whole(16)]);
-  await t.throwsAsync(usualCluster(root), {
+  await t.throwsAsync(defaultPostgresCluster(root), {
     instanceOf: ConfigError,
     message: /koi has run 17\/main on this host, but 16\/main is older: name one/,
   });
@@ -60,7 +60,7 @@ test('an older cluster that is created later does not replace the one that koi r
 test('a place that cannot be read leads to no newer cluster', async (t) => {
   const root = hostWith(t, whole(17));
   symlinkSync('15', join(root, data('15')));
-  await t.throwsAsync(usualCluster(root), {
+  await t.throwsAsync(defaultPostgresCluster(root), {
     instanceOf: ConfigError,
     message: /^\/var\/lib\/postgresql\/15\/main: cannot be read .*name the cluster/,
   });

@@ -47,7 +47,7 @@ function versionOf(key: string): number {
  * koi has marked only a newer one: somebody may have created the older one since, or the newer one may belong to
  * another service.
  */
-export async function usualCluster(root = '/'): Promise<string> {
+export async function defaultPostgresCluster(root = '/'): Promise<string> {
   const oldest = `${OLDEST_VERSION}/main`;
   const names = await Promise.all(
     [CONFIGURATIONS, PROGRAMS].map((top) => readdir(join(root, top)).catch(ifAbsent(top, []))),

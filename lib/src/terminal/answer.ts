@@ -1,6 +1,6 @@
 // Prints the answer of a command, as a page or as JSON, depending on --output.
 import { escapeInJson } from '../base/escape-control-characters.ts';
-import { type Page, writePage } from './page.ts';
+import { type Page, renderPage } from './page.ts';
 import type { CommandRun } from './terminal.ts';
 
 /** Prints an answer: `json` with `-o json`, otherwise the page. `indent`: 0 for one answer per line. */
@@ -11,7 +11,7 @@ export function printAnswer(session: CommandRun, json: unknown, page: Page, inde
 
 /** Lays out a page of lines and tables, and prints it on standard output. */
 export function printPage({ terminal }: CommandRun, page: Page): void {
-  terminal.out(writePage(page, terminal.colour));
+  terminal.out(renderPage(page, terminal.colour));
 }
 
 /** Whether the command has `-o wide`, with which pages show all their columns. */

@@ -6,15 +6,15 @@ import {
   layOut,
   line,
   type Page,
+  renderLine,
+  renderPage,
   span,
   table,
   tree,
-  writeLine,
-  writePage,
 } from './page.ts';
 
 function text(page: Page): string[] {
-  return writePage(page, false).split('\n').slice(0, -1);
+  return renderPage(page, false).split('\n').slice(0, -1);
 }
 
 test('columns are as wide as their widest cell, and empty columns are left out', (t) => {
@@ -28,14 +28,14 @@ test('columns are as wide as their widest cell, and empty columns are left out',
 
 test('colour does not disturb the alignment', (t) => {
   const rows = [{ cells: [span('a', 'bad'), span('1')] }, { cells: [span('long'), span('2')] }];
-  t.is(writePage([table(rows)], true), '\u001b[31ma\u001b[39m     1\nlong  2\n');
+  t.is(renderPage([table(rows)], true), '\u001b[31ma\u001b[39m     1\nlong  2\n');
 });
 
 test('without colour no tone changes a text', (t) => {
   for (const tone of ['good', 'bad', 'warning', 'heading', 'quiet', 'plain'] as const) {
-    t.is(writeLine([span('x', tone)], false), 'x');
-    t.is(writeLine([span('', tone)], true), '');
-    t.is(writeLine([span('x', tone)], true) === 'x', tone === 'plain');
+    t.is(renderLine([span('x', tone)], false), 'x');
+    t.is(renderLine([span('', tone)], true), '');
+    t.is(renderLine([span('x', tone)], true) === 'x', tone === 'plain');
   }
 });
 
@@ -63,7 +63,7 @@ test('control characters in texts are escaped', (t) => {
 
 test('a line that is wider than the window is cut, with an ellipsis', (t) => {
   const [whole = []] = layOut([line('abc', span('def', 'bad'), 'ghi')]);
-  const cut = (columns: number) => writeLine(cutLine(whole, columns), false);
+  const cut = (columns: number) => renderLine(cutLine(whole, columns), false);
   t.is(cut(9), 'abcdefghi');
   t.is(cut(8), 'abcdefg…');
   t.is(cut(4), 'abc…');
@@ -72,7 +72,7 @@ test('a line that is wider than the window is cut, with an ellipsis', (t) => {
 
 test('a sentence is folded at blanks, and a word that is too long gets a line of its own', (t) => {
   const fold = (columns: number, text: string) =>
-    foldLine([span(text, 'bad')], columns).map((spans) => writeLine(spans, false));
+    foldLine([span(text, 'bad')], columns).map((spans) => renderLine(spans, false));
   t.deepEqual(fold(80, 'one two three'), ['one two three']);
   t.deepEqual(fold(7, 'one two three'), ['one two', '  three']);
   t.deepEqual(fold(5, 'one-long-word two'), ['one-long-word', '  two']);

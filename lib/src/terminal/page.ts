@@ -65,14 +65,14 @@ export function section(heading: string, rows: readonly Row[]): Page {
 }
 
 /** Lays out a page and returns it as text, with ANSI colours if `colour` is set. Prints nothing. */
-export function writePage(page: Page, colour: boolean): string {
+export function renderPage(page: Page, colour: boolean): string {
   return layOut(page)
-    .map((spans) => `${writeLine(spans, colour)}\n`)
+    .map((spans) => `${renderLine(spans, colour)}\n`)
     .join('');
 }
 
 /** Returns a line as text without a newline, with ANSI colours if `colour` is set. Prints nothing. */
-export function writeLine(spans: Line, colour: boolean): string {
+export function renderLine(spans: Line, colour: boolean): string {
   const parts = spans.map(({ tone, text }) =>
     !colour || tone === 'plain' || text === ''
       ? text
@@ -97,7 +97,7 @@ export function layOut(page: Page, columns?: number): readonly Line[] {
 
 /** Cuts a line to the given number of columns. A cut line ends with an ellipsis. */
 export function cutLine(spans: Line, columns: number): Line {
-  if (writeLine(spans, false).length <= columns) return spans;
+  if (renderLine(spans, false).length <= columns) return spans;
   let left = columns;
   const kept: Span[] = [];
   for (const { text, tone } of spans) {

@@ -3,7 +3,7 @@
 import { X509Certificate } from 'node:crypto';
 import type { TLSSocket } from 'node:tls';
 import { quoted } from '../base/escape-control-characters.ts';
-import { type Identity, identitiesOf, writeIdentity } from '../base/identity.ts';
+import { formatIdentity, type Identity, identitiesOf } from '../base/identity.ts';
 import type { WallTime } from '../base/time.ts';
 import { describeMoment } from './certificate-expiry.ts';
 import { commonName } from './tls-files.ts';
@@ -50,7 +50,7 @@ export function judgePeer(
   const fits = ({ role, name }: Identity) =>
     role === expected?.role && name === (expected.name ?? name);
   if (expected !== undefined && !identities.some(fits)) {
-    const carried = identities.map(writeIdentity).join(', ');
+    const carried = identities.map(formatIdentity).join(', ');
     const wanted = `${expected.role}/${expected.name ?? '…'}`;
     return `its certificate is for ${carried}, not for ${wanted}: is this the address of another host?`;
   }

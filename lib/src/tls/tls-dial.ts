@@ -15,7 +15,7 @@ export interface DialTls {
  * Starts TLS as a client on a connected socket, and resolves to the TLS socket if the server is the expected peer.
  * Otherwise rejects with a sentence, and destroys the socket.
  */
-export function secure(socket: Socket, dial: DialTls): Promise<TLSSocket> {
+export function startClientTls(socket: Socket, dial: DialTls): Promise<TLSSocket> {
   return new Promise((resolve, reject) => {
     const secured = connect({
       socket,

@@ -2,7 +2,7 @@
 // warns every day before they expire. If the new files are wrong, the previous certificates stay in force.
 import { unwatchFile, watchFile } from 'node:fs';
 import { isDeepStrictEqual } from 'node:util';
-import { type Identity, writeIdentity } from '../base/identity.ts';
+import { formatIdentity, type Identity } from '../base/identity.ts';
 import type { Clock, Duration } from '../base/time.ts';
 import type { TlsFiles } from '../config/config.ts';
 import type { Log } from '../log/log.ts';
@@ -12,7 +12,7 @@ import type { DialTls } from './tls-dial.ts';
 import { readTlsMaterial, TlsFileError, type TlsMaterial } from './tls-files.ts';
 
 /** How often Node looks for changes. It notices a replaced directory too, which a watch of the files would not. */
-const LOOK_EVERY: Duration = 5_000;
+const POLL_EVERY: Duration = 5_000;
 
 /** How long after a change the files are read, and read once more if they are wrong: a copy takes a moment. */
 const SETTLING: Duration = 500;
@@ -110,7 +110,7 @@ export class TlsReload {
 
   #watch(): void {
     for (const file of Object.values(this.#files)) {
-      watchFile(file, { interval: LOOK_EVERY, persistent: false }, this.#changed);
+      watchFile(file, { interval: POLL_EVERY, persistent: false }, this.#changed);
     }
     // The files may have changed since they were read: a daemon can take minutes to start.
     this.#readSoon();
@@ -147,7 +147,7 @@ export class TlsReload {
 }
 
 function describe({ identities, authorities, validTo }: TlsMaterial): string {
-  const names = identities.map(writeIdentity).join(', ');
+  const names = identities.map(formatIdentity).join(', ');
   const trusted = authorities.length === 1 ? 'one authority' : `${authorities.length} authorities`;
   return `${names}, valid until ${new Date(validTo).toISOString()}; ${trusted} trusted`;
 }

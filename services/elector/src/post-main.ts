@@ -25,7 +25,7 @@ const login = `${decoded(url.username)}:${decoded(url.password)}`;
 const { env } = process;
 
 /** Returns the trusted CA certificates: those of Node, of the system, and in `CURL_CA_BUNDLE`. */
-function authorities(): string[] {
+function trustedCas(): string[] {
   const own = env['CURL_CA_BUNDLE'] ? [readFileSync(env['CURL_CA_BUNDLE'], 'utf8')] : [];
   return [...getCACertificates('default'), ...getCACertificates('system'), ...own];
 }
@@ -43,7 +43,7 @@ function proxyFor(scheme: string): string | undefined {
 }
 
 /** Returns `no_proxy` in Node's syntax. For curl a name includes its subdomains, while Node needs a leading dot. */
-function unproxied(): string {
+function noProxyList(): string {
   const names = (env['no_proxy'] ?? env['NO_PROXY'])?.match(/[^\s,]+/g) ?? [];
   return names.flatMap((name) => [name, `.${name}`]).join(',');
 }
@@ -78,11 +78,11 @@ async function post(): Promise<http.IncomingMessage> {
   const scheme = url.protocol.slice(0, -1);
   const proxyEnv = {
     [`${scheme}_proxy`]: proxyFor(scheme),
-    no_proxy: unproxied(),
+    no_proxy: noProxyList(),
   };
   const agent =
     scheme === 'https'
-      ? new https.Agent({ proxyEnv, ca: authorities() })
+      ? new https.Agent({ proxyEnv, ca: trustedCas() })
       : new http.Agent({ proxyEnv });
   const { origin, pathname, search, hostname } = url;
   const auth = login === ':' ? undefined : login;
@@ -105,7 +105,7 @@ async function post(): Promise<http.IncomingMessage> {
  * Returns the first chunk of the body, or '' if none comes in time. The notification is delivered even if the body
  * never ends.
  */
-async function startOf(response: http.IncomingMessage): Promise<string> {
+async function firstChunkOf(response: http.IncomingMessage): Promise<string> {
   const signal = AbortSignal.timeout(500);
   const first = once(response.setEncoding('utf8'), 'data', { signal }).catch(() => []);
   const [text = ''] = await Promise.race([first, once(response, 'end').catch(() => [])]);
@@ -123,7 +123,7 @@ try {
   end(
     statusCode < 300,
     `the web server answered ${statusCode}`,
-    withoutSecrets(await startOf(response)),
+    withoutSecrets(await firstChunkOf(response)),
   );
 } catch (error) {
   const [first = error] = error instanceof AggregateError ? error.errors : [];

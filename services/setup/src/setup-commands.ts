@@ -5,10 +5,10 @@ import { runProgram } from '@koi/lib/terminal/run-program';
 import { completionScript } from '@koi/lib/terminal/shell-scripts';
 import type { Run, Terminal } from '@koi/lib/terminal/terminal';
 import { Argument, Option } from 'commander';
-import { describeAdding } from './adding/adding-commands.ts';
-import { describeConfiguration } from './configuration/configuration-commands.ts';
+import { registerAddService } from './adding/adding-commands.ts';
+import { registerCopyConfig } from './configuration/configuration-commands.ts';
 import { DRY_RUN, REACH, STEPS, USER } from './hosts/setup-options.ts';
-import { describeLeaving } from './leaving/leaving-commands.ts';
+import { registerHandBack } from './leaving/leaving-commands.ts';
 
 /** Runs koi-setup with these command-line arguments, and returns its exit code. */
 export function run(args: readonly string[], terminal: Terminal): Promise<number> {
@@ -25,15 +25,15 @@ export function describeSetup(terminal: Terminal): KoiCommand {
     .addOptions(GENERAL_OPTIONS)
     .addHelpText('after', `\n${EPILOGUE}`);
   addInit(program);
-  describeAdding(program);
+  registerAddService(program);
   addStatus(program);
-  describeConfiguration(program);
+  registerCopyConfig(program);
   addHostChanges(program);
-  addChores(program);
+  addRoutineCommands(program);
   addUpgrade(program);
-  describeLeaving(program);
+  registerHandBack(program);
   addPki(program);
-  addOwnHost(program);
+  addHiddenCommands(program);
   const printScript: Run = async (_session, [shell = '']) =>
     void terminal.out(completionScript(shell, 'koi-setup'));
   program
@@ -109,7 +109,7 @@ The command says what else you risk, and asks.`)
 }
 
 /** Registers the commands for routine work on a running cluster. */
-function addChores(program: KoiCommand): void {
+function addRoutineCommands(program: KoiCommand): void {
   program
     .command('fetch-services')
     .description("write the cluster's services into a directory on this machine")
@@ -197,7 +197,7 @@ keeps the old data until you type the command with --finish or --go-back.`)
 }
 
 /** Registers the hidden commands, which the other commands run on a host to read or change that host's files. */
-function addOwnHost(program: KoiCommand): void {
+function addHiddenCommands(program: KoiCommand): void {
   const hidden = (name: string) => program.command(name, { hidden: true });
   const config = () => import('./own-host/config-rewrite.ts');
   const trees = () => import('./own-host/tree-transfer.ts');

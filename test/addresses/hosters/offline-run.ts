@@ -11,7 +11,7 @@ import { ROOT } from '../../programs/agents/trial-service.ts';
 
 export const EXAMPLES = join(ROOT, 'examples/hosters');
 
-const waitMax: Duration = 90_000;
+const WAIT_MAX: Duration = 90_000;
 
 /** `KOI_TEST_HOSTERS` may name a directory with other versions of `hcloud` and `aws`. */
 const PATH = [process.env['KOI_TEST_HOSTERS'], '/usr/sbin:/usr/bin:/sbin:/bin']
@@ -28,7 +28,7 @@ export function runOffline(
   // Newer versions of aws write a cache there.
   const HOME = mkdtempSync(join(tmpdir(), 'koi-hoster-home-'));
   const env = { PATH, HOME, AWS_EC2_METADATA_DISABLED: 'true', ...variables };
-  const options = { env, encoding: 'utf8', timeout: waitMax } as const;
+  const options = { env, encoding: 'utf8', timeout: WAIT_MAX } as const;
   const { error, status, stdout, stderr } = spawnSync(command, parameters, options);
   rmSync(HOME, { recursive: true });
   if (error !== undefined) throw error;
@@ -45,5 +45,5 @@ export async function startStandIn(
   const path = join(import.meta.dirname, program);
   const { stdout } = network.start(member, process.execPath, path, ...words);
   if (stdout === null) throw new Error(`${program} has no output`);
-  await once(stdout, 'data', { signal: AbortSignal.timeout(waitMax) });
+  await once(stdout, 'data', { signal: AbortSignal.timeout(WAIT_MAX) });
 }

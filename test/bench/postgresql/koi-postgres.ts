@@ -16,7 +16,7 @@ import { type ManagedPostgres, type PostgresManager, SERVER_HOSTS } from './mana
 import { PARAMETERS } from './server-hosts.ts';
 
 /** Long enough to copy a large database. */
-const patience: Duration = 240_000;
+const PATIENCE: Duration = 240_000;
 
 /** As with the other managers, each confirmed row is on disk. */
 const CONFIGURATION = `shared_buffers = ${PARAMETERS.shared_buffers}\nlog_line_prefix = '%m [%p] '\n`;
@@ -53,7 +53,7 @@ export async function openKoi(network: TestNetwork, options: ClusterOptions): Pr
     // healthy-cost.ts keeps a primary suspended while other clusters have their turns.
     times: { status: STATUS_DEFAULT, suspendFor: 300_000, ...options.times },
     network,
-    patience,
+    patience: PATIENCE,
     // PostgreSQL must be the only service, since only it is measured.
     store: false,
     furnish: (host, { files }) =>
@@ -80,7 +80,7 @@ export async function openKoi(network: TestNetwork, options: ClusterOptions): Pr
     cluster: koi,
     sql: servers.ask,
     untilReady: () =>
-      until(followedPrimary, { limit: patience, every: 200, explain: () => koi.tell() }),
+      until(followedPrimary, { limit: PATIENCE, every: 200, explain: () => koi.tell() }),
     async promoteLeader() {
       const { leader, master } = await koi.until('somebody leads', () => true);
       if (leader !== master) await cluster.promote(leader);

@@ -18,9 +18,9 @@ import {
 import { fillDatabase, type Load, startLoad } from './pgbench-load.ts';
 
 /** The longest time to wait until a server accepts writes. */
-const patience: Duration = 180_000;
+const PATIENCE: Duration = 180_000;
 /** How long a host stays cut off after another one has taken over. */
-const watchedFor: Duration = 10_000;
+const WATCHED_FOR: Duration = 10_000;
 /** A statement is one argument of psql, and Linux limits its length. */
 const ROWS_PER_STATEMENT = 5_000;
 
@@ -134,9 +134,9 @@ export class Trial {
       const paused = pauseHost(this.#network, primary);
       await sleep(length);
       paused.wake();
-      await sleep(watchedFor);
+      await sleep(WATCHED_FOR);
       await application.untilRow();
-      const next = await writer.untilRow(({ host }) => host !== primary, at, patience);
+      const next = await writer.untilRow(({ host }) => host !== primary, at, PATIENCE);
       return { application: longestPause(application.confirmed, before.at), servers: next.at - at };
     } finally {
       application.end();
@@ -149,8 +149,8 @@ export class Trial {
     const at = performance.now();
     this.#network.unplug(primary);
     if (stops) this.#servers.stopManager(primary);
-    await writer.untilRow(({ host }) => host !== primary, at, patience);
-    await sleep(watchedFor);
+    await writer.untilRow(({ host }) => host !== primary, at, PATIENCE);
+    await sleep(WATCHED_FOR);
     const both = bothSince(writer.confirmed, at, primary);
     // An administrator would reset a host whose manager hangs.
     if (stops) this.#servers.killHost(primary);

@@ -6,8 +6,8 @@ import type { Duration } from '@koi/lib/base/time';
 import { signalProcess } from '../../daemons/cluster/host-processes.ts';
 
 /** The longest time for a host to start or to end on a busy machine. */
-const patience: Duration = 20_000;
-const lookEvery: Duration = 2;
+const PATIENCE: Duration = 20_000;
+const LOOK_EVERY: Duration = 2;
 
 /**
  * Each boot starts with other process numbers, so that a file left by the last boot does not name a new process:
@@ -143,10 +143,10 @@ function read(file: string): string | undefined {
 
 /** Blocks until the condition holds. That takes a moment, in which nothing else is measured. */
 function waitUntil(what: string, isSo: () => boolean): void {
-  const deadline = performance.now() + patience;
+  const deadline = performance.now() + PATIENCE;
   const cell = new Int32Array(new SharedArrayBuffer(4));
   while (!isSo()) {
     if (performance.now() > deadline) throw new Error(`waited in vain until ${what}`);
-    Atomics.wait(cell, 0, 0, lookEvery);
+    Atomics.wait(cell, 0, 0, LOOK_EVERY);
   }
 }

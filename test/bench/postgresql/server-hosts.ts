@@ -23,10 +23,10 @@ export const PARAMETERS = {
 } as const;
 
 /** Long enough for three copies of a database at the start, or for one after a failover. */
-const patience: Duration = 240_000;
-const lookEvery: Duration = 500;
+const PATIENCE: Duration = 240_000;
+const LOOK_EVERY: Duration = 500;
 /** Long enough for a checkpoint. */
-const statementMax: Duration = 60_000;
+const STATEMENT_MAX: Duration = 60_000;
 const logLines = 15;
 
 /** The parts that differ between managers. */
@@ -95,7 +95,7 @@ export class ServerHosts implements ManagedPostgres {
     };
     const logs = () => [...this.#hosts.keys()].map((host) => `--- ${host}\n${this.#tail(host)}`);
     const explain = () => [obstacle, ...logs()].join('\n');
-    return await until(look, { what: 'all follow', limit: patience, every: lookEvery, explain });
+    return await until(look, { what: 'all follow', limit: PATIENCE, every: LOOK_EVERY, explain });
   }
 
   sql(host: string, statement: string): string {
@@ -128,7 +128,7 @@ export class ServerHosts implements ManagedPostgres {
   async stopInOrder(host: string): Promise<void> {
     const daemons = () => this.#host(host).processesLike(this.#manager.daemons);
     for (const id of daemons()) signalProcess(id, 'SIGTERM');
-    await until(() => daemons().length === 0, { what: `${host} has stopped`, limit: patience });
+    await until(() => daemons().length === 0, { what: `${host} has stopped`, limit: PATIENCE });
   }
 
   async close(): Promise<void> {
@@ -165,7 +165,7 @@ export class ServerHosts implements ManagedPostgres {
 export function askServer(folder: string, statement: string, database = 'postgres'): string {
   const psql = [`${BIN}/psql`, '-XAtq', '-h', join(folder, 'sockets'), '-c', statement, database];
   const words = ['-u', 'postgres', '--', ...psql];
-  const options = { cwd: '/', encoding: 'utf8', timeout: statementMax } as const;
+  const options = { cwd: '/', encoding: 'utf8', timeout: STATEMENT_MAX } as const;
   const { error, status, stderr, stdout } = spawnSync('runuser', words, options);
   if (error !== undefined) throw error;
   if (status !== 0) throw new Error(`"${statement}" failed: ${stderr.trim()}`);

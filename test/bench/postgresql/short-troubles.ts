@@ -12,9 +12,9 @@ import type { Trial } from './outage-trial.ts';
 export const OUTAGES: readonly Duration[] = [2_000, 5_000, 12_000, 30_000];
 const CONTINUES_WITHIN: Duration = 1_000;
 const COMMIT_MAX: Duration = 300;
-const patience: Duration = 180_000;
+const PATIENCE: Duration = 180_000;
 /** A manager may end the sessions some time after the outage. */
-const watchedFor: Duration = 3_000;
+const WATCHED_FOR: Duration = 3_000;
 
 type Note = (text: string) => void;
 
@@ -35,12 +35,12 @@ async function stopSwitch(trial: Trial, length: Duration, delay: Duration) {
     const returnedAt = performance.now();
     restore();
     // A client on another host also waits for its own next retransmission.
-    const { at } = await writer.untilRow(() => true, returnedAt, patience);
+    const { at } = await writer.untilRow(() => true, returnedAt, PATIENCE);
     // A renewal that began in the outage may still fail, and Patroni then stops a primary that looked ready.
     await sleep(trial.cycle);
     await trial.untilCalm();
-    const isDecided = () => ended === 1 || (session.confirmed.at(-1)?.at ?? 0) > at + watchedFor;
-    await until(isDecided, { what: 'the session continues or ends', limit: patience });
+    const isDecided = () => ended === 1 || (session.confirmed.at(-1)?.at ?? 0) > at + WATCHED_FOR;
+    await until(isDecided, { what: 'the session continues or ends', limit: PATIENCE });
     const restarted = starts().filter((start, index) => start !== before[index]).length;
     return { ended, restarted, wait: at - returnedAt };
   } finally {
@@ -81,10 +81,10 @@ export async function standbyStopCase(trial: Trial, rounds: number, note: Note) 
     const { servers, writer, primary, standby } = await trial.untilCalm();
     const others = SERVER_HOSTS.filter((host) => host !== primary && host !== standby);
     for (const host of others) await servers.stopInOrder(host);
-    await sleep(watchedFor);
+    await sleep(WATCHED_FOR);
     const since = performance.now();
     await servers.stopInOrder(standby);
-    await writer.untilWrites(performance.now() + watchedFor, patience);
+    await writer.untilWrites(performance.now() + WATCHED_FOR, PATIENCE);
     const rows = writer.confirmed.filter(({ at }) => at > since);
     waits.push(worst(rows.map(({ at, sentAt }) => at - sentAt)));
     note(`${waits.at(-1)?.toFixed(0)} ms`);

@@ -2,7 +2,7 @@
 // change of the leader or master and without any script. Certificates that expire soon are reported.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
-import { writePage } from '@koi/lib/terminal/page';
+import { renderPage } from '@koi/lib/terminal/page';
 import test from 'ava';
 import { clusterPage } from '../../../services/admin-cli/src/render/cluster-page.ts';
 import type { CertifiedKey } from '../../../services/setup/src/pki/certificate-maker.ts';
@@ -97,7 +97,7 @@ test.serial(
 test.serial('the log and get-cluster show certificates that expire within 30 days', async (t) => {
   await change(() => issueAll(authority, 6 * DAY));
   const seen = await cluster.until('it warns', ({ warnings }) => warnings.length >= HOSTS.length);
-  const page = writePage(clusterPage(seen, seen.leader, false), false);
+  const page = renderPage(clusterPage(seen, seen.leader, false), false);
   for (const host of HOSTS) {
     const warning = `warning: the certificate of ${host} expires in 5 days, on 20.*pki renew ${host}`;
     t.regex(page, new RegExp(warning));

@@ -26,13 +26,13 @@ export function readKeptLease(stateDirectory: string): KeptLease {
 }
 
 /** The required precision for the wall clock at a step of /proc/uptime, and how many steps are tried for that. */
-const bracket: Duration = 1;
+const BRACKET: Duration = 1;
 const stepsMax = 20;
 
 /** The wall clock at the time of the boot, rounded down. */
 function wallOfBoot(): Instant {
   let best = { width: Number.POSITIVE_INFINITY, boot: 0 };
-  for (let step = 0; step < stepsMax && best.width > bracket; step += 1) {
+  for (let step = 0; step < stepsMax && best.width > BRACKET; step += 1) {
     const before = uptime();
     let now = before;
     let [wallBefore, wallOfLook] = [0, Date.now()];

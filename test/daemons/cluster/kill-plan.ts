@@ -26,19 +26,19 @@ export interface PlannedKill {
   readonly inside: Inside | undefined;
   /** How long each script takes in this round. */
   readonly scripts: Readonly<Record<TrialService, Readonly<Record<TrialAction, Duration>>>>;
-  /** The moment of the kill, as a share of the script's time, or of `phaseMax` when the cluster is idle. */
+  /** The moment of the kill, as a share of the script's time, or of `PHASE_MAX` when the cluster is idle. */
   readonly moment: number;
-  /** When the runner is started again, as a share of its remaining lease, or of `deadMax` after the lease. */
+  /** When the runner is started again, as a share of its remaining lease, or of `DEAD_MAX` after the lease. */
   readonly dead: number;
   /** Selects one of several possible hosts. */
   readonly host: number;
 }
 
 /** A kill without a running script comes at most this long after the cluster has become idle. */
-export const phaseMax: Duration = 150;
+export const PHASE_MAX: Duration = 150;
 
 /** A runner that stays dead beyond its lease is started again at most this long after the lease has ended. */
-export const deadMax: Duration = 1_000;
+export const DEAD_MAX: Duration = 1_000;
 
 /** Half of the kills hit the master, a third last longer than the lease, and a fifth come during a script. */
 export function drawPlan(seed: number, kills: number): readonly PlannedKill[] {

@@ -6,7 +6,7 @@ import { ignoreTimeout, until } from '@koi/lib/base/until.fixture';
 import { type LogLine, readPromotionLog } from './promotion-log.ts';
 
 /** A line may never come, and the caller then continues without it. */
-const lineMax: Duration = 20_000;
+const LINE_MAX: Duration = 20_000;
 const chunk = 65_536;
 
 /** The lines of a log so far, without those of `status`. */
@@ -38,7 +38,7 @@ export class LogTail {
 
   /** Reads new lines until `find` returns something. Returns undefined if that does not happen in time. */
   async find<T>(find: (lines: readonly LogLine[]) => T | undefined): Promise<T | undefined> {
-    return await until(() => find(this.look()), { limit: lineMax }).catch(ignoreTimeout);
+    return await until(() => find(this.look()), { limit: LINE_MAX }).catch(ignoreTimeout);
   }
 
   close(): void {

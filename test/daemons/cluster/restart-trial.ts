@@ -10,7 +10,7 @@ import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { builtPrograms } from './built-programs.ts';
 import { type KeptLease, readKeptLease } from './kept-lease.ts';
-import { deadMax, drawPlan, type PlannedKill, phaseMax, trialServices } from './kill-plan.ts';
+import { DEAD_MAX, drawPlan, PHASE_MAX, type PlannedKill, trialServices } from './kill-plan.ts';
 import { LogTail } from './log-tail.ts';
 import { type Fault, faultsOf, type Round } from './restart-verdict.ts';
 import type { ServiceFolder } from './service-folder.ts';
@@ -18,15 +18,15 @@ import { TestCluster } from './test-cluster.ts';
 import { daemonOf, isAlive, setScriptTimes, writeTrialFolder } from './trial-folder.ts';
 
 /** Short, for many kills, but long enough for slow demote scripts. */
-const demoteGrace: Duration = 600;
+const DEMOTE_GRACE: Duration = 600;
 
 /** The lease must also be long enough for a restart on this machine with its current load. */
 const masterLeaseMin = { fast: 1_000, default: 1_600 } as const;
-const masterLeaseMax: Duration = 3_000;
+const MASTER_LEASE_MAX: Duration = 3_000;
 const startsPerLease = 5;
 
 /** If a start takes longer than this, the machine is too slow for the fast preset. */
-const busyStart: Duration = 300;
+const BUSY_START: Duration = 300;
 
 /** A runner that must return within its lease is started within this share of the remaining time. */
 const deadShare = 0.25;
@@ -64,7 +64,7 @@ export async function runRestartTrial({ seed, kills, say }: TrialOptions): Promi
   say(`seed ${seed}, ${preset} times, leases of ${masterLease} ms`);
   const cluster = await TestCluster.start({
     web: false,
-    times: { preset, masterLease, demoteGrace, status: 1_500, initialPromotion: 500 },
+    times: { preset, masterLease, demoteGrace: DEMOTE_GRACE, status: 1_500, initialPromotion: 500 },
     addServices: (host, _directory, folder) => {
       folders.set(host, folder);
       writeTrialFolder(folder);
@@ -204,7 +204,7 @@ class RestartTrial {
     const admin = this.#cluster.admin.of(leader);
     const { inside } = kill;
     if (inside === undefined) {
-      await sleep(kill.moment * phaseMax);
+      await sleep(kill.moment * PHASE_MAX);
       const victim = kill.master ? master : other;
       return {
         victim,
@@ -323,7 +323,7 @@ class RestartTrial {
     const end = leaseEnd ?? at + this.#masterLease;
     if (!past) return at + dead * deadShare * (end - at);
     // Without the end of a lease, nothing interesting can happen later.
-    return end + dead * (leaseEnd === undefined ? deadMax / 4 : deadMax);
+    return end + dead * (leaseEnd === undefined ? DEAD_MAX / 4 : DEAD_MAX);
   }
 }
 
@@ -345,7 +345,7 @@ function startTime(): Duration {
 
 /** The fast preset if the machine is fast enough, and a lease that is long enough for a restart. */
 function timesFor(start: Duration): { preset: 'fast' | 'default'; masterLease: Duration } {
-  const preset = start < busyStart ? 'fast' : 'default';
+  const preset = start < BUSY_START ? 'fast' : 'default';
   const wanted = Math.max(masterLeaseMin[preset], startsPerLease * start);
-  return { preset, masterLease: Math.round(Math.min(masterLeaseMax, wanted)) };
+  return { preset, masterLease: Math.round(Math.min(MASTER_LEASE_MAX, wanted)) };
 }

@@ -12,13 +12,13 @@ import type { Channel, Client } from 'nice-grpc';
 export type AdminClient = Client<GrpcDefinition<typeof AdminService>>;
 
 /** A leader answers within milliseconds. If one takes longer than this, it is probably being replaced. */
-const askMax: Duration = 600;
+const ASK_MAX: Duration = 600;
 
 /**
  * Tests ask twenty times a second. Asking all electors each time would make two of them relay every call to the
  * leader.
  */
-const leaderMax: Duration = 100;
+const LEADER_MAX: Duration = 100;
 
 /** Clients for all electors of a test cluster. */
 export class TestAdmin {
@@ -57,10 +57,10 @@ export class TestAdmin {
   /** The leader's view of the cluster. Undefined if none of these electors leads. */
   async cluster(electors: readonly string[]): Promise<Cluster | undefined> {
     if (electors.includes(this.#leader)) {
-      const answer = await this.#ask(this.#leader, leaderMax);
+      const answer = await this.#ask(this.#leader, LEADER_MAX);
       if (answer?.cluster?.leader === this.#leader) return answer.cluster;
     }
-    const answers = await Promise.all(electors.map((elector) => this.#ask(elector, askMax)));
+    const answers = await Promise.all(electors.map((elector) => this.#ask(elector, ASK_MAX)));
     const cluster = answers
       .filter((answer) => answer !== undefined)
       .filter(({ elector, cluster }) => cluster?.leader === elector)

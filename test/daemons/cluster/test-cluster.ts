@@ -29,7 +29,7 @@ import { TestHost } from './test-host.ts';
 import type { TestPki } from './test-pki.ts';
 import '../../suite/file-mask.ts';
 
-const lookEvery: Duration = 50;
+const LOOK_EVERY: Duration = 50;
 
 /** A running cluster with its hosts, log and clients. */
 export class TestCluster {
@@ -80,7 +80,7 @@ export class TestCluster {
       ...places,
       webPort: options.web === false ? undefined : webPort,
       patience: options.patience ?? WAIT_MAX,
-      lookEvery: options.lookEvery ?? lookEvery,
+      lookEvery: options.lookEvery ?? LOOK_EVERY,
     });
     writeFileSync(cluster.#logFile, '');
     for (const name of names) await cluster.#addHost(name, ports, options);

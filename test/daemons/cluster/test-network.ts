@@ -29,8 +29,8 @@ export interface AddressChange {
 const switchName = 'switch';
 /** With its path, because ava adds another program with this name to npm's PATH. */
 const nft = '/usr/sbin/nft';
-const readyMax: Duration = 5_000;
-const lookEvery: Duration = 20;
+const READY_MAX: Duration = 5_000;
+const LOOK_EVERY: Duration = 20;
 
 /** A switch with its hosts. Host number n has the addresses 192.0.2.n and 2001:db8::n on eth0. */
 export class TestNetwork implements HostNetwork {
@@ -255,7 +255,7 @@ export class TestNetwork implements HostNetwork {
     child.stderr.on('data', (chunk: Buffer) => {
       complaint += chunk.toString();
     });
-    const signal = AbortSignal.timeout(readyMax);
+    const signal = AbortSignal.timeout(READY_MAX);
     const failed = once(child, 'exit', { signal }).then(() => {
       throw new Error(complaint.trim() || 'unshare has ended');
     });
@@ -317,7 +317,7 @@ export class TestNetwork implements HostNetwork {
       this.run(member, 'ip', 'address', 'replace', '198.51.100.1/32', 'dev', 'lo');
       return false;
     };
-    await until(hasReported, { what: '"ip monitor all-nsid" reports a change', every: lookEvery });
+    await until(hasReported, { what: '"ip monitor all-nsid" reports a change', every: LOOK_EVERY });
     this.run(member, 'ip', 'address', 'del', '198.51.100.1/32', 'dev', 'lo');
   }
 }

@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { durationMs, type Duration as WireDuration } from '@bufbuild/protobuf/wkt';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { writePage } from '@koi/lib/terminal/page';
+import { renderPage } from '@koi/lib/terminal/page';
 import test from 'ava';
 import { clusterPage } from '../../../services/admin-cli/src/render/cluster-page.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -31,7 +31,7 @@ function tellsStop(away: WireDuration | undefined): boolean {
 
 /** The output of get-cluster. */
 function shown(seen: Cluster): string {
-  return writePage(clusterPage(seen, 'a', false), false);
+  return renderPage(clusterPage(seen, 'a', false), false);
 }
 
 /** The output for an elector and a runner with the same name, in that order, each with its details. */

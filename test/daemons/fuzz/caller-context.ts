@@ -1,6 +1,6 @@
 // Creates the context of a call without a real connection, with the identities that a certificate would have proven.
 
-import { type Identity, writeIdentity } from '@koi/lib/base/identity';
+import { formatIdentity, type Identity } from '@koi/lib/base/identity';
 import { koiError } from '@koi/lib/rpc/errors';
 import type { CallContext } from '@koi/lib/server/caller';
 import { rolesFor } from '@koi/lib/server/rights';
@@ -32,6 +32,6 @@ export function callBy(
 export function requireRight(service: string, identities: readonly Identity[]): void {
   const roles = rolesFor(`/${service}/`);
   if (identities.some(({ role }) => roles.includes(role))) return;
-  const who = identities.map(writeIdentity).join(' and ');
+  const who = identities.map(formatIdentity).join(' and ');
   throw koiError('PERMISSION_DENIED', `${who} may not call ${service}: it takes ${roles.join()}`);
 }

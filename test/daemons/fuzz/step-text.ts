@@ -2,7 +2,7 @@
 import { type DescMessage, fromBinary, toJsonString } from '@bufbuild/protobuf';
 import { ConverseResponseSchema } from '@koi/gen/koi/election/v1/election_service_pb';
 import { AttachResponseSchema } from '@koi/gen/koi/runner/v1/runner_service_pb';
-import { writeIdentity } from '@koi/lib/base/identity';
+import { formatIdentity } from '@koi/lib/base/identity';
 import { ELECTORS, RUNNERS } from './calm-plan.ts';
 import {
   bent,
@@ -26,7 +26,7 @@ export function describeStep(step: Step, play: Play): string {
       const kind = speaker?.kind ?? 'runner';
       const said = step.do === 'say' ? bent(step.bytes, step.bends) : step.bytes;
       const times = step.do === 'say' && step.times > 1 ? ` (${step.times} times)` : '';
-      const who = `${speaker?.identities.map(writeIdentity).join('+')} as ${speaker?.name}`;
+      const who = `${speaker?.identities.map(formatIdentity).join('+')} as ${speaker?.name}`;
       return `${who} to ${ELECTORS[step.endpoint]}${times}: ${shown(REQUEST_SCHEMAS[kind], said)}`;
     }
     case 'answer': {
@@ -36,7 +36,7 @@ export function describeStep(step: Step, play: Play): string {
       return `${ELECTORS[step.from]} answers ${to}: ${shown(schema, bent(step.bytes, step.bends))}`;
     }
     case 'ask': {
-      const caller = CALLERS[step.caller]?.identities.map(writeIdentity).join('+') ?? '';
+      const caller = CALLERS[step.caller]?.identities.map(formatIdentity).join('+') ?? '';
       const request = shown(inputOfMethod(step.method), step.bytes);
       const asker = play === 'outsiders' ? caller : 'admin/alice';
       return `${asker} asks ${ELECTORS[step.endpoint]}: ${step.method} ${request}`;

@@ -10,7 +10,7 @@ import type { HostFault, Outcome, Victim } from './host-fault.ts';
 import type { HostStage } from './host-stage.ts';
 
 /** A lease that nobody renews ends within this time, also the longer one of the tests. */
-const holdFor: Duration = 4_000;
+const HOLD_FOR: Duration = 4_000;
 
 /** The result of a round. */
 export interface RoundOutcome {
@@ -28,7 +28,7 @@ export interface RoundOutcome {
 }
 
 /** The time between two checks of the roles. */
-const arrangeEvery: Duration = 500;
+const ARRANGE_EVERY: Duration = 500;
 
 /**
  * Moves the leader and the master to one host, or to different ones. On a busy machine either may change
@@ -51,7 +51,7 @@ async function arrange(
   };
   return await until(look, {
     what: 'leader and master are on the wanted hosts',
-    every: arrangeEvery,
+    every: ARRANGE_EVERY,
     explain: () => cluster.tell(),
   });
 }
@@ -75,7 +75,7 @@ export async function playFault(
         return handoversIn(lines).length > before;
       });
     } else {
-      await sleep(holdFor);
+      await sleep(HOLD_FOR);
     }
   } finally {
     end();

@@ -18,10 +18,10 @@ const { heartbeat, masterLease, demoteGrace } = PRESETS.default;
  * A forecast assumes the worst moment, just after a report, and a fast network. So the real failover may be
  * faster by up to a heartbeat, and by a little more after a quick election.
  */
-const earlyMax: Duration = heartbeat + 200;
+const EARLY_MAX: Duration = heartbeat + 200;
 
 /** Scripts and processes start late on a busy machine. */
-const lateMax: Duration = 1_500;
+const LATE_MAX: Duration = 1_500;
 
 /** How often the forecasts are requested. On a busy machine some may be missing. */
 const asksMax = 10;
@@ -113,8 +113,8 @@ async function compare(t: ExecutionContext, { faults, fault, act }: Strike): Pro
     const begun = forecast.fault === Fault.SERVICE_FAILS ? downAt(before.master) : struckAt;
     const took = (handover?.at ?? Number.NaN) - begun;
     t.log(`${forecast.text}: ${told.toFixed(0)} ms were told, it took ${took.toFixed(0)} ms`);
-    t.true(took >= told - earlyMax, `it took ${took} ms, ${told} ms were told`);
-    assertWithin('the failover', took, told + lateMax);
+    t.true(took >= told - EARLY_MAX, `it took ${took} ms, ${told} ms were told`);
+    assertWithin('the failover', took, told + LATE_MAX);
   }
   const left = JSON.stringify(forecast.blocked);
   const what = `what stands in the way of another failover is ${left}`;

@@ -12,7 +12,7 @@ import { recommendedUrl } from './applications-page.ts';
 import { playPowerCut } from './power-cut.ts';
 import { missingFor, SERVED_DATABASES } from './served-databases.ts';
 
-const delayMax: Duration = 45_000;
+const DELAY_MAX: Duration = 45_000;
 
 for (const database of SERVED_DATABASES) {
   const here = skipIfMissing(test.serial, missingFor(database));
@@ -30,7 +30,7 @@ for (const database of SERVED_DATABASES) {
       t.deepEqual(unwritten, []);
       t.deepEqual(site.network.conflicts(VIRTUAL_ADDRESS), []);
       t.true(controlHangs);
-      for (const { application, delay } of delays) assertWithin(application.name, delay, delayMax);
+      for (const { application, delay } of delays) assertWithin(application.name, delay, DELAY_MAX);
     },
   );
 }

@@ -9,7 +9,7 @@ import type { ApplicationSite } from './application-site.ts';
 import type { RetryingApplication } from './retrying-application.ts';
 
 /** Far more than a slow machine needs, and far less than TCP takes to give up. */
-const patience: Duration = 90_000;
+const PATIENCE: Duration = 90_000;
 /** Longer than a delayed ACK, before which a waiting client would still retransmit, and than koi takes to list it. */
 export const QUIET_AFTER: Duration = 1_500;
 
@@ -93,7 +93,7 @@ async function inTime<T extends object>(
   what: string,
   work: Promise<T>,
 ): Promise<T> {
-  const result = await Promise.race([work, sleep(patience, undefined, { ref: false })]);
+  const result = await Promise.race([work, sleep(PATIENCE, undefined, { ref: false })]);
   if (result !== undefined) return result;
   const states = fleet.members.map(
     ({ application: { name, isWaiting, lastError } }) =>

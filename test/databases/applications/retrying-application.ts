@@ -6,7 +6,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import type { ClientProcess, Target } from './client-process.ts';
 
-const pause: Duration = 50;
+const PAUSE: Duration = 50;
 
 /** Its loops end with its process, which then gives no more answers. */
 export class RetryingApplication {
@@ -25,7 +25,7 @@ export class RetryingApplication {
 
   /** Returns the time of the confirmation. */
   async untilConfirmed(statement: string): Promise<Instant> {
-    await until(() => this.#attempt(statement), { every: pause });
+    await until(() => this.#attempt(statement), { every: PAUSE });
     return performance.now();
   }
 
@@ -33,7 +33,7 @@ export class RetryingApplication {
   async keepRunning(statement: () => string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       await this.#attempt(statement());
-      await sleep(pause);
+      await sleep(PAUSE);
     }
   }
 

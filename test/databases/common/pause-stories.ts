@@ -9,7 +9,7 @@ import type { DatabaseCluster } from './database-cluster.ts';
 import type { Client } from './writer.ts';
 
 /** Longer than the servers' own limit for a silent standby. */
-const koiLate: Duration = 6_000;
+const KOI_LATE: Duration = 6_000;
 
 /** `awake`: a further client of a host's server, which the pause does not stop. */
 export function testPauses(cluster: DatabaseCluster, awake?: (host: string) => Client): void {
@@ -27,7 +27,7 @@ export function testPauses(cluster: DatabaseCluster, awake?: (host: string) => C
     await cluster.writer.untilRow(({ host }) => host === next);
     if (isServerFirst) {
       paused.wakeServer();
-      await sleep(koiLate);
+      await sleep(KOI_LATE);
       t.true(Number(cluster.servers.ask(master, waitingCommits)) > 0);
     }
     paused.wake();

@@ -6,10 +6,10 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { until, WAIT_MAX } from '@koi/lib/base/until.fixture';
 import { type Confirmation, longestPause } from './confirmations.ts';
 
-const writeEvery: Duration = 10;
+const WRITE_EVERY: Duration = 10;
 /** How soon a standby is asked again after a refusal. */
-const askEvery: Duration = 25;
-const reconnectAfter: Duration = 200;
+const ASK_EVERY: Duration = 25;
+const RECONNECT_AFTER: Duration = 200;
 
 /** A database's client program. It is started again if it ends. */
 export interface Client {
@@ -99,14 +99,14 @@ export class Writer {
         const host = client.hosts?.get(address) ?? client.name;
         const at = performance.now();
         this.confirmed.push({ ...sent, client: client.name, host, connection, streak, at });
-        setTimeout(write, client.pause ?? writeEvery);
+        setTimeout(write, client.pause ?? WRITE_EVERY);
       } else if (client.fatal?.test(line)) {
         client.onError?.(line);
         child.kill('SIGKILL');
       } else if (/^(ERROR|READONLY)/.test(line)) {
         client.onError?.(line);
         streak = ++this.#streaks;
-        setTimeout(write, client.pause ?? askEvery);
+        setTimeout(write, client.pause ?? ASK_EVERY);
       }
     };
     for (const input of [child.stdout, child.stderr]) createInterface({ input }).on('line', read);
@@ -115,7 +115,7 @@ export class Writer {
     child.once('exit', () => {
       this.#running.delete(child);
       if (!this.#hasEnded) client.onEnd?.();
-      setTimeout(() => this.#connect(client), client.reconnectAfter ?? reconnectAfter);
+      setTimeout(() => this.#connect(client), client.reconnectAfter ?? RECONNECT_AFTER);
     });
     write();
   }

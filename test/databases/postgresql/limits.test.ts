@@ -6,7 +6,7 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { signalQuietly } from '../../../services/agent/src/io/server-processes.ts';
-import { partOf } from '../../../services/agent/src/postgresql/server/server-parts.ts';
+import { backgroundProcessOf } from '../../../services/agent/src/postgresql/server/server-processes.ts';
 import { HOSTS, type Host } from '../../programs/agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
 import { asPostgres } from './postgres-files.ts';
@@ -20,7 +20,7 @@ async function killRecovery(trial: PostgresTrial, host: Host, crash?: () => void
   const data = trial.sql(host, 'show data_directory');
   const server = Number.parseInt(trial.sql(host, "select pg_read_file('postmaster.pid')"), 10);
   const kill = (name: 'checkpointer' | 'startup') => {
-    const part = partOf(server, name);
+    const part = backgroundProcessOf(server, name);
     if (part !== undefined) signalQuietly(part.id, 'SIGKILL');
   };
   // The startup process reads this file before the replay. As a pipe, it holds that process up.
@@ -37,7 +37,7 @@ async function killRecovery(trial: PostgresTrial, host: Host, crash?: () => void
   await pipe.writeFile(readFileSync(file)).finally(() => pipe.close());
   await trial.until('the replay begins', () => log().includes('redo starts', before), []);
   kill('startup');
-  await trial.until('it is gone', () => partOf(server, 'startup') === undefined, []);
+  await trial.until('it is gone', () => backgroundProcessOf(server, 'startup') === undefined, []);
   process.kill(server, 'SIGCONT');
 }
 

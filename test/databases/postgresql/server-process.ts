@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import type { ExecutionContext } from 'ava';
 import { signalQuietly } from '../../../services/agent/src/io/server-processes.ts';
-import { partOf } from '../../../services/agent/src/postgresql/server/server-parts.ts';
+import { backgroundProcessOf } from '../../../services/agent/src/postgresql/server/server-processes.ts';
 import type { Host } from '../../programs/agents/replicated-trial.ts';
 import type { PostgresTrial } from './postgres-trial.ts';
 
@@ -17,7 +17,7 @@ export function holdCheckpointer(
     readFileSync(trial.fileOf(host, 'data/postmaster.pid'), 'utf8'),
     10,
   );
-  const checkpointer = partOf(server, 'checkpointer');
+  const checkpointer = backgroundProcessOf(server, 'checkpointer');
   if (checkpointer === undefined) throw new Error(`the server of ${host} has no checkpointer`);
   const resume = () => signalQuietly(checkpointer.id, 'SIGCONT');
   process.kill(checkpointer.id, 'SIGSTOP');

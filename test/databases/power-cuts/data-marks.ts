@@ -4,8 +4,8 @@ import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { ExecutionContext } from 'ava';
 import { ROOT } from '../../../packaging/bundles.ts';
-import { markIn } from '../../../services/agent/src/core/earlier/mark-text.ts';
 import type { Mark } from '../../../services/agent/src/core/facts/mark.ts';
+import { markIn } from '../../../services/agent/src/core/stored/mark-text.ts';
 import type * as MarkFile from '../../../services/agent/src/io/mark-file.ts';
 import { textOf } from '../../../services/agent/src/io/owned-files.ts';
 import type { MysqlInstance } from '../../../services/agent/src/mysql/server/instance.ts';
@@ -13,7 +13,7 @@ import type * as ReplayPause from '../../../services/agent/src/mysql/server/repl
 import type * as HoldFile from '../../../services/agent/src/postgresql/server/hold-file.ts';
 import type { Instance } from '../../../services/agent/src/postgresql/server/instance.ts';
 import type * as Slots from '../../../services/agent/src/postgresql/steps/slots.ts';
-import { ALONE } from '../../../services/agent/src/postgresql/upgrade/upgraded-host.ts';
+import { STANDALONE_TASK } from '../../../services/agent/src/postgresql/upgrade/upgraded-host.ts';
 import { type Edit, editorOf } from '../../sim/mutants/mutant.ts';
 import { cutStory, diskFor } from './cut-story.ts';
 import { editedSources, loadEdited, NO_FILE_SYNC, NO_RENAME_SYNC } from './edited-koi.ts';
@@ -55,7 +55,7 @@ const NEVER_REMOVED = ['good\nprimary\n', 'broken\n', 'broken\n'];
 cutStory<readonly (string | undefined)[]>('a mark survives, and so does its removal', {
   async play(t, edits) {
     const { writeMark } = await loadEdited<typeof MarkFile>(`${AGENT}/io/mark-file.ts`, edits);
-    const changes = MARKS.map((mark) => (data: string) => writeMark(data, mark, ALONE));
+    const changes = MARKS.map((mark) => (data: string) => writeMark(data, mark, STANDALONE_TASK));
     return await textsAfter(t, 'data.koi', changes);
   },
   survives: MARK_TEXTS,
@@ -108,10 +108,11 @@ cutStory<readonly Mark[]>('a mark that is written to a full disk survives, also 
   async play(t, edits) {
     const code = await loadEdited<typeof MarkFile>(`${AGENT}/io/mark-file.ts`, edits);
     const texts = await textsAfter(t, 'data.koi', [
-      (data) => code.writeMark(data, { state: 'good', role: 'primary', history: 12 }, ALONE),
+      (data) =>
+        code.writeMark(data, { state: 'good', role: 'primary', history: 12 }, STANDALONE_TASK),
       async (data) => {
         fillDiskOf(data);
-        await code.writeMark(data, { state: 'good', role: 'standby' }, ALONE);
+        await code.writeMark(data, { state: 'good', role: 'standby' }, STANDALONE_TASK);
       },
       (data) => writeMarkAsRoot(data, { state: 'broken' }, edits),
     ]);
@@ -161,7 +162,7 @@ cutStory<readonly (string | undefined)[]>('the list of the slots that a standby 
     const code = await loadEdited<typeof Slots>(`${AGENT}/postgresql/steps/slots.ts`, edits);
     const list = (data: string) => {
       mkdirSync(join(data, 'pg_replslot/reports'), { recursive: true });
-      return code.listStandingSlots(serverIn(data));
+      return code.recordStandingSlots(serverIn(data));
     };
     return await textsAfter(t, `data/${code.STANDING_SLOTS}`, [list]);
   },

@@ -6,7 +6,7 @@ import { basename, join } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import {
-  standingOf,
+  numberAndStageOf,
   Upgrade,
   type UpgradeRequest,
   type UpgradeStep,
@@ -132,7 +132,7 @@ export class ThreeDiskHost {
   take(setup: string, step: UpgradeStep, upgrade: Upgrade, input?: Buffer): Buffer {
     const text = textOf(this.#upgradeFile);
     const stored = text === undefined ? undefined : parseMessage(Upgrade, text, 'the file');
-    return this.request(setup, { step, upgrade, expected: standingOf(stored) }, input);
+    return this.request(setup, { step, upgrade, expected: numberAndStageOf(stored) }, input);
   }
 
   commitJournals(): void {

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { FLAG_FILES } from '../../../services/agent/src/core/earlier/mysql-flags.ts';
 import { textOf } from '../../../services/agent/src/io/owned-files.ts';
 import { type Answers, Recorder } from '../../../services/agent/src/io/recorded-answers.fixture.ts';
+import { FLAG_FILES } from '../../../services/agent/src/mysql/core/mysql-flags.ts';
 import {
   observerOf,
   type RealHosts,

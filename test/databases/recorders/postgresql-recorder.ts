@@ -19,18 +19,18 @@ import { openLocal } from '../../../services/agent/src/postgresql/server/local-s
 import { postmasterOf } from '../../../services/agent/src/postgresql/server/postmaster.ts';
 import {
   FILES,
-  LOOK,
   PEER,
+  SERVER_STATUS,
   STATE,
   WATCHED_PARAMETERS,
 } from '../../../services/agent/src/postgresql/server/questions.ts';
-import { connectionsOf } from '../../../services/agent/src/postgresql/server/server-parts.ts';
+import { connectionsOf } from '../../../services/agent/src/postgresql/server/server-processes.ts';
 import type { Session } from '../../../services/agent/src/postgresql/server/session.ts';
 import { HOSTS, type Host } from '../../programs/agents/replicated-trial.ts';
 import { asPostgres, BIN, VERSION } from '../postgresql/postgres-files.ts';
 import { PostgresTrial } from '../postgresql/postgres-trial.ts';
 
-const answerMax: Duration = 5_000;
+const ANSWER_MAX: Duration = 5_000;
 
 const DATA_FILES = ['PG_VERSION', 'postgresql.auto.conf', 'standby.signal', 'koi.slots'];
 const RUN_FILES = ['postgresql.conf', 'follow.conf', 'confirmers.conf', 'settings', 'up'];
@@ -86,14 +86,14 @@ function record(name: string, hosts: readonly Host[], isSilent = false): Promise
       if (postmasterOf(trial.fileOf(host, 'data')) === undefined) continue;
       const opening = openAsPostgres(host);
       const asking = (async () => {
-        for (const question of [LOOK, FILES, STATE, PEER]) {
+        for (const question of [SERVER_STATUS, FILES, STATE, PEER]) {
           const raw = { ...question, answer: v.unknown() };
-const values = question === FILES || question === STATE ? WATCHED_PARAMETERS : undefined;
-await answers.to(host, keyOf(question), async () => (await opening).ask(raw, values));
+          const values = question === FILES || question === STATE ? WATCHED_PARAMETERS : undefined;
+          await answers.to(host, keyOf(question), async () => (await opening).ask(raw, values));
         }
         (await opening).close();
       })();
-      await within(answerMax, asking).catch((error) => {
+      await within(ANSWER_MAX, asking).catch((error) => {
         if (!isSilent) throw error;
       });
     }

@@ -21,19 +21,19 @@ import type { TakeoverSite } from './site/takeover-site.ts';
 import { waitFor, within } from './site/wait-for.ts';
 import { awaitWayBack } from './site/way-back.ts';
 
-const conditionMax: Duration = 30_000;
+const CONDITION_MAX: Duration = 30_000;
 
 /** The run waits this much longer than koi may take, to tell a slow takeover from one that never comes. */
-const beyondBound: Duration = 20_000;
+const BEYOND_BOUND: Duration = 20_000;
 
 /** If koi was not READY, nothing is promised. A failure lasts at least until koi has tried a takeover. */
-const unpromisedMax: Duration = 6_000;
+const UNPROMISED_MAX: Duration = 6_000;
 
 /** The failure of a standby lasts until koi has noticed it, although the client may write all the time. */
-const standbyAway: Duration = 3_000;
+const STANDBY_AWAY: Duration = 3_000;
 
 /** A refusal comes at once, and the client must also write after it. */
-const afterDecline: Duration = 1_500;
+const AFTER_DECLINE: Duration = 1_500;
 
 export interface Played {
   readonly seen: Observation;
@@ -52,7 +52,7 @@ export async function playCombination(
     site.note(`${name} on the ${place}`);
     const begin = TRIED_DATABASES[combination.database].conditions[name];
     if (begin === undefined) throw new Error(`there is no condition ${name}`);
-    await within(conditionMax, name, begin(scene, hostsAt(site, first.master, place)));
+    await within(CONDITION_MAX, name, begin(scene, hostsAt(site, first.master, place)));
   }
   const view = await afterNotice(site, combination);
   const claim = claimOf(view);
@@ -63,7 +63,7 @@ export async function playCombination(
 
   client.isEager = true;
   const struck = await STRIKES[combination.failure](site, { primary, standby }, combination);
-  if (struck.isDeclined) await sleep(afterDecline);
+  if (struck.isDeclined) await sleep(AFTER_DECLINE);
   else await untilServed(site, combination, claim, { ...struck, primary });
   client.isEager = false;
 
@@ -102,10 +102,10 @@ async function untilServed(
   { failedAt, primary }: Struck & Pick<Roles, 'primary'>,
 ): Promise<void> {
   const takesOver = isTakeover(failure, { isDeclined: false });
-  const unpromised = takesOver ? TAKEOVER_LIMIT : unpromisedMax;
+  const unpromised = takesOver ? TAKEOVER_LIMIT : UNPROMISED_MAX;
   const isPromised = isReady && (takesOver || !warnsOfOutage);
-  const patience = isPromised ? outageBound(failure, time) + beyondBound : unpromised;
-  if (failure.startsWith('standby')) await sleep(standbyAway);
+  const patience = isPromised ? outageBound(failure, time) + BEYOND_BOUND : unpromised;
+  if (failure.startsWith('standby')) await sleep(STANDBY_AWAY);
   const since = failure.startsWith('standby') ? performance.now() : failedAt;
   await waitFor(patience, () =>
     firstWriteAfter(failure, {

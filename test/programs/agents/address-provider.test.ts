@@ -26,7 +26,7 @@ const ADDRESS = '192.0.2.40';
 const HOUR = '3600000';
 const LEASE_END = 9e12;
 /** Several rounds of a keeper with the usual settings of these tests. */
-const quiet: Duration = 600;
+const QUIET: Duration = 600;
 
 /** The files `before` and `before-ACTION` are further lines of the program. */
 const PROGRAM = `#!/bin/sh
@@ -214,7 +214,7 @@ for (const [title, end] of Object.entries(ENDS)) {
     end(host);
     await until(() => !taking.some(isAlive));
     host.status(host.asMaster);
-    await sleep(quiet / 2);
+    await sleep(QUIET / 2);
     t.is(host.calls('take', 'owner').length, 1);
   });
 }
@@ -246,10 +246,10 @@ test('a woken master whose lease is not renewed leaves the address to its succes
   await host.untilReport(/^check provider-routes passed /m);
   host.setLease(`1 ${LEASE_END} 0`);
   host.owner = 'the successor';
-  await sleep(quiet);
+  await sleep(QUIET);
   // A renewal that has waited in the socket.
   host.setLease(`1 ${LEASE_END + 1} 0`);
-  await sleep(quiet);
+  await sleep(QUIET);
   t.is(host.owner, 'the successor');
   host.isRenewed = true;
   await until(() => host.owner === 'here');
@@ -261,15 +261,15 @@ test('in maintenance a move is finished, and nothing else is taken', async (t) =
   host.promote();
   await until(() => host.calls('take').length === 1);
   host.setLease('1 0 1');
-  await sleep(quiet / 2);
+  await sleep(QUIET / 2);
   host.write('answer', '');
   await until(() => host.owner === 'here');
   host.owner = 'the choice of an administrator';
   // As `koi-admin try` does, and somebody who runs the script by hand.
   t.is(host.promote().code, 0);
-  await sleep(quiet / 2);
+  await sleep(QUIET / 2);
   t.is(host.service.runPromoted('promote').code, 0);
-  await sleep(quiet / 2);
+  await sleep(QUIET / 2);
   t.is(host.calls('take').length, 1);
 });
 

@@ -9,8 +9,8 @@ import type { Action } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
 import { type Look, until } from '@koi/lib/base/until.fixture';
 import type { CheckResult, Health } from '@koi/lib/protocol/service-health';
-import { reportIn } from '../../../services/runner/src/io/reports/report-texts.ts';
-import { wordsFor } from '../../../services/runner/src/io/script/script-plan.ts';
+import { parseReportTexts } from '../../../services/runner/src/io/reports/report-texts.ts';
+import { scriptVariablesOf } from '../../../services/runner/src/io/script/script-plan.ts';
 import { atEarlyEnd } from '../../daemons/cluster/early-end.ts';
 import { pauseHost } from '../../daemons/cluster/host-pause.ts';
 import { hostProcesses, killHostProcesses } from '../../daemons/cluster/host-processes.ts';
@@ -88,7 +88,7 @@ export abstract class ReplicatedTrial<Files extends ServerFiles> {
   #wordsOf(host: Host): Changes {
     const isMaster = host === this.master;
     const members = this.#hosts.map((name) => ({ name, address: this.network.addressOf(name) }));
-    const words = wordsFor({
+    const words = scriptVariablesOf({
       promoted: isMaster,
       state: isMaster ? 'master' : 'standby',
       epoch: this.epoch,
@@ -266,7 +266,7 @@ export abstract class ReplicatedTrial<Files extends ServerFiles> {
   /** The checks, lags and progress that a host's last status has reported. */
   health(host: Host): Health {
     const file = join(this.#service(host).tell, 'health');
-    const { report } = reportIn({ health: textIn(file) });
+    const { report } = parseReportTexts({ health: textIn(file) });
     return report.health ?? { checks: [], lags: [], progress: undefined };
   }
 

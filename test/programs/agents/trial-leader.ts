@@ -20,7 +20,7 @@ import {
 } from '../../../services/elector/src/core/facts/charter.ts';
 import { InSyncKeeper } from '../../../services/elector/src/core/mastership/in-sync-keeper.ts';
 import { Replicas } from '../../../services/runner/src/core/service/replicas.ts';
-import { reportIn } from '../../../services/runner/src/io/reports/report-texts.ts';
+import { parseReportTexts } from '../../../services/runner/src/io/reports/report-texts.ts';
 
 const SERVICE = 'trial';
 
@@ -118,7 +118,7 @@ export class TrialLeader {
 
   ended(host: string, words: string | undefined, data: string): void {
     const replicas = this.#replicas.get(host);
-    replicas?.ended(SERVICE, reportIn({ replication: words }).report.replication);
+    replicas?.ended(SERVICE, parseReportTexts({ replication: words }).report.replication);
     const replication = replicas?.reportOf({ name: SERVICE, data });
     const { master, epoch } = this.#charter;
     const holds = host === master ? { epoch, promoted: true, state: 'master' as const } : {};
@@ -158,7 +158,7 @@ export class TrialLeader {
       this.#change({ master: undefined, inSync });
     }
     const isWanted = this.set?.end === undefined;
-    this.#seal.look(isWanted, this.#now);
+    this.#seal.update(isWanted, this.#now);
     for (const replicas of this.#replicas.values()) replicas.ask(this.#seal.number ?? 0, []);
   }
 
@@ -178,7 +178,7 @@ export class TrialLeader {
     const objection = awaitedSeals(after)?.text ?? lackOfData(host, this.#charter);
     if (objection !== undefined) return objection;
     this.#change({ master: host, epoch, inSync: setsAfterElection(host, after) });
-    this.#seal.look(false, this.#now);
+    this.#seal.update(false, this.#now);
     for (const replicas of this.#replicas.values()) replicas.ask(0, []);
     return undefined;
   }
@@ -186,7 +186,7 @@ export class TrialLeader {
   /** Ends the search without a promotion, so that the last master keeps the role. '' means that there was none. */
   goBack(master: string): void {
     this.#change({ master: master === '' ? undefined : master });
-    this.#seal.look(false, this.#now);
+    this.#seal.update(false, this.#now);
     for (const replicas of this.#replicas.values()) replicas.ask(0, []);
   }
 }

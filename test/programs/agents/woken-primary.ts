@@ -8,7 +8,7 @@ import type { Host, ReplicatedTrial, ServerFiles } from './replicated-trial.ts';
 import type { Settled } from './shared-trial.ts';
 
 /** Longer than the 5 s after which servers and agents give up a standby, and the leader's 1.5 s. */
-const believesFor: Duration = 8_000;
+const BELIEVES_FOR: Duration = 8_000;
 
 const WRITERS = ['x', 'y', 'z'];
 
@@ -40,7 +40,7 @@ export async function wakeWithLease(
   trial.write(b, 'new');
 
   paused.wake();
-  const until = performance.now() + believesFor;
+  const until = performance.now() + BELIEVES_FOR;
   while (performance.now() < until) {
     t.is(paused.runStatus().code, 90);
     await sleep(500);

@@ -18,7 +18,7 @@ import {
   GetLocalResponseSchema,
   ReloadResponseSchema,
 } from '@koi/gen/koi/local/v1/local_service_pb';
-import { isHarmless } from '@koi/lib/base/escape-control-characters';
+import { isSafeToPrint } from '@koi/lib/base/escape-control-characters';
 import { until } from '@koi/lib/base/until.fixture';
 import { koiError } from '@koi/lib/rpc/errors';
 import type { KoiCommand } from '@koi/lib/terminal/koi-command';
@@ -89,7 +89,7 @@ const ASKING = COMMANDS.filter(
 
 function assertHarmless(t: ExecutionContext, printed: string, what: string): void {
   const foreign = printed.replace(OWN, '').split('\n');
-  const bad = foreign.find((line) => !isHarmless(line));
+  const bad = foreign.find((line) => !isSafeToPrint(line));
   t.is(bad, undefined, `${what}: ${JSON.stringify(bad)}`);
 }
 

@@ -10,7 +10,7 @@ import type { ExecutionContext } from 'ava';
 import { CommanderError } from 'commander';
 import {
   describeProgram,
-  OF_SETUP,
+  FORWARDED_COMMANDS,
 } from '../../../services/admin-cli/src/command-line/all-commands.ts';
 import { run } from '../../../services/admin-cli/src/command-line/read-command.ts';
 import { describeSetup, run as runSetup } from '../../../services/setup/src/setup-commands.ts';
@@ -141,7 +141,7 @@ export const SILENT: Terminal = {
 
 /** The commands of koi-admin, in the order of the help, without those that it passes on. */
 export const COMMANDS: readonly KoiCommand[] = describeProgram(SILENT).commands.filter(
-  (command) => !OF_SETUP.includes(command.name()),
+  (command) => !FORWARDED_COMMANDS.includes(command.name()),
 );
 
 /** The commands that the help of koi-setup lists, without the groups. */

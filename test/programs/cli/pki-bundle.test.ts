@@ -2,7 +2,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeIdentity } from '@koi/lib/base/identity';
+import { formatIdentity } from '@koi/lib/base/identity';
 import { parseConfig } from '@koi/lib/config/config-file';
 import { readTlsMaterial } from '@koi/lib/tls/tls-files';
 import test from 'ava';
@@ -46,7 +46,7 @@ test('a bundle has the right files with the right owners', async (t) => {
     certificate: `${target}/tls/host.pem`,
     key: `${target}/tls/host.key`,
   };
-  t.deepEqual(readTlsMaterial(files, 'shop').identities.map(writeIdentity), [
+  t.deepEqual(readTlsMaterial(files, 'shop').identities.map(formatIdentity), [
     'elector/b',
     'runner/b',
   ]);
@@ -70,7 +70,7 @@ test('a bundle for a person', async (t) => {
   const config = parseConfig(readFileSync(file, 'utf8'), file, 'x');
   t.is(config.name, 'alice');
   if (typeof config.tls === 'string') throw new Error('it has no files');
-  t.deepEqual(readTlsMaterial(config.tls, 'shop').identities.map(writeIdentity), ['admin/alice']);
+  t.deepEqual(readTlsMaterial(config.tls, 'shop').identities.map(formatIdentity), ['admin/alice']);
 });
 
 test('a bundle is not printed on a terminal', async (t) => {

@@ -6,7 +6,7 @@ import { lstatSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
-import { certifiedNames, writeIdentity } from '@koi/lib/base/identity';
+import { certifiedNames, formatIdentity } from '@koi/lib/base/identity';
 import type { ExecutionContext } from 'ava';
 import { builtPrograms } from '../../daemons/cluster/built-programs.ts';
 import { koiAdmin, type Result, type Surroundings } from './koi-admin.ts';
@@ -95,5 +95,5 @@ export async function madeHome(t: ExecutionContext): Promise<PkiHome> {
 /** The identities in a certificate of the cluster `shop`. */
 export function identitiesIn(pem: string): readonly string[] {
   const { subjectAltName } = new X509Certificate(pem);
-  return certifiedNames(subjectAltName ?? '', 'shop').identities.map(writeIdentity);
+  return certifiedNames(subjectAltName ?? '', 'shop').identities.map(formatIdentity);
 }

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { X509Certificate } from 'node:crypto';
 import { lstatSync, mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { writeIdentity } from '@koi/lib/base/identity';
+import { formatIdentity } from '@koi/lib/base/identity';
 import { parseConfig } from '@koi/lib/config/config-file';
 import { readTlsMaterial } from '@koi/lib/tls/tls-files';
 import test from 'ava';
@@ -37,7 +37,7 @@ test.serial('init: the files and their modes do not depend on the umask', async 
   if (typeof config.tls === 'string') throw new Error('it has no files');
   // The daemons can read them.
   const { identities } = readTlsMaterial(config.tls, 'shop');
-  t.deepEqual(identities.map(writeIdentity), ['elector/a', 'runner/a']);
+  t.deepEqual(identities.map(formatIdentity), ['elector/a', 'runner/a']);
   t.deepEqual(identitiesIn(home.read('pki/nodes/c/host.pem')), ['elector/c', 'runner/c']);
 });
 

@@ -1,6 +1,6 @@
 // The commands in a transcript that change the simulated cluster: time passes, hosts die and return, services break,
 // links are cut.
-import { reportIn } from '../../../services/runner/src/io/reports/report-texts.ts';
+import { parseReportTexts } from '../../../services/runner/src/io/reports/report-texts.ts';
 import type { ServedCluster } from './served-cluster.ts';
 
 const UNITS: Readonly<Record<string, number>> = { ms: 1, s: 1_000, min: 60_000 };
@@ -52,7 +52,7 @@ const CHANGES: readonly (readonly [pattern: RegExp, change: Change])[] = [
     // The lines that the functions of koi-service.sh write, with semicolons between them.
     /^status of ([a-z]) reports (.+)$/,
     (cluster, name, lines) => {
-      const { health } = reportIn({ health: lines.replaceAll('; ', '\n') }).report;
+      const { health } = parseReportTexts({ health: lines.replaceAll('; ', '\n') }).report;
       const { runner } = cluster.host(name);
       if (runner !== undefined) runner.scripts.speech.inStatus = () => ({ health });
     },

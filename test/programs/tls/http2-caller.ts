@@ -2,7 +2,7 @@
 import { connect as connectHttp2 } from 'node:http2';
 import { connect as connectSocket, type Socket } from 'node:net';
 import { DETAILS_KEY, decodeDetails, koiReason } from '@koi/lib/rpc/errors';
-import { type DialTls, secure } from '@koi/lib/tls/tls-dial';
+import { type DialTls, startClientTls } from '@koi/lib/tls/tls-dial';
 import { WAIT_MAX } from './tls-stage.ts';
 
 /** A listener at host:port or unix:/path, and the certificates for it. */
@@ -71,5 +71,5 @@ async function socketTo({ address, tls }: Callee): Promise<Socket> {
   const [host = '', port = ''] = address.split(':');
   const socket = path === undefined ? connectSocket(Number(port), host) : connectSocket(path);
   await new Promise((resolve, reject) => socket.once('connect', resolve).once('error', reject));
-  return tls === undefined ? socket : await secure(socket, tls);
+  return tls === undefined ? socket : await startClientTls(socket, tls);
 }

@@ -2,12 +2,12 @@
 // and never while they have a mistake.
 
 import type {
-  Confirmers,
   Source,
+  SynchronousStandbys,
 } from '../../../services/agent/src/core/synchronous/facts/snapshot.ts';
 import type { Random } from '../simulation/random.ts';
 
-export const NOBODY: Confirmers = { needed: 0, hosts: [] };
+export const NOBODY: SynchronousStandbys = { needed: 0, hosts: [] };
 
 /** How long a reload takes, and how long new confirmers take if the server is busy. */
 const RELOADS = 20;
@@ -15,7 +15,7 @@ const BUSY = 3_000;
 const BUSY_SHARE = 0.2;
 
 interface Settings {
-  confirmers: Confirmers;
+  synchronousStandbys: SynchronousStandbys;
   source: Source | undefined;
 }
 
@@ -25,7 +25,7 @@ interface Timers {
 }
 
 export class ServerConfiguration {
-  readonly wanted: Settings = { confirmers: NOBODY, source: undefined };
+  readonly wanted: Settings = { synchronousStandbys: NOBODY, source: undefined };
   inForce: Settings = { ...this.wanted };
   hasMistake = false;
   /** Set by a story: new confirmers always take the longest time. */
@@ -42,9 +42,11 @@ export class ServerConfiguration {
   }
 
   /** The confirmers of the files; undefined if others are still in force. */
-  get settled(): Confirmers | undefined {
-    const { confirmers } = this.wanted;
-    return confirmers === this.inForce.confirmers ? confirmers : undefined;
+  get settled(): SynchronousStandbys | undefined {
+    const { synchronousStandbys } = this.wanted;
+    return synchronousStandbys === this.inForce.synchronousStandbys
+      ? synchronousStandbys
+      : undefined;
   }
 
   /** At the server's start. */
@@ -55,17 +57,18 @@ export class ServerConfiguration {
   reload(): void {
     if (this.hasMistake) return;
     const { inForce } = this;
-    const { confirmers, source } = this.wanted;
+    const { synchronousStandbys, source } = this.wanted;
     const takes = this.#random.between(0, RELOADS);
     this.#timers.after(takes, () => {
       if (this.wanted.source === source) inForce.source = source;
     });
-    if (confirmers === inForce.confirmers) return;
+    if (synchronousStandbys === inForce.synchronousStandbys) return;
     const isBusy = !this.#timers.isCalm && this.#random.chance(BUSY_SHARE);
     const more = isBusy ? this.#random.between(0, BUSY) : 0;
     this.#timers.after(takes + (this.isBusy ? BUSY : more), () => {
-      if (this.wanted.confirmers !== confirmers || this.settled !== undefined) return;
-      inForce.confirmers = confirmers;
+      if (this.wanted.synchronousStandbys !== synchronousStandbys || this.settled !== undefined)
+        return;
+      inForce.synchronousStandbys = synchronousStandbys;
       this.#onChange();
     });
   }

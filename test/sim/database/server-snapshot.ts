@@ -63,7 +63,7 @@ export function serverOf(server: SimServer, { tree, now }: Servers): PostgresSer
   const last = tree.positionOf(data.last);
   const next = server.nextHistory;
   const position = next && now >= next.from ? { ...last, history: next.history } : last;
-  const answering = { position, confirmers: configuration.settled, pending: [] };
+  const answering = { position, synchronousStandbys: configuration.settled, pending: [] };
   if (state === 'primary') {
     const impostors = server.impostor === undefined ? [] : [server.impostor];
     const followers = followersOf(server);
@@ -97,7 +97,9 @@ function silenceOf(server: SimServer): Omit<Silent, 'standby'> {
     kind: 'silent',
     why: 'no answer',
     servesOthers: symptoms.silentTo === 'koi',
-    ...(isAlone && { alone: { doCommitsWait: configuration.inForce.confirmers.needed > 0 } }),
+    ...(isAlone && {
+      alone: { doCommitsWait: configuration.inForce.synchronousStandbys.needed > 0 },
+    }),
   };
 }
 
@@ -125,8 +127,8 @@ function checksOf(server: SimServer, commits: CommitPolicy, now: number): readon
     ruleError: null,
     unarchived: null,
     gap: null,
-    hasty: null,
-    hastySubscriptions: [],
+    asyncCommitRole: null,
+    asyncCommitSubscriptions: [],
   };
   const isStandby = server.state !== 'primary';
   const rest = {

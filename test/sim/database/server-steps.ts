@@ -66,9 +66,9 @@ export abstract class ServerSteps<Server extends SimServer, Step extends AnyStep
       case 'fetch':
         return this.#fetch(step);
       case 'set-confirmers':
-        configuration.wanted.confirmers = step.confirmers;
+        configuration.wanted.synchronousStandbys = step.synchronousStandbys;
         configuration.reload();
-        yield* this.waitFor(() => configuration.settled !== undefined, step.patience);
+        yield* this.waitFor(() => configuration.settled !== undefined, step.timeout);
         return configuration.settled
           ? {}
           : { failure: 'the server has not read its configuration' };
@@ -96,7 +96,7 @@ export abstract class ServerSteps<Server extends SimServer, Step extends AnyStep
         return {};
       case 'flush':
         if (server.troubles.disk !== 'slow') return {};
-        yield step.patience;
+        yield step.timeout;
         return { failure: 'the disk is behind' };
       case 'unblock-replay':
         if (step.endsPause) server.isPaused = false;
@@ -111,8 +111,8 @@ export abstract class ServerSteps<Server extends SimServer, Step extends AnyStep
     }
   }
 
-  protected waitFor(holds: () => boolean, patience: number): Work<void> {
-    return waitFor(this.servers, holds, patience);
+  protected waitFor(holds: () => boolean, timeout: number): Work<void> {
+    return waitFor(this.servers, holds, timeout);
   }
 
   #start(): Result {
@@ -160,7 +160,7 @@ export abstract class ServerSteps<Server extends SimServer, Step extends AnyStep
     step: Extract<CommonStep, { kind: 'compare' }>,
     master: string | undefined,
   ): Work<Finding> {
-    yield* this.waitFor(() => this.ask(master) !== 'early', step.patience);
+    yield* this.waitFor(() => this.ask(master) !== 'early', step.timeout);
     const other = this.primary(master);
     if (other === undefined) return this.ask(master);
     if (!this.servers.tree.hasPosition(other.memory, step.position)) return 'diverged';

@@ -60,7 +60,7 @@ export type StepResult<Findings> = Findings & {
 export interface AgentIo<Snapshot, Step, Findings> {
   assign?(invocation: Invocation): void;
   /** `invocation` is that of the last call. */
-  observe(invocation: Invocation, patience: Duration, isThorough: boolean): Work<Snapshot>;
+  observe(invocation: Invocation, timeout: Duration, isThorough: boolean): Work<Snapshot>;
   perform(step: Step, invocation: Invocation): Work<StepResult<Findings>>;
   /** The agent's process has ended, with its jobs and its probes. */
   processEnded(): void;
@@ -218,9 +218,9 @@ export class SimAgent<Snapshot, Step extends AnyStep, Findings, Memory extends C
         io.assign?.(call.invocation);
         report(ticket, { kind: 'done' });
       },
-      observe: ({ ticket, patience, isThorough }) => {
+      observe: ({ ticket, timeout, isThorough }) => {
         assert(this.#invocation !== undefined, 'the agent looks only after an invocation');
-        runWork(io.observe(this.#invocation, patience, isThorough), this, (snapshot) =>
+        runWork(io.observe(this.#invocation, timeout, isThorough), this, (snapshot) =>
           report(ticket, { kind: 'observed', snapshot }),
         );
       },

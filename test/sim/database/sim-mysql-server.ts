@@ -2,9 +2,9 @@
 // relay log, which outlives the server but not a power cut. Only executed records are on its disk, and sent to others.
 
 import type {
-  Confirmers,
   RoleChange,
   Source,
+  SynchronousStandbys,
 } from '../../../services/agent/src/core/synchronous/facts/snapshot.ts';
 import type { Execution } from '../../../services/agent/src/mysql/core/relay-log-fate.ts';
 import { NOBODY } from './server-configuration.ts';
@@ -147,12 +147,12 @@ export class MysqlServer extends SimServer {
     this.#wholeAt = undefined;
   }
 
-  setConfirmers(confirmers: Confirmers): void {
+  setConfirmers(synchronousStandbys: SynchronousStandbys): void {
     this.isSwitchedOff = false;
-    this.configuration.wanted.confirmers = confirmers;
+    this.configuration.wanted.synchronousStandbys = synchronousStandbys;
     this.configuration.load();
     if (this.state === 'primary')
-      this.servers.say(this, `waits for ${confirmers.hosts.join(' or ') || 'nobody'}`);
+      this.servers.say(this, `waits for ${synchronousStandbys.hosts.join(' or ') || 'nobody'}`);
   }
 
   override resetSettings(): void {

@@ -26,7 +26,7 @@ export function mysqlFactsOf(
     mayReleaseCommits({
       offset: seen.position.offset,
       followers: seen.followers,
-      confirming: server.configuration.inForce.confirmers.hosts.filter(
+      confirming: server.configuration.inForce.synchronousStandbys.hosts.filter(
         (host) => server.followers.get(host)?.confirms,
       ),
       hasStalledCommits: server.hasStalledCommits,
@@ -46,7 +46,11 @@ function mysqlServerOf(server: MysqlServer, servers: Servers): Server {
     };
   if (seen.kind !== 'primary') return seen;
   const followers = followersOf(server, seen.position.offset);
-  return { ...seen, followers, confirmers: isSwitchedOff ? undefined : seen.confirmers };
+  return {
+    ...seen,
+    followers,
+    synchronousStandbys: isSwitchedOff ? undefined : seen.synchronousStandbys,
+  };
 }
 
 function followersOf({ followers }: MysqlServer, end: bigint): readonly Follower[] {

@@ -33,7 +33,7 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
   protected *take(step: MysqlStep, invocation: Invocation): Work<Result> {
     const { server } = this;
     const { action, master, timeLimit } = invocation;
-    const patience = action === 'status' ? FOLLOWS_IN_STATUS_WITHIN : FOLLOWS_WITHIN;
+    const timeout = action === 'status' ? FOLLOWS_IN_STATUS_WITHIN : FOLLOWS_WITHIN;
     switch (step.kind) {
       case 'start-server':
         if (this.primary(master?.name) && this.random.chance(MARIADB_SHARE))
@@ -42,29 +42,30 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
         yield* this.waitFor(() => server.answers || server.state === 'stopped', timeLimit / 2);
         return {};
       case 'follow':
-        yield* this.#follow(step.source, patience);
+        yield* this.#follow(step.source, timeout);
         return {};
       case 'follow-again':
         server.followAgain(step.source, this.primary(step.source.host)?.served);
         return {};
       case 'fetch':
-        yield* this.#fetch(step.host, patience);
+        yield* this.#fetch(step.host, timeout);
         return {};
       case 'catch-up':
-        yield* this.#catchUp(step.host, patience);
+        yield* this.#catchUp(step.host, timeout);
         return {};
       case 'compare':
-        return yield* this.#compare(master?.name, step.patience);
+        return yield* this.#compare(master?.name, step.timeout);
       case 'set-confirmers':
-        if (step.confirmers.needed > 1) return { failure: 'the server waits for only one standby' };
-        server.setConfirmers(step.confirmers);
+        if (step.synchronousStandbys.needed > 1)
+          return { failure: 'the server waits for only one standby' };
+        server.setConfirmers(step.synchronousStandbys);
         return {};
       case 'make-first':
         return yield* this.#makeFirst(invocation);
       case 'promote':
         return yield* this.#promote(invocation);
       case 'demote':
-        return yield* this.#demote(step.patience, invocation);
+        return yield* this.#demote(step.timeout, invocation);
       case 'unblock-replay':
         if (server.blocker?.kind === 'query') server.blocker = undefined;
         return yield* this.takeCommon(step, invocation);
@@ -88,11 +89,11 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
   }
 
   /** Waits for a server that has everything that is here, and for the end of the own relay log. */
-  *#awaitSource(find: () => SimServer | undefined, patience: number): Work<SimServer | undefined> {
+  *#awaitSource(find: () => SimServer | undefined, timeout: number): Work<SimServer | undefined> {
     const { server } = this;
     server.isPaused = false;
     const isReady = () => server.state === 'standby' && server.execution !== 'busy';
-    yield* this.waitFor(() => isReady() && find() !== undefined, patience);
+    yield* this.waitFor(() => isReady() && find() !== undefined, timeout);
     const other = find();
     if (other === undefined || server.state !== 'standby') return undefined;
     const fate = fateAtSourceChange(this.#gtids, {
@@ -113,39 +114,39 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
     return { ...MARIADB_GTIDS, contains: (whole, part) => tree.has(Number(whole), Number(part)) };
   }
 
-  *#follow(source: Source | undefined, patience: number): Work<void> {
+  *#follow(source: Source | undefined, timeout: number): Work<void> {
     if (source === undefined) {
       this.server.isPaused = false;
       this.server.follow(undefined);
       return;
     }
-    const master = yield* this.#awaitSource(() => this.primary(source.host), patience);
+    const master = yield* this.#awaitSource(() => this.primary(source.host), timeout);
     if (master !== undefined) this.server.followPrimary(source, master.served);
   }
 
-  *#fetch(host: string, patience: number): Work<void> {
-    const other = yield* this.#awaitSource(() => this.#peer(host), patience);
+  *#fetch(host: string, timeout: number): Work<void> {
+    const other = yield* this.#awaitSource(() => this.#peer(host), timeout);
     if (other !== undefined) this.server.follow({ host, epoch: undefined });
   }
 
-  *#catchUp(host: string, patience: number): Work<void> {
+  *#catchUp(host: string, timeout: number): Work<void> {
     const { server } = this;
-    yield* this.waitFor(() => this.#peer(host) !== undefined, patience);
+    yield* this.waitFor(() => this.#peer(host) !== undefined, timeout);
     const end = this.#peer(host)?.served;
     if (end === undefined) return;
     const hasAll = () => this.servers.tree.has(server.memory, end);
     if (!hasAll()) {
-      yield* this.#fetch(host, patience);
-      yield* this.waitFor(hasAll, patience);
+      yield* this.#fetch(host, timeout);
+      yield* this.waitFor(hasAll, timeout);
       server.follow(undefined);
     }
     if (hasAll()) server.beWhole();
   }
 
   /** It goes by the server's own transactions, executed or not. */
-  *#compare(master: string | undefined, patience: number): Work<Findings> {
+  *#compare(master: string | undefined, timeout: number): Work<Findings> {
     const { server, servers } = this;
-    yield* this.waitFor(() => this.ask(master) !== 'early', patience);
+    yield* this.waitFor(() => this.ask(master) !== 'early', timeout);
     const other = this.primary(master);
     if (other === undefined) return { finding: this.ask(master), detail: 'no login' };
     const { rule, move } = decideStandbyFate({
@@ -181,7 +182,7 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
     const { server, servers } = this;
     let facts: PromotionFacts = {
       server: 'MariaDB',
-      confirmers: server.configuration.wanted.confirmers,
+      synchronousStandbys: server.configuration.wanted.synchronousStandbys,
       needsPosition: needed !== undefined,
     };
     while (server.state === 'standby') {
@@ -206,12 +207,12 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
     return { failure: 'it is no standby' };
   }
 
-  *#demote(patience: number, { epoch }: Invocation): Work<Result> {
+  *#demote(timeout: number, { epoch }: Invocation): Work<Result> {
     const { server } = this;
     server.roleChange = { to: 'standby', epoch };
-    server.idleUntil = this.servers.now + patience;
+    server.idleUntil = this.servers.now + timeout;
     const isPending = () => server.state === 'primary' && server.answered !== server.memory;
-    yield* this.waitFor(() => !isPending(), patience);
+    yield* this.waitFor(() => !isPending(), timeout);
     if (!server.answers || isPending()) return { failure: 'commits still wait for a standby' };
     server.demote();
     if (server.configuration.isBusy) yield BUSY_FOR;

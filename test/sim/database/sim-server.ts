@@ -157,7 +157,7 @@ export class SimServer {
     this.random = random;
     this.freezer = new PausableTimers(machine.servers);
     this.configuration = new ServerConfiguration(this, random, () => {
-      const { needed, hosts } = this.configuration.inForce.confirmers;
+      const { needed, hosts } = this.configuration.inForce.synchronousStandbys;
       const whom = needed === 0 ? 'nobody' : `${needed} of ${hosts.join(' ')}`;
       if (this.state === 'primary') servers.say(this, `waits for ${whom}`);
     });
@@ -300,7 +300,7 @@ export class SimServer {
   confirm(): void {
     if (this.state !== 'primary' || this.isPromotedByHand) return;
     const { tree } = this.servers;
-    const { needed, hosts } = this.configuration.inForce.confirmers;
+    const { needed, hosts } = this.configuration.inForce.synchronousStandbys;
     const own = tree.depthOf(this.data.last);
     const depths = hosts.flatMap((host) => {
       const link = this.followers.get(host);
@@ -369,7 +369,7 @@ export class SimServer {
 
   /** An administrator makes commits wait for nobody. */
   resetSettings(): void {
-    this.configuration.wanted.confirmers = { ...NOBODY };
+    this.configuration.wanted.synchronousStandbys = { ...NOBODY };
     this.configuration.reload();
   }
 

@@ -25,9 +25,9 @@ export function runWork<Value>(
 export function* waitFor(
   clock: { readonly now: number },
   holds: () => boolean,
-  patience: number,
+  timeout: number,
 ): Work<void> {
-  const until = clock.now + patience;
+  const until = clock.now + timeout;
   while (!holds() && clock.now < until) yield LOOKS_EVERY;
 }
 

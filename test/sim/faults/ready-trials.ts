@@ -71,7 +71,8 @@ export class ReadyTrials {
     sim.say('trial', `the leader says READY: ${failure}`);
     // With `strict`, commits have to wait if only one host in sync is left.
     const mayWait =
-      plan.commits === 'strict' && primary.configuration.wanted.confirmers.hosts.length < 2;
+      plan.commits === 'strict' &&
+      primary.configuration.wanted.synchronousStandbys.hosts.length < 2;
     const isNew = () => victim !== primary || servers.promotions > promotions;
     if (isServerAlone) victim.kill();
     else host?.crash();

@@ -1,7 +1,7 @@
 // Faults of the replicated database: lost disks, and the mistakes of an administrator.
 
 import { positionText } from '../../../services/agent/src/core/facts/position.ts';
-import { REST } from '../../../services/agent/src/core/synchronous/rules/readiness.ts';
+import { IDLE_STATUS_INTERVAL } from '../../../services/agent/src/core/synchronous/rules/readiness.ts';
 import type { Cluster } from '../cluster/cluster.ts';
 import { DATABASE } from '../database/sim-database.ts';
 import { MysqlServer } from '../database/sim-mysql-server.ts';
@@ -218,7 +218,7 @@ export function killAgent(storm: Storm): void {
   if (servers === undefined || database === undefined) return;
   storm.say(`the agent of ${database.server.name} is killed`);
   storm.felt();
-  storm.noteUnwatched(REST * servers.scale);
+  storm.noteUnwatched(IDLE_STATUS_INTERVAL * servers.scale);
   database.agent.end();
 }
 

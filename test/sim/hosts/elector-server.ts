@@ -13,7 +13,7 @@ import type { Elector } from '../../../services/elector/src/core/elector.ts';
 import type { Input } from '../../../services/elector/src/core/facts/input.ts';
 import type { Message, OfGroup } from '../../../services/elector/src/core/facts/message.ts';
 import { PeerInputCheck } from '../../../services/elector/src/io/peers/peer-input-check.ts';
-import { sayableByUnlisted } from '../../../services/elector/src/io/peers/peer-service.ts';
+import { filterUnlistedMessage } from '../../../services/elector/src/io/peers/peer-service.ts';
 import type { HeardReport } from '../../../services/elector/src/io/peers/runner-service.ts';
 import type { Connection, End, Station } from '../network/connection.ts';
 import { type FlowControl, pump } from '../network/flow-control.ts';
@@ -101,7 +101,7 @@ export class ElectorServer {
     const listed = electors.some((elector) => elector.name === name);
     const tell = (packet: PeerPacket) => {
       const said = codec.fromRequest(packet);
-      const message = listed ? said : sayableByUnlisted(said);
+      const message = listed ? said : filterUnlistedMessage(said);
       feed({ kind: 'message', from: name, message });
     };
     return this.#serve(connection, bytesOf, {

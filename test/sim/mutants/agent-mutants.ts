@@ -1,7 +1,7 @@
 // Mutants of the database agent's decisions. Most of them need an administrator's mistake to do harm.
 import { agent, common, type Mutant } from './mutant.ts';
 
-const confirmers = common('rules/confirmers.ts');
+const confirmers = common('rules/synchronous-standbys.ts');
 const follow = common('rules/follow-rules.ts');
 const primary = common('rules/primary-rules.ts');
 const promote = common('rules/promote-rules.ts');
@@ -64,9 +64,9 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     rule: 'A3',
     edits: [
       primary(
-        'if (areConfirmersInForce(situation)) return undefined;',
+        'if (areSynchronousStandbysInForce(situation)) return undefined;',
         'const isReset = situation.server.confirmers?.needed === 0 && situation.inSync.next.length === 0;\n' +
-          'if (isReset || areConfirmersInForce(situation)) return undefined;',
+          'if (isReset || areSynchronousStandbysInForce(situation)) return undefined;',
       ),
     ],
     story: 'the-settings-of-a-primary-are-reset',
@@ -173,8 +173,8 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     rule: 'A4',
     edits: [
       readiness(
-        'dbms.stepsAwaitReplay && stillFor >= awaitedReplayStillMax',
-        'dbms.stepsAwaitReplay && stillFor >= replayStillMax + awaitedReplayStillMax',
+        'dbms.stepsAwaitReplay && stillFor >= AWAITED_REPLAY_STILL_MAX',
+        'dbms.stepsAwaitReplay && stillFor >= REPLAY_STILL_MAX + AWAITED_REPLAY_STILL_MAX',
       ),
     ],
     story: 'a-statement-holds-up-the-replay',

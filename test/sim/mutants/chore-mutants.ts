@@ -22,7 +22,7 @@ export const CHORE_MUTANTS: readonly Mutant[] = [
   {
     name: 'commits are released although the log has grown since the look',
     rule: 'D1',
-    edits: [chores('logged === loggedAtLook', 'true')],
+    edits: [chores('logged === loggedAtDecision', 'true')],
     story: 'mysql-releases-waiting-commits',
     promise,
   },

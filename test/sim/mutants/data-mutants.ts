@@ -17,7 +17,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     rule: 'D1',
     edits: [
       common('rules/promote-rules.ts')(
-        'if (areConfirmersInForce(situation)) return undefined;',
+        'if (areSynchronousStandbysInForce(situation)) return undefined;',
         'if (situation.now > 0) return undefined;',
       ),
     ],
@@ -28,7 +28,10 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     name: 'a set counts as in force as soon as it is configured',
     rule: 'D1',
     edits: [
-      snapshot('confirmers: configuration.settled', 'confirmers: configuration.wanted.confirmers'),
+      snapshot(
+        'synchronousStandbys: configuration.settled',
+        'synchronousStandbys: configuration.wanted.synchronousStandbys',
+      ),
     ],
     story: 'a-standby-joins-a-busy-primary',
     promise,
@@ -115,7 +118,9 @@ export const DATA_MUTANTS: readonly Mutant[] = [
   {
     name: 'the chosen host need not have what another one has',
     rule: 'D4',
-    edits: [sealed("set.end ?? (set.commits === 'off' ? undefined : most(sealed))", 'set.end')],
+    edits: [
+      sealed("set.end ?? (set.commits === 'off' ? undefined : highestPoint(sealed))", 'set.end'),
+    ],
     story: 'the-next-master-fetches-commits',
     promise,
   },
@@ -124,8 +129,8 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     rule: 'D5',
     edits: [
       sealed(
-        'return { ...set, ...NOTHING, number: nextNumber(input.charter), members, needed };',
-        'return { ...set, ...NOTHING, end: set.end, number: nextNumber(input.charter), members, needed };',
+        'return { ...set, ...NOTHING, number: nextSetNumber(input.charter), members, needed };',
+        'return { ...set, ...NOTHING, end: set.end, number: nextSetNumber(input.charter), members, needed };',
       ),
     ],
     story: 'the-next-master-fetches-commits',
@@ -208,7 +213,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     cover: {
       argument:
         'The agent never reports it as promotable either. Kept for other services, and because it names the cause.',
-      edits: [common('rules/standby-rules.ts')(' && !isKeptFromRole(invocation)', '')],
+      edits: [common('rules/standby-rules.ts')(' && !isBarredFromPromotion(invocation)', '')],
     },
   },
   {

@@ -291,9 +291,9 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
       },
       {
         file: `${CORE}/elector.ts`,
-        text: '    leadership.expire(now);\n    voter.disk.expire(now);\n    actByKind(this.#takes, input, now);\n',
+        text: 'leadership.expire(now);\n    voter.disk.expire(now);\n    actByKind(this.#inputHandlers, input, now);',
         instead:
-          '    actByKind(this.#takes, input, now);\n    leadership.expire(now);\n    voter.disk.expire(now);\n',
+          'actByKind(this.#inputHandlers, input, now);\n    leadership.expire(now);\n    voter.disk.expire(now);',
       },
     ],
     story: 'a-leader-that-was-paused',

@@ -24,7 +24,7 @@ export const LOSS_MUTANTS: readonly Mutant[] = [
   {
     name: 'a loss is accepted before each host has told its data',
     rule: 'D11',
-    edits: [survivor('?? untoldHost(known) ', '')],
+    edits: [survivor('?? awaitUnreportedData(known) ', '')],
     story: 'a-loss-waits-for-a-server-that-starts',
     promise,
   },

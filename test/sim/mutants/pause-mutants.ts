@@ -10,7 +10,7 @@ export const PAUSE_MUTANTS: readonly Mutant[] = [
     name: 'a primary gives up its standbys without the electors',
     rule: 'D2',
     edits: [
-      common('rules/confirmers.ts')(
+      common('rules/synchronous-standbys.ts')(
         "if (server.kind === 'primary') {",
         "if (server.kind === 'primary') { if (server.followers.length === 0) return NOBODY;",
       ),

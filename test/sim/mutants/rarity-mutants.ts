@@ -26,7 +26,7 @@ export const RARITY_MUTANTS: readonly Mutant[] = [
   {
     name: 'after a start an elector ignores the protocol times of its earlier grants',
     rule: 'P3',
-    edits: [voter('longer(this.#own, record.reach ?? this.#own)', 'this.#own')],
+    edits: [voter('maxReach(this.#own, record.reach ?? this.#own)', 'this.#own')],
     story: 'other-times-one-by-one',
     promise: 'at most one valid leader lease',
   },

@@ -80,14 +80,16 @@ export const REDIS_MUTANTS: readonly Mutant[] = [
   {
     name: 'a restarted Redis does not wait until its replicas have left',
     rule: 'Redis',
-    edits: [restarted('replicasNoticeWithin: Duration = 20_000', 'replicasNoticeWithin = 1_000')],
+    edits: [
+      restarted('REPLICAS_NOTICE_WITHIN: Duration = 20_000', 'REPLICAS_NOTICE_WITHIN = 1_000'),
+    ],
     story: 'redis-passes-over-a-busy-replica',
     promise: REPLACED,
   },
   {
     name: 'a Redis replica that was cut off follows before it has heard the leader',
     rule: 'Redis',
-    edits: [replica('newsWithin: Duration = 10_000', 'newsWithin = 0')],
+    edits: [replica('NEWS_WITHIN: Duration = 10_000', 'NEWS_WITHIN = 0')],
     story: 'redis-leaves-a-master-that-restarts',
     promise: REPLACED,
   },

@@ -26,9 +26,9 @@ export class SimRedisObserver {
     this.#host = host;
   }
 
-  *observe(invocation: Invocation, call: CallFacts, patience: number): Work<RedisSnapshot> {
+  *observe(invocation: Invocation, call: CallFacts, timeout: number): Work<RedisSnapshot> {
     const host = this.#host;
-    const server = yield* this.#look(Math.min(patience, ANSWER_MAX));
+    const server = yield* this.#look(Math.min(timeout, ANSWER_MAX));
     const { run, network } = host;
     const given = run.server?.acceptsOldPassword ? 'both' : 'given';
     if (server.kind === 'stopped') this.#logins.clear();
@@ -61,10 +61,10 @@ export class SimRedisObserver {
     };
   }
 
-  *#look(patience: number): Work<RedisServer> {
+  *#look(timeout: number): Work<RedisServer> {
     const host = this.#host;
     const { server } = host;
-    yield* waitFor(host.network, () => host.tryOwnServer() !== 'mute', patience);
+    yield* waitFor(host.network, () => host.tryOwnServer() !== 'mute', timeout);
     if (!server.isRunning) return { kind: 'stopped', hasEnded: host.run.server !== undefined };
     const silence = host.tryOwnServer();
     if (silence !== undefined) return unanswered(silence, server.blockage === 'stall');

@@ -48,8 +48,8 @@ function* take(host: RedisHost, step: RedisStep): Work<Result> {
     case 'start-server':
       return start(host, step);
     case 'stop-server':
-      if (server.isRunning && step.patience > 0) server.shutDown();
-      yield* waitFor(host.network, () => !server.isRunning, step.patience);
+      if (server.isRunning && step.timeout > 0) server.shutDown();
+      yield* waitFor(host.network, () => !server.isRunning, step.timeout);
       host.removeServer();
       return {};
     case 'correct':
@@ -104,7 +104,7 @@ function* take(host: RedisHost, step: RedisStep): Work<Result> {
     case 'drop-replicas':
       return yield* send(host, () => server.replication.dropReplicas(step.addresses));
     case 'demote':
-      return yield* send(host, () => demote(server), step.patience);
+      return yield* send(host, () => demote(server), step.timeout);
     // The simulated host is in order, and its server has the command CONFIG.
     case 'inspect-host':
     case 'take-from-systemd':
@@ -178,10 +178,10 @@ function isMute(peer: Peer): boolean {
   return peer.kind === 'silent' && peer.silence === 'mute';
 }
 
-function* askPeer(host: RedisHost, { address, patience }: StepOf<'ask-peer'>): Work<Peer> {
+function* askPeer(host: RedisHost, { address, timeout }: StepOf<'ask-peer'>): Work<Peer> {
   const isReplica = (peer: Peer) => peer.kind === 'answering' && peer.source !== undefined;
   yield* waitFor(host.network, () => !isMute(host.peerAt(address)), PEER_MAX);
-  yield* waitFor(host.network, () => !isReplica(host.peerAt(address)), patience);
+  yield* waitFor(host.network, () => !isReplica(host.peerAt(address)), timeout);
   return host.peerAt(address);
 }
 
@@ -203,11 +203,11 @@ function* isReachable(host: RedisHost, { source }: StepOf<'reach-peer'>): Work<b
 
 function* waitForReplicas(
   host: RedisHost,
-  { replicas, pausesWrites, patience }: StepOf<'wait-for-replicas'>,
+  { replicas, pausesWrites, timeout }: StepOf<'wait-for-replicas'>,
 ): Work<Result> {
   const { server, network } = host;
   const pause = () => {
-    if (pausesWrites) server.pausedUntil = network.now + patience + PAUSE_MARGIN;
+    if (pausesWrites) server.pausedUntil = network.now + timeout + PAUSE_MARGIN;
   };
   const result = yield* send(host, pause, PEER_MAX);
   if (result.failure !== undefined) return result;
@@ -222,7 +222,7 @@ function* waitForReplicas(
       });
       return behind.length === 0;
     },
-    patience,
+    timeout,
   );
   return { awaited: { offset, behind: behind.map(({ name }) => name) } };
 }

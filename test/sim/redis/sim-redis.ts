@@ -47,7 +47,7 @@ export class SimRedis implements ServiceAgent {
       decisions: REDIS_DECISIONS,
       askStatus: () => this.askStatus(),
       io: {
-        observe: (invocation, patience) => this.#observer.observe(invocation, this.#call, patience),
+        observe: (invocation, timeout) => this.#observer.observe(invocation, this.#call, timeout),
         *perform(step) {
           yield random.between(0, STEP_TIME);
           return yield* performOn(host, step);

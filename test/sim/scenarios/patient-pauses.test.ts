@@ -1,6 +1,6 @@
 // Tests with generated stories what `virtual` and `patient` promise: on slow hosts, one after another pauses for up to
 // 5 s, whether or not its clock counts that, and neither master nor leader changes. KOI_STORIES sets their number.
-import { PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
+import { longestToleratedPause, PRESETS, type PresetName } from '@koi/lib/config/timing-rules';
 import test from 'ava';
 import { Random } from '../simulation/random.ts';
 import { play } from './scenario-play.ts';
@@ -9,7 +9,7 @@ import { parseScenario } from './scenario-text.ts';
 const STORIES = Number(process.env['KOI_STORIES'] ?? 12);
 
 const PAUSES = 8;
-const PAUSE_MAX = pauseHeld(PRESETS.patient);
+const PAUSE_MAX = longestToleratedPause(PRESETS.patient);
 
 /** As in the manual. Streams may need 2 s to open again, and then both leases are renewed in turn. */
 const GAP_MIN = 5_000;

@@ -42,7 +42,7 @@ export const AGENT_STATES = [
   }),
   state('no commit waits for r-a', ({ cluster }, name) => {
     const { primary } = cluster.servers ?? {};
-    return primary?.configuration.inForce.confirmers.hosts.includes(name) === false;
+    return primary?.configuration.inForce.synchronousStandbys.hosts.includes(name) === false;
   }),
   state('the Redis of r-a follows', ({ cluster }, name) => {
     const { redis } = cluster;

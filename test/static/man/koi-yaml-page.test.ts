@@ -2,7 +2,7 @@
 // keys that a reload can change. The test gives valid and invalid values to that code.
 
 import { type Config, RELOADED, scriptTimeouts } from '@koi/lib/config/config';
-import { DURATION_MAX, readDuration, writeDuration } from '@koi/lib/config/config-duration';
+import { DURATION_MAX, formatDuration, readDuration } from '@koi/lib/config/config-duration';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { parseConfig } from '@koi/lib/config/config-file';
 import {
@@ -193,9 +193,9 @@ test('every key has the documented limits', (t) => {
   )?.[1];
   tells(t, keyOf('timing.drift'), `at most ${most}`);
   tells(t, keyOf('timing.drift'), `at least ${DRIFT_MIN * 100} %`);
-  tells(t, keyOf('timing.demoteGrace'), `at least ${writeDuration(DEMOTE_GRACE_MIN)}`);
+  tells(t, keyOf('timing.demoteGrace'), `at least ${formatDuration(DEMOTE_GRACE_MIN)}`);
   tells(t, keyOf('timing.leaderLease'), `at least ${LEADER_LEASE_HEARTBEATS} times the heartbeat`);
-  t.true(page.text.includes(`at most ${writeDuration(DURATION_MAX)}.`));
+  t.true(page.text.includes(`at most ${formatDuration(DURATION_MAX)}.`));
 });
 
 function keyOf(path: string): Key {
@@ -216,7 +216,7 @@ test('the times of the presets and the failover times are documented', (t) => {
   for (const [preset, times] of Object.entries(PRESETS)) {
     for (const [name, value] of Object.entries(times)) {
       if (value === PRESETS.default[name as keyof typeof times]) continue;
-      tells(t, keyOf(`timing.${name}`), `.li ${preset}\n${writeDuration(value)}`);
+      tells(t, keyOf(`timing.${name}`), `.li ${preset}\n${formatDuration(value)}`);
     }
   }
   const seconds = (preset: 'default' | 'fast') =>

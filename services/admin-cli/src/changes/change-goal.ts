@@ -21,7 +21,7 @@ type ChangeCall = {
  * Describes a change of the cluster for `requestChange`: the API call, and how to recognise that the change is
  * complete.
  */
-export type Change = ChangeCall & {
+export type ClusterChange = ChangeCall & {
   /** What the change does: "promoting b". */
   readonly title: string;
   /**
@@ -55,7 +55,10 @@ export interface Danger {
  * Describes the change that makes `runner` master. It is complete when the runner's services are promoted. With
  * `acceptLoss` the user must confirm it.
  */
-export function promoting(runner: string, { force = false, acceptLoss = false } = {}): Change {
+export function promoteChange(
+  runner: string,
+  { force = false, acceptLoss = false } = {},
+): ClusterChange {
   const advice = `the data that ${runner} does not have are lost for good`;
   return {
     call: 'promoteRunner',
@@ -80,7 +83,7 @@ export function promoting(runner: string, { force = false, acceptLoss = false } 
  * Describes the change for `promote --accept-loss` without a runner: the leader chooses the host with the most data. It
  * is complete when there is a master. Throws a usage error without `acceptLoss`.
  */
-export function promotingBest({ acceptLoss = false }): Change {
+export function promoteBestChange({ acceptLoss = false }): ClusterChange {
   if (!acceptLoss)
     throw misused("missing required argument 'runner'", '`koi-admin --help` lists the commands');
   const advice =
@@ -101,7 +104,7 @@ export function promotingBest({ acceptLoss = false }): Change {
  * Describes the change that demotes the master and suspends elections. It is complete when there is no master, and no
  * connected runner is promoted.
  */
-export function demoting(_: string, { group = '' }): Change {
+export function demoteChange(_: string, { group = '' }): ClusterChange {
   const option = groupOption(group);
   const title = `demoting the master until \`koi-admin elect${option}\` or \`koi-admin promote${option}\``;
   const goal = (now: Cluster) => {
@@ -115,7 +118,7 @@ export function demoting(_: string, { group = '' }): Change {
 /**
  * Describes the change that resumes elections after a `demote`. It is complete when a master has promoted its services.
  */
-export function electing(): Change {
+export function electChange(): ClusterChange {
   const goal = (now: Cluster) => {
     if (now.manual) throw refused('another command has demoted the master');
     return settledMaster(now);
@@ -127,7 +130,7 @@ export function electing(): Change {
  * Describes the change that turns maintenance on or off, as `wish` ("on" or "off") says. It is complete when all
  * connected runners have confirmed it.
  */
-export function turningMaintenance(wish: string): Change {
+export function setMaintenanceChange(wish: string): ClusterChange {
   const on = wish === 'on';
   const goal = (now: Cluster) => {
     if (now.maintenance !== on) throw refused('another command has changed maintenance');
@@ -139,7 +142,7 @@ export function turningMaintenance(wish: string): Change {
 }
 
 /** Describes the change that starts the services of a stopped runner. It is complete when they run. */
-export function starting(runner: string): Change {
+export function startChange(runner: string): ClusterChange {
   const goal = (now: Cluster) =>
     isStarted(now, runner) ? `${runner} runs${outagesOn(runnerOf(now, runner))}` : undefined;
   return { call: 'startRunner', request: { runner }, title: `starting ${runner}`, goal };
@@ -149,7 +152,7 @@ export function starting(runner: string): Change {
  * Describes the change that stops a runner's services. It is complete when they are down and, if the runner was master
  * and another one can be, that one has taken over.
  */
-export function stopping(runner: string): Change {
+export function stopChange(runner: string): ClusterChange {
   const goal = (now: Cluster, before: Cluster) => {
     const found = runnerOf(now, runner);
     if (found?.stopped === false) throw refused(`another command has started ${runner}`);
@@ -165,7 +168,7 @@ export function stopping(runner: string): Change {
  * Describes the change that clears a runner's failures, so that koi tries its services again. It is complete when they
  * run. An empty name means all runners.
  */
-export function recovering(runner: string): Change {
+export function recoverChange(runner: string): ClusterChange {
   let recovered = false;
   const goal = (now: Cluster) => {
     const named = connected(now).filter(({ name }) => runner === '' || name === runner);
@@ -185,7 +188,7 @@ export function recovering(runner: string): Change {
 }
 
 /** Describes the change that removes a runner from the cluster's records. It is complete as soon as it is committed. */
-export function forgetting(runner: string): Change {
+export function forgetRunnerChange(runner: string): ClusterChange {
   return { call: 'forgetRunner', request: { runner }, title: `forgetting ${runner}` };
 }
 
@@ -193,7 +196,7 @@ export function forgetting(runner: string): Change {
  * Describes the change that removes what the cluster has stored about a service. It is complete as soon as it is
  * committed.
  */
-export function forgettingService(service: string): Change {
+export function forgetServiceChange(service: string): ClusterChange {
   return {
     call: 'forgetService',
     request: { service },
@@ -205,7 +208,7 @@ export function forgettingService(service: string): Change {
  * Describes the change by which the user vouches that a runner is powered off or fenced, so that a failover need not
  * wait for it. It is complete when another runner is master, or if none can be.
  */
-export function confirmingDown(runner: string): Change {
+export function confirmDownChange(runner: string): ClusterChange {
   const advice = `first make sure that ${runner} is powered off or fenced: otherwise there may be two masters`;
   return {
     call: 'confirmRunnerDown',

@@ -2,7 +2,7 @@
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 import { EXIT, Failure, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import { type LiveLine, liveLine } from '@koi/lib/terminal/live-line';
@@ -10,10 +10,10 @@ import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { askCluster, askElector } from '../electors/ask-elector.ts';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { clusterOf, groupPrefix } from '../render/cluster-page.ts';
-import { writeAge, writeLowerBound } from '../render/format.ts';
+import { formatAge, formatLowerBound } from '../render/format.ts';
 import { print } from '../render/print.ts';
 import { TIMEOUT_MAX } from '../terminal/option-values.ts';
-import { activityOf, type Change, type Danger, NO_ACTIVITY } from './change-goal.ts';
+import { activityOf, type ClusterChange, type Danger, NO_ACTIVITY } from './change-goal.ts';
 
 /** How long to wait for a change, unless --timeout is given. Scripts can take minutes. */
 const FOLLOW_MAX: Duration = 600_000;
@@ -38,7 +38,7 @@ export interface ChangeOptions {
  */
 export async function requestChange(
   session: CommandRun,
-  change: Change,
+  change: ClusterChange,
   { group = '', wait, yes = false }: ChangeOptions = {},
 ): Promise<undefined> {
   const { terminal, options } = session;
@@ -115,7 +115,7 @@ export async function requestChange(
     signal.throwIfAborted();
     if (end === undefined) {
       throw refused(
-        `${title} is not complete after ${writeDuration(timeout)}`,
+        `${title} is not complete after ${formatDuration(timeout)}`,
         'it continues without this command: follow it with `koi-admin watch`, or wait longer with --timeout',
       );
     }
@@ -141,7 +141,7 @@ async function dataPositions(session: CommandRun, group: string): Promise<readon
   const { cluster } = await askElector(session, 'getCluster', {});
   const runners = cluster === undefined ? [] : clusterOf(cluster, group).runners;
   const positions = runners.flatMap(({ name, services, reportAge }) => {
-    const heard = reportAge === undefined ? '' : `, heard ${writeAge(reportAge)} ago`;
+    const heard = reportAge === undefined ? '' : `, heard ${formatAge(reportAge)} ago`;
     return services
       .filter(({ data }) => data !== '')
       .map((service) => `  ${service.name} on ${name}: ${service.data}${heard}`);
@@ -165,7 +165,7 @@ async function showGap(session: CommandRun, epoch: bigint, live: LiveLine, ended
     // While the leader changes no elector may be able to answer. The new leader sends another event.
     const asked = await askElector(session, 'listEvents', {}, { signal }).catch(() => undefined);
     const gap = asked?.failovers.find((failover) => failover.epoch === epoch)?.gap;
-    if (gap !== undefined) return live.finish(`there was no master for ${writeLowerBound(gap)}`);
+    if (gap !== undefined) return live.finish(`there was no master for ${formatLowerBound(gap)}`);
     live.show('waiting for the record of how long there was no master');
   }
 }

@@ -2,7 +2,7 @@
 import { KoiCommand, type Load } from '@koi/lib/terminal/koi-command';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { Option } from 'commander';
-import type { Change } from '../changes/change-goal.ts';
+import type { ClusterChange } from '../changes/change-goal.ts';
 import type { ChangeOptions } from '../changes/request-change.ts';
 import { readElector, readTimeout } from '../terminal/option-values.ts';
 
@@ -43,7 +43,7 @@ export class AdminCommand extends KoiCommand {
    * count as none.
    */
   changes(
-    describe: (argument: string, options: ChangeOptions) => Change,
+    describe: (argument: string, options: ChangeOptions) => ClusterChange,
     bare = (options: ChangeOptions) => describe('', options),
   ): void {
     const run: Run<ChangeOptions> = async (session, typed, options) => {

@@ -177,37 +177,37 @@ otherwise. Exit code 75 means that the leader cannot tell yet: try again.`)
       'promote b --accept-loss',
       'promote --accept-loss',
     )
-    .changes(change.promoting, change.promotingBest);
+    .changes(change.promoteChange, change.promoteBestChange);
   program
     .command('demote')
     .description('demote the master, and elect none until `elect` or `promote` (manual mode)')
     .option(...GROUP)
     .examples('demote')
-    .changes(change.demoting);
+    .changes(change.demoteChange);
   program
     .command('elect')
     .description('elect a master again after `demote`')
     .option(...GROUP)
     .examples('elect')
-    .changes(change.electing);
+    .changes(change.electChange);
   program
     .command('maintenance')
     .description('turn maintenance on or off: while it is on, koi runs no scripts')
     .addArgument(new Argument('<on|off>').choices(['on', 'off']))
     .examples('maintenance on', 'maintenance off')
-    .changes(change.turningMaintenance);
+    .changes(change.setMaintenanceChange);
   program
     .command('start <runner>')
     .description('start the services of a stopped runner again')
     .option(...ONE_GROUP)
     .examples('start b')
-    .changes(change.starting);
+    .changes(change.startChange);
   program
     .command('stop <runner>')
     .description("demote and stop a runner's services until `start`")
     .option(...ONE_GROUP)
     .examples('stop b')
-    .changes(change.stopping);
+    .changes(change.stopChange);
   program
     .command('restart')
     .description('restart the services of one host after the other, the master last')
@@ -238,24 +238,24 @@ only this service. For a database, use \`koi-admin restart\`.`)
     .argument('[runner]', 'the runner (default: all runners)')
     .option(...ONE_GROUP)
     .examples('recover b', 'recover')
-    .changes(change.recovering);
+    .changes(change.recoverChange);
   program
     .command('confirm-down <runner>')
     .description('confirm that a lost master is down, so that another is elected at once')
     .option('--yes', 'do not ask for confirmation')
     .option(...GROUP)
     .examples('confirm-down b --yes')
-    .changes(change.confirmingDown);
+    .changes(change.confirmDownChange);
   program
     .command('forget <runner>')
     .description('remove a runner that is gone from the list, instead of after timing.forgetAfter')
     .examples('forget d')
-    .changes(change.forgetting);
+    .changes(change.forgetRunnerChange);
   program
     .command('forget-service <service>')
     .description('remove what the cluster has stored for a service that no host has any more')
     .examples('forget-service postgresql')
-    .changes(change.forgettingService);
+    .changes(change.forgetServiceChange);
   program
     .command('reconfigure')
     .description("reload the configuration of this host's daemons, of a runner, or of all runners")
@@ -269,10 +269,10 @@ only this service. For a database, use \`koi-admin restart\`.`)
 }
 
 /** The commands of koi-setup that koi-admin accepts too, for compatibility, and passes on to it. */
-export const OF_SETUP: readonly string[] = ['init', 'pki'];
+export const FORWARDED_COMMANDS: readonly string[] = ['init', 'pki'];
 
 function addSetup(program: AdminCommand): void {
-  for (const name of OF_SETUP) {
+  for (const name of FORWARDED_COMMANDS) {
     const command = program.command(name).description(`the same as \`koi-setup ${name}\``);
     // Their options may precede the name.
     for (const option of ['directory', 'cluster', 'name', 'to', 'package', 'user'])

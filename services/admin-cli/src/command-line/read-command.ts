@@ -6,12 +6,12 @@ import { readWords } from '@koi/lib/terminal/koi-command';
 import { runProgram } from '@koi/lib/terminal/run-program';
 import type { Terminal } from '@koi/lib/terminal/terminal';
 import { findProgram } from '../terminal/other-programs.ts';
-import { describeProgram, OF_SETUP } from './all-commands.ts';
+import { describeProgram, FORWARDED_COMMANDS } from './all-commands.ts';
 
 const PROMOTE = '`koi-admin promote HOST` makes another host master';
 
 /** The commands that people know from other cluster managers, and what to type instead. */
-const OF_OTHER_MANAGERS: ReadonlyMap<string, readonly string[]> = new Map([
+const FOREIGN_COMMAND_HINTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['switchover', [PROMOTE]],
   ['failover', [PROMOTE, 'if the master is down and no host takes over, see `koi-admin why`']],
 ]);
@@ -22,9 +22,9 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
   const isCompletion = args[0] === 'completion' && args[1] === '--words';
   const typed = isCompletion ? args.slice(2, -1) : args.slice(args[0] === 'help' ? 1 : 0);
   const { command, operands } = readWords(program, typed);
-  if (OF_SETUP.includes(command.name())) return await runSetup(args, terminal);
+  if (FORWARDED_COMMANDS.includes(command.name())) return await runSetup(args, terminal);
   const [word = ''] = command === program && !isCompletion ? operands : [];
-  const hints = OF_OTHER_MANAGERS.get(word);
+  const hints = FOREIGN_COMMAND_HINTS.get(word);
   if (hints !== undefined) {
     terminal.err(describeFailure(misused(`unknown command '${word}'`, ...hints)));
     return EXIT.USAGE;

@@ -41,7 +41,7 @@ async function describeOne(session: CommandRun, places: readonly AgentPlace[], n
       session.terminal.err(`${escapeControlCharacters(text)}\n`);
     throw refused(`the agent ${name} has errors`);
   }
-  printAnswer(session, described(agent), agentPage(agent));
+  printAnswer(session, agentJson(agent), agentPage(agent));
 }
 
 /**
@@ -65,7 +65,7 @@ async function listAll(session: CommandRun, places: readonly AgentPlace[]): Prom
     else found.push(agent);
   }
   const rows = found.map((agent) => ({ cells: [span(agent.name, 'heading'), agent.summary] }));
-  printAnswer(session, { agents: found.map(described) }, [table(rows)]);
+  printAnswer(session, { agents: found.map(agentJson) }, [table(rows)]);
 }
 
 /** Reads an agent with the checks that it gets when a service names it. Returns the error if its files are invalid. */
@@ -84,7 +84,7 @@ async function readChecked({ name, folder, isLocal }: AgentPlace): Promise<Agent
 }
 
 /** Returns an agent as the JSON output shows it. */
-function described({ settings, ...agent }: Agent): object {
+function agentJson({ settings, ...agent }: Agent): object {
   return {
     ...agent,
     settings: settings.map(({ unset: _, ...setting }) => ({
@@ -110,7 +110,7 @@ function settingRow(setting: Setting): Row {
   const { name, summary, example } = setting;
   return {
     cells: [span(`  ${name}`, 'heading'), kindOf(setting), needOf(setting)],
-    below: [`  ${summary}`, example !== undefined && `  such as ${written(example)}`],
+    below: [`  ${summary}`, example !== undefined && `  such as ${formatValue(example)}`],
   };
 }
 
@@ -121,10 +121,10 @@ function kindOf({ type, choices, many, prefix }: Setting): string {
 
 function needOf({ required, default: value }: Setting): string {
   if (required) return 'required';
-  return value === undefined ? '' : `default ${written(value)}`;
+  return value === undefined ? '' : `default ${formatValue(value)}`;
 }
 
 /** A value as written in koi-service.yaml. */
-function written(value: unknown): string {
-  return Array.isArray(value) ? `[${value.map(written).join(', ')}]` : String(value);
+function formatValue(value: unknown): string {
+  return Array.isArray(value) ? `[${value.map(formatValue).join(', ')}]` : String(value);
 }

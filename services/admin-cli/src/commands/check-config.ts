@@ -6,7 +6,7 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
 import { otherForms } from '@koi/lib/base/host-names';
 import type { Config } from '@koi/lib/config/config';
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 import {
   ConfigError,
   type ConfigProblem,
@@ -14,7 +14,7 @@ import {
   problemWith,
 } from '@koi/lib/config/config-error';
 import { loadConfig, readConfigText } from '@koi/lib/config/config-file';
-import { configWarnings, unsafeParts } from '@koi/lib/config/config-safety';
+import { configWarnings, unsafeFileProblems } from '@koi/lib/config/config-safety';
 import { ConfigSource } from '@koi/lib/config/config-source';
 import { lostLeaseTimes } from '@koi/lib/config/lost-lease-times';
 import {
@@ -111,7 +111,7 @@ async function misnamedHost({ file, name, electors }: Config): Promise<readonly 
   const names = electors.map((elector) => elector.name);
   const meant = otherForms(name, names);
   if (names.includes(name) || meant.length === 0) return [];
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   const cause = `this host is ${name}, and the electors are ${names.join(', ')}`;
   return [source.atValue(['name'], `${cause}: did you mean name: ${meant.join(' or ')}?`)];
 }
@@ -127,7 +127,7 @@ function refuse(session: CommandRun, problems: readonly ConfigProblem[], summary
 async function loadChecked(file: string, warnings: string[]): Promise<Config> {
   const config = await loadConfig(file);
   const { cluster, elector, tls } = config;
-  const problems = [...(await unsafeParts(config)), ...(await misnamedHost(config))];
+  const problems = [...(await unsafeFileProblems(config)), ...(await misnamedHost(config))];
   try {
     if (typeof tls !== 'string') readTlsMaterial(tls, cluster);
   } catch (error) {
@@ -156,30 +156,30 @@ function configFacts({ cluster, name, electors, timing: times, runner }: Config)
     name,
     electors: electors.map((elector) => elector.name),
     majority: majorityOf(electors.length),
-    masterDiesMs: upwards(masterDies),
-    leaderDiesTooMs: leaderDiesToo === undefined ? null : upwards(leaderDiesToo),
-    marginMs: downwards(margin),
-    killMarginMs: downwards(killMargin),
+    masterDiesMs: roundUp(masterDies),
+    leaderDiesTooMs: leaderDiesToo === undefined ? null : roundUp(leaderDiesToo),
+    marginMs: roundDown(margin),
+    killMarginMs: roundDown(killMargin),
     lostLease: {
-      deadmanMs: upwards(steps.deadman),
-      demoteMs: upwards(steps.demote),
-      killMs: upwards(steps.kill),
-      takeoverMs: upwards(steps.takeover),
-      fenceMs: upwards(steps.fence),
+      deadmanMs: roundUp(steps.deadman),
+      demoteMs: roundUp(steps.demote),
+      killMs: roundUp(steps.kill),
+      takeoverMs: roundUp(steps.takeover),
+      fenceMs: roundUp(steps.fence),
       fence: runner.fence ?? null,
-      promotionMs: downwards(steps.promotion),
-      promotionAtDriftMs: downwards(steps.promotionAtDrift),
+      promotionMs: roundDown(steps.promotion),
+      promotionAtDriftMs: roundDown(steps.promotionAtDrift),
     },
   };
 }
 
 /** Rounds an upper bound up to whole milliseconds. */
-function upwards(duration: number): number {
+function roundUp(duration: number): number {
   return Math.ceil(duration - 1e-6);
 }
 
 /** Rounds a safety margin down to whole milliseconds. */
-function downwards(duration: number): number {
+function roundDown(duration: number): number {
   return Math.floor(duration + 1e-6);
 }
 
@@ -194,7 +194,7 @@ function factsPage(config: Config, facts: Facts): Page {
     ? `its elector listens on ${config.elector.listen}`
     : 'not in the elector list, so only koi-runner can run here';
   const alone = count === 1 ? 'there is only one' : `${count} need each other`;
-  const election = writeDuration(upwards(failover(times, count).election));
+  const election = formatDuration(roundUp(failover(times, count).election));
   const set = Object.entries({ heartbeat, leaderLease, masterLease, demoteGrace });
   return [
     `${config.file} is valid`,
@@ -202,17 +202,17 @@ function factsPage(config: Config, facts: Facts): Page {
     `this host: ${config.name}, ${own}`,
     `electors: ${facts.electors.join(', ')} (highest rank first)`,
     `majority: ${majority} of ${count}, so ${tolerated(count)} may fail`,
-    `times: ${set.map(([key, time]) => `${key} ${writeDuration(time)}`).join(', ')}, drift ${drift}`,
-    `worst-case failover: ${writeDuration(facts.masterDiesMs)} without a master if its host dies`,
+    `times: ${set.map(([key, time]) => `${key} ${formatDuration(time)}`).join(', ')}, drift ${drift}`,
+    `worst-case failover: ${formatDuration(facts.masterDiesMs)} without a master if its host dies`,
     leaderDiesTooMs === null
       ? `failover: impossible if an elector fails, since ${alone}: use three or five`
-      : `worst-case failover: ${writeDuration(leaderDiesTooMs)} if the leading elector dies too, ` +
+      : `worst-case failover: ${formatDuration(leaderDiesTooMs)} if the leading elector dies too, ` +
         `including ${election} for an election`,
     'failover: add the time for scripts, disk writes and the network',
-    `safety margin: the old master is down ${writeDuration(facts.marginMs)} before a new one starts, ` +
+    `safety margin: the old master is down ${formatDuration(facts.marginMs)} before a new one starts, ` +
       `0 ms if their clocks differ by ${drift}`,
     'safety margin: remaining processes of the old one get SIGKILL ' +
-      `${writeDuration(facts.killMarginMs)} before that start`,
+      `${formatDuration(facts.killMarginMs)} before that start`,
     'after a lost lease, within these times by the clock of that host:',
     ...lostLeaseLines(lostLease, drift),
   ];
@@ -221,7 +221,7 @@ function factsPage(config: Config, facts: Facts): Page {
 /** M4: the steps after a lost lease, one per line. */
 function lostLeaseLines(lost: Facts['lostLease'], drift: string): readonly string[] {
   const hook = lost.fence ?? 'none: runner.fence is not set';
-  const late = writeDuration(lost.promotionAtDriftMs);
+  const late = formatDuration(lost.promotionAtDriftMs);
   const steps: readonly (readonly [moment: number, text: string])[] = [
     [0, 'the lease ends; koi-runner starts the demote scripts, highest priority first'],
     [lost.deadmanMs, 'if koi-runner has not started them, koi-deadman does'],
@@ -231,7 +231,7 @@ function lostLeaseLines(lost: Facts['lostLease'], drift: string): readonly strin
     [lost.fenceMs, `if a service is still promoted, the fence hook runs (${hook})`],
     [lost.promotionMs, `the earliest promotion elsewhere; ${late} if clocks differ by ${drift}`],
   ];
-  const moments = steps.map(([moment]) => writeDuration(moment));
+  const moments = steps.map(([moment]) => formatDuration(moment));
   const width = Math.max(...moments.map(({ length }) => length));
   return steps.map(([, text], at) => `  +${moments[at]?.padStart(width)}  ${text}`);
 }

@@ -1,6 +1,6 @@
 // Checks the settings of the agent dns, before the agent runs. It does not ask the name server: `try --dry-run` does.
 import { isIP } from 'node:net';
-import { isLoopbackHost, printedHost } from '@koi/lib/config/config-address';
+import { isLoopbackHost, normalisedHost } from '@koi/lib/config/config-address';
 import { readConfigText } from '@koi/lib/config/config-file';
 import { ConfigSource } from '@koi/lib/config/config-source';
 import { GuardedPath } from '@koi/lib/config/guarded-path';
@@ -25,7 +25,7 @@ const KEY_CLAUSES = [
 const TTL_MAX = 86_400_000;
 const INTERVAL_MIN = 1_000;
 
-function plain(name: string): string {
+function normalizeName(name: string): string {
   return name.toLowerCase().replace(/\.$/, '');
 }
 
@@ -51,7 +51,7 @@ function faultOfEntry(entry: string): string | undefined {
   const [, address = ''] = /^[A-Za-z0-9][\w.-]*=([^%]*)$/.exec(entry) ?? [];
   if (isIP(address) === 0) return 'must be HOST=ADDRESS without a prefix length, like a=192.0.2.1';
   if (isLoopbackHost(address)) return `clients cannot reach ${address}: write the host's address`;
-  const printed = printedHost(address);
+  const printed = normalisedHost(address);
   return printed === address ? undefined : `write ${address} in its short form: ${printed}`;
 }
 
@@ -102,7 +102,7 @@ export async function checkDns(file: string, settings: ServiceSettings, host: st
     holds ? [] : [{ setting, text }];
   const [ttl, holder] = [Number(value('ttl')), value('take-over')];
   const mistakes: readonly Mistake[] = [
-    ...nameMistakes(plain(value('name')), plain(value('zone'))),
+    ...nameMistakes(normalizeName(value('name')), normalizeName(value('zone'))),
     ...demand('server', !value('server').includes('%'), 'must not be a link-local address'),
     ...keyMistakes(value('key-file')),
     ...addressMistakes(value('addresses'), host),
@@ -118,7 +118,7 @@ export async function checkDns(file: string, settings: ServiceSettings, host: st
       'must be the address, the CNAME target or the owner that the check dns-name shows',
     ),
   ];
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   return mistakes.map(({ setting, index, text }) => {
     const isEntry = index !== undefined && source.has([setting, index]);
     return source.atValue(isEntry ? [setting, index] : [setting], text);

@@ -23,15 +23,15 @@ export async function checkNamedFiles(
   const { settings } = await readAgent(agent);
   const { names, skipped } = await readTraits(agent, settings);
   for (const key of skipped) warn(describeProblem(key));
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   const problems = [];
   for (const setting of settings) {
     const path = variables[variableOf(setting)] ?? '';
     const wanted = names[setting.name];
     if (wanted === undefined || path === '') continue;
-    if (isSecretFile(setting.name, names)) warnOfOthers(path, warn);
+    if (isSecretFile(setting.name, names)) warnIfReplaceable(path, warn);
     const fault = await faultOf(path, setting.name, wanted, warn).catch((error) => {
-      // `warnOfOthers` has reported the link already.
+      // `warnIfReplaceable` has reported the link already.
       if (error instanceof ForeignLinkError) return undefined;
       if (hasCode(error, 'ENOENT')) return 'does not exist: create it, or correct the path';
       warn(`${path} was not checked: ${messageOf(error)}`);
@@ -43,7 +43,7 @@ export async function checkNamedFiles(
 }
 
 /** Warns if another user than root can replace a secret file. That matters because root opens the file. */
-function warnOfOthers(path: string, warn: (text: string) => void): void {
+function warnIfReplaceable(path: string, warn: (text: string) => void): void {
   const remedy = 'put the file into a directory of root, such as /etc/koi';
   try {
     using place = new GuardedPath(path);

@@ -24,7 +24,7 @@ export async function checkVirtualAddresses(
   if (agentNameOf(settings) !== 'virtual-ip') return [];
   const addresses = settings.variables['KOI_SET_ADDRESSES'] ?? '';
   const owners = new Map(electorHosts(electors).map(({ host, name }) => [host, name]));
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   return addresses.split('\n').flatMap((written, index) => {
     const [address = ''] = written.split('/');
     const owner = owners.get(address);
@@ -58,7 +58,7 @@ export async function checkInterface(
   const namesBy = (pattern: RegExp) => [...links.matchAll(pattern)].map(([, name]) => name);
   const names = namesBy(/^\d+: ([^:@]+)/gm);
   if ([...names, ...namesBy(/^\s+altname (\S+)/gm)].includes(written)) return [];
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   const text = `this host has no interface ${written}, only ${names.join(', ')}: correct the name`;
   return [source.atValue(['interface'], text)];
 }
@@ -69,7 +69,7 @@ export async function checkInterface(
  */
 export async function checkProviderTimes(file: string, settings: ServiceSettings) {
   if (agentNameOf(settings) !== 'virtual-ip') return [];
-  const source = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   return ['provider-interval', 'provider-timeout']
     .filter((name) => Number(settings.variables[variableOf({ name })]) < PROVIDER_TIME_MIN)
     .map((name) => source.atValue([name], 'must be at least 1s'));

@@ -17,9 +17,9 @@ import { isWide, printPage } from '@koi/lib/terminal/answer';
 import { line, type Page, type Row, span, table, tree } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { askElector } from '../electors/ask-elector.ts';
-import { type Open, watchReconnecting } from '../electors/reconnecting-stream.ts';
+import { type OpenStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
 import { groupPrefix } from '../render/cluster-page.ts';
-import { writeClock, writeLowerBound, writeTime } from '../render/format.ts';
+import { formatLowerBound, formatTime, formatTimeOfDay } from '../render/format.ts';
 import { print, printNotice } from '../render/print.ts';
 import { readSince } from '../terminal/option-values.ts';
 import { rejectionRow } from './why.ts';
@@ -69,7 +69,7 @@ async function followEvents(session: CommandRun, last: bigint, grouped: boolean)
   let printed = last;
   let leader: string | undefined;
   const notify = (text: string) => printNotice(session, text);
-  const open: Open<WatchEventsResponse> = (client, call) =>
+  const open: OpenStream<WatchEventsResponse> = (client, call) =>
     client.watchEvents({ afterNumber: printed }, call);
   for await (const message of watchReconnecting(session, open, signal, { onNotice: notify })) {
     if (leader !== undefined && leader !== message.leader) {
@@ -114,7 +114,7 @@ function eventCells(event: Event, wide: boolean): Row['cells'] {
   const { number, eventTime, term, epoch, subject, rule, text, kind, group } = event;
   return [
     span(String(number).padStart(3), 'quiet'),
-    span(eventTime ? writeTime(eventTime) : '', 'quiet'),
+    span(eventTime ? formatTime(eventTime) : '', 'quiet'),
     span(wide ? `term ${term}` : '', 'quiet'),
     span(wide ? `epoch ${epoch}` : '', 'quiet'),
     span(wide ? (kind === EventKind.CHANGE ? 'change' : 'decision') : '', 'quiet'),
@@ -133,7 +133,7 @@ function failoverBlocks(failover: Failover): Page {
   const lasted =
     gap === undefined
       ? span(to === '' ? 'nobody is master' : 'not over yet', 'warning')
-      : span(`no master for ${writeLowerBound(gap)}`, planned ? 'plain' : 'warning');
+      : span(`no master for ${formatLowerBound(gap)}`, planned ? 'plain' : 'warning');
   const rows = phases(failover);
   if (margin !== '') rows.push({ cells: ['margin', '', '', margin] });
   const what = resumed
@@ -161,6 +161,6 @@ function phases(failover: Failover): Row[] {
     const took =
       before === undefined ? '' : `+${describeDuration(timestampMs(time) - timestampMs(before))}`;
     before = time;
-    return [{ cells: [name, span(writeClock(time), 'quiet'), took, text] }];
+    return [{ cells: [name, span(formatTimeOfDay(time), 'quiet'), took, text] }];
   });
 }

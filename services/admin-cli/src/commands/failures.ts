@@ -3,7 +3,7 @@ import type { Failure } from '@koi/gen/koi/cluster/v1/event_pb';
 import { type Row, span, table } from '@koi/lib/terminal/page';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { showAnswer } from '../electors/ask-elector.ts';
-import { writeSecond } from '../render/format.ts';
+import { formatTimeToSecond } from '../render/format.ts';
 
 /** Lists the failures on one runner, or on all. */
 export const run: Run = (session, [runner = '']) =>
@@ -15,7 +15,7 @@ export const run: Run = (session, [runner = '']) =>
   });
 
 function failureRow({ failureTime, runner, service, action, text, output }: Failure): Row {
-  const time = span(writeSecond(failureTime), 'quiet');
+  const time = span(formatTimeToSecond(failureTime), 'quiet');
   return {
     cells: [time, runner, span(service, 'heading'), action, span(text, 'bad')],
     below: output === '' ? [] : output.split('\n'),

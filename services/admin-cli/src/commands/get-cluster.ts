@@ -19,7 +19,7 @@ import { line, type Page, section, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { LOST_FOR_GOOD } from '../electors/api-failure.ts';
 import { askCluster, showAnswer } from '../electors/ask-elector.ts';
-import { clusterPage, groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
+import { clusterPage, failoverObstacles, groupPrefix, groupsOf } from '../render/cluster-page.ts';
 import { electorRow, runnerRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
 import { takeoverClause } from '../render/verdict-lines.ts';
@@ -79,7 +79,7 @@ function checkLineOf(cluster: Cluster | undefined) {
   if (cluster === undefined) return { text: 'UNKNOWN: nobody leads', exit: EXIT.UNREACHABLE };
   const { state, reason } = wholeVerdictIn(cluster);
   const { name, leader, master, epoch, groups } = cluster;
-  const reasons = obstacles(cluster);
+  const reasons = failoverObstacles(cluster);
   const warnings = cluster.warnings.map((text) => `; warning: ${asClause(text)}`).join('');
   if (state === VerdictState.BLOCKED) {
     return { text: `BLOCKED: ${reasons.map(asClause).join('; ')}${warnings}`, exit: EXIT.REFUSED };

@@ -13,7 +13,7 @@ import { isWide } from '@koi/lib/terminal/answer';
 import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { askDaemons } from '../electors/ask-elector.ts';
-import { roleSpan, runnerStateSpan, writeAge, writeSecond } from '../render/format.ts';
+import { formatAge, formatTimeToSecond, roleSpan, runnerStateSpan } from '../render/format.ts';
 import { serviceRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
 
@@ -30,10 +30,10 @@ const REFUSALS_SHOWN = 5;
 
 function daemonPage(local: GetLocalResponse, wide: boolean): Page {
   const { uptime, configurationTime, loopLag, certificateExpiry, links, elector, runner } = local;
-  const up = uptime ? `, up ${writeAge(uptime)}` : '';
-  const read = configurationTime ? `, read ${writeSecond(configurationTime)}` : '';
+  const up = uptime ? `, up ${formatAge(uptime)}` : '';
+  const read = configurationTime ? `, read ${formatTimeToSecond(configurationTime)}` : '';
   const identities = local.identities.join(', ');
-  const until = certificateExpiry ? `, valid until ${writeSecond(certificateExpiry)}` : '';
+  const until = certificateExpiry ? `, valid until ${formatTimeToSecond(certificateExpiry)}` : '';
   const title = span(`${local.program} ${local.name}`, 'heading');
   const refusals = wide ? local.refusals : local.refusals.slice(0, REFUSALS_SHOWN);
   const more = local.refusals.length - refusals.length;
@@ -42,7 +42,7 @@ function daemonPage(local: GetLocalResponse, wide: boolean): Page {
     line(title, `, version ${local.version}, process ${local.processId}${up}`),
     `configuration: ${local.configuration}${read}`,
     local.state !== '' && `state: ${local.state}`,
-    loopLag && `event loop: late by at most ${writeAge(loopLag)} in the last minute`,
+    loopLag && `event loop: late by at most ${formatAge(loopLag)} in the last minute`,
     identities !== '' && `certificate: ${identities}${until}`,
     ...(elector ? electorLines(elector) : []),
     ...[...(runner ? [runner] : []), ...local.groups].flatMap((one) => runnerLines(one, wide)),
@@ -53,14 +53,14 @@ function daemonPage(local: GetLocalResponse, wide: boolean): Page {
 
 function refusalRow({ peer, count, reason, lastTime }: Refusal): Row {
   const times = count === 1n ? 'once' : `${count} times`;
-  const last = span(lastTime ? `last ${writeSecond(lastTime)}` : '', 'quiet');
+  const last = span(lastTime ? `last ${formatTimeToSecond(lastTime)}` : '', 'quiet');
   return { cells: [span(peer, 'warning'), times, last], below: [reason] };
 }
 
 function electorLines(elector: ElectorStanding): Page {
   const { boundTo, boundFor, charterTerm, charterIndex, leader, problem, term, role } = elector;
   const toWhom = boundTo === '' ? 'to nobody' : `to ${boundTo}`;
-  const until = boundFor ? `, for ${writeAge(boundFor)} more` : '';
+  const until = boundFor ? `, for ${formatAge(boundFor)} more` : '';
   return [
     line('role: ', roleSpan({ heard: role !== ElectorRole.UNSPECIFIED, role }), `, term ${term}`),
     line('leader: ', leader === '' ? span('nobody', 'bad') : leader),
@@ -75,7 +75,7 @@ function electorLines(elector: ElectorStanding): Page {
 function runnerLines(runner: RunnerStanding, wide: boolean): Page {
   const { epoch, leaseLeft, released, maintenance } = runner;
   const held = epoch === 0n ? 'never master' : `epoch ${epoch}`;
-  const lease = leaseLeft ? `, its lease runs for ${writeAge(leaseLeft)} more` : '';
+  const lease = leaseLeft ? `, its lease runs for ${formatAge(leaseLeft)} more` : '';
   const given = released > 0n ? `, released ${released}` : '';
   const whose = runner.group === '' ? 'runner: ' : `group ${runner.group}: `;
   const services = runner.services.map((service) => serviceRow(service, wide ? 'full' : 'usual'));
@@ -91,8 +91,8 @@ function linkRow({ peer, open, openFor, lastHeard }: Link): Row {
     cells: [
       peer,
       open ? span('open', 'good') : span('closed', 'bad'),
-      span(openFor ? `for ${writeAge(openFor)}` : '', 'quiet'),
-      span(lastHeard ? `heard ${writeAge(lastHeard)} ago` : 'never heard', 'quiet'),
+      span(openFor ? `for ${formatAge(openFor)}` : '', 'quiet'),
+      span(lastHeard ? `heard ${formatAge(lastHeard)} ago` : 'never heard', 'quiet'),
     ],
   };
 }

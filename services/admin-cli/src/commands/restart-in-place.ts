@@ -8,7 +8,7 @@ import { RESTART_ORDER_LASTS } from '@koi/lib/protocol/report';
 import { outageOf } from '@koi/lib/protocol/service-outage';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
-import { type Change, failureOf, runnerOf } from '../changes/change-goal.ts';
+import { type ClusterChange, failureOf, runnerOf } from '../changes/change-goal.ts';
 import { requestChange } from '../changes/request-change.ts';
 import { askCluster } from '../electors/ask-elector.ts';
 import { hostNamesOf } from '../electors/cluster-hosts.ts';
@@ -27,14 +27,15 @@ export const run: Run<{ host?: string; wait?: boolean }> = async (
 ) => {
   // An unset shell variable must not restart the master's service.
   if (host === '') throw misused('--host is empty: name a host, or leave it out for the master');
-  if (host === undefined) return await requestChange(session, restarting(service, ''), { wait });
+  if (host === undefined)
+    return await requestChange(session, restartServiceChange(service, ''), { wait });
   const { cluster } = await askCluster(session);
   const runner = fullName(host, cluster === undefined ? [] : hostNamesOf(cluster));
-  return await requestChange(session, restarting(service, runner), { wait });
+  return await requestChange(session, restartServiceChange(service, runner), { wait });
 };
 
 /** Describes the change that restarts the service `name` on the host `named`, or on the master if that is empty. */
-function restarting(name: string, named: string): Change {
+function restartServiceChange(name: string, named: string): ClusterChange {
   let order = { runner: named, restartOrder: 0n };
   let isConfirmed = false;
   const goal = (now: Cluster, before: Cluster) => {

@@ -3,7 +3,7 @@ import { type Cluster, type Restart, RestartStep } from '@koi/gen/koi/cluster/v1
 import { groupOption } from '@koi/lib/base/group-name';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import type { Change } from '../changes/change-goal.ts';
+import type { ClusterChange } from '../changes/change-goal.ts';
 import { requestChange } from '../changes/request-change.ts';
 import { groupPrefix, groupsOf, restartText } from '../render/cluster-page.ts';
 import { printNotice } from '../render/print.ts';
@@ -23,7 +23,8 @@ export const run: Run<RestartOptions> = async (
   runners,
   { cancel = false, group = '', wait = true },
 ) => {
-  if (!cancel) return await requestChange(session, restarting(session, runners), { group, wait });
+  if (!cancel)
+    return await requestChange(session, rollingRestartChange(session, runners), { group, wait });
   if (runners.length > 0 || group !== '')
     throw misused('--cancel ends the whole restart: leave out the rest');
   return await requestChange(session, {
@@ -34,7 +35,7 @@ export const run: Run<RestartOptions> = async (
 };
 
 /** Describes the change for a rolling restart of these runners, or of all if there are none. */
-function restarting(session: CommandRun, runners: readonly string[]): Change {
+function rollingRestartChange(session: CommandRun, runners: readonly string[]): ClusterChange {
   let number: bigint | undefined;
   const goal = (now: Cluster) => {
     const { restart } = now;

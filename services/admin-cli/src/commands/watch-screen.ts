@@ -1,6 +1,6 @@
 // Shows the cluster live on the whole screen, for `koi-admin watch`. At the end the terminal is restored.
 
-import { cutLine, type Line, layOut, line, span, writeLine } from '@koi/lib/terminal/page';
+import { cutLine, type Line, layOut, line, renderLine, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Screen } from '@koi/lib/terminal/terminal';
 import { clusterBlocks } from '../render/cluster-page.ts';
 import { followCluster, type WatchView } from './watch-updates.ts';
@@ -25,7 +25,7 @@ export async function watchScreen(session: CommandRun, screen: Screen, stop: Abo
   let shown: readonly string[] = [];
   /** Writes the lines that have changed. */
   function draw(): void {
-    const wanted = watchLines(view, screen).map((spans) => writeLine(spans, colour));
+    const wanted = watchLines(view, screen).map((spans) => renderLine(spans, colour));
     let text = '';
     for (let row = 0; row < Math.max(wanted.length, shown.length); row += 1) {
       const content = wanted[row] ?? '';

@@ -3,10 +3,10 @@ import { create } from '@bufbuild/protobuf';
 import type { WatchClusterResponse } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { type Cluster, VerdictSchema, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { verdictIn } from '@koi/lib/protocol/shown-verdict';
-import { line, type Page, span, writeLine } from '@koi/lib/terminal/page';
+import { line, type Page, renderLine, span } from '@koi/lib/terminal/page';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { clusterStream, watchReconnecting } from '../electors/reconnecting-stream.ts';
-import { groupPrefix, groupsOf, obstacles } from '../render/cluster-page.ts';
+import { failoverObstacles, groupPrefix, groupsOf } from '../render/cluster-page.ts';
 import { roleSpan, runnerStateSpan, serviceStateSpan } from '../render/format.ts';
 import { verdictLines } from '../render/verdict-lines.ts';
 
@@ -85,9 +85,12 @@ function factsOf(cluster: Cluster): ReadonlyMap<string, string> {
   for (const { name: group, view } of groupsOf(cluster)) {
     const prefix = groupPrefix(group);
     const { master, epoch, manual, runners } = view;
-    const verdict = verdictLines(verdictIn(cluster, group), obstacles({ ...view, groups: [] }));
+    const verdict = verdictLines(
+      verdictIn(cluster, group),
+      failoverObstacles({ ...view, groups: [] }),
+    );
     facts.set(`${prefix}master`, master === '' ? 'nobody' : `${master} (epoch ${epoch})`);
-    facts.set(`${prefix}verdict`, prefix + verdict.map((one) => writeLine(one, false)).join('; '));
+    facts.set(`${prefix}verdict`, prefix + verdict.map((one) => renderLine(one, false)).join('; '));
     facts.set(`${prefix}manual mode`, manual ? 'on' : 'off');
     for (const { name, state, stopped, services } of runners) {
       const order = stopped ? ', stopped by an administrator' : '';

@@ -6,7 +6,7 @@ import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page
 import type { Run } from '@koi/lib/terminal/terminal';
 import { showAnswer } from '../electors/ask-elector.ts';
 import { replicatedLines } from '../render/cluster-page.ts';
-import { writeSecond } from '../render/format.ts';
+import { formatTimeToSecond } from '../render/format.ts';
 import { healthLines, suspensionLines } from '../render/health-page.ts';
 import { verdictLines, warningLines } from '../render/verdict-lines.ts';
 
@@ -62,7 +62,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
 
 /** The decision that started the epoch. */
 function describeDecision({ number, eventTime, term, rule }: Event, wide: boolean): string {
-  const when = eventTime === undefined ? '' : ` at ${writeSecond(eventTime)}`;
+  const when = eventTime === undefined ? '' : ` at ${formatTimeToSecond(eventTime)}`;
   return `decided${when} by the rule ${rule} (event ${number}${wide ? `, term ${term}` : ''})`;
 }
 
@@ -72,7 +72,7 @@ export function rejectionRow({ runner, rule, reason }: Rejection): Row {
 }
 
 function eventRow({ eventTime, rule, text }: Event): Row {
-  return { cells: [span(writeSecond(eventTime), 'quiet'), rule, text] };
+  return { cells: [span(formatTimeToSecond(eventTime), 'quiet'), rule, text] };
 }
 
 function candidateRow(candidate: Candidate, next: boolean, wide: boolean): Row {
@@ -80,7 +80,7 @@ function candidateRow(candidate: Candidate, next: boolean, wide: boolean): Row {
   const able = next ? span('next', 'good') : span('electable');
   const unable = span('not electable', 'bad');
   const standing = master ? span('master', 'good') : electable ? able : unable;
-  const why = since === undefined ? reason : `${reason} (since ${writeSecond(since)})`;
+  const why = since === undefined ? reason : `${reason} (since ${formatTimeToSecond(since)})`;
   const below = services.flatMap((service) => {
     const brief = [...healthLines(service, 'brief'), ...suspensionLines(service)];
     return (wide ? healthLines(service, 'full') : brief).map((text) =>
@@ -89,7 +89,7 @@ function candidateRow(candidate: Candidate, next: boolean, wide: boolean): Row {
   });
   if (wide) return { cells: [runner, standing, span(rule, 'quiet'), why], below };
   // The first line of the page has the master's reason.
-  const chosen = since === undefined ? '' : `since ${writeSecond(since)}`;
+  const chosen = since === undefined ? '' : `since ${formatTimeToSecond(since)}`;
   return { cells: [runner, standing, master ? chosen : why], below };
 }
 

@@ -1,7 +1,7 @@
 // Turns an error of the API into an exit code, a message, and a hint what to do.
 import { groupOption } from '@koi/lib/base/group-name';
 import type { Duration } from '@koi/lib/base/time';
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 import { ForeignAnswer } from '@koi/lib/rpc/call-error';
 import { KoiError, type KoiReason } from '@koi/lib/rpc/errors';
 import {
@@ -12,7 +12,7 @@ import {
   unreachable,
 } from '@koi/lib/terminal/command-failure';
 import { ClientError, Status } from 'nice-grpc-common';
-import { nobodyAnswers, type Silent } from './find-elector.ts';
+import { nobodyAnswers, type UnreachableAddresses } from './find-elector.ts';
 
 /** Reasons after which another elector may succeed. The request has had no effect. */
 const ASK_ANOTHER: ReadonlySet<KoiReason> = new Set([
@@ -82,7 +82,7 @@ export function refusesCaller(error: unknown): boolean {
  * Returns the failure to report if the caller has a read-only certificate (`isReader`) and the elector has not accepted
  * it, otherwise undefined. Another elector may accept the certificate.
  */
-export function unknownReader(error: unknown, isReader: boolean): Failure | undefined {
+export function rejectedReaderFailure(error: unknown, isReader: boolean): Failure | undefined {
   if (!isReader || !(error instanceof KoiError) || error.reason !== 'PEER_UNAUTHENTICATED')
     return undefined;
   return refused(
@@ -97,7 +97,10 @@ export function unknownReader(error: unknown, isReader: boolean): Failure | unde
  * socket was unreachable, otherwise undefined. Root needs a certificate only without the socket, so that is the real
  * cause.
  */
-export function ownSilenceBehind(error: unknown, silent: Silent): Failure | undefined {
+export function localElectorFailure(
+  error: unknown,
+  silent: UnreachableAddresses,
+): Failure | undefined {
   const isDenied = error instanceof KoiError && error.reason === 'PERMISSION_DENIED';
   if (!isDenied || ![...silent.keys()].some((one) => one.startsWith('unix:'))) return undefined;
   return nobodyAnswers(
@@ -146,7 +149,7 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
  * Returns the failure for a daemon that did not answer within the timeout. It warns that a change may have taken
  * effect.
  */
-export function lateFailure(address: string, timeout: Duration): Failure {
-  const text = `${address} did not answer within ${writeDuration(timeout)}`;
+export function timeoutFailure(address: string, timeout: Duration): Failure {
+  const text = `${address} did not answer within ${formatDuration(timeout)}`;
   return unreachable(text, UNSURE, 'wait longer with --timeout');
 }

@@ -5,7 +5,7 @@ import { type Cluster, type Restart, RestartStep } from '@koi/gen/koi/cluster/v1
 import type { Runner } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { verdictIn, wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { line, type Page, type Span, span, tree } from '@koi/lib/terminal/page';
-import { writeAge, writeSecond } from './format.ts';
+import { formatAge, formatTimeToSecond } from './format.ts';
 import type { Detail } from './health-page.ts';
 import { electorLines, runnerRow } from './host-rows.ts';
 import { verdictLines, warningLines, worseGroupLine } from './verdict-lines.ts';
@@ -61,7 +61,7 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
     waiting !== '' && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
     ...verdictLines(
       verdict,
-      obstacles({ ...cluster, groups: [] }),
+      failoverObstacles({ ...cluster, groups: [] }),
       live ? undefined : cluster.takeover,
     ),
   ];
@@ -86,13 +86,13 @@ function warning(text: string): Span {
  */
 export function replicatedLines({ replicated }: Pick<Cluster, 'replicated'>): Page {
   return replicated.map(({ text, since }) =>
-    since === undefined ? text : `${text} (since ${writeSecond(since)})`,
+    since === undefined ? text : `${text} (since ${formatTimeToSecond(since)})`,
   );
 }
 
 /** Returns what the leader waits for, with the longest remaining time if that is known. */
 export function waitingOf({ waiting, waitingFor }: Cluster): string {
-  return waitingFor === undefined ? waiting : `${waiting} (${writeAge(waitingFor)} at most)`;
+  return waitingFor === undefined ? waiting : `${waiting} (${formatAge(waitingFor)} at most)`;
 }
 
 /**
@@ -121,7 +121,7 @@ export function groupPrefix(group: string): string {
 }
 
 /** The reasons against an automatic failover, in all groups of services; empty: it would succeed. */
-export function obstacles(cluster: Cluster): readonly string[] {
+export function failoverObstacles(cluster: Cluster): readonly string[] {
   if (cluster.leader === '') return ['nobody leads'];
   return groupsOf(cluster).flatMap(({ name, view: { master, blocked, waiting } }) => {
     const nobody = waiting === '' ? 'nobody is master' : `nobody is master: ${waiting}`;

@@ -50,18 +50,18 @@ export function serviceStateSpan(state: ServiceState): Span {
  * Returns the lower-case name of a runner's mode, which says whether it may become master. Empty if it has not reported
  * its mode.
  */
-export function writeMode(mode: RunnerMode): string {
+export function formatMode(mode: RunnerMode): string {
   const word = wordFor(RunnerMode, mode);
   return word === 'unknown' ? '' : word;
 }
 
 /** Formats a protobuf duration for people. */
-export function writeAge(duration: Duration): string {
+export function formatAge(duration: Duration): string {
   return describeDuration(durationMs(duration));
 }
 
 /** Formats a protobuf duration as a lower bound: "at least 2.7 s". */
-export function writeLowerBound(duration: Duration): string {
+export function formatLowerBound(duration: Duration): string {
   return describeLowerBound(durationMs(duration));
 }
 
@@ -69,26 +69,26 @@ export function writeLowerBound(duration: Duration): string {
  * P10: returns "stood still for …" if a daemon's event loop, process or machine was paused recently, otherwise an empty
  * string.
  */
-export function writeAbsence({ longestAway, sinceAway }: Absence): string {
+export function formatStandstill({ longestAway, sinceAway }: Absence): string {
   if (longestAway === undefined) return '';
-  return `stood still for ${writeAge(longestAway)}${sinceAway ? `, ${writeAge(sinceAway)} ago` : ''}`;
+  return `stood still for ${formatAge(longestAway)}${sinceAway ? `, ${formatAge(sinceAway)} ago` : ''}`;
 }
 
 /**
  * Formats a timestamp as date and time to the millisecond, in UTC: the hosts of a cluster may be in different time
  * zones.
  */
-export function writeTime(time: Timestamp): string {
+export function formatTime(time: Timestamp): string {
   return `${iso(time).replace('T', ' ').replace('Z', '')} UTC`;
 }
 
 /** Formats a timestamp as date and time to the second, in UTC. Empty if there is none. */
-export function writeSecond(time: Timestamp | undefined): string {
+export function formatTimeToSecond(time: Timestamp | undefined): string {
   return time === undefined ? '' : `${iso(time).slice(0, 19).replace('T', ' ')} UTC`;
 }
 
 /** Formats a timestamp as HH:MM:SS.mmm in UTC, for a table that already has the date. */
-export function writeClock(time: Timestamp): string {
+export function formatTimeOfDay(time: Timestamp): string {
   return iso(time).slice(11, 23);
 }
 

@@ -10,9 +10,9 @@ import {
   type Takeover,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
-import { writeBytes } from '@koi/lib/terminal/byte-size';
+import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { type Span, span } from '@koi/lib/terminal/page';
-import { writeAge } from './format.ts';
+import { formatAge } from './format.ts';
 
 /** Lags and progress that are older than this show their age. */
 const RECENT: Duration = 10_000;
@@ -34,7 +34,7 @@ export function healthLines(service: Service, detail: Detail): readonly Span[] {
     .map((check) => checkLine(check, detail !== 'live'));
   if (detail === 'live') return notPassed;
   const isOld = statusAge !== undefined && durationMs(statusAge) > RECENT;
-  const when = isOld ? ` (${writeAge(statusAge)} ago)` : '';
+  const when = isOld ? ` (${formatAge(statusAge)} ago)` : '';
   const work = [...(progress ? [describeProgress(progress)] : []), ...lags.map(describeLag)];
   const rest =
     detail === 'full'
@@ -64,7 +64,7 @@ function backgroundLines({ takeover, rules }: Service): readonly Span[] {
 
 function describeTakeover({ backlog, promotion, text }: Takeover): string {
   if (backlog === undefined || promotion === undefined) return '';
-  const times = `${writeAge(backlog)} for its backlog, ${writeAge(promotion)} for its promotion`;
+  const times = `${formatAge(backlog)} for its backlog, ${formatAge(promotion)} for its promotion`;
   return `in a takeover: ${times}${text === '' ? '' : `: ${text}`}`;
 }
 
@@ -74,7 +74,7 @@ export function hasFailedCheck({ checks }: Service): boolean {
 
 function checkLine({ name, result, age, text }: Check, withAge: boolean): Span {
   const hasFailed = result === CheckResult.FAILED;
-  const when = withAge && age ? ` (tried ${writeAge(age)} ago)` : '';
+  const when = withAge && age ? ` (tried ${formatAge(age)} ago)` : '';
   const why = text === '' ? '' : `: ${text}`;
   const sentence = `check ${name} ${hasFailed ? 'has failed' : 'warns'}${when}${why}`;
   return span(sentence, hasFailed ? 'bad' : 'warning');
@@ -89,14 +89,14 @@ function passedLines(checks: readonly Check[]): readonly Span[] {
 }
 
 function describeLag({ host, bytes, replayBytes }: Lag): string {
-  const replay = replayBytes === undefined ? '' : `, ${writeBytes(replayBytes)} in replay`;
-  return `lag of ${host}: ${writeBytes(bytes)} on disk${replay}`;
+  const replay = replayBytes === undefined ? '' : `, ${formatBytes(replayBytes)} in replay`;
+  return `lag of ${host}: ${formatBytes(bytes)} on disk${replay}`;
 }
 
 function describeProgress({ text, doneBytes, totalBytes }: Progress): string {
   if (doneBytes === undefined) return text;
-  const done = `${text}: ${writeBytes(doneBytes)}`;
+  const done = `${text}: ${formatBytes(doneBytes)}`;
   // A total is often an estimate.
   if (!totalBytes || totalBytes < doneBytes) return done;
-  return `${done} of ${writeBytes(totalBytes)} (${(100n * doneBytes) / totalBytes}%)`;
+  return `${done} of ${formatBytes(totalBytes)} (${(100n * doneBytes) / totalBytes}%)`;
 }

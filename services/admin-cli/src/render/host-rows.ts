@@ -7,13 +7,13 @@ import type { Duration } from '@koi/lib/base/time';
 import { LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
 import { line, type Page, type Row, type Span, span, tree } from '@koi/lib/terminal/page';
 import {
+  formatAge,
+  formatMode,
+  formatStandstill,
+  formatTimeToSecond,
   roleSpan,
   runnerStateSpan,
   serviceStateSpan,
-  writeAbsence,
-  writeAge,
-  writeMode,
-  writeSecond,
 } from './format.ts';
 import { type Detail, healthLines } from './health-page.ts';
 
@@ -26,7 +26,7 @@ const OWN_ROWS_MAX = 2;
 /** Returns the note on a daemon's recent standstill. Empty if it had none, or this level of detail leaves it out. */
 function standstillOf(daemon: Elector | Runner, detail: Detail): string {
   const isShort = daemon.longestAway && durationMs(daemon.longestAway) < NOTABLE_STANDSTILL;
-  return detail === 'live' || (detail === 'brief' && isShort) ? '' : writeAbsence(daemon);
+  return detail === 'live' || (detail === 'brief' && isShort) ? '' : formatStandstill(daemon);
 }
 
 /**
@@ -66,16 +66,16 @@ export function runnerRow(runner: Runner, detail: Detail): Row {
   const withAges = wide || detail === 'usual';
   const { name, state, mode, priority, uptime, reportAge, epoch, released, services } = runner;
   const silent = state === RunnerState.DISCONNECTED;
-  const heard = reportAge ? `heard ${writeAge(reportAge)} ago` : 'never heard';
-  const replica = writeReplica(runner);
+  const heard = reportAge ? `heard ${formatAge(reportAge)} ago` : 'never heard';
+  const replica = describeReadReplica(runner);
   return {
     cells: [
       name,
       // A read replica is never ready to take over.
       replica !== undefined && state === RunnerState.LIVE ? 'running' : runnerStateSpan(state),
-      replica ?? (wide || mode === RunnerMode.PASSIVE ? writeMode(mode) : ''),
+      replica ?? (wide || mode === RunnerMode.PASSIVE ? formatMode(mode) : ''),
       span(wide || priority !== 0 ? `priority ${priority}` : '', 'quiet'),
-      span(uptime && withAges ? `up ${writeAge(uptime)}` : '', 'quiet'),
+      span(uptime && withAges ? `up ${formatAge(uptime)}` : '', 'quiet'),
       span(withAges || (silent && detail === 'brief') ? heard : '', 'quiet'),
       span(detail !== 'brief' && epoch > 0n ? `epoch ${epoch}` : '', 'quiet'),
       span(wide && released > 0n ? `released ${released}` : '', 'quiet'),
@@ -90,7 +90,7 @@ export function runnerRow(runner: Runner, detail: Detail): Row {
 }
 
 /** Describes a read replica's state, as in "read replica, delayed". Undefined if the host is not a read replica. */
-function writeReplica({ services, state }: Runner): string | undefined {
+function describeReadReplica({ services, state }: Runner): string | undefined {
   const found = services.map(({ replication }) => replication?.readReplica).find(Boolean);
   if (found === undefined) return undefined;
   if (found === ReadReplicaState.SERVING || state === RunnerState.DISCONNECTED)
@@ -107,14 +107,14 @@ function warningsOf(runner: Runner, detail: Detail): readonly string[] {
     stopped ? 'stopped by an administrator' : '',
     maintenance ? 'in maintenance' : '',
     orphaned ? 'still promoted' : '',
-    sinceFailure && detail !== 'live' ? `failed ${writeAge(sinceFailure)} ago` : '',
+    sinceFailure && detail !== 'live' ? `failed ${formatAge(sinceFailure)} ago` : '',
     standstillOf(runner, detail),
   ];
   // How late the runner was when it last lost its lease, with the time by its own wall clock.
   const lost = failures.findLast(
     ({ service, action }) => service === '' && action === LOST_LEASE_ACTION,
   );
-  const when = lost?.failureTime ? ` at ${writeSecond(lost.failureTime)}` : '';
+  const when = lost?.failureTime ? ` at ${formatTimeToSecond(lost.failureTime)}` : '';
   return [
     marks.filter(Boolean).join(', '),
     rejected === '' ? '' : `cannot become master: ${rejected}`,

@@ -1,8 +1,13 @@
 // Tests which packages koi-setup is told to install for the faults of a host.
 import test from 'ava';
-import { lackOf, type Need, packagesFor, sentenceOf } from './configured-server.ts';
+import {
+  faultText,
+  missingNeedFault,
+  packagesFor,
+  type SoftwareNeed,
+} from './configured-server.ts';
 
-const CRON: Need = {
+const CRON: SoftwareNeed = {
   kind: 'library',
   name: 'pg_cron',
   database: '',
@@ -11,13 +16,13 @@ const CRON: Need = {
 
 test('a package counts once, and never because a sentence names it', (t) => {
   const faults = [
-    lackOf(CRON, 'no library'),
-    lackOf(CRON, 'no extension'),
-    lackOf({ ...CRON, package: '' }, 'no own build'),
+    missingNeedFault(CRON, 'no library'),
+    missingNeedFault(CRON, 'no extension'),
+    missingNeedFault({ ...CRON, package: '' }, 'no own build'),
     'the server says: install the package other',
   ];
   t.deepEqual(packagesFor(faults), ['postgresql-15-cron']);
-  t.deepEqual(faults.slice(1, 3).map(sentenceOf), [
+  t.deepEqual(faults.slice(1, 3).map(faultText), [
     'no extension: install the package postgresql-15-cron',
     'no own build: install it as on the primary',
   ]);

@@ -4,7 +4,7 @@ import type { Line, Root, Tree } from './core/configuration-tree.ts';
 import type { SettingRules } from './core/kept-settings.ts';
 
 /** Something that the primary has installed and uses. */
-export const Need = v.object({
+export const SoftwareNeed = v.object({
   kind: v.picklist(['extension', 'library', 'locale', 'tablespace']),
   name: v.string(),
   /** The database that uses it; empty for the configuration. */
@@ -13,19 +13,19 @@ export const Need = v.object({
   package: v.string(),
 });
 
-export type Need = v.InferOutput<typeof Need>;
+export type SoftwareNeed = v.InferOutput<typeof SoftwareNeed>;
 
 /** A problem, as a message for the user. It includes the name of a package if installing that package would fix it. */
 export type Fault = string | { readonly text: string; readonly package: string };
 
 /** Returns the fault for a host that lacks `need`: `cause`, and advice to install it, with its package if known. */
-export function lackOf(need: Need | undefined, cause: string): Fault {
+export function missingNeedFault(need: SoftwareNeed | undefined, cause: string): Fault {
   if (!need?.package) return `${cause}: install it as on the primary`;
   return { text: `${cause}: install the package ${need.package}`, package: need.package };
 }
 
 /** Returns the fault's message for the user. */
-export function sentenceOf(fault: Fault): string {
+export function faultText(fault: Fault): string {
   return typeof fault === 'string' ? fault : fault.text;
 }
 
@@ -65,11 +65,11 @@ export interface ConfiguredServer {
   /** Whether a server with this configuration opens the file that a setting of the kind `file` names. */
   opensFile(line: Line, tree: Tree): boolean;
   /** Lists the extensions, libraries, locales and tablespaces that the server uses. Called on the primary. */
-  needs?(tree: Tree): Promise<readonly Need[]>;
+  needs?(tree: Tree): Promise<readonly SoftwareNeed[]>;
   /** Returns a fault for each thing that clients would miss after a takeover by this host. */
-  lacking?(tree: Tree, needs: readonly Need[]): Promise<readonly Fault[]>;
+  lacking?(tree: Tree, needs: readonly SoftwareNeed[]): Promise<readonly Fault[]>;
   /** Returns the reasons why a server would not start with the staged files. The server's own program checks them. */
-  mistakes(stage: Stage, needs: readonly Need[]): Promise<readonly Fault[]>;
+  mistakes(stage: Stage, needs: readonly SoftwareNeed[]): Promise<readonly Fault[]>;
   /** Reloads the configuration if the server can. Resolves with notes on the changes that still need a restart. */
   reload(tree: Tree): Promise<readonly string[]>;
 }

@@ -16,7 +16,7 @@ const OTHER_RELEASE = 'the hosts have different releases of koi: install the sam
  * Performs the requested step: packs this host's files, reloads the server, or compares and installs the primary's
  * files.
  */
-async function answerOf(
+async function performCopyStep(
   request: CopyRequest,
   server: ConfiguredServer,
 ): Promise<v.InferInput<typeof CopyAnswer>> {
@@ -40,5 +40,7 @@ async function answerOf(
  * answer.
  */
 export function answerCopyRequest(findServer: FindServer): Promise<void> {
-  return answerSetup(CopyRequest, async (request) => answerOf(request, await findServer(request)));
+  return answerSetup(CopyRequest, async (request) =>
+    performCopyStep(request, await findServer(request)),
+  );
 }

@@ -13,7 +13,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { userInfo } from 'node:os';
 import { basename, dirname, join, resolve } from 'node:path';
 import { mayAccess, textOf, writtenAt } from '../io/owned-files.ts';
-import { type Disk, type Tree, textBelow } from './core/configuration-tree.ts';
+import { type Disk, type Tree, textWithIncludePrefix } from './core/configuration-tree.ts';
 
 const BYTES_MAX = 1_048_576;
 const OTHERS_WRITE = 0o022;
@@ -62,14 +62,16 @@ export function onlyRootChanges(path: string, isLast = true): boolean {
  * Returns the real path at which to write or remove a file. A write goes to the target of a symbolic link, so that the
  * link stays. A removal deletes the link itself.
  */
-export function placeOf(path: string, isRemoved: boolean): string {
+export function realPathToChange(path: string, isRemoved: boolean): string {
   if (existsSync(path) && !isRemoved) return realpathSync(path);
   return existsSync(dirname(path)) ? join(realpathSync(dirname(path)), basename(path)) : path;
 }
 
 /** Whether this user can make files in a directory, which it may have to create first. */
-export function mayFill(directory: string): boolean {
-  return existsSync(directory) ? mayAccess(directory, 'write') : mayFill(dirname(directory));
+export function mayCreateFilesIn(directory: string): boolean {
+  return existsSync(directory)
+    ? mayAccess(directory, 'write')
+    : mayCreateFilesIn(dirname(directory));
 }
 
 /**
@@ -93,7 +95,7 @@ export async function withStaged<Value>(
       mkdirSync(`${stage}${directory}`, { recursive: true, mode: 0o700 });
     for (const file of tree.files) {
       const options = { encoding: 'latin1', mode: 0o600 } as const;
-      writeFileSync(`${stage}${file.path}`, textBelow(stage, file), options);
+      writeFileSync(`${stage}${file.path}`, textWithIncludePrefix(stage, file), options);
     }
     return await work(stage);
   } finally {

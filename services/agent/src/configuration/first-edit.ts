@@ -1,7 +1,7 @@
 // Changes configuration files for `add-service`, in the way in which a copy replaces them.
 import { statSync } from 'node:fs';
 import type { RootChange } from '@koi/lib/services/configuration-copy';
-import { onlyRootChanges, placeOf } from './disk-files.ts';
+import { onlyRootChanges, realPathToChange } from './disk-files.ts';
 import { putInPlace } from './take-source.ts';
 
 /** A file's old and new text. Without `mode`, the file keeps its permissions. */
@@ -14,7 +14,7 @@ type Edit = Pick<RootChange, 'path' | 'before' | 'after'> & { readonly mode?: nu
 export async function editFiles(edits: readonly Edit[]): Promise<RootChange[]> {
   const changes = edits.map((edit) => ({
     ...edit,
-    path: placeOf(edit.path, false),
+    path: realPathToChange(edit.path, false),
     mode: edit.mode ?? statSync(edit.path).mode & 0o666,
     isRoots: onlyRootChanges(edit.path),
     hasRootsGroup: statSync(edit.path, { throwIfNoEntry: false })?.gid === 0,

@@ -3,7 +3,7 @@ import { statSync } from 'node:fs';
 import { BlockList, isIPv4 } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import * as v from 'valibot';
-import { type ConfiguredServer, Need } from './configured-server.ts';
+import { type ConfiguredServer, SoftwareNeed } from './configured-server.ts';
 import { type Disk, directoryOf, readTree, type Tree } from './core/configuration-tree.ts';
 import { DISK, onlyRootChanges } from './disk-files.ts';
 
@@ -22,7 +22,7 @@ export const Source = v.object({
   files: v.array(SourceFile),
   directories: v.array(v.string()),
   addresses: v.array(v.string()),
-  needs: v.array(Need),
+  needs: v.array(SoftwareNeed),
 });
 
 export type Source = v.InferOutput<typeof Source>;

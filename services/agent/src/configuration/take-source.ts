@@ -6,10 +6,10 @@ import { dirname, resolve } from 'node:path';
 import type { CopyRequest, Findings, RootChange } from '@koi/lib/services/configuration-copy';
 import { replaceKeepingFormer } from '@koi/lib/services/former-file';
 import { mayAccess, syncPath } from '../io/owned-files.ts';
-import { type ConfiguredServer, type Fault, packagesFor, sentenceOf } from './configured-server.ts';
+import { type ConfiguredServer, type Fault, faultText, packagesFor } from './configured-server.ts';
 import { readTree, type Tree } from './core/configuration-tree.ts';
-import { type Change, type CopyPlan, planCopy } from './core/copy-plan.ts';
-import { DISK, mayFill, placeOf, withStaged } from './disk-files.ts';
+import { type CopyPlan, type PlannedFileChange, planCopy } from './core/copy-plan.ts';
+import { DISK, mayCreateFilesIn, realPathToChange, withStaged } from './disk-files.ts';
 import { isAsShipped } from './packaged-files.ts';
 import { counterpartsOf, diskOf, isRootsFile, type Source } from './primary-source.ts';
 
@@ -30,7 +30,7 @@ function isInData(path: string, { data }: ConfiguredServer): boolean {
 }
 
 /** Returns why a new standby keeps its own files (a tool manages one, or somebody has edited one), or undefined. */
-async function whyKept(changes: readonly Change[]): Promise<string | undefined> {
+async function whyKept(changes: readonly PlannedFileChange[]): Promise<string | undefined> {
   for (const { path, before, hasOwnLines } of changes) {
     if (MANAGED.test(before ?? '')) return `a tool manages ${path}`;
     if (hasOwnLines && !(await isAsShipped(path))) return `somebody has changed ${path}`;
@@ -39,9 +39,14 @@ async function whyKept(changes: readonly Change[]): Promise<string | undefined> 
 }
 
 /** Adds to a planned change the file's real path, its permissions and whether root may write it. */
-function placed(change: Change, next: Tree, source: Source, server: ConfiguredServer): RootChange {
+function withPathAndMode(
+  change: PlannedFileChange,
+  next: Tree,
+  source: Source,
+  server: ConfiguredServer,
+): RootChange {
   const { before, after } = change;
-  const path = placeOf(change.path, after === undefined);
+  const path = realPathToChange(change.path, after === undefined);
   const origin = source.files.find((one) => one.path === change.origin);
   const present = statSync(path, { throwIfNoEntry: false });
   return {
@@ -61,7 +66,7 @@ function placed(change: Change, next: Tree, source: Source, server: ConfiguredSe
  */
 function whyNotWritable({ path, isRoots }: RootChange): string | undefined {
   const { username, uid } = userInfo();
-  if (mayFill(dirname(path)) || isRoots) return undefined;
+  if (mayCreateFilesIn(dirname(path)) || isRoots) return undefined;
   if (statSync(path, { throwIfNoEntry: false })?.uid === uid) return undefined;
   const remedy = 'copy it by hand, or add its name to the setting differs';
   return `${username} cannot write ${path}, and root writes no file that ${username} can choose: ${remedy}`;
@@ -107,8 +112,8 @@ async function obstaclesTo(
 
 function faultFindings(obstacles: readonly Fault[], lacking: readonly Fault[]) {
   return {
-    obstacles: obstacles.map(sentenceOf),
-    lacking: lacking.map(sentenceOf),
+    obstacles: obstacles.map(faultText),
+    lacking: lacking.map(faultText),
     packages: packagesFor([...obstacles, ...lacking]),
   };
 }
@@ -156,8 +161,8 @@ export async function compareWith(
   }
 
   const directories = plan.next.directories.filter((path) => isWritten(path) && !existsSync(path));
-  const changes = wanted.map((change) => placed(change, plan.next, source, server));
-  const barred = directories.filter((path) => !mayFill(path));
+  const changes = wanted.map((change) => withPathAndMode(change, plan.next, source, server));
+  const barred = directories.filter((path) => !mayCreateFilesIn(path));
   const differences = wanted.map(({ path, before, after, difference }) => ({
     path,
     lines: [
@@ -191,7 +196,7 @@ export async function putInPlace({
   directories,
   changes,
 }: Omit<Comparison, 'findings'>): Promise<readonly RootChange[]> {
-  const isOwn = ({ path }: RootChange) => mayFill(dirname(path));
+  const isOwn = ({ path }: RootChange) => mayCreateFilesIn(dirname(path));
   const own = changes.filter(isOwn);
   for (const directory of [...directories, ...own.map(({ path }) => dirname(path))]) {
     if (mkdirSync(directory, { recursive: true, mode: 0o755 }) !== undefined)

@@ -2,13 +2,13 @@
 import * as v from 'valibot';
 
 /** A schema that validates a server's answer and converts it to `Answer`. */
-export type Form<Answer> = v.GenericSchema<unknown, Answer>;
+export type AnswerSchema<Answer> = v.GenericSchema<unknown, Answer>;
 
 /**
  * Parses an answer with its schema, and throws if it does not fit. The error names only the path of the wrong field,
  * because the value may be secret.
  */
-export function validated<Answer>(form: Form<Answer>, answer: unknown): Answer {
+export function validated<Answer>(form: AnswerSchema<Answer>, answer: unknown): Answer {
   const { success, output, issues } = v.safeParse(form, answer);
   if (success) return output;
   throw new Error(

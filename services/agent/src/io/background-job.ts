@@ -6,7 +6,7 @@ import type { Agent, Task } from './database.ts';
 import { pause } from './waiting.ts';
 
 /** The time for which a failed job waits before it ends. Only then can koi start the next attempt. */
-const retryAfter: Duration = 10_000;
+const RETRY_AFTER: Duration = 10_000;
 
 export interface JobTask extends Task {
   /** Reports the job's current activity and its progress in bytes. */
@@ -65,6 +65,6 @@ export class BackgroundJob {
     this.#lastTrouble = trouble;
     this.#state = { activity: 'waits before the next attempt', trouble };
     // The pause is interrupted only when the job is ended.
-    await pause(retryAfter, task.signal).catch(() => {});
+    await pause(RETRY_AFTER, task.signal).catch(() => {});
   }
 }

@@ -15,7 +15,7 @@ import { POSTGRESQL_SETTINGS } from './agent-settings.ts';
 import { type CallSettings, type SettingValues, settingsOf } from './call-settings.ts';
 
 /** The schema of the settings that the rules read. Databases other than PostgreSQL have only some of them. */
-const OF_RULES = v.partial(
+const RULE_SETTINGS = v.partial(
   v.pick(POSTGRESQL_SETTINGS, [
     'synchronous',
     'firstHost',
@@ -33,7 +33,7 @@ const OF_RULES = v.partial(
 export function invocationIn(wire: WireInvocation, values: SettingValues): Invocation {
   const { host, master, inSync } = wire;
   const action = agentAction.fromWire(wire.action, 'action');
-  const settings = settingsOf(OF_RULES, values);
+  const settings = settingsOf(RULE_SETTINGS, values);
   const { readReplicas = [], delayedReplicas = [], delay = 0 } = settings;
   const promotedIn = Number(wire.masterPromotedIn);
   const isOtherMaster = master !== undefined && master.address !== '' && master.name !== host;

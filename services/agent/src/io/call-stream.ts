@@ -22,7 +22,7 @@ import { now, unlessAborted } from './waiting.ts';
 export type Response = MessageInitShape<typeof CallResponseSchema>;
 
 /** The time allowed for sending a failure. gRPC does not report when the status of a call has left the process. */
-const sendingTime: Duration = 20;
+const SENDING_TIME: Duration = 20;
 
 export class CallStream implements Call {
   readonly invocation: Invocation;
@@ -90,7 +90,7 @@ export class CallStream implements Call {
   async fail(cause: string): Promise<void> {
     if (!this.signal.aborted) this.#fault = cause;
     this.close();
-    await sleep(sendingTime);
+    await sleep(SENDING_TIME);
   }
 
   close(): void {

@@ -4,10 +4,10 @@ import { type Check, checkOf } from '../core/facts/check.ts';
 import { now } from './waiting.ts';
 
 /** The time for which a server must answer before its crashes are forgotten. */
-const recoveredAfter: Duration = 5_000;
+const RECOVERED_AFTER: Duration = 5_000;
 
 /** The time between two starts of a server that keeps crashing. */
-const backOff: Duration = 2_000;
+const BACK_OFF: Duration = 2_000;
 
 /** Advice for the administrator. koi itself replaces no data for a cause that it does not know (A7). */
 const REMEDY =
@@ -29,12 +29,12 @@ export class Crashes {
   /** Records that the server answers, and resets the count once it has answered for long enough. */
   noteAnswer(): void {
     this.#answersSince ??= now();
-    if (now() - this.#answersSince >= recoveredAfter) this.#count = 0;
+    if (now() - this.#answersSince >= RECOVERED_AFTER) this.#count = 0;
   }
 
   /** How long the next start waits. */
   get delay(): Duration {
-    return this.#count < 2 ? 0 : backOff;
+    return this.#count < 2 ? 0 : BACK_OFF;
   }
 
   /** The failed check `stays-up` from the second crash on, and otherwise no check. */

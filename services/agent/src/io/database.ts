@@ -47,7 +47,7 @@ export interface Database<Snapshot, Step extends AnyStep, Findings> {
    * Returns a snapshot of the server. A server that has not answered within the given time counts as silent. Only a
    * thorough snapshot has checks and chores.
    */
-  observe(patience: Duration, isThorough: boolean): Promise<Snapshot>;
+  observe(timeout: Duration, isThorough: boolean): Promise<Snapshot>;
   /** Performs a step that a rule has chosen. Rejects with the cause and its remedy if the step fails. */
   perform(step: Step, task: Task): Promise<Findings | undefined>;
   /** Logs what koi would do with this host's data. Rejects with the reason if it would refuse them. */

@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
-import { fullAmong, probeDisks } from './disk-probe.ts';
+import { findFullDirectory, probeDisks } from './disk-probe.ts';
 import { Refusal } from './repeated-probe.ts';
 
 test('a disk that works keeps no file of the probe, and a missing directory is a refusal', async (t) => {
@@ -16,5 +16,5 @@ test('a disk that works keeps no file of the probe, and a missing directory is a
 });
 
 test('a file system without a limit is not full', async (t) => {
-  t.is(await fullAmong(['/proc']), undefined);
+  t.is(await findFullDirectory(['/proc']), undefined);
 });

@@ -29,7 +29,9 @@ export async function probeDisks(directories: readonly string[], name: string): 
 }
 
 /** The first of these directories whose file system is full. */
-export async function fullAmong(directories: readonly string[]): Promise<string | undefined> {
+export async function findFullDirectory(
+  directories: readonly string[],
+): Promise<string | undefined> {
   for (const directory of directories) if (await isFull(directory, ROOM_MIN)) return directory;
   return undefined;
 }

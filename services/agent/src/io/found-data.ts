@@ -27,7 +27,7 @@ export async function sizesOf(directory: string, uncopied: readonly string[] = [
  * Returns the inventory fields that classify a server's data: `own` if it has contents, such as users' databases, and
  * otherwise `empty`. Accounts alone count as data, too.
  */
-export function dataWith(
+export function classifyData(
   contents: readonly string[],
   accounts: readonly string[] | undefined,
 ): Pick<FoundServer, 'data' | 'contents' | 'accounts' | 'hasOnlyAccounts'> {

@@ -4,7 +4,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { NoAnswer, now, within } from './waiting.ts';
 
 /** With `fail-early`: how long new work waits for work that has already had its time. */
-const overdueMax: Duration = 100;
+const OVERDUE_MAX: Duration = 100;
 
 export interface Closable {
   close(): void;
@@ -102,7 +102,7 @@ export class KeptConnection<Connection extends Closable> {
 
   /** Waits for the running work until it is `limit` old, or briefly if it is older. Then rejects with `NoAnswer`. */
   async #awaitAnswer({ turn, since }: Running, limit: Duration): Promise<void> {
-    const left = Math.max(since + limit - now(), Math.min(limit, overdueMax));
+    const left = Math.max(since + limit - now(), Math.min(limit, OVERDUE_MAX));
     await within(left, turn.promise).catch(() => Promise.reject(new NoAnswer(limit)));
   }
 

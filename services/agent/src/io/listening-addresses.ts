@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Member } from '../core/facts/invocation.ts';
-import { reachOf } from '../core/rules/differences.ts';
+import { countNetworkAddresses } from '../core/rules/differences.ts';
 import { listeningAddresses } from './tcp-table.ts';
 
 /** Whether a socket of this host listens on the port, at this address or at its family's wildcard. */
@@ -27,12 +27,13 @@ function unlessMissing(error: unknown): string {
  * Returns those of the addresses that may be virtual IP addresses. It leaves out names, loopback, wildcards and the
  * hosts' own addresses: none of them moves with the master.
  */
-export function movableAmong(
+export function movableAddresses(
   addresses: readonly string[],
   members: readonly Member[],
 ): readonly string[] {
   return addresses.filter((address) => {
-    const isSingle = isIP(address) !== 0 && address !== '::' && reachOf([address]) === 1;
+    const isSingle =
+      isIP(address) !== 0 && address !== '::' && countNetworkAddresses([address]) === 1;
     return isSingle && !members.some((member) => member.address === address);
   });
 }
@@ -40,13 +41,13 @@ export function movableAmong(
 /**
  * Returns those of the addresses that may move with the master, and at which nothing on this host listens on `port`.
  */
-export async function unboundAmong(
+export async function findUnboundAddresses(
   addresses: readonly string[],
   port: number,
   members: readonly Member[],
 ): Promise<readonly string[]> {
   const unbound: string[] = [];
-  for (const address of movableAmong(addresses, members)) {
+  for (const address of movableAddresses(addresses, members)) {
     if (!(await listensOn(address, port))) unbound.push(address);
   }
   return unbound;

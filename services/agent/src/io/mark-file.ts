@@ -2,8 +2,8 @@
 import { rm, stat } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
-import { markIn, markLines } from '../core/earlier/mark-text.ts';
 import type { Mark } from '../core/facts/mark.ts';
+import { markIn, markLines } from '../core/stored/mark-text.ts';
 import type { Task } from './database.ts';
 import {
   isFull,

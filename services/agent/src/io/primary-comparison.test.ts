@@ -30,7 +30,7 @@ test('T5: the time without a comparison counts only with a primary, and until th
   const comparison = new PrimaryComparison('a');
   const timeAfterLook = async (hasPrimary: boolean) => {
     await sleep(2);
-    comparison.countLook(hasPrimary);
+    comparison.countObservation(hasPrimary);
     return comparison.result.uncomparedFor;
   };
   await timeAfterLook(true);

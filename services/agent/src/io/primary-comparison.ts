@@ -31,7 +31,7 @@ export class PrimaryComparison {
    * Updates, at each observation, for how long the standby has not been compared. Only time with a working primary
    * counts.
    */
-  countLook(hasPrimary: boolean): void {
+  countObservation(hasPrimary: boolean): void {
     this.#wait = waitAfter(this.#wait, { madeAt: this.#findings.madeAt, hasPrimary }, now());
   }
 }

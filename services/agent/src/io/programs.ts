@@ -10,7 +10,7 @@ import { signalQuietly } from './server-processes.ts';
 const OUTPUT_MAX = 200_000;
 
 /** The time to wait for more output after a program's exit. A child of the program may keep the output open. */
-const outputWaitMax: Duration = 200;
+const OUTPUT_WAIT_MAX: Duration = 200;
 
 export interface ProgramEnd {
   readonly succeeded: boolean;
@@ -77,7 +77,7 @@ export function runProgram(
     };
     child.once('error', (error) => finish(false, error.message));
     child.once('close', (code) => finish(code === 0));
-    child.once('exit', (code) => setTimeout(() => finish(code === 0), outputWaitMax).unref());
+    child.once('exit', (code) => setTimeout(() => finish(code === 0), OUTPUT_WAIT_MAX).unref());
   });
 }
 

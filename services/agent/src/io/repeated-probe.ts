@@ -5,13 +5,13 @@ import type { Probe } from '../core/facts/check.ts';
 import { NoAnswer, now } from './waiting.ts';
 
 /** The longest interval after a failed attempt, so that koi is ready soon after the remedy. */
-const retryAfter: Duration = 2_000;
+const RETRY_AFTER: Duration = 2_000;
 
 /** The time after which a running attempt counts as failed, until it does end. */
-const answerMax: Duration = 5_000;
+const ANSWER_MAX: Duration = 5_000;
 
 /** The duration from which a failed attempt counts as having waited. An earlier error is an answer, not a timeout. */
-const waitMin: Duration = 1_000;
+const WAIT_MIN: Duration = 1_000;
 
 /** A definite negative answer. Unlike silence, it will not change by itself. */
 export class Refusal extends Error {}
@@ -42,9 +42,9 @@ export class RepeatedProbe<Value = void> {
    */
   get result(): Probe | undefined {
     const since = this.#running?.since;
-    if (since === undefined || now() - since < answerMax) return this.#result;
+    if (since === undefined || now() - since < ANSWER_MAX) return this.#result;
     const before = this.#result?.failure?.since ?? since;
-    const why = new NoAnswer(answerMax).message;
+    const why = new NoAnswer(ANSWER_MAX).message;
     return {
       triedAt: since,
       failure: { kind: 'silent', why, since: before, hasWaited: true },
@@ -59,7 +59,7 @@ export class RepeatedProbe<Value = void> {
     const last = this.#result;
     const isOld =
       last === undefined ||
-      now() - last.triedAt >= (last.failure ? Math.min(every, retryAfter) : every);
+      now() - last.triedAt >= (last.failure ? Math.min(every, RETRY_AFTER) : every);
     if (this.#running === undefined && (isOld || circumstances !== this.#circumstances)) {
       this.#circumstances = circumstances;
       const since = now();
@@ -94,7 +94,7 @@ export class RepeatedProbe<Value = void> {
         kind,
         why: messageOf(error),
         since: before?.kind === kind ? before.since : triedAt,
-        hasWaited: now() - triedAt >= waitMin,
+        hasWaited: now() - triedAt >= WAIT_MIN,
         ...(error instanceof ServerFull && { isFull: true }),
         ...(error instanceof Withheld && { isWithheld: true }),
       };

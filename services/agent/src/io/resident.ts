@@ -13,7 +13,7 @@ import { type Agent, type Database, Declined, type Task } from './database.ts';
 import { now, unlessAborted, within } from './waiting.ts';
 
 /** How long the process waits before its exit for its last messages to be sent. */
-const lastWordsMax: Duration = 1_000;
+const FINAL_SEND_TIMEOUT: Duration = 1_000;
 
 /** The loop's clock. Probes and snapshots take their times from the same source. */
 const CLOCK: Clock = {
@@ -124,10 +124,10 @@ export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends C
           this.#rootSteps.delete(request);
           return { kind: 'done' };
         }),
-      observe: ({ ticket, patience, isThorough }) =>
+      observe: ({ ticket, timeout, isThorough }) =>
         this.#work(ticket, async () => ({
           kind: 'observed',
-          snapshot: await this.#database.observe(patience, isThorough),
+          snapshot: await this.#database.observe(timeout, isThorough),
         })),
       perform: ({ ticket, call, step }) =>
         this.#work(ticket, async () => {
@@ -164,7 +164,7 @@ export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends C
   }
 
   #exitAfter(sending: Promise<void>): void {
-    within(lastWordsMax, sending)
+    within(FINAL_SEND_TIMEOUT, sending)
       .catch((error) => this.log(`ends without telling koi-runner: ${messageOf(error)}`))
       .finally(() => this.#process.exit());
   }

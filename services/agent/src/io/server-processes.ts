@@ -6,7 +6,7 @@ import { isSameFile } from './owned-files.ts';
 import { becomesTrue } from './waiting.ts';
 
 /** A process that SIGKILL has not ended after this time hangs in the kernel. */
-export const killMax: Duration = 2_000;
+export const KILL_MAX: Duration = 2_000;
 
 const SIGHUP_BIT = 1n << 0n;
 const SIGKILL_BIT = 1n << 8n;
@@ -61,7 +61,7 @@ export function sleepsAfterHangup(id: number): boolean {
 }
 
 /** Whether SIGKILL is pending for a process. Even if it hangs in the kernel, it never runs its own code again. */
-export function isDoomed(id: number): boolean {
+export function hasPendingKill(id: number): boolean {
   return (pendingSignals(processText(id, 'status')) & SIGKILL_BIT) !== 0n;
 }
 
@@ -83,6 +83,6 @@ export async function killAllIn(
     }
     return left.length === 0;
   };
-  await becomesTrue(areGone, { limit: killMax, signal });
+  await becomesTrue(areGone, { limit: KILL_MAX, signal });
   return left;
 }

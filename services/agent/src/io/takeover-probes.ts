@@ -6,13 +6,13 @@ import { RepeatedProbe } from './repeated-probe.ts';
 import { NoAnswer, within } from './waiting.ts';
 
 /** The interval between two probes of the disks. */
-export const diskEvery: Duration = 5_000;
+export const DISK_EVERY: Duration = 5_000;
 
 /**
  * The interval of the disk probe while the server is silent. Its disk may be the cause, which the next observation
  * would report only seconds later.
  */
-const suspectDiskEvery: Duration = 1_000;
+const SUSPECT_DISK_EVERY: Duration = 1_000;
 
 /** A database's probe functions. Each rejects if it fails: with a `Refusal` if that will not change by itself. */
 export interface Attempts<Peer> {
@@ -70,9 +70,9 @@ export class TakeoverProbes<Peer = void> {
     for (const host of this.#logins.keys()) if (!peers.includes(host)) this.#logins.delete(host);
     if (schedules === undefined) {
       this.forgetClient();
-      return await this.#disk?.refreshAndWait(suspectDiskEvery);
+      return await this.#disk?.refreshAndWait(SUSPECT_DISK_EVERY);
     }
-    const disk = this.#disk?.refresh(diskEvery);
+    const disk = this.#disk?.refresh(DISK_EVERY);
     const client = this.#client.refresh(schedules.client.every, schedules.client.circumstances);
     const logins = peers.map((host) => this.#refreshLogin(host, schedules.login(host)));
     await Promise.all([disk, client, ...logins]);

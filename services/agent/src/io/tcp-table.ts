@@ -1,5 +1,5 @@
 // Finds a server's sockets in the kernel's tables, /proc/net/tcp and tcp6.
-import { addressIn, LISTENS, socketIn, type TcpSocket } from '@koi/lib/base/tcp-socket';
+import { LISTENS, parseHexAddress, parseSocketRow, type TcpSocket } from '@koi/lib/base/tcp-socket';
 
 /**
  * The number of retransmissions from which a client counts as unresponsive. One packet may get lost on any link. The
@@ -8,7 +8,7 @@ import { addressIn, LISTENS, socketIn, type TcpSocket } from '@koi/lib/base/tcp-
 const RETRANSMISSIONS_MIN = 2;
 
 function socketsOn(table: string, port: number): readonly TcpSocket[] {
-  const sockets = table.split('\n').map(socketIn);
+  const sockets = table.split('\n').map(parseSocketRow);
   return sockets.filter((socket) => socket.port === port);
 }
 
@@ -16,7 +16,7 @@ function socketsOn(table: string, port: number): readonly TcpSocket[] {
 export function listeningAddresses(table: string, port: number): readonly string[] {
   return socketsOn(table, port)
     .filter(({ state }) => state === LISTENS)
-    .map(({ address }) => addressIn(address));
+    .map(({ address }) => parseHexAddress(address));
 }
 
 /** The ports of the clients of a server that have stopped acknowledging its packets. */

@@ -35,7 +35,7 @@ export class NoAnswer extends Error {
  * The longest single timer within a time limit. A pause of the whole host then uses up only one such part, and makes no
  * server look silent.
  */
-const partMax: Duration = 250;
+const PART_MAX: Duration = 250;
 
 /** Returns the result of `work`, or rejects with `NoAnswer` after `limit`. The work itself continues. */
 export function within<Value>(limit: Duration, work: Promise<Value>): Promise<Value> {
@@ -44,7 +44,8 @@ export function within<Value>(limit: Duration, work: Promise<Value>): Promise<Va
     const giveUp = () => setImmediate(() => reject(new NoAnswer(limit)));
     let timer: NodeJS.Timeout;
     const wait = (left: Duration): void => {
-      timer = left > partMax ? setTimeout(wait, partMax, left - partMax) : setTimeout(giveUp, left);
+      timer =
+        left > PART_MAX ? setTimeout(wait, PART_MAX, left - PART_MAX) : setTimeout(giveUp, left);
     };
     wait(limit);
     work.then(resolve, reject).finally(() => clearTimeout(timer));

@@ -1,13 +1,13 @@
 // Gives a standby the accounts that its own standbys would need, so that a promotion has to change none (T1).
 import type { Duration } from '@koi/lib/base/time';
-import { confirmersOfSet } from '../core/synchronous/rules/confirmers.ts';
+import { synchronousStandbysFor } from '../core/synchronous/rules/synchronous-standbys.ts';
 import type { Chore } from '../io/database.ts';
 import { now } from '../io/waiting.ts';
-import { ERRORS, numberOf } from './server/session.ts';
-import { admitConfirmers, admitsExactly } from './steps/confirming-accounts.ts';
+import { ERRORS, errorNumberOf } from './server/session.ts';
+import { hasExactStandbyAccounts, setStandbyAccounts } from './steps/confirming-accounts.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 
-const compareEvery: Duration = 30_000;
+const COMPARE_EVERY: Duration = 30_000;
 
 export class AccountRehearsal {
   readonly #server: MysqlServer;
@@ -34,16 +34,16 @@ export class AccountRehearsal {
     if (instance.dialect.opensForAccounts) return undefined;
     if (inSync === undefined || master === undefined || isReplica) return undefined;
     const members = [...new Set([...inSync.members, host])];
-    const { hosts } = confirmersOfSet(invocation, { ...inSync, members, next: [] });
+    const { hosts } = synchronousStandbysFor(invocation, { ...inSync, members, next: [] });
     const settled = { at: now(), hosts: hosts.toSorted().join() };
-    if (settled.hosts === this.#settled.hosts && settled.at - this.#settled.at < compareEvery)
+    if (settled.hosts === this.#settled.hosts && settled.at - this.#settled.at < COMPARE_EVERY)
       return undefined;
-    if (await admitsExactly(instance, hosts).catch(unlessLocked)) {
+    if (await hasExactStandbyAccounts(instance, hosts).catch(unlessLocked)) {
       this.#settled = settled;
       return undefined;
     }
     return async () => {
-      await admitConfirmers(instance, hosts).catch(unlessLocked);
+      await setStandbyAccounts(instance, hosts).catch(unlessLocked);
       this.#settled = settled;
     };
   }
@@ -53,6 +53,6 @@ export class AccountRehearsal {
  * Ignores a lock timeout, and rethrows any other error. A backup may keep its lock for now: a promotion would end it.
  */
 function unlessLocked(error: unknown): true {
-  if (numberOf(error) !== ERRORS.lockTimeout) throw error;
+  if (errorNumberOf(error) !== ERRORS.lockTimeout) throw error;
   return true;
 }

@@ -17,21 +17,21 @@ import {
   accountsOf,
   filtersOf,
   hasTemporaryTables,
-  type Look,
+  type ServerStatus,
   variablesOf,
 } from './server/questions.ts';
 import { isPaused, isPauseNoted, notePause } from './server/replay-pause.ts';
-import { isAnswer, literal } from './server/session.ts';
+import { isServerError, literal } from './server/session.ts';
 import { areAccountsAsSet, noteAccounts, setAccounts } from './steps/accounts.ts';
 import { passwordFaultOf } from './steps/check-host.ts';
-import { setWaiting, suspectsIn } from './steps/confirming-accounts.ts';
+import { findForeignSemiSyncReplicas, setSemiSyncWait } from './steps/confirming-accounts.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 import {
   completeRelayLog,
   needsReconnection,
   reconnect,
   sourceOf,
-  tryAccounts,
+  tryReplicationLogins,
   wantedUser,
 } from './steps/follow-source.ts';
 import { LoggedWrites } from './steps/logged-writes.ts';
@@ -41,13 +41,13 @@ import { restoreLogFormat, setVariables, wantedVariables } from './steps/variabl
 import { TableWatch } from './table-watch.ts';
 
 /** The interval for reading accounts and events, which are read less often than the server's status. */
-const detailsEvery: Duration = 4_500;
+const DETAILS_EVERY: Duration = 4_500;
 
 /**
  * How long a standby remembers that the primary has refused its account. This is longer than the primary keeps such a
  * standby from joining again.
  */
-const refusalKeptFor: Duration = 60_000;
+const REFUSAL_KEPT_FOR: Duration = 60_000;
 
 /** The facts and the chores that depend on the server's role. */
 interface RoleChores {
@@ -98,7 +98,7 @@ export class MysqlUpkeep {
    * runs before a switchover, so that the next primary gets the latest states.
    */
   async noteEvents(): Promise<void> {
-    const plan = await eventPlanOf(await this.#server.instance.looks.get());
+    const plan = await eventPlanOf(await this.#server.instance.statusSession.get());
     const statements = eventStatements(plan);
     if (statements.length > 0 && !this.#writes.isBusy) await this.#writes.begin(statements);
   }
@@ -107,28 +107,32 @@ export class MysqlUpkeep {
    * Queries the server, and updates `chores` and `checks`. `primary` is given only if koi counts on this server as the
    * primary.
    */
-  async compare(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
+  async compare(serverStatus: ServerStatus, primary: PrimaryFacts | undefined): Promise<void> {
     const server = this.#server;
     const { instance } = server;
     const { dialect, flags } = instance;
-    const wanted = wantedVariables(server, !look.isReadOnly);
+    const wanted = wantedVariables(server, !serverStatus.isReadOnly);
     const [confirms, waits] = [
       `rpl_semi_sync_${dialect.replica}_enabled`,
       `${dialect.semiSync}_enabled`,
     ];
     const skips = `${dialect.replica}_skip_errors`;
-    const values = await variablesOf(await instance.looks.get(), [
+    const values = await variablesOf(await instance.statusSession.get(), [
       ...Object.keys(wanted),
       confirms,
       waits,
       skips,
     ]);
     const wrong = Object.entries(wanted).filter(([name, value]) => values.get(name) !== value);
-    const pauses = isPaused(instance, look);
+    const pauses = isPaused(instance, serverStatus);
     await this.#readDetails(primary);
     const ofRole = primary
-      ? this.#choresOfPrimary(look, primary)
-      : await this.#choresOfStandby(look, values.get(confirms) === '1', values.get(waits) === '1');
+      ? this.#choresOfPrimary(serverStatus, primary)
+      : await this.#choresOfStandby(
+          serverStatus,
+          values.get(confirms) === '1',
+          values.get(waits) === '1',
+        );
     const work: ChoreWork = {
       'keeps-settings': (task) => setVariables(server, wrong, task),
       'restores-log-format': (task) => restoreLogFormat(instance, task),
@@ -148,14 +152,17 @@ export class MysqlUpkeep {
     });
     const missing = () => Promise.reject(new Error('koi has no work for this correction'));
     this.chores = new Map(due.map((name) => [name, work[name] ?? missing]));
-    const { channel } = look;
+    const { channel } = serverStatus;
     const accountFault = primary && lastingFault(primary.accounts, now());
     const facts = {
       passwordFault: passwordFaultOf(instance),
-      isOffline: look.isOffline,
-      feeds: look.feeds,
+      isOffline: serverStatus.isOffline,
+      feeds: serverStatus.feeds,
       hasTemporaryTables: this.#hasTemporaryTables,
-      filters: [...filtersOf(look), ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips])],
+      filters: [
+        ...filtersOf(serverStatus),
+        ...(/^(OFF)?$/.test(values.get(skips) ?? '') ? [] : [skips]),
+      ],
       applier: channel && {
         error: channel.executeError,
         isStopped:
@@ -164,8 +171,8 @@ export class MysqlUpkeep {
           channel.executeError === undefined &&
           channel.receives !== 'no',
       },
-      refusal: this.#lastingRefusal(look),
-      suspects: primary && suspectsIn(primary)?.users,
+      refusal: this.#lastingRefusal(serverStatus),
+      suspects: primary && findForeignSemiSyncReplicas(primary)?.users,
       unseen: primary?.unseen,
       shutOut: primary ? flags.get('shutOut') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
@@ -179,7 +186,7 @@ export class MysqlUpkeep {
   }
 
   /** Returns why the primary refuses this standby's koi-HOST account, or undefined unless the refusal has lasted. */
-  #lastingRefusal({ channel, isReadOnly }: Look): string | undefined {
+  #lastingRefusal({ channel, isReadOnly }: ServerStatus): string | undefined {
     const { instance } = this.#server;
     const user = wantedUser(instance);
     const works = !isReadOnly || (channel?.receives === 'yes' && channel.user !== 'koi');
@@ -188,7 +195,7 @@ export class MysqlUpkeep {
     const lapse = nextLapse(
       this.#refused.lapse,
       works ? 'works' : otherwise,
-      refusalKeptFor,
+      REFUSAL_KEPT_FOR,
       now(),
     );
     this.#refused = { lapse, why: this.#refusal ?? this.#refused.why };
@@ -209,7 +216,7 @@ export class MysqlUpkeep {
     const { password } = this.#server.instance.settings;
     const isLocked = primary?.accounts.fault !== undefined;
     const of = `${password} ${primary?.eventChanges} ${primary?.lapsing} ${isLocked}`;
-    if (now() - this.#details.at < detailsEvery && of === this.#details.of) return;
+    if (now() - this.#details.at < DETAILS_EVERY && of === this.#details.of) return;
     this.#details = {
       ...this.#details,
       at: now(),
@@ -228,7 +235,7 @@ export class MysqlUpkeep {
         await read();
       } catch (error) {
         trouble ??= messageOf(error);
-        if (!isAnswer(error)) break;
+        if (!isServerError(error)) break;
       }
     }
     this.#trouble = trouble;
@@ -248,27 +255,27 @@ export class MysqlUpkeep {
    * Reads a primary's scheduled events. `isLocked`: its accounts are locked, and that lock may cover the events, too.
    */
   async #readEvents(isLocked: boolean): Promise<void> {
-    const { looks, tables, dialect } = this.#server.instance;
+    const { statusSession, tables, dialect } = this.#server.instance;
     this.#hasTemporaryTables = false;
     tables.refresh();
-    const form = isLocked ? dialect.impatient : undefined;
-    this.#details.events = await eventPlanOf(await looks.get(), form);
+    const form = isLocked ? dialect.withoutLockWait : undefined;
+    this.#details.events = await eventPlanOf(await statusSession.get(), form);
   }
 
   /** Reads whether a standby has temporary tables of the primary's sessions. */
   async #readTemporaryTables(): Promise<void> {
-    const { looks, dialect } = this.#server.instance;
+    const { statusSession, dialect } = this.#server.instance;
     this.#details.events = planEvents([], []);
-    this.#hasTemporaryTables = await hasTemporaryTables(await looks.get(), dialect);
+    this.#hasTemporaryTables = await hasTemporaryTables(await statusSession.get(), dialect);
   }
 
   /** Removes the users that have REPLICATION SLAVE again from the flag `shutOut`. */
   async #forgetReadmitted(): Promise<void> {
-    const { flags, looks } = this.#server.instance;
+    const { flags, statusSession } = this.#server.instance;
     const users = flags.get('shutOut');
     if (users.length === 0) return;
     const admitted = await accountsOf(
-      await looks.get(),
+      await statusSession.get(),
       `repl_slave_priv = 'Y' and user in (${users.map(literal)})`,
     );
     const left = users.filter((user) => !admitted.some((one) => one.user === user));
@@ -276,14 +283,14 @@ export class MysqlUpkeep {
   }
 
   async #reconnect(source: Source, task: Task): Promise<void> {
-    const { user, refusal } = await tryAccounts(this.#server.instance, source.host);
+    const { user, refusal } = await tryReplicationLogins(this.#server.instance, source.host);
     this.#refusal = refusal;
     if (user !== undefined) await reconnect(this.#server, source, user, task);
   }
 
-  #choresOfPrimary(look: Look, primary: PrimaryFacts): RoleChores {
+  #choresOfPrimary(serverStatus: ServerStatus, primary: PrimaryFacts): RoleChores {
     this.#rehearsal.forget();
-    const { facts, work } = choresOfPrimary(this.#server, this.#writes, look, primary);
+    const { facts, work } = choresOfPrimary(this.#server, this.#writes, serverStatus, primary);
     const hasEventWork = eventStatements(this.#details.events).length > 0;
     return {
       facts: { primary: { ...facts, hasEventWork } },
@@ -291,23 +298,27 @@ export class MysqlUpkeep {
     };
   }
 
-  async #choresOfStandby(look: Look, confirms: boolean, waits: boolean): Promise<RoleChores> {
+  async #choresOfStandby(
+    serverStatus: ServerStatus,
+    confirms: boolean,
+    waits: boolean,
+  ): Promise<RoleChores> {
     this.#tableWatch.forget();
     const { instance } = this.#server;
-    const source = sourceOf(instance, look);
+    const source = sourceOf(instance, serverStatus);
     // While the accounts cannot be read, a check reports that.
     const rehearse = this.#trouble === undefined ? await this.#rehearsal.dueWork() : undefined;
     const standby = {
-      waits: waits && look.channel !== undefined,
+      waits: waits && serverStatus.channel !== undefined,
       shallFollow:
         source?.epoch !== undefined && source.epoch === instance.invocation.master?.epoch,
-      needsReconnection: needsReconnection(instance, look, confirms),
-      isReceiving: look.channel?.receives === 'yes',
+      needsReconnection: needsReconnection(instance, serverStatus, confirms),
+      isReceiving: serverStatus.channel?.receives === 'yes',
       isRelayLogComplete: instance.isRelayLogComplete,
       lacksAccountsOfPrimary: rehearse !== undefined,
     };
     const work: ChoreWork = {
-      'waits-for-nobody': () => setWaiting(instance, false),
+      'waits-for-nobody': () => setSemiSyncWait(instance, false),
       reconnects: source && ((task) => this.#reconnect(source, task)),
       'catches-up': source && ((task) => completeRelayLog(instance, source.host, 500, task)),
       'prepares-accounts': rehearse,

@@ -12,13 +12,13 @@ import { now } from '../io/waiting.ts';
 import { COMPARED, type Needs, type ServerTraits, serverDifferences } from './core/differences.ts';
 import type { Dialect } from './server/dialect.ts';
 import type { MysqlInstance } from './server/instance.ts';
-import { lookAt, variablesOf } from './server/questions.ts';
-import { Count, isAnswer, type MysqlSession, Text } from './server/session.ts';
+import { queryServerStatus, variablesOf } from './server/questions.ts';
+import { Count, isServerError, type MysqlSession, Text } from './server/session.ts';
 
-const compareEvery: Duration = 15_000;
+const COMPARE_EVERY: Duration = 15_000;
 
 /** The interval while a difference fails the check, so that koi is ready soon after the remedy. */
-const retryEvery: Duration = 2_000;
+const RETRY_EVERY: Duration = 2_000;
 
 /**
  * Queries the server's current offset from UTC. Names cannot be compared: the zone may be SYSTEM on both hosts, and the
@@ -40,7 +40,7 @@ async function traitsOf(session: MysqlSession, dialect: Dialect): Promise<Server
   );
   return {
     values: values.set('time_zone', `UTC${minutes.startsWith('-') ? '' : '+'}${minutes} min`),
-    hasTls: (await lookAt(session, dialect)).hasTls,
+    hasTls: (await queryServerStatus(session, dialect)).hasTls,
     version: values.get('version') ?? '',
     connectionsUsed: Number(used.Value),
     listensEverywhere: /(^|,)(\*|0\.0\.0\.0|::|)(,|$)/.test(values.get('bind_address') ?? ''),
@@ -94,9 +94,9 @@ export class MysqlComparison {
       const hasFault = this.checks.some(
         ({ name, result }) => name === SERVES_CLIENTS && result === 'failed',
       );
-      this.#present.refresh(hasFault ? retryEvery : compareEvery);
+      this.#present.refresh(hasFault ? RETRY_EVERY : COMPARE_EVERY);
     }
-    this.#present?.countLook(hasMaster && receives);
+    this.#present?.countObservation(hasMaster && receives);
   }
 
   #startWith(primary: string): RepeatedComparison {
@@ -107,7 +107,7 @@ export class MysqlComparison {
         return await peer.use((session) => this.#differencesFrom(primary, session));
       } catch (error) {
         // Other checks report a lost connection.
-        if (isAnswer(error)) comparison.note({ failure: messageOf(error) });
+        if (isServerError(error)) comparison.note({ failure: messageOf(error) });
         throw error;
       }
     });
@@ -115,9 +115,9 @@ export class MysqlComparison {
   }
 
   async #differencesFrom(primaryName: string, peer: MysqlSession): Promise<readonly Difference[]> {
-    const { dialect, looks } = this.#instance;
+    const { dialect, statusSession } = this.#instance;
     const primary = await traitsOf(peer, dialect);
-    const local = await looks.get();
+    const local = await statusSession.get();
     const [own, needs] = [await traitsOf(local, dialect), await this.#readNeeds(local)];
     return serverDifferences({ primary, own, needs, primaryName });
   }
@@ -126,10 +126,10 @@ export class MysqlComparison {
    * Runs `needsOf` on a new connection: its tables may be long or locked, and no status query may wait for that. Uses
    * the given session only if the server has no free connection.
    */
-  #readNeeds(looks: MysqlSession): Promise<Needs> {
+  #readNeeds(statusSession: MysqlSession): Promise<Needs> {
     return this.#instance.openLocal().then(
       (session) => session.use(needsOf),
-      (error) => (error instanceof ServerFull ? needsOf(looks) : Promise.reject(error)),
+      (error) => (error instanceof ServerFull ? needsOf(statusSession) : Promise.reject(error)),
     );
   }
 }

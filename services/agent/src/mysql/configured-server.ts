@@ -32,13 +32,13 @@ import { MysqlSession, Text } from './server/session.ts';
 import { type Settings, settingsIn } from './server/settings.ts';
 
 /** The time limit for the trial, in which the server's program validates a configuration. */
-const trialMax: Duration = 60_000;
+const TRIAL_MAX: Duration = 60_000;
 
 /** Matches errors about semi-synchronous options. The trial does not load the plugins that koi loads for them. */
-const OF_KOIS_PLUGINS = /unknown (variable|option) '(--)?rpl[_-]semi[_-]sync/;
+const SEMI_SYNC_OPTION_ERROR = /unknown (variable|option) '(--)?rpl[_-]semi[_-]sync/;
 
 /** Matches the options that koi sets itself. A restart would not give them the values in the files. */
-const DECIDED =
+const SET_BY_KOI =
   /^(port|skip_networking|rpl_semi_sync_.*|relay_log_recovery|log_(slave|replica)_updates)$/;
 
 const Variables = v.object({ Variable_name: Text, Value: Text });
@@ -59,7 +59,7 @@ interface Server {
 function mistakesIn(errors: string, tree: Tree): readonly string[] {
   const lines = errors.split('\n').filter((line) => /\[ERROR\]|^(\S+|error): /.test(line));
   return lines
-    .filter((line) => !line.endsWith('Aborting') && !OF_KOIS_PLUGINS.test(line))
+    .filter((line) => !line.endsWith('Aborting') && !SEMI_SYNC_OPTION_ERROR.test(line))
     .map((line) => {
       const text = line
         .replace(/^.*?\[ERROR\]( \[[^\]]*\])* /, '')
@@ -131,9 +131,9 @@ async function mistakesOf(server: Server, stage: Stage): Promise<readonly string
   mkdirSync(data);
   const check = dialect === MYSQL ? ['--validate-config'] : ['--verbose', '--help'];
   const words = [`--defaults-file=${entry}`, `--datadir=${data}`, '--skip-log-error', ...check];
-  const { succeeded, errors } = await runProgram(program, words, { limit: trialMax });
+  const { succeeded, errors } = await runProgram(program, words, { limit: TRIAL_MAX });
   const mistakes = [...new Set(mistakesIn(errors, stage.tree))];
-  if (!succeeded && mistakes.length === 0 && !OF_KOIS_PLUGINS.test(errors))
+  if (!succeeded && mistakes.length === 0 && !SEMI_SYNC_OPTION_ERROR.test(errors))
     mistakes.push(`${dialect.program} ${check.join(' ')} fails without a message`);
   if (mistakes.length > 0)
     return [`${dialect.name} refuses the configuration: ${mistakes.join('; ')}`];
@@ -160,7 +160,9 @@ async function restartsOf({ settings, places }: Server, tree: Tree): Promise<rea
     changed: changedSince(tree, Date.now() - Number(uptime.Value) * 1_000),
     lines: tree.lines.filter(
       (line) =>
-        isForServer(line) && MYSQL_RULES.kindOf(line.name) === 'shared' && !DECIDED.test(line.name),
+        isForServer(line) &&
+        MYSQL_RULES.kindOf(line.name) === 'shared' &&
+        !SET_BY_KOI.test(line.name),
     ),
     running: new Map(variables.map(({ Variable_name, Value }) => [Variable_name, Value])),
     plain: plainValue,

@@ -1,26 +1,31 @@
 // Implements `Database` for MariaDB and MySQL: passes each step to the function that performs it.
 
 import type { Duration } from '@koi/lib/base/time';
-import { newRole, withMark } from '../core/earlier/role-text.ts';
 import type { Invocation } from '../core/facts/invocation.ts';
 import type { Mark } from '../core/facts/mark.ts';
-import type { CommonSnapshot, Confirmers } from '../core/synchronous/facts/snapshot.ts';
+import type { CommonSnapshot, SynchronousStandbys } from '../core/synchronous/facts/snapshot.ts';
 import type { Findings } from '../core/synchronous/facts/step.ts';
 import type { CallSettings } from '../io/call-settings.ts';
 import { forgetCopies } from '../io/copy-count.ts';
 import { futureRealPathOf, makeDirectory } from '../io/data-directory.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
 import { readUnit } from '../io/server-unit.ts';
+import { newRole, withMark } from './core/role-text.ts';
 import type { MysqlStep } from './core/rules.ts';
 import { MysqlObserver } from './observer.ts';
 import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
 import { MysqlInstance } from './server/instance.ts';
 import { settingsIn } from './server/settings.ts';
-import { askPrimary, compare } from './steps/ask-primary.ts';
-import { checkDemotion, demoteServer, makeFirst, promoteServer } from './steps/change-role.ts';
+import { askPrimary, compareWithPrimary } from './steps/ask-primary.ts';
+import {
+  checkDemotion,
+  demoteServer,
+  makeFirstPrimary,
+  promoteServer,
+} from './steps/change-role.ts';
 import { checkHost, planJoining } from './steps/check-host.ts';
 import { endBlockingClients } from './steps/clients.ts';
-import { setConfirmers } from './steps/confirming-accounts.ts';
+import { setSynchronousStandbys } from './steps/confirming-accounts.ts';
 import { copyPrimary } from './steps/copy-data.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 import { catchUp, fetchFrom, follow, followAgain } from './steps/follow-source.ts';
@@ -28,7 +33,7 @@ import { MariadbFlavor } from './steps/mariadb-flavor.ts';
 import { MysqlFlavor } from './steps/mysql-flavor.ts';
 import { checkReplaceable, layoutOf } from './steps/replace-data.ts';
 import { withRightOfWay } from './steps/right-of-way.ts';
-import { tellErrors } from './steps/start-server.ts';
+import { logServerErrors } from './steps/start-server.ts';
 import { startStandby, takeOverReplica } from './steps/start-standby.ts';
 import { endAllServers, stopServer } from './steps/stop-server.ts';
 
@@ -72,8 +77,8 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
     if (instance.data === '') await instance.findPlaces();
   }
 
-  observe(patience: Duration, isThorough: boolean): Promise<CommonSnapshot> {
-    return this.#assigned.observer.observe(patience, isThorough);
+  observe(timeout: Duration, isThorough: boolean): Promise<CommonSnapshot> {
+    return this.#assigned.observer.observe(timeout, isThorough);
   }
 
   async dryRun(task: Task): Promise<void> {
@@ -86,7 +91,8 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
 
   async perform(step: MysqlStep, task: Task): Promise<Findings | undefined> {
     const { instance } = this.#assigned.server;
-    if (step.kind === 'compare') return await compare(this.#assigned.server, step.patience, task);
+    if (step.kind === 'compare')
+      return await compareWithPrimary(this.#assigned.server, step.timeout, task);
     if (step.kind === 'ask-master') {
       const { primary, ...findings } = await askPrimary(instance, 0, task);
       return findings;
@@ -112,13 +118,18 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
   }
 
   /** Sets the synchronous standbys of a primary. A standby only remembers them for its promotion. */
-  async #setConfirmers(confirmers: Confirmers, patience: Duration, task: Task): Promise<void> {
+  async #setSynchronousStandbys(
+    synchronousStandbys: SynchronousStandbys,
+    timeout: Duration,
+    task: Task,
+  ): Promise<void> {
     const { server, observer } = this.#assigned;
-    if ((await server.instance.look()).isReadOnly) return observer.planConfirmers(confirmers);
+    if ((await server.instance.serverStatus()).isReadOnly)
+      return observer.planSynchronousStandbys(synchronousStandbys);
     // T6: nothing has to change, so koi neither waits for a known lock, nor ends the clients for it.
-    const fault = observer.whyUnproved(confirmers);
+    const fault = observer.whyUnproved(synchronousStandbys);
     if (fault !== undefined) throw new Error(fault);
-    await setConfirmers(server.instance, confirmers, patience, task);
+    await setSynchronousStandbys(server.instance, synchronousStandbys, timeout, task);
   }
 
   /** Performs a step that returns no findings. */
@@ -141,12 +152,12 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
         return await startStandby(server, task);
       case 'stop-server':
         await instance.sending.end();
-        return await stopServer(instance, step.patience, task);
+        return await stopServer(instance, step.timeout, task);
       case 'demote':
         await instance.sending.end();
-        return await demoteServer(server, step.patience, task);
+        return await demoteServer(server, step.timeout, task);
       case 'flush':
-        if ((await instance.look()).isReadOnly) return;
+        if ((await instance.serverStatus()).isReadOnly) return;
         await checkDemotion(instance, task);
         return await observer.upkeep.noteEvents();
       case 'follow':
@@ -158,7 +169,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
       case 'forget-copies':
         return forgetCopies(instance.run);
       case 'set-confirmers':
-        return await this.#setConfirmers(step.confirmers, step.patience, task);
+        return await this.#setSynchronousStandbys(step.synchronousStandbys, step.timeout, task);
       case 'begin-repair':
         await endAllServers(instance, task);
         // Root may have to create the directory, and accepts no path with a link.
@@ -167,9 +178,9 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
       case 'end-jobs':
         return void (await Promise.all([instance.repair.end(), instance.sending.end()]));
       case 'make-first':
-        return await makeFirst(server, task);
+        return await makeFirstPrimary(server, task);
       case 'promote':
-        return await promoteServer(server, observer.plannedConfirmers, task);
+        return await promoteServer(server, observer.plannedSynchronousStandbys, task);
       case 'unblock-replay':
         return await endBlockingClients(instance, task);
       case 'chore':
@@ -177,7 +188,7 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
           .get(step.name)?.(task)
           .finally(() => observer.upkeep.forget());
       case 'tell-errors': {
-        const cause = await tellErrors(instance, task);
+        const cause = await logServerErrors(instance, task);
         if (instance.process !== undefined) return;
         instance.flags.set('isStarted', false);
         return instance.crashes.note(cause);

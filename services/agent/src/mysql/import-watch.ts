@@ -6,7 +6,7 @@ import * as v from 'valibot';
 import { removeDurably, replaceDurably, textOf } from '../io/owned-files.ts';
 import { isImport, mayBeImporting } from './core/missed-changes.ts';
 import type { MysqlInstance } from './server/instance.ts';
-import type { Connection, Look } from './server/questions.ts';
+import type { Connection, ServerStatus } from './server/questions.ts';
 import { Count, type MysqlSession, Text } from './server/session.ts';
 import { clientsOf } from './steps/clients.ts';
 import { newAnchor } from './steps/mysql-flavor.ts';
@@ -48,22 +48,22 @@ export class ImportWatch {
   }
 
   /** Detects and records an import. Returns it until its end is marked, and otherwise undefined. */
-  async find(look: Look, session: MysqlSession): Promise<Import | undefined> {
+  async find(serverStatus: ServerStatus, session: MysqlSession): Promise<Import | undefined> {
     const instance = this.#instance;
     const { role, dialect, agent } = instance;
     if (dialect.name !== 'MySQL' || role === undefined) return undefined;
     const file = instance.inData(NOTE);
-    if (this.#logged !== undefined && isImport(this.#logged, look, role.cluster)) {
+    if (this.#logged !== undefined && isImport(this.#logged, serverStatus, role.cluster)) {
       const ids = (await clientsOf(instance, session)).map(({ id }) => id);
       await replaceDurably(file, [newAnchor(), ...ids].join(' '));
       agent.log(
         'somebody has set gtid_purged, as a dump with GTIDs does: the standbys need new copies',
       );
     }
-    this.#logged = look.logged;
+    this.#logged = serverStatus.logged;
     const [mark, ...ids] = textOf(file)?.split(' ') ?? [];
     if (mark === undefined) return undefined;
-    if (look.logged.includes(mark)) return void (await removeDurably(file));
+    if (serverStatus.logged.includes(mark)) return void (await removeDurably(file));
     const open = (await clientsOf(instance, session)).filter(({ id }) => ids.includes(`${id}`));
     const logging = (await session.rows(LOGGING, v.object({ id: Count }))).map(({ id }) => id);
     // The import may lock the tables of accounts. Then every user counts.

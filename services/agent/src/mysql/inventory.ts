@@ -5,17 +5,17 @@ import type { AgentInventory, FoundServer } from '@koi/lib/services/host-invento
 import type { InventoryAnswer, InventoryRequest } from '@koi/lib/services/inventory-request';
 import { readTree } from '../configuration/core/configuration-tree.ts';
 import { DISK } from '../configuration/disk-files.ts';
-import { dataWith, sizesOf, tryAccounts } from '../io/found-data.ts';
+import { classifyData, sizesOf, tryAccounts } from '../io/found-data.ts';
 import { outputOf } from '../io/programs.ts';
 import { processesNamed } from '../io/server-processes.ts';
 import { isForServer, OPTIONS } from './core/syntax.ts';
-import { ownDatabases, wasReplica } from './server/data-facts.ts';
+import { userDatabases, wasReplica } from './server/data-facts.ts';
 import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
 import { findAccounts } from './server/found-accounts.ts';
 import {
   askPlaces,
   askValues,
-  configurationWords,
+  defaultsFileArguments,
   findProgram,
   type MysqlPlaces,
   optionFiles,
@@ -23,7 +23,7 @@ import {
 } from './server/places.ts';
 import { type Settings, settingsIn } from './server/settings.ts';
 import { accountName, locksKoiOut } from './steps/accounts.ts';
-import { isOpenedByKoi } from './steps/start-server.ts';
+import { isDefaultBindAddress } from './steps/start-server.ts';
 
 const PROGRAMS = [MARIADB.program, MYSQL.program];
 
@@ -48,14 +48,14 @@ export async function dataIn(
   const { data } = places;
   const isMarked = existsSync(join(data, 'koi.role'));
   const isInstalled = existsSync(join(data, 'mysql'));
-  const names = ownDatabases(places).toSorted();
+  const names = userDatabases(places).toSorted();
   const { all, accountsError } = await tryAccounts(() =>
     isInstalled ? findAccounts(places, dialect, program) : [],
   );
   const accounts = all
     ?.filter(({ user, host }) => !INSTALLED.test(`${user}@${host}`))
     .map((account) => `the account ${accountName(account)}`);
-  const found = dataWith(
+  const found = classifyData(
     names.map((name) => `the database ${name}`),
     accounts && [...new Set(accounts)].toSorted(),
   );
@@ -77,7 +77,7 @@ export async function dataIn(
 
 /** Returns the configured bind addresses and where they are set, or nothing if the server will listen on all anyway. */
 async function bindOf({ bind }: MysqlPlaces, settings: Settings, dialect: Dialect) {
-  if (isOpenedByKoi(bind) || bind === '*') return {};
+  if (isDefaultBindAddress(bind) || bind === '*') return {};
   const files = await optionFiles(settings, dialect.program);
   const { lines } = readTree(
     files.map((path) => ({ role: path, path, syntax: OPTIONS })),
@@ -108,7 +108,7 @@ async function findServer({ service, password, ports }: InventoryRequest): Promi
     return { obstacle: `${dialect.name} ${version} is too old for koi: upgrade it first` };
   const places = placesIn(await askPlaces(settings, dialect));
   if (places.data === '') {
-    const command = [program, ...configurationWords(settings), '--verbose', '--help'].join(' ');
+    const command = [program, ...defaultsFileArguments(settings), '--verbose', '--help'].join(' ');
     return { obstacle: `the server refuses its configuration: \`${command}\` shows why` };
   }
   const [filedPort, lacksPort, isGalera] = await askValues(settings, dialect, [

@@ -14,7 +14,7 @@ import { type Dialect, MARIADB, MYSQL } from './server/dialect.ts';
 const test = anyTest.serial;
 
 /** Only a fault uses it up: all answers are there at once. */
-const patience: Duration = 60_000;
+const PATIENCE: Duration = 60_000;
 
 /** The clock stands still, unless a test lets time pass. */
 let time = 0;
@@ -50,9 +50,9 @@ async function watch(t: ExecutionContext, { name, onQuestion, ...scene }: Scene)
     /** The first look begins the work in the background, and the second one has its results. */
     async lookAfter(duration: Duration = 0): Promise<CommonSnapshot> {
       time += duration;
-      await observer.observe(patience, true);
+      await observer.observe(PATIENCE, true);
       await sleep(1);
-      return await observer.observe(patience, true);
+      return await observer.observe(PATIENCE, true);
     },
   };
 }
@@ -76,7 +76,7 @@ function backlogOf({ server }: CommonSnapshot): bigint | undefined {
   return server.kind === 'standby' ? server.position.offset - server.replayed : undefined;
 }
 
-const BOTH_CONFIRM = { confirmers: { needed: 1, hosts: ['b', 'c'] } };
+const BOTH_CONFIRM = { synchronousStandbys: { needed: 1, hosts: ['b', 'c'] } };
 
 for (const dialect of [MARIADB, MYSQL]) {
   const primary = (name: string): Scene => ({ dialect, name, host: 'a' });
@@ -167,9 +167,12 @@ for (const dialect of [MARIADB, MYSQL]) {
     t.like(soon.server, BOTH_CONFIRM);
     t.deepEqual(faultsIn(soon), ['reads-accounts warning']);
     const late = await lookAfter(30_000);
-    t.like(late.server, { kind: 'primary', confirmers: undefined });
+    t.like(late.server, { kind: 'primary', synchronousStandbys: undefined });
     t.deepEqual(faultsIn(late), ['reads-accounts failed']);
-    t.truthy(observer.whyUnproved(BOTH_CONFIRM.confirmers), 'T6: no step waits for the lock');
+    t.truthy(
+      observer.whyUnproved(BOTH_CONFIRM.synchronousStandbys),
+      'T6: no step waits for the lock',
+    );
     t.is(observer.whyUnproved({ needed: 1, hosts: ['b'] }), undefined, 'a change is still made');
     changeTo('healthy');
     const afterwards = await lookAfter();
@@ -189,7 +192,7 @@ test('a look that waits for a standby does not undo a demotion that has begun me
   const flag: string = join(folder, 'a/run/writable');
   t.true(existsSync(flag));
   await lookAfter();
-  await observer.observe(patience, true);
+  await observer.observe(PATIENCE, true);
   t.false(existsSync(flag));
 });
 

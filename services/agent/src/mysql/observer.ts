@@ -4,18 +4,17 @@ import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
-import { markOf } from '../core/earlier/role-text.ts';
 import type { Check } from '../core/facts/check.ts';
 import type { Mark } from '../core/facts/mark.ts';
 import { peersOf } from '../core/rules/check-table.ts';
 import { isNamedReplica } from '../core/rules/read-replica.ts';
 import type {
   CommonSnapshot,
-  Confirmers,
   Data,
   Primary,
   Server,
   Standby,
+  SynchronousStandbys,
 } from '../core/synchronous/facts/snapshot.ts';
 import { hasUnprovedCopy } from '../io/copy-count.ts';
 import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
@@ -30,31 +29,32 @@ import { afterFailure, confirmingUsers, NO_READING } from './core/account-readin
 import { highest } from './core/gtid-form.ts';
 import { type Filtering, nextFiltering } from './core/missed-changes.ts';
 import { resourceChecks } from './core/resource-checks.ts';
+import { markOf } from './core/role-text.ts';
 import { staysPrimary } from './core/write-access.ts';
 import { ImportWatch } from './import-watch.ts';
 import type { PrimaryFacts } from './primary-chores.ts';
 import { MysqlProbes } from './probes.ts';
-import { ownDatabases, wasReplica } from './server/data-facts.ts';
+import { userDatabases, wasReplica } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
 import { LocalWrites } from './server/local-writes.ts';
-import { filtersOf, type Look, replicationOf, variableOf } from './server/questions.ts';
+import { filtersOf, replicationOf, type ServerStatus, variableOf } from './server/questions.ts';
 import { isPaused } from './server/replay-pause.ts';
-import { isAnswer, type MysqlSession } from './server/session.ts';
+import { isServerError, type MysqlSession } from './server/session.ts';
 import { StandbyWatch } from './standby-watch.ts';
-import { presentConfirmers } from './steps/accounts.ts';
+import { existingStandbyUsers } from './steps/accounts.ts';
 import { allowWrites } from './steps/change-role.ts';
-import { confirmersInForce, withOwnUsers } from './steps/confirming-accounts.ts';
+import { synchronousStandbysInForce, withOwnUsers } from './steps/confirming-accounts.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 import { sourceOf } from './steps/follow-source.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
 
 /** The time for which a demotion waits for the server's status. Unlike a stop, it needs the answer. */
-const answerMin: Duration = 1_000;
+const ANSWER_MIN: Duration = 1_000;
 
 /** The result of one observation of the server. */
 interface ServerView {
   readonly server: Server;
-  readonly look?: Look;
+  readonly serverStatus?: ServerStatus;
   /** Whether a standby's data differ from the primary's through its own writes or through skipped changes. */
   readonly isWrittenTo?: boolean;
 }
@@ -70,8 +70,8 @@ export class MysqlObserver {
   readonly upkeep: MysqlUpkeep;
   #accounts = NO_READING;
   /** The synchronous standbys at this observation, assuming that the last reading of the accounts still holds. */
-  #presumedConfirmers: Confirmers | undefined;
-  #plannedConfirmers: Confirmers | undefined;
+  #presumedSynchronousStandbys: SynchronousStandbys | undefined;
+  #plannedSynchronousStandbys: SynchronousStandbys | undefined;
   /** The most transactions that this server has had as a primary. */
   #highest = 0n;
   /** The number of transactions that the standby had received at the last observation. */
@@ -95,20 +95,20 @@ export class MysqlObserver {
   }
 
   /** Of a standby: the hosts that commits will wait for after its promotion. */
-  get plannedConfirmers(): Confirmers | undefined {
-    return this.#plannedConfirmers;
+  get plannedSynchronousStandbys(): SynchronousStandbys | undefined {
+    return this.#plannedSynchronousStandbys;
   }
 
-  planConfirmers(confirmers: Confirmers): void {
-    this.#plannedConfirmers = confirmers;
+  planSynchronousStandbys(synchronousStandbys: SynchronousStandbys): void {
+    this.#plannedSynchronousStandbys = synchronousStandbys;
   }
 
   /**
    * Returns why the accounts cannot be read, if only that keeps koi from proving that commits wait for these standbys.
    * Otherwise returns undefined.
    */
-  whyUnproved({ needed, hosts }: Confirmers): string | undefined {
-    const presumed = this.#presumedConfirmers;
+  whyUnproved({ needed, hosts }: SynchronousStandbys): string | undefined {
+    const presumed = this.#presumedSynchronousStandbys;
     const areSame =
       presumed?.needed === needed && deepEqual(presumed.hosts.toSorted(), hosts.toSorted());
     return areSame ? this.#accounts.fault?.why : undefined;
@@ -117,32 +117,32 @@ export class MysqlObserver {
   /**
    * Returns a snapshot of the server and its data. `isThorough`: for a status, which needs the checks and the chores.
    */
-  async observe(patience: Duration, isThorough: boolean): Promise<CommonSnapshot> {
+  async observe(timeout: Duration, isThorough: boolean): Promise<CommonSnapshot> {
     const instance = this.#instance;
     const { run, flags, role, invocation } = instance;
     this.chores = new Map();
     this.#queryError = undefined;
-    this.#presumedConfirmers = undefined;
+    this.#presumedSynchronousStandbys = undefined;
     const isTended = isThorough && role !== undefined;
-    const view = await this.#lookAtServer(
-      invocation.action === 'demote' ? answerMin : patience,
+    const view = await this.#observeServer(
+      invocation.action === 'demote' ? ANSWER_MIN : timeout,
       isTended,
     );
-    if (isTended && view.server.kind !== 'stopped') await this.#probe(view.look);
+    if (isTended && view.server.kind !== 'stopped') await this.#probe(view.serverStatus);
     return {
       data: await this.#dataOf(view),
       server: view.server,
       // A start that was interrupted begins anew.
       isStartedByKoi:
-        flags.get('isStarted') && !(flags.get('isUnprepared') && view.look !== undefined),
+        flags.get('isStarted') && !(flags.get('isUnprepared') && view.serverStatus !== undefined),
       isConfigured: flags.get('isStarted'),
-      source: sourceOf(instance, view.look),
+      source: sourceOf(instance, view.serverStatus),
       repair: instance.repair.state,
       hasUnprovedCopy: hasUnprovedCopy(run),
       probes: this.#probes.results,
       checks: [
         ...instance.crashes.checks,
-        ...(isTended && view.look ? this.#checksOf(view.server) : []),
+        ...(isTended && view.serverStatus ? this.#checksOf(view.server) : []),
       ],
       chores: [...this.chores.keys()],
       log: instance.places.log,
@@ -166,7 +166,7 @@ export class MysqlObserver {
     try {
       return await query;
     } catch (error) {
-      if (!isAnswer(error)) throw error;
+      if (!isServerError(error)) throw error;
       this.#queryError = messageOf(error);
       return undefined;
     }
@@ -204,7 +204,7 @@ export class MysqlObserver {
           : undefined,
       identity: isPresumed ? invocation.value : role?.cluster,
       isPresumed,
-      hasDatabases: mark.state === 'none' && ownDatabases(instance).length > 0,
+      hasDatabases: mark.state === 'none' && userDatabases(instance).length > 0,
       wereWritable: role?.role === 'primary' || view.isWrittenTo === true,
     };
   }
@@ -212,18 +212,18 @@ export class MysqlObserver {
   /**
    * Finds out whether the server is stopped, silent, a standby or a primary. `isTended`: also find checks and chores.
    */
-  async #lookAtServer(patience: Duration, isTended: boolean): Promise<ServerView> {
+  async #observeServer(timeout: Duration, isTended: boolean): Promise<ServerView> {
     const instance = this.#instance;
     for (let attempt = 1; instance.process !== undefined; attempt += 1) {
       try {
-        const look = await within(patience, instance.look(patience));
+        const serverStatus = await within(timeout, instance.serverStatus(timeout));
         instance.crashes.noteAnswer();
         // The server has koi's options, so it is koi's, whoever has started it.
         instance.flags.set('isStarted', true);
-        return look.isReadOnly &&
+        return serverStatus.isReadOnly &&
           !staysPrimary(instance.flags.get('writableIn'), instance.invocation)
-          ? await this.#standbyOf(look, isTended)
-          : await this.#primaryOf(look, isTended);
+          ? await this.#standbyOf(serverStatus, isTended)
+          : await this.#primaryOf(serverStatus, isTended);
       } catch (error) {
         // Somebody may have ended the connection.
         if (attempt === 1 && !(error instanceof NoAnswer)) continue;
@@ -232,7 +232,7 @@ export class MysqlObserver {
           server: {
             kind: 'silent',
             why: messageOf(error),
-            servesOthers: error instanceof Refusal || isAnswer(error),
+            servesOthers: error instanceof Refusal || isServerError(error),
           },
         };
       }
@@ -248,29 +248,32 @@ export class MysqlObserver {
   }
 
   /** Updates the checks and the due chores. */
-  async #tend(look: Look, primary: PrimaryFacts | undefined): Promise<void> {
-    const { steps, invocation } = this.#instance;
+  async #updateChores(
+    serverStatus: ServerStatus,
+    primary: PrimaryFacts | undefined,
+  ): Promise<void> {
+    const { stepSession, invocation } = this.#instance;
     // koi's session has to be open before clients use all connections. A step that needs it reports why it is not.
-    await steps.get().catch(() => {});
+    await stepSession.get().catch(() => {});
     // Clients wait while a standby seals, and the last checks are enough for that.
     if (invocation.isSealing && this.upkeep.checks.length > 0) return;
-    await this.#unlessRefused(this.upkeep.compare(look, primary));
+    await this.#unlessRefused(this.upkeep.compare(serverStatus, primary));
     if (!invocation.isSealing && this.#queryError === undefined) this.chores = this.upkeep.chores;
   }
 
-  async #primaryOf(first: Look, isTended: boolean): Promise<ServerView> {
+  async #primaryOf(first: ServerStatus, isTended: boolean): Promise<ServerView> {
     const instance = this.#instance;
     const { isPromoted, state, epoch } = instance.invocation;
     this.#received = 0n;
     this.#filtering = { kind: 'unknown' };
-    this.#plannedConfirmers = undefined;
+    this.#plannedSynchronousStandbys = undefined;
     this.#comparison.forget();
     const isMaster = isTended && isPromoted && state === 'master';
     // Set before any wait: a demotion may interrupt this observation, and clear the flag.
     if (isMaster && !first.isReadOnly) instance.flags.set('writableIn', epoch);
     if (isMaster) await this.#standbys.refresh(first);
-    const look = isMaster ? await instance.look() : first;
-    const position = instance.positionOf(look.logged);
+    const serverStatus = isMaster ? await instance.serverStatus() : first;
+    const position = instance.positionOf(serverStatus.logged);
     this.#highest = highest([this.#highest, position.offset]);
     const server: Primary = {
       kind: 'primary',
@@ -279,35 +282,39 @@ export class MysqlObserver {
       pending: [],
       impostors: [],
       followers: [],
-      confirmers: undefined,
+      synchronousStandbys: undefined,
     };
-    if (!isMaster) return { server, look };
-    if (look.isReadOnly) {
+    if (!isMaster) return { server, serverStatus };
+    if (serverStatus.isReadOnly) {
       const work: Chore = (task) => {
         task.say('sets read_only to 0: koi decides this setting');
         return allowWrites(instance, task);
       };
       this.chores = new Map([['takes-writes', work]]);
-      return { server, look };
+      return { server, serverStatus };
     }
-    const session = await instance.looks.get();
-    const running = await this.#imports.find(look, session);
+    const session = await instance.statusSession.get();
+    const running = await this.#imports.find(serverStatus, session);
     // No copy is complete before the import is, so this host alone has all commits.
-    const followers = running === undefined ? this.#standbys.followersOf(look) : [];
+    const followers = running === undefined ? this.#standbys.followersOf(serverStatus) : [];
     const seen = await this.#unlessRefused(replicationOf(session, instance.dialect));
-    if (seen === undefined) return { server: { ...server, followers }, look };
+    if (seen === undefined) return { server: { ...server, followers }, serverStatus };
     const name = `${instance.dialect.semiSync}_enabled`;
     const isEnabled = (await variableOf(session, name)) === '1';
     await this.#readAccounts(session);
     const replication = withOwnUsers(instance, seen, this.#accounts.users);
-    this.#presumedConfirmers = confirmersInForce(this.#accounts.users, isEnabled, replication);
+    this.#presumedSynchronousStandbys = synchronousStandbysInForce(
+      this.#accounts.users,
+      isEnabled,
+      replication,
+    );
     const users = confirmingUsers(this.#accounts, now());
-    await this.#tend(look, {
+    await this.#updateChores(serverStatus, {
       ...replication,
       followers,
       running,
-      deadEnds: this.#standbys.deadEnds,
-      stuck: this.#standbys.stuckIn(look),
+      usersWithGaps: this.#standbys.usersWithGaps,
+      stuck: this.#standbys.stuckIn(serverStatus),
       lapsing: this.#standbys.lapsing,
       unseen: this.#standbys.unseen(replication.connections),
       highest: highest([this.#highest, this.#standbys.highest]),
@@ -317,9 +324,9 @@ export class MysqlObserver {
       server: {
         ...server,
         followers,
-        confirmers: confirmersInForce(users, isEnabled, replication),
+        synchronousStandbys: synchronousStandbysInForce(users, isEnabled, replication),
       },
-      look,
+      serverStatus,
     };
   }
 
@@ -328,18 +335,18 @@ export class MysqlObserver {
    */
   async #readAccounts(session: MysqlSession): Promise<void> {
     try {
-      const { impatient } = this.#instance.dialect;
-      const users = await presentConfirmers(this.#instance, session, impatient);
+      const { withoutLockWait } = this.#instance.dialect;
+      const users = await existingStandbyUsers(this.#instance, session, withoutLockWait);
       this.#accounts = { users, readAt: now(), fault: undefined };
     } catch (error) {
       this.#accounts = afterFailure(this.#accounts, messageOf(error), now());
     }
   }
 
-  async #standbyOf(look: Look, isTended: boolean): Promise<ServerView> {
+  async #standbyOf(serverStatus: ServerStatus, isTended: boolean): Promise<ServerView> {
     const instance = this.#instance;
-    const { channel } = look;
-    const { executed, received } = instance.progressOf(look);
+    const { channel } = serverStatus;
+    const { executed, received } = instance.progressOf(serverStatus);
     const position = instance.positionOf(received);
     if (!instance.flags.get('isUnprepared')) {
       // Somebody has deleted its relay log, perhaps while the server did not run.
@@ -348,8 +355,8 @@ export class MysqlObserver {
     }
     this.#imports.forget();
     this.#accounts = NO_READING;
-    const written = await this.#writes.judge(look);
-    if (isTended) await this.#tend(look, undefined);
+    const written = await this.#writes.judge(serverStatus);
+    if (isTended) await this.#updateChores(serverStatus, undefined);
     if (isTended) this.#comparison.refresh(channel?.receives === 'yes');
     if (isTended && written?.areHarmless) {
       const note = () => instance.changeRole({ harmless: written.last });
@@ -360,30 +367,31 @@ export class MysqlObserver {
       isNamedReplica(instance.invocation) &&
       !instance.isReplica &&
       channel?.executes === true &&
-      !hasExecutedAll(instance, look);
-    const isSealed = sourceOf(instance, look) === undefined && !catchesUp;
+      !hasExecutedAll(instance, serverStatus);
+    const isSealed = sourceOf(instance, serverStatus) === undefined && !catchesUp;
     const hasFailed = channel?.executeError !== undefined;
     const roleChange = instance.flags.get('roleChange');
     const server: Standby = {
       kind: 'standby',
       position,
       replayed: instance.positionOf(executed).offset,
-      ...(isTended && (await this.#unlessRefused(this.#backlog.measure(look)))),
-      confirmers: this.#plannedConfirmers,
+      ...(isTended && (await this.#unlessRefused(this.#backlog.measure(serverStatus)))),
+      synchronousStandbys: this.#plannedSynchronousStandbys,
       pending: [],
       isReceiving: channel?.receives === 'yes' && !hasFailed,
       isSealed,
       // A step that needs the rest restarts the SQL thread. A read replica fetches it from the next primary.
       hasReplayedAll:
-        isSealed && (instance.isReplica || hasExecutedAll(instance, look) || !channel?.executes),
-      isPaused: isPaused(instance, look),
+        isSealed &&
+        (instance.isReplica || hasExecutedAll(instance, serverStatus) || !channel?.executes),
+      isPaused: isPaused(instance, serverStatus),
       ...(roleChange && { roleChange }),
       ...(!instance.isRelayLogComplete && { mayLackFrom: instance.role?.source ?? '' }),
     };
     return {
       server,
-      look,
-      isWrittenTo: this.#hasSkipped(look, executed) || written?.areHarmless === false,
+      serverStatus,
+      isWrittenTo: this.#hasSkipped(serverStatus, executed) || written?.areHarmless === false,
     };
   }
 
@@ -391,12 +399,12 @@ export class MysqlObserver {
    * Whether a filter or skip counter may have kept changes from this standby, whose data then count as changed by hand.
    * Always false for a read replica: no commit depends on it, so its filter only fails a check.
    */
-  #hasSkipped(look: Look, executed: string): boolean {
+  #hasSkipped(serverStatus: ServerStatus, executed: string): boolean {
     const { isReplica, agent } = this.#instance;
     const before = this.#filtering;
     this.#filtering = isReplica
       ? { kind: 'unknown' }
-      : nextFiltering(before, filtersOf(look).length > 0, executed);
+      : nextFiltering(before, filtersOf(serverStatus).length > 0, executed);
     const hasSkipped = this.#filtering.kind === 'skipped';
     if (hasSkipped && before.kind !== 'skipped')
       agent.log(
@@ -405,9 +413,9 @@ export class MysqlObserver {
     return hasSkipped;
   }
 
-  async #probe(look: Look | undefined): Promise<void> {
+  async #probe(serverStatus: ServerStatus | undefined): Promise<void> {
     const { invocation } = this.#instance;
-    const probing = this.#probes.refresh(peersOf(invocation), look);
+    const probing = this.#probes.refresh(peersOf(invocation), serverStatus);
     await awaitFirstResults(probing, invocation.isSealing);
   }
 }

@@ -3,12 +3,16 @@ import type { Follower } from '../core/synchronous/facts/snapshot.ts';
 import type { Chore } from '../io/database.ts';
 import type { AccountReading } from './core/account-reading.ts';
 import type { ChoreName, PrimaryChoreFacts } from './core/chore-rules.ts';
-import type { Unseen } from './core/unseen-standbys.ts';
+import type { UnseenStandby } from './core/unseen-standbys.ts';
 import type { Import } from './import-watch.ts';
-import { isReplica, isStalled, type Look } from './server/questions.ts';
+import { isReplica, isStalled, type ServerStatus } from './server/questions.ts';
 import { literal } from './server/session.ts';
-import { confirmerUser } from './steps/accounts.ts';
-import { type OwnReplication, shutOutStrangers, suspectsIn } from './steps/confirming-accounts.ts';
+import { synchronousStandbyUser } from './steps/accounts.ts';
+import {
+  findForeignSemiSyncReplicas,
+  type OwnReplication,
+  shutOutForeignReplicas,
+} from './steps/confirming-accounts.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 import type { LoggedWrites } from './steps/logged-writes.ts';
 import { releaseReceived } from './steps/waiting-commits.ts';
@@ -25,13 +29,13 @@ export interface PrimaryFacts extends OwnReplication {
   /** The import that bypasses the binary log, until koi has marked its end. */
   readonly running: Import | undefined;
   /** The accounts of hosts that follow it, but can never get all its transactions. */
-  readonly deadEnds: readonly string[];
+  readonly usersWithGaps: readonly string[];
   /** The hosts that cannot get past a place in its present binary log. */
   readonly stuck: readonly string[];
   /** The hosts that follow it without the account with which they should confirm commits. */
   readonly lapsing: readonly string[];
   /** The standbys that may follow it, but do not answer its agent. */
-  readonly unseen: readonly Unseen[];
+  readonly unseen: readonly UnseenStandby[];
   /** The most transactions that any server has been seen to have. */
   readonly highest: bigint;
   readonly accounts: AccountReading;
@@ -47,38 +51,38 @@ export type ChoreWork = { readonly [Name in ChoreName]?: Chore | undefined };
 export function choresOfPrimary(
   server: MysqlServer,
   writes: LoggedWrites,
-  look: Look,
+  serverStatus: ServerStatus,
   primary: PrimaryFacts,
 ) {
   const { instance } = server;
-  const { connections, followers, highest, running, deadEnds, stuck } = primary;
-  const { offset, history } = instance.positionOf(look.logged);
+  const { connections, followers, highest, running, usersWithGaps, stuck } = primary;
+  const { offset, history } = instance.positionOf(serverStatus.logged);
   const sending =
     instance.sending.state === undefined ? server.awaitedCopy(connections) : undefined;
   const isConfirming = (host: string) =>
-    connections.some(({ user }) => user === confirmerUser(host));
+    connections.some(({ user }) => user === synchronousStandbyUser(host));
   const facts: Omit<PrimaryChoreFacts, 'hasEventWork'> = {
     offset,
     followers,
     confirming: followers.map(({ host }) => host).filter(isConfirming),
     hasStalledCommits: connections.some(isStalled),
-    hasStranger: Boolean(suspectsIn(primary)?.culprits.length),
-    hasDeadEnds: deadEnds.length > 0,
+    hasForeignSemiSyncReplica: Boolean(findForeignSemiSyncReplicas(primary)?.culprits.length),
+    hasStandbysWithGaps: usersWithGaps.length > 0,
     hasStuckStandby: stuck.length > 0,
     import: running && (running.connections.length > 0 ? 'runs' : 'has ended'),
-    hasAnchor: instance.dialect.gtids.hasAnchor(look.logged),
+    hasAnchor: instance.dialect.gtids.hasAnchor(serverStatus.logged),
     isLogging: writes.isBusy,
     isCopyAwaited: sending !== undefined,
   };
   const work: ChoreWork = {
-    'shuts-out-strangers': (task) => shutOutStrangers(instance, task),
-    'releases-commits': () => releaseReceived(server, look, connections),
+    'shuts-out-strangers': (task) => shutOutForeignReplicas(instance, task),
+    'releases-commits': () => releaseReceived(server, serverStatus, connections),
     // The primary refuses those that it cannot serve when they log in again. Their agents then order copies.
     async 'refuses-standbys-with-gaps'(task) {
       task.say('disconnects the standbys that lack transactions which no binary log has');
-      const session = await instance.steps.get();
+      const session = await instance.stepSession.get();
       for (const one of connections.filter(isReplica))
-        if (deadEnds.includes(one.user)) await session.kill(`${one.id}`);
+        if (usersWithGaps.includes(one.user)) await session.kill(`${one.id}`);
     },
     'leaves-a-damaged-log'(task) {
       task.say(
@@ -96,7 +100,7 @@ export function choresOfPrimary(
       if (isReset)
         task.say('somebody has reset the binary log, so the standbys may need new copies');
       return writes.begin(
-        server.anchorStatements(look, isReset ? highest + RESET_MARGIN : undefined),
+        server.anchorStatements(serverStatus, isReset ? highest + RESET_MARGIN : undefined),
       );
     },
     'sends-copies': sending && (async () => instance.sending.begin('sends', sending)),

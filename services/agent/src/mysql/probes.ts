@@ -2,18 +2,18 @@
 import { dirname, resolve } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import type { Probes } from '../core/facts/check.ts';
-import { fullAmong, probeDisks } from '../io/disk-probe.ts';
+import { findFullDirectory, probeDisks } from '../io/disk-probe.ts';
 import { Refusal, RepeatedProbe } from '../io/repeated-probe.ts';
-import { diskEvery, type Schedules, TakeoverProbes } from '../io/takeover-probes.ts';
+import { DISK_EVERY, type Schedules, TakeoverProbes } from '../io/takeover-probes.ts';
 import { logDirectoryOf } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
-import { type Look, lookAt } from './server/questions.ts';
+import { queryServerStatus, type ServerStatus } from './server/questions.ts';
 
-const clientEvery: Duration = 5_000;
-const loginEvery: Duration = 10_000;
+const CLIENT_EVERY: Duration = 5_000;
+const LOGIN_EVERY: Duration = 10_000;
 
 async function checkRoom(directories: readonly string[]): Promise<void> {
-  const full = await fullAmong(directories);
+  const full = await findFullDirectory(directories);
   if (full !== undefined) throw new Refusal(`${full} is full`);
 }
 
@@ -62,28 +62,30 @@ export class MysqlProbes {
   }
 
   /** Starts the probes that are due, and resolves when each has a result. Without a status it probes only the disks. */
-  async refresh(peers: readonly string[], look: Look | undefined): Promise<void> {
+  async refresh(peers: readonly string[], serverStatus: ServerStatus | undefined): Promise<void> {
     this.#temporary =
-      look?.temporary.split(':').map((one) => resolve(this.#instance.data, one)) ?? [];
+      serverStatus?.temporary.split(':').map((one) => resolve(this.#instance.data, one)) ?? [];
     await Promise.all([
-      this.#probes.refresh(peers, look && this.#schedulesAfter(look)),
-      look && this.#room.refresh(diskEvery),
+      this.#probes.refresh(peers, serverStatus && this.#schedulesAfter(serverStatus)),
+      serverStatus && this.#room.refresh(DISK_EVERY),
     ]);
   }
 
-  #schedulesAfter({ isReadOnly }: Look): Schedules {
+  #schedulesAfter({ isReadOnly }: ServerStatus): Schedules {
     const { settings, accounts } = this.#instance;
     return {
       client: {
-        every: isReadOnly ? loginEvery : clientEvery,
+        every: isReadOnly ? LOGIN_EVERY : CLIENT_EVERY,
         circumstances: [...accounts.values()].join(),
       },
-      login: () => ({ every: loginEvery, circumstances: settings.password }),
+      login: () => ({ every: LOGIN_EVERY, circumstances: settings.password }),
     };
   }
 
   async #logIn(host: string): Promise<void> {
     const instance = this.#instance;
-    await (await instance.openPeer(host)).use((session) => lookAt(session, instance.dialect));
+    await (await instance.openPeer(host)).use((session) =>
+      queryServerStatus(session, instance.dialect),
+    );
   }
 }

@@ -10,7 +10,7 @@ import { BootFiles } from '../io/boot-files.ts';
 import { within } from '../io/waiting.ts';
 import { bytesOf, type ReleasedFiles, withLastLine } from '../release/released-files.ts';
 import {
-  answerMax,
+  ANSWER_MAX,
   linkResult,
   notFound,
   notYet,
@@ -21,17 +21,22 @@ import {
 import { logOptions, optionFileOf, optionText } from './released-options.ts';
 import { type Dialect, MARIADB, MYSQL, sourceStatement } from './server/dialect.ts';
 import { optionFiles, placesIn } from './server/places.ts';
-import { accountsOf, lookAt } from './server/questions.ts';
+import { accountsOf, queryServerStatus } from './server/questions.ts';
 import {
   ERRORS,
+  errorNumberOf,
   keptSession,
   MysqlSession,
-  numberOf,
   type Statement,
   Text,
 } from './server/session.ts';
 import { type Settings, settingsIn } from './server/settings.ts';
-import { accountName, confirmerCondition, confirmerUser, dropStatement } from './steps/accounts.ts';
+import {
+  accountName,
+  dropStatement,
+  standbyAccountCondition,
+  synchronousStandbyUser,
+} from './steps/accounts.ts';
 import { whileUnlocked } from './steps/unlocked-standby.ts';
 
 const DENIALS: readonly unknown[] = [
@@ -54,7 +59,7 @@ const Identity = v.object({
 
 /** Ignores a refused login, and rethrows any other error. */
 function unlessDenied(error: unknown): undefined {
-  if (!DENIALS.includes(numberOf(error))) throw error;
+  if (!DENIALS.includes(errorNumberOf(error))) throw error;
 }
 
 /** Whether the error means that the server does not listen on its socket yet. */
@@ -146,10 +151,12 @@ export class MysqlRelease implements ReleasedServer {
   async follows(): Promise<StepResult> {
     for (const user of ['koi', 'mysql']) {
       try {
-        const { channel } = await (await this.#open(user)).use((one) => lookAt(one, this.#dialect));
+        const { channel } = await (await this.#open(user)).use((one) =>
+          queryServerStatus(one, this.#dialect),
+        );
         return linkResult(channel?.receives === 'yes' && channel.executes);
       } catch (error) {
-        if (!DENIALS.includes(numberOf(error))) return notYet(error);
+        if (!DENIALS.includes(errorNumberOf(error))) return notYet(error);
       }
     }
     throw refused(
@@ -191,8 +198,11 @@ export class MysqlRelease implements ReleasedServer {
     const returnsRight = role === 'primary' && this.#dialect === MARIADB;
     for (const account of returnsRight ? await accountsOf(session, ADMINISTRATORS) : [])
       await this.#execute(`grant read_only admin on *.* to ${accountName(account)}`);
-    const confirmers = confirmerCondition(this.#dialect, hosts.map(confirmerUser));
-    await this.#execute(...(await accountsOf(session, confirmers)).map(dropStatement));
+    const synchronousStandbys = standbyAccountCondition(
+      this.#dialect,
+      hosts.map(synchronousStandbyUser),
+    );
+    await this.#execute(...(await accountsOf(session, synchronousStandbys)).map(dropStatement));
     if (!keepsStandbys) await this.#execute("drop user if exists koi@'%'");
     if (role === 'primary')
       await this.#execute(
@@ -217,12 +227,12 @@ export class MysqlRelease implements ReleasedServer {
 
   async #execute(...statements: readonly Statement[]): Promise<void> {
     const session = await this.#kept.get();
-    for (const statement of statements) await session.run(statement, answerMax);
+    for (const statement of statements) await session.run(statement, ANSWER_MAX);
   }
 
   #open(user: string, pinned: readonly string[] = []): Promise<MysqlSession> {
     const { password } = this.#settings;
     const login = { socketPath: this.#places.socket, user, password, connectTimeout: 0 };
-    return within(answerMax, MysqlSession.open(login, [this.#dialect.unlimited, ...pinned]));
+    return within(ANSWER_MAX, MysqlSession.open(login, [this.#dialect.unlimited, ...pinned]));
   }
 }

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import type { LeavingRole } from '@koi/lib/services/server-release';
-import { mayFill, onlyRootChanges } from '../configuration/disk-files.ts';
+import { mayCreateFilesIn, onlyRootChanges } from '../configuration/disk-files.ts';
 import { namesIn, textOf } from '../io/owned-files.ts';
 import { WRITTEN_BY } from '../release/released-server.ts';
 import { OPTIONS } from './core/syntax.ts';
@@ -74,6 +74,6 @@ export function optionFileOf(main: string): string {
   const directory = lastDirectoryIn(textOf(main) ?? '') ?? '';
   const isLast = namesIn(directory).every((name) => !name.endsWith('.cnf') || name <= OPTION_FILE);
   // Root writes into no directory that the server's user has chosen.
-  const isUsable = existsSync(directory) && (mayFill(directory) || onlyRootChanges(main));
+  const isUsable = existsSync(directory) && (mayCreateFilesIn(directory) || onlyRootChanges(main));
   return join(isLast && isUsable ? directory : dirname(main), OPTION_FILE);
 }

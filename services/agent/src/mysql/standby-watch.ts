@@ -4,26 +4,31 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { otherMembers } from '../core/facts/invocation.ts';
 import type { Follower } from '../core/synchronous/facts/snapshot.ts';
-import { confirmersOfSet } from '../core/synchronous/rules/confirmers.ts';
+import { synchronousStandbysFor } from '../core/synchronous/rules/synchronous-standbys.ts';
 import { now, within } from '../io/waiting.ts';
 import { hasLasted, type Lapse, nextLapse } from './core/confirmation-lapse.ts';
-import { type Failures, type Unseen, unseenAmong, withFailure } from './core/unseen-standbys.ts';
+import {
+  type Failures,
+  findUnseenStandbys,
+  type UnseenStandby,
+  withFailure,
+} from './core/unseen-standbys.ts';
 import { binaryLogsOf, bytesAfter } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
-import { type Connection, isReplica, type Look } from './server/questions.ts';
-import { confirmerUser, reservedUsers } from './steps/accounts.ts';
+import { type Connection, isReplica, type ServerStatus } from './server/questions.ts';
+import { reservedUsers, synchronousStandbyUser } from './steps/accounts.ts';
 
 /** The time for which an observation waits for a host that has answered before. */
-const waitMax: Duration = 200;
+const WAIT_MAX: Duration = 200;
 
 /**
  * The shorter wait for a read replica, which may be far away. If its answer comes later, its lag seems greater by the
  * time between two observations.
  */
-const replicaWaitMax: Duration = 20;
+const REPLICA_WAIT_MAX: Duration = 20;
 
 /** The age after which a standby's answer proves nothing. */
-const ageMax: Duration = 2_000;
+const AGE_MAX: Duration = 2_000;
 
 /**
  * The number of unexecuted transactions from which a host does not join the hosts in sync: it would delay a failover.
@@ -31,12 +36,14 @@ const ageMax: Duration = 2_000;
 const BEHIND_MAX = 1_000n;
 
 /** A host that could not confirm commits may try to join again after this time. */
-const rejoinAfter: Duration = 10_000;
+const REJOIN_AFTER: Duration = 10_000;
 
 interface Peer {
   asking?: Promise<void> | undefined;
   /** The host's last status. `purged`: the GTIDs that the primary's binary logs lacked before the query. */
-  answer?: { readonly look: Look; readonly at: Instant; readonly purged: string } | undefined;
+  answer?:
+    | { readonly serverStatus: ServerStatus; readonly at: Instant; readonly purged: string }
+    | undefined;
   failures?: Failures | undefined;
   lapse?: Lapse | undefined;
 }
@@ -51,7 +58,7 @@ export class StandbyWatch {
   }
 
   /** Asks every other host's server for its status, and waits briefly for the answers. */
-  async refresh({ purged }: Look): Promise<void> {
+  async refresh({ purged }: ServerStatus): Promise<void> {
     const { invocation } = this.#instance;
     const { readReplicas } = invocation;
     const names = otherMembers(invocation).map(({ name }) => name);
@@ -61,7 +68,7 @@ export class StandbyWatch {
       this.#peers.set(name, peer);
       peer.asking ??= this.#ask(name, peer, purged);
       if (peer.failures !== undefined) return undefined;
-      return within(readReplicas.includes(name) ? replicaWaitMax : waitMax, peer.asking);
+      return within(readReplicas.includes(name) ? REPLICA_WAIT_MAX : WAIT_MAX, peer.asking);
     });
     // A late answer counts at the next observation.
     await Promise.allSettled(expected);
@@ -69,25 +76,25 @@ export class StandbyWatch {
 
   async #ask(name: string, peer: Peer, purged: string): Promise<void> {
     let failures: Failures | undefined;
-    const look = await this.#instance.lookAtPeer(name).catch((error) => {
+    const serverStatus = await this.#instance.peerStatus(name).catch((error) => {
       failures = withFailure(peer.failures, messageOf(error), now());
       return undefined;
     });
     Object.assign(peer, {
       asking: undefined,
-      answer: look && { look, at: now(), purged },
+      answer: serverStatus && { serverStatus, at: now(), purged },
       failures,
-      lapse: nextLapse(peer.lapse, this.#confirmationOf(name, look), rejoinAfter, now()),
+      lapse: nextLapse(peer.lapse, this.#confirmationOf(name, serverStatus), REJOIN_AFTER, now()),
     });
   }
 
   /** Returns whether a host that should confirm commits follows with its koi-HOST account. */
-  #confirmationOf(host: string, look: Look | undefined) {
+  #confirmationOf(host: string, serverStatus: ServerStatus | undefined) {
     const { invocation } = this.#instance;
     const { inSync } = invocation;
-    const isWanted = inSync && confirmersOfSet(invocation, inSync).hosts.includes(host);
-    if (!isWanted || look?.channel?.receives !== 'yes') return 'untried';
-    return look.channel.user === confirmerUser(host) ? 'works' : 'fails';
+    const isWanted = inSync && synchronousStandbysFor(invocation, inSync).hosts.includes(host);
+    if (!isWanted || serverStatus?.channel?.receives !== 'yes') return 'untried';
+    return serverStatus.channel.user === synchronousStandbyUser(host) ? 'works' : 'fails';
   }
 
   /** The most transactions that any standby has been seen to have. */
@@ -101,30 +108,30 @@ export class StandbyWatch {
   }
 
   /** Returns the standbys that may follow the primary, but do not answer its agent. `connections`: the primary's. */
-  unseen(connections: readonly Connection[]): readonly Unseen[] {
+  unseen(connections: readonly Connection[]): readonly UnseenStandby[] {
     const { readReplicas } = this.#instance.invocation;
     const peers = [...this.#peers].map(([host, { answer, failures }]) => ({
       host,
       failures,
       isReadReplica: readReplicas.includes(host),
-      isReceiving: answer?.look.channel?.receives === 'yes',
+      isReceiving: answer?.serverStatus.channel?.receives === 'yes',
     }));
     const users = ['koi', ...reservedUsers(this.#instance.invocation)];
     const own = connections.filter((one) => isReplica(one) && users.includes(one.user));
-    return unseenAmong(peers, own.length, now());
+    return findUnseenStandbys(peers, own.length, now());
   }
 
   /** The accounts of connected hosts that lack transactions which no log has. MySQL checks that only at a login. */
-  get deadEnds(): readonly string[] {
-    const peers = [...this.#peers.values()].filter((peer) => this.#isInDeadEnd(peer));
-    return peers.flatMap(({ answer }) => answer?.look.channel?.user ?? []);
+  get usersWithGaps(): readonly string[] {
+    const peers = [...this.#peers.values()].filter((peer) => this.#lacksPurgedTransactions(peer));
+    return peers.flatMap(({ answer }) => answer?.serverStatus.channel?.user ?? []);
   }
 
   /** Returns the hosts that have got the error that the primary cannot send the rest of its present binary log. */
-  stuckIn(own: Look): readonly string[] {
+  stuckIn(own: ServerStatus): readonly string[] {
     const instance = this.#instance;
     return [...this.#peers].flatMap(([host, { answer }]) => {
-      const channel = answer?.look.channel;
+      const channel = answer?.serverStatus.channel;
       if (channel?.receiveError?.number !== instance.dialect.lacksLog) return [];
       const present = binaryLogsOf(instance, own).at(-1);
       return present?.endsWith(`/${channel.readTo.file}`) ? [host] : [];
@@ -132,9 +139,10 @@ export class StandbyWatch {
   }
 
   /** Whether a connected standby lacks transactions that the primary's binary logs no longer have. */
-  #isInDeadEnd({ answer }: Peer): boolean {
-    if (answer?.look.channel?.receives !== 'yes' || now() - answer.at > ageMax) return false;
-    const { received } = this.#instance.progressOfPeer(answer.look);
+  #lacksPurgedTransactions({ answer }: Peer): boolean {
+    if (answer?.serverStatus.channel?.receives !== 'yes' || now() - answer.at > AGE_MAX)
+      return false;
+    const { received } = this.#instance.progressOfPeer(answer.serverStatus);
     return !this.#instance.contains(received, answer.purged);
   }
 
@@ -142,14 +150,14 @@ export class StandbyWatch {
    * Returns the hosts that replicate from this primary, with their progress. `own`: the primary's status, read after
    * `refresh`. A host with any transaction that the primary lacks is no follower.
    */
-  followersOf(own: Look): readonly Follower[] {
+  followersOf(own: ServerStatus): readonly Follower[] {
     const instance = this.#instance;
     const logs = binaryLogsOf(instance, own);
     const { members = [], next = [] } = instance.invocation.inSync ?? {};
     return [...this.#peers].flatMap(([host, { answer, lapse }]) => {
-      const channel = answer?.look.channel;
-      if (answer === undefined || channel === undefined || now() - answer.at > ageMax) return [];
-      const { executed, received } = instance.progressOfPeer(answer.look, own.logged);
+      const channel = answer?.serverStatus.channel;
+      if (answer === undefined || channel === undefined || now() - answer.at > AGE_MAX) return [];
+      const { executed, received } = instance.progressOfPeer(answer.serverStatus, own.logged);
       const [flushed, replayed] = [
         instance.positionOf(received).offset,
         instance.positionOf(executed).offset,
@@ -158,8 +166,9 @@ export class StandbyWatch {
       // A host that joins the hosts in sync reconnects with another account.
       const isConnected =
         channel.receives === 'yes' || (channel.receives === 'connecting' && next.includes(host));
-      const works = isConnected && channel.executeError === undefined && answer.look.isReadOnly;
-      if (this.#isInDeadEnd({ answer }) || hasLasted(lapse)) return [];
+      const works =
+        isConnected && channel.executeError === undefined && answer.serverStatus.isReadOnly;
+      if (this.#lacksPurgedTransactions({ answer }) || hasLasted(lapse)) return [];
       if (!works || !instance.contains(own.logged, received, own.writer)) return [];
       const keepsUp =
         members.includes(host) || (channel.executes && flushed - replayed < BEHIND_MAX);

@@ -12,15 +12,15 @@ import {
   type TablePairs,
 } from './core/missed-changes.ts';
 import type { MysqlInstance } from './server/instance.ts';
-import { connectionsOf, lookAt } from './server/questions.ts';
+import { connectionsOf, queryServerStatus } from './server/questions.ts';
 import { type MysqlSession, Text } from './server/session.ts';
 
-const pauseMin: Duration = 3_000;
-const pauseMax: Duration = 600_000;
-const listMax: Duration = 60_000;
+const PAUSE_MIN: Duration = 3_000;
+const PAUSE_MAX: Duration = 600_000;
+const LIST_MAX: Duration = 60_000;
 
 /** The time that a standby gets to catch up. One that is further behind is compared the next time. */
-const executionMax: Duration = 2_000;
+const EXECUTION_MAX: Duration = 2_000;
 
 /**
  * The number of comparisons after a change. The server counts a statement when it begins, so the first comparison may
@@ -64,7 +64,7 @@ export class TableWatch {
     const [earlier, latest] = this.#missed;
     const isDue = this.#roundsDue > 0 || latest.length > 0;
     // With very many tables, the servers spend at most a fiftieth of their time on this.
-    const pause = isDue ? Math.max(pauseMin, 50 * this.#last.duration) : pauseMax;
+    const pause = isDue ? Math.max(PAUSE_MIN, 50 * this.#last.duration) : PAUSE_MAX;
     if (hosts.length > 0 && !this.#isComparing && now() - this.#last.end >= pause) {
       // No table was created, so any other id comes from a rebuild.
       if (!isDue) this.#pairs.clear();
@@ -107,16 +107,16 @@ export class TableWatch {
       const earlier = new Set(this.#missed[0]);
       return this.#missed[1].filter((one) => earlier.has(one));
     }
-    const { logged } = await lookAt(own, instance.dialect);
+    const { logged } = await queryServerStatus(own, instance.dialect);
     const missed: string[][] = [];
     for (const host of hosts) {
       const hasExecuted = async () =>
         instance.contains(
-          instance.progressOfPeer(await instance.lookAtPeer(host)).executed,
+          instance.progressOfPeer(await instance.peerStatus(host)).executed,
           logged,
         );
       const signal = new AbortController().signal;
-      if (await becomesTrue(hasExecuted, { limit: executionMax, signal, every: 200 })) {
+      if (await becomesTrue(hasExecuted, { limit: EXECUTION_MAX, signal, every: 200 })) {
         const theirs = await (await instance.openPeer(host)).use((peer) => this.#tablesOf(peer));
         const lists = { before, standby: theirs, after: await this.#tablesOf(own) };
         const { missed: names, pairs } = compareTables(this.#pairs.get(host) ?? new Map(), lists);
@@ -133,7 +133,7 @@ export class TableWatch {
   async #tablesOf(session: MysqlSession): Promise<TableIds> {
     const start = now();
     const query = `select name \`name\`, table_id id from ${this.#instance.dialect.innodbTables}`;
-    const rows = await session.rows(query, v.object({ name: Text, id: Text }), listMax);
+    const rows = await session.rows(query, v.object({ name: Text, id: Text }), LIST_MAX);
     this.#last.duration = Math.max(this.#last.duration, now() - start);
     return new Map(rows.map(({ name, id }) => [name, id]));
   }

@@ -6,7 +6,7 @@ import { type Connector, KeptConnection } from '../io/kept-connection.ts';
 import type { PoolerIni } from './core/ini.ts';
 import type { Pool } from './core/snapshot.ts';
 
-const answerMax: Duration = 2_000;
+const ANSWER_MAX: Duration = 2_000;
 
 const Pools = v.array(
   v.object({
@@ -81,7 +81,7 @@ export class PoolerConsole {
 
   send(command: string, database?: string): Promise<unknown> {
     const text = database === undefined ? command : `${command} ${escapeIdentifier(database)}`;
-    return this.#kept.use(answerMax, (connection) => ask(connection, text));
+    return this.#kept.use(ANSWER_MAX, (connection) => ask(connection, text));
   }
 
   /** Resumes one database, or all. Also succeeds if nothing is paused. */
@@ -115,7 +115,7 @@ export class PoolerConsole {
 
   /** The settings that a reload does not change. */
   fixedSettings(): Promise<readonly string[]> {
-    return this.#kept.use(answerMax, async (connection) => {
+    return this.#kept.use(ANSWER_MAX, async (connection) => {
       connection.fixedSettings ??= v
         .parse(Settings, await ask(connection, 'SHOW CONFIG'))
         .filter(({ changeable }) => changeable === 'no')

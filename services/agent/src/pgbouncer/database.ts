@@ -30,11 +30,11 @@ import { PoolerPause } from './pause.ts';
 import { PoolerProcess } from './process.ts';
 import { tryIni } from './trial.ts';
 
-const reachEvery: Duration = 5_000;
-const connectMax: Duration = 2_000;
+const REACH_EVERY: Duration = 5_000;
+const CONNECT_MAX: Duration = 2_000;
 
 /** How long open transactions may delay a stop. */
-const stopMax: Duration = 5_000;
+const STOP_MAX: Duration = 5_000;
 
 /** The settings, and what the last call has said about the master. */
 interface LastCall extends MasterNews, PgbouncerSettings {
@@ -96,16 +96,16 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     return Promise.resolve();
   }
 
-  async observe(_patience: Duration, isThorough: boolean): Promise<PoolerSnapshot> {
+  async observe(_timeout: Duration, isThorough: boolean): Promise<PoolerSnapshot> {
     const { configuration: file, service, epoch, differs } = this.#settings;
     const primary = this.#primary;
     const { stamp } = readUserFiles(file);
     const refusal = this.#refused?.stamp === stamp ? this.#refused.why : undefined;
     const target = this.#run.read('target');
     if (primary !== target) this.#reach.forget();
-    else if (isThorough) void this.#reach.refresh(reachEvery, target);
+    else if (isThorough) void this.#reach.refresh(REACH_EVERY, target);
     return {
-      ...(await this.#look()),
+      ...(await this.#queryPooler()),
       isWanted: this.#run.has('wanted'),
       hasNewFiles: refusal === undefined && stamp !== this.#run.read('stamp'),
       refusal,
@@ -125,7 +125,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
   }
 
   /** Asks PgBouncer for its state, its pools and the changes that need a restart. */
-  async #look(): Promise<Pick<PoolerSnapshot, 'pooler' | 'pending'>> {
+  async #queryPooler(): Promise<Pick<PoolerSnapshot, 'pooler' | 'pending'>> {
     const stopped = {
       pooler: { kind: 'stopped', failedStart: this.#failedStart },
       pending: [],
@@ -152,7 +152,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
   async #tryTarget(): Promise<void> {
     for (const port of this.#accepted.serverPorts) {
       const socket = connect(port, this.#run.read('target'));
-      await within(connectMax, once(socket, 'connect')).finally(() => socket.destroy());
+      await within(CONNECT_MAX, once(socket, 'connect')).finally(() => socket.destroy());
     }
   }
 
@@ -177,7 +177,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
       case 'point':
         return await this.#point(step.address, step.stuck, task);
       case 'end':
-        await this.#process.stop(stopMax, task.signal);
+        await this.#process.stop(STOP_MAX, task.signal);
         this.#pause.forget();
         // The target stays for a start by `koi-admin try`, which knows no master.
         return this.#run.remove('wanted', 'server');

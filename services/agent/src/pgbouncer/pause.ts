@@ -17,7 +17,7 @@ grep -qaF "$3" "/proc/$2/cmdline" && kill -s HUP "$2" && kill -s USR2 "$2"
 rm -f "$0"
 echo 'the pause has reached pause-limit: clients continue without a new primary'`;
 
-const loginMax: Duration = 2_000;
+const LOGIN_MAX: Duration = 2_000;
 
 export class PoolerPause {
   readonly #run: PoolerRun;
@@ -52,7 +52,7 @@ export class PoolerPause {
     await this.#console.send('SET max_db_connections = 1');
     await this.#console.send('SET max_user_connections = 1');
     const isQuiet = async () => (await this.#console.pools()).every((pool) => pool.sv_login === 0);
-    await becomesTrue(isQuiet, { limit: loginMax, signal });
+    await becomesTrue(isQuiet, { limit: LOGIN_MAX, signal });
     // The command PAUSE would not answer while any client in session mode is connected.
     signalQuietly(pooler, 'SIGUSR1');
     // After this answer it has seen the signal.

@@ -6,14 +6,14 @@ import { createServer } from 'node:net';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { runProgram } from '../io/programs.ts';
-import { killMax, processText, signalQuietly } from '../io/server-processes.ts';
+import { KILL_MAX, processText, signalQuietly } from '../io/server-processes.ts';
 import { becomesTrue } from '../io/waiting.ts';
 import type { PoolerConsole } from './console.ts';
 import { complaintsIn } from './core/complaints.ts';
 import type { PoolerIni } from './core/ini.ts';
 import { type PoolerRun, storedIni } from './files.ts';
 
-const startMax: Duration = 10_000;
+const START_MAX: Duration = 10_000;
 
 export interface Launch {
   readonly program: string;
@@ -69,19 +69,19 @@ export class PoolerProcess {
     child.once('exit', onExit);
     const hasEnded = () => child.exitCode !== null || child.signalCode !== null;
     const answers = () => this.#console.pools().then(Boolean, hasEnded);
-    await becomesTrue(answers, { limit: startMax, signal, every: 10 });
+    await becomesTrue(answers, { limit: START_MAX, signal, every: 10 });
     if (!hasEnded()) return;
     // Its own log may be the cause, so koi reads the reason from the output of a second start.
     const { errors } = await runProgram(program, [file], { directory, limit: 1_000 });
     throw new Error(complaintsIn(errors).join('; ') || 'it ends at once, and its log says why');
   }
 
-  /** Stops PgBouncer. Open transactions may finish within `patience`, and then it is killed. */
-  async stop(patience: Duration, signal: AbortSignal): Promise<void> {
+  /** Stops PgBouncer. Open transactions may finish within `timeout`, and then it is killed. */
+  async stop(timeout: Duration, signal: AbortSignal): Promise<void> {
     this.#console.close();
     for (const [name, limit] of [
-      ['SIGINT', patience],
-      ['SIGKILL', killMax],
+      ['SIGINT', timeout],
+      ['SIGKILL', KILL_MAX],
     ] as const) {
       const { id } = this;
       if (id !== undefined) signalQuietly(id, name);

@@ -15,14 +15,14 @@ import { raisedLimits } from './core/setting-differences.ts';
 import { readUsages, type Usages } from './server/database-usage.ts';
 import type { Instance } from './server/instance.ts';
 import { OwnProfile } from './server/own-profile.ts';
-import { PROFILE_BYTES_MAX, PUBLISHED, publishedIn } from './server/profile-questions.ts';
-import type { Look } from './server/questions.ts';
+import { PROFILE_BYTES_MAX, PUBLISHED, parsePublishedProfile } from './server/profile-questions.ts';
+import type { ServerStatus } from './server/questions.ts';
 import type { Session } from './server/session.ts';
 
-const updateEvery: Duration = 5_000;
+const UPDATE_EVERY: Duration = 5_000;
 
 /** The shortest pause between two searches of the databases for the extensions, libraries and locales that they use. */
-const searchEvery: Duration = 20_000;
+const SEARCH_EVERY: Duration = 20_000;
 /** The pause after a search is at least this multiple of its duration. With very many databases it takes long. */
 const SEARCH_PAUSE_FACTOR = 20;
 
@@ -30,7 +30,7 @@ const SEARCH_PAUSE_FACTOR = 20;
 const RETRY_PAUSE_FACTOR = 2;
 
 /** The primary's last profile, and the outcome of the last attempt to read it. */
-interface Heard {
+interface FetchedProfile {
   readonly at?: Instant;
   readonly text?: string;
   readonly profile?: Profile;
@@ -38,17 +38,17 @@ interface Heard {
   readonly failure: string | undefined;
 }
 
-const NOTHING_HEARD: Heard = { isMissing: false, failure: undefined };
+const NOTHING_FETCHED: FetchedProfile = { isMissing: false, failure: undefined };
 
 /**
  * The timeout for reading the primary's profile. It is shorter than that of the login probe, which must not fail
  * because of a long profile on a slow link.
  */
-const readMax: Duration = 4_000;
+const READ_MAX: Duration = 4_000;
 
 /** Reads the primary's profile file, and returns its bytes in hexadecimal. Rejects if the file is too long. */
 async function readProfile(session: Session): Promise<string> {
-  const text = await within(readMax, session.ask(PUBLISHED));
+  const text = await within(READ_MAX, session.ask(PUBLISHED));
   if (text.length < 2 * PROFILE_BYTES_MAX) return text;
   throw new Error('it is too long. Join lines of pg_hba.conf, or compare the hosts yourself');
 }
@@ -63,7 +63,7 @@ export class PostgresComparison {
   #loadedAt = '';
   /** The comparison with the latest primary, which may be this host. */
   #present = new PrimaryComparison('');
-  #heard: Heard | undefined;
+  #fetched: FetchedProfile | undefined;
   /** What the differences were computed from. */
   #compared: readonly unknown[] | undefined;
   #needsUsage = false;
@@ -98,7 +98,7 @@ export class PostgresComparison {
 
   /** Whether the next answer of the master may soon end a fault, or prevent one. */
   get awaitsMaster(): boolean {
-    const isUnheard = this.#heard?.isMissing || this.#heard?.failure !== undefined;
+    const isUnheard = this.#fetched?.isMissing || this.#fetched?.failure !== undefined;
     if (isUnheard && !isOverdue(this.#comparison)) return true;
     return this.checks.some(({ result }) => result === 'failed');
   }
@@ -107,27 +107,27 @@ export class PostgresComparison {
    * Updates the profile in the background if that is due, and compares the known profiles. No status call waits for the
    * background work. `isMasterUp`: the master has answered the last login as a primary.
    */
-  refresh(look: Look | undefined, isMasterUp: boolean): void {
+  refresh(serverStatus: ServerStatus | undefined, isMasterUp: boolean): void {
     const { invocation } = this.#instance;
-    const isPrimary = look?.isStandby === false;
+    const isPrimary = serverStatus?.isStandby === false;
     const primary = isPrimary ? invocation.host : invocation.master?.name;
     if (primary !== undefined && primary !== this.#present.primary) this.#startWith(primary);
-    if (look === undefined) this.#update.forget();
-    const isActive = look !== undefined && !invocation.isSealing;
+    if (serverStatus === undefined) this.#update.forget();
+    const isActive = serverStatus !== undefined && !invocation.isSealing;
     if (isActive) {
-      this.#loadedAt = look.loadedAt;
-      void this.#update.refresh(updateEvery, look.loadedAt);
+      this.#loadedAt = serverStatus.loadedAt;
+      void this.#update.refresh(UPDATE_EVERY, serverStatus.loadedAt);
       this.#compare();
       this.#searchUsages();
       if (isPrimary)
         this.#present.note({ madeAt: this.#describedAt ?? this.#present.result.madeAt });
-      else if (this.#isComplete) this.#present.note({ madeAt: this.#heard?.at });
+      else if (this.#isComplete) this.#present.note({ madeAt: this.#fetched?.at });
     }
-    this.#present.countLook(isActive && (isPrimary || isMasterUp));
+    this.#present.countObservation(isActive && (isPrimary || isMasterUp));
   }
 
   /** Reads and remembers the master's profile. A failed read is recorded, and does not fail the login probe (T6). */
-  async hear(host: string, session: Session): Promise<void> {
+  async fetchProfile(host: string, session: Session): Promise<void> {
     const answer = await readProfile(session).then(
       (text) => ({ text }),
       (error: unknown) => ({
@@ -135,17 +135,17 @@ export class PostgresComparison {
       }),
     );
     if (host !== this.#present.primary) return;
-    const before = this.#heard ?? NOTHING_HEARD;
+    const before = this.#fetched ?? NOTHING_FETCHED;
     if ('failure' in answer) {
-      this.#heard = { ...before, isMissing: false, failure: answer.failure };
+      this.#fetched = { ...before, isMissing: false, failure: answer.failure };
       return;
     }
     const { text } = answer;
     const profile =
       text === before.text
         ? before.profile
-        : publishedIn(Buffer.from(text, 'hex').toString())?.profile;
-    this.#heard =
+        : parsePublishedProfile(Buffer.from(text, 'hex').toString())?.profile;
+    this.#fetched =
       profile === undefined
         ? { ...before, isMissing: true, failure: undefined }
         : { at: now(), text, profile, isMissing: false, failure: undefined };
@@ -161,7 +161,7 @@ export class PostgresComparison {
       ...this.#present.result,
       failure:
         (own && `it cannot describe this server: ${own.why}`) ??
-        this.#heard?.failure ??
+        this.#fetched?.failure ??
         search.failure,
       excuse: this.#excuse,
     };
@@ -172,7 +172,7 @@ export class PostgresComparison {
    * of this release that cannot describe itself warns of that by its own check.
    */
   get #excuse(): string | undefined {
-    const [own, heard, host] = [this.#own.profile, this.#heard, this.#present.primary];
+    const [own, heard, host] = [this.#own.profile, this.#fetched, this.#present.primary];
     if (heard?.isMissing)
       return `${host} does not describe its server. Upgrade koi there, or see the checks of that host`;
     const version = heard?.profile?.version;
@@ -195,13 +195,13 @@ export class PostgresComparison {
 
   #startWith(primary: string): void {
     this.#present = new PrimaryComparison(primary);
-    this.#heard = undefined;
+    this.#fetched = undefined;
   }
 
   #searchUsages(): void {
     const factor =
       this.#search.value?.failure === undefined ? SEARCH_PAUSE_FACTOR : RETRY_PAUSE_FACTOR;
-    const pause = Math.max(searchEvery, factor * this.#searchTime);
+    const pause = Math.max(SEARCH_EVERY, factor * this.#searchTime);
     if (this.#needsUsage) void this.#search.refresh(pause, `${this.revision}`);
     else this.#search.forget();
   }
@@ -209,7 +209,7 @@ export class PostgresComparison {
   /** Computes the differences again if a profile, an address or the databases' usage has changed. */
   #compare(): void {
     const instance = this.#instance;
-    const [own, heard, found] = [this.#own.profile, this.#heard, this.#search.value];
+    const [own, heard, found] = [this.#own.profile, this.#fetched, this.#search.value];
     if (own === undefined || heard?.profile === undefined) {
       this.#compared = undefined;
       this.#raised = [];

@@ -25,7 +25,7 @@ import { textsFrom } from './server/questions.ts';
 import type { Question } from './server/session.ts';
 import { type TrialPlaces, tryConfiguration } from './trial-start.ts';
 
-const reloadMax: Duration = 10_000;
+const RELOAD_MAX: Duration = 10_000;
 
 const LOADED_AT = textsFrom('select pg_conf_load_time()::text');
 
@@ -68,7 +68,7 @@ async function reload({ data }: Places, address: LocalAddress): Promise<readonly
     (await withShortSession(address, (one) => one.ask(LOADED_AT))).join();
   const before = await loadedAt();
   signalServer(data, 'SIGHUP');
-  const waiting = { limit: reloadMax, signal: new AbortController().signal, every: 50 };
+  const waiting = { limit: RELOAD_MAX, signal: new AbortController().signal, every: 50 };
   if (!(await becomesTrue(async () => (await loadedAt()) !== before, waiting)))
     throw new Error('the server has not reloaded its configuration: its log may say why');
   const pending = await withShortSession(address, (one) => one.ask(PENDING, [MIRRORED.join()]));
@@ -79,7 +79,7 @@ async function reload({ data }: Places, address: LocalAddress): Promise<readonly
 }
 
 /** Returns a message if pg_hba.conf would refuse koi's local login as postgres, or else an empty list. */
-function lockOut({ rules }: Places, tree: Tree): readonly string[] {
+function lockOutFaults({ rules }: Places, tree: Tree): readonly string[] {
   const text = tree.files.find(({ path }) => path === rules)?.text ?? '';
   // The server rejects a client that no line admits.
   const line = ruleAgainstPostgres(`${text.trimEnd()}\nlocal all all reject`);
@@ -134,13 +134,13 @@ export async function findPostgres({ service }: CopyRequest): Promise<Configured
     opensFile: (_, tree) => isOn(lastValue(tree, 'ssl')),
     needs: (tree) =>
       findNeeds(places, address, tree).catch((error) => {
-        throw new Error([messageOf(error), ...lockOut(places, tree)].join('\n'));
+        throw new Error([messageOf(error), ...lockOutFaults(places, tree)].join('\n'));
       }),
     lacking: (tree, needs) => missingForClients(places, tree, needs, settings.differs),
     async mistakes(stage, needs) {
       const missing = await missingForStart(places, stage.tree, needs);
       if (missing.length > 0) return missing;
-      return [...(await tryConfiguration(places, stage)), ...lockOut(places, stage.tree)];
+      return [...(await tryConfiguration(places, stage)), ...lockOutFaults(places, stage.tree)];
     },
     reload: () => reload(places, address),
   };

@@ -11,7 +11,7 @@ import { readHold } from './server/hold-file.ts';
 import type { Instance } from './server/instance.ts';
 import { identityOf } from './server/origin-file.ts';
 import { hasData, hasDatabases } from './server/places.ts';
-import type { Look } from './server/questions.ts';
+import type { ServerStatus } from './server/questions.ts';
 import { forkOf } from './server/wal-end.ts';
 
 /** With one of these files a server starts with a recovery, whatever it was before. */
@@ -23,7 +23,7 @@ const RECOVERY_FILES = ['standby.signal', 'recovery.signal', 'backup_label'];
  */
 export async function dataOf(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   isDown: boolean,
 ): Promise<PostgresData> {
   const { data, invocation, places } = instance;
@@ -31,12 +31,15 @@ export async function dataOf(
   const isThere = hasData(data);
   // A job changes the files meanwhile.
   const isReadable = isThere && instance.repair.state === undefined;
-  const control = look === undefined && isReadable ? await readControl(places) : undefined;
+  const control = serverStatus === undefined && isReadable ? await readControl(places) : undefined;
   const history =
-    look?.timeline ?? (isReadable ? newestTimeline(namesIn(instance.inData('pg_wal'))) : undefined);
+    serverStatus?.timeline ??
+    (isReadable ? newestTimeline(namesIn(instance.inData('pg_wal'))) : undefined);
   const recovers = () => RECOVERY_FILES.some((name) => existsSync(instance.inData(name)));
   const wereWritable =
-    look === undefined ? control?.wasPrimary === true && !recovers() : !look.isStandby;
+    serverStatus === undefined
+      ? control?.wasPrimary === true && !recovers()
+      : !serverStatus.isStandby;
   const mayMatter =
     history !== undefined &&
     (mark.role === 'by-hand' || (wereWritable && history !== mark.history));
@@ -47,7 +50,7 @@ export async function dataOf(
     mark,
     isThere,
     absence: mayBeAbsent ? (places.doubt ?? (await whyUnmounted(data))) : undefined,
-    identity: identityOf(data, look?.identity ?? control?.identity),
+    identity: identityOf(data, serverStatus?.identity ?? control?.identity),
     hasDatabases: mark.state === 'none' && hasDatabases(data),
     wereWritable,
     history,

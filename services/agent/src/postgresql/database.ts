@@ -14,20 +14,20 @@ import { dryRun } from './dry-run.ts';
 import { type Observation, PostgresObserver } from './observer.ts';
 import { PostgresProbes } from './probes.ts';
 import { Instance } from './server/instance.ts';
-import { findPlaces, placesIn } from './server/places.ts';
+import { findPlaces, parsePlaces } from './server/places.ts';
 import { pidFileOf } from './server/postmaster.ts';
 import { RunFiles, USES_ARCHIVE } from './server/run-files.ts';
 import { archiveAtStop } from './steps/archive.ts';
 import { askMaster, compare, fetchFrom } from './steps/compare.ts';
 import { follow, followAgain } from './steps/configure.ts';
-import { flushInTurn } from './steps/flush.ts';
-import { createData, makeFirst } from './steps/make-first.ts';
+import { flushWhenIdle } from './steps/flush.ts';
+import { createData, makeFirstPrimary } from './steps/make-first.ts';
 import { promoteServer } from './steps/promote-server.ts';
 import { repairData } from './steps/repair-data.ts';
-import { setConfirmers } from './steps/set-confirmers.ts';
-import { startStandby, tellErrors } from './steps/start-server.ts';
+import { setSynchronousStandbys } from './steps/set-synchronous-standbys.ts';
+import { logServerErrors, startStandby } from './steps/start-server.ts';
 import { stopServer } from './steps/stop-server.ts';
-import { checkHost, checkTakeover, otherManager, takeFromDebian } from './steps/take-over.ts';
+import { checkHost, checkTakeover, disableDebianStart, otherManager } from './steps/take-over.ts';
 import { endBlockingQueries } from './steps/unblock-replay.ts';
 
 export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findings> {
@@ -57,7 +57,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
   async assign(invocation: Invocation, { values, electors }: CallSettings): Promise<void> {
     const orders = { invocation, settings: settingsOf(POSTGRESQL_SETTINGS, values), electors };
     if (this.#parts === undefined) {
-      const places = placesIn(this.#run.read('places')) ?? (await findPlaces(orders.settings));
+      const places = parsePlaces(this.#run.read('places')) ?? (await findPlaces(orders.settings));
       const instance = new Instance(this.#agent, this.#run, { orders, places });
       const observer = new PostgresObserver(instance, new PostgresProbes(instance));
       this.#parts = { instance, observer };
@@ -68,8 +68,8 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
     instance.keepPlaces();
   }
 
-  async observe(patience: Duration, isThorough: boolean): Promise<PostgresSnapshot> {
-    this.#observation = this.#assigned.observer.observe(patience, isThorough);
+  async observe(timeout: Duration, isThorough: boolean): Promise<PostgresSnapshot> {
+    this.#observation = this.#assigned.observer.observe(timeout, isThorough);
     return (await this.#observation).snapshot;
   }
 
@@ -81,7 +81,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
     const { instance } = this.#assigned;
     if (step.kind === 'compare') return await compare(instance, step, task);
     if (step.kind === 'ask-master') return await askMaster(instance, 0, task);
-    if (step.kind === 'flush') return await flushInTurn(instance, step.patience, task);
+    if (step.kind === 'flush') return await flushWhenIdle(instance, step.timeout, task);
     const observation = await this.#observation;
     if (observation === undefined) throw new Error('no look has come before this step');
     await this.#change(step, observation, task);
@@ -95,7 +95,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
     task: Task,
   ): Promise<void> {
     const { instance, observer } = this.#assigned;
-    const { look } = facts;
+    const { serverStatus } = facts;
     switch (step.kind) {
       case 'inspect-host': {
         await checkHost(instance);
@@ -106,7 +106,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
       case 'check-takeover':
         return await checkTakeover(instance, task);
       case 'take-over':
-        return await takeFromDebian(instance, task);
+        return await disableDebianStart(instance, task);
       case 'create-data':
         return await createData(instance, task);
       case 'mark':
@@ -114,19 +114,19 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
       case 'start-server':
         return await startStandby(instance, step.source, task);
       case 'stop-server': {
-        const deadline = now() + step.patience;
-        await stopServer(instance, { ...step, look }, task);
+        const deadline = now() + step.timeout;
+        await stopServer(instance, { ...step, serverStatus }, task);
         const { action, reason } = instance.invocation;
         if (action === 'stop' && reason !== 'failure')
           await archiveAtStop(instance, deadline - now(), task);
         return;
       }
       case 'follow':
-        return await follow(instance, look, step.source, task);
+        return await follow(instance, serverStatus, step.source, task);
       case 'follow-again':
-        return await followAgain(instance, look, step.source, task);
+        return await followAgain(instance, serverStatus, step.source, task);
       case 'fetch':
-        return await fetchFrom(instance, look, step, task);
+        return await fetchFrom(instance, serverStatus, step, task);
       case 'use-archive':
         return instance.run.write(USES_ARCHIVE);
       case 'leave-archive':
@@ -134,7 +134,7 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
       case 'forget-copies':
         return forgetCopies(instance.run);
       case 'set-confirmers':
-        return await setConfirmers(instance, look, step, task);
+        return await setSynchronousStandbys(instance, serverStatus, step, task);
       case 'begin-repair':
         return instance.repair.begin('waits for the master', (job) => repairData(instance, job));
       case 'end-jobs':
@@ -143,17 +143,17 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
       case 'make-first':
         // The data may be a restored backup.
         instance.run.forgetData();
-        return await makeFirst(instance, look, task);
+        return await makeFirstPrimary(instance, serverStatus, task);
       case 'promote':
         return await promoteServer(instance, facts, step.history, task);
       case 'unblock-replay':
         if (step.endsPause) await instance.local.run('select pg_wal_replay_resume()');
-        return await endBlockingQueries(instance, look, task);
+        return await endBlockingQueries(instance, serverStatus, task);
       case 'chore':
         await chores.get(step.name)?.(task);
         return observer.forgetDetails();
       case 'tell-errors': {
-        const cause = await tellErrors(instance, task);
+        const cause = await logServerErrors(instance, task);
         if (instance.postmaster !== undefined) return;
         instance.run.remove('up');
         return instance.crashes.note(cause);

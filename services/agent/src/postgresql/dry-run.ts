@@ -1,12 +1,12 @@
 // Reports whether koi would keep, rewind, copy or refuse this host's data, and why. Changes nothing.
 
-import { clusterIdentityIn } from '../core/earlier/stored-value.ts';
 import type { Position } from '../core/facts/position.ts';
+import { clusterIdentityIn } from '../core/stored/stored-value.ts';
 import { requireMounted } from '../io/data-directory.ts';
 import type { Task } from '../io/database.ts';
 import { readMark } from '../io/mark-file.ts';
 import { runProgram } from '../io/programs.ts';
-import { type Connection, connectionIn } from './core/connection-string.ts';
+import { type Connection, parseConnectionString } from './core/connection-string.ts';
 import { harmlessPart } from './core/harmless-text.ts';
 import { endOfTimeline, lsnOf, offsetOf } from './core/wal-names.ts';
 import { runClient } from './server/client-program.ts';
@@ -14,9 +14,9 @@ import { type Control, readControl } from './server/control-data.ts';
 import {
   checkCopyTarget,
   findRewindObstacle,
-  linkedSpacesOf,
+  linkedTablespacesOf,
+  logForeignFiles,
   surveyData,
-  tellForeign,
 } from './server/data-survey.ts';
 import type { Instance } from './server/instance.ts';
 import { identityOf } from './server/origin-file.ts';
@@ -25,19 +25,19 @@ import { hasData, hasDatabases } from './server/places.ts';
 import {
   checkHost,
   formerSetting,
-  isFirst,
+  getsFirstPrimary,
+  logLostSettings,
   objectionToTakeover,
   otherManager,
-  tellLostSettings,
 } from './steps/take-over.ts';
 
 /** The end of the WAL here. */
 async function lastPosition(instance: Instance, { checkpoint, redo }: Control): Promise<Position> {
   // If the server does not answer, the WAL files show the position.
-  const look = await instance.tryLook();
-  if (look !== undefined) {
-    const [flushed, replayed] = [look.flushed ?? 0n, look.replayed ?? 0n];
-    return { history: look.timeline, offset: flushed > replayed ? flushed : replayed };
+  const serverStatus = await instance.tryServerStatus();
+  if (serverStatus !== undefined) {
+    const [flushed, replayed] = [serverStatus.flushed ?? 0n, serverStatus.replayed ?? 0n];
+    return { history: serverStatus.timeline, offset: flushed > replayed ? flushed : replayed };
   }
   // pg_waldump complains about the first position without a record.
   const words = [
@@ -58,7 +58,7 @@ async function lastPosition(instance: Instance, { checkpoint, redo }: Control): 
 
 /** The ways in which this standby reaches its primary before koi. Only libpq understands all of its settings. */
 async function formerConnections(instance: Instance): Promise<readonly Connection[]> {
-  const former = connectionIn(await formerSetting(instance, 'primary_conninfo'));
+  const former = parseConnectionString(await formerSetting(instance, 'primary_conninfo'));
   const { out } = await runClient(instance.program('pg_isready'), ['-t', '1'], former);
   const { address } = instance.memberOf(instance.invocation.firstHost);
   // It may name several hosts. By the name of the right one, libpq finds the password and checks the certificate.
@@ -76,7 +76,7 @@ async function askSource(instance: Instance, source: string, command: string): P
   const connections =
     instance.invocation.value === ''
       ? await formerConnections(instance)
-      : [connectionIn(conninfoOf(instance.settings, [instance.memberOf(source)]))];
+      : [parseConnectionString(conninfoOf(instance.settings, [instance.memberOf(source)]))];
   let why = '';
   for (const connection of connections) {
     const { succeeded, out, errors } = await runClient(
@@ -93,7 +93,7 @@ async function askSource(instance: Instance, source: string, command: string): P
 }
 
 /** The position after which the data here differ from the primary's; undefined if they do not. */
-async function partingPoint(
+async function divergencePoint(
   instance: Instance,
   source: string,
   control: Control,
@@ -120,22 +120,23 @@ async function partingPoint(
 }
 
 /** Returns the verdict that the data would be replaced by a copy. Rejects if no copy could be made. */
-async function copied(instance: Instance, why: string): Promise<string> {
+async function copyVerdict(instance: Instance, why: string): Promise<string> {
   await checkCopyTarget(instance);
-  const spaces = linkedSpacesOf(instance.data);
+  const spaces = linkedTablespacesOf(instance.data);
   if (spaces.length === 0) return `copied: ${why}`;
   const remedy = `first move away the old data in ${instance.data} ${spaces.join(' ')}`;
   throw new Error(`${why}. koi copies no tablespace over another one: ${remedy}`);
 }
 
 /**
- * Returns a sentence that starts with `created`, `kept`, `rewound` or `copied`. Rejects if koi would refuse the data.
+ * Returns a sentence that starts with `created`, `kept`, `rewound` or `copyVerdict`. Rejects if koi would refuse the
+ * data.
  */
 async function verdictOf(instance: Instance): Promise<string> {
   const { data, invocation } = instance;
   const { state } = readMark(data, invocation.host === invocation.firstHost);
   const objection = state === 'none' ? await objectionToTakeover(instance) : undefined;
-  if (isFirst(instance) && state === 'none') {
+  if (getsFirstPrimary(instance) && state === 'none') {
     if (objection !== undefined) throw new Error(objection);
     if (!hasData(data)) return `created: an empty database in ${data}, which the other hosts copy`;
     return `kept: the data in ${data}. This host becomes the primary, and its server restarts once`;
@@ -143,7 +144,7 @@ async function verdictOf(instance: Instance): Promise<string> {
   const master = invocation.isPromoted ? invocation.host : invocation.master?.name;
   const source = (invocation.value === '' ? undefined : master) ?? invocation.firstHost;
   const control = await readControl(instance.places);
-  if (!hasData(data)) return copied(instance, `there are no data in ${data}`);
+  if (!hasData(data)) return copyVerdict(instance, `there are no data in ${data}`);
   if (state !== 'none' && state !== 'broken' && source === invocation.host)
     return `kept: the data in ${data} are the cluster's`;
   if (objection !== undefined) {
@@ -152,21 +153,25 @@ async function verdictOf(instance: Instance): Promise<string> {
       identityOf(data, control.identity) === clusterIdentityIn(invocation.value)?.database;
     if (hasDatabases(data) || isOwn || (await formerSetting(instance, 'primary_conninfo')) !== '')
       throw new Error(objection);
-    return copied(instance, `${data} has no databases. It is kept in ${data}.before-koi.TIME`);
+    return copyVerdict(instance, `${data} has no databases. It is kept in ${data}.before-koi.TIME`);
   }
   if (state === 'broken' || control === undefined)
-    return copied(instance, `the data in ${data} are incomplete`);
-  if (state === 'outdated') return copied(instance, `${source} has removed WAL that ${data} needs`);
-  const parted = await partingPoint(instance, source, control);
+    return copyVerdict(instance, `the data in ${data} are incomplete`);
+  if (state === 'outdated')
+    return copyVerdict(instance, `${source} has removed WAL that ${data} needs`);
+  const parted = await divergencePoint(instance, source, control);
   if (parted === undefined)
     return `kept: the data in ${data}. This host follows ${source}, and its server restarts once`;
   const changes = `${data} has changes since ${lsnOf(parted)} that ${source} does not have. They are lost`;
   if (!control.canBeRewound)
-    return copied(instance, `${changes}. pg_rewind needs data checksums or wal_log_hints = on`);
+    return copyVerdict(
+      instance,
+      `${changes}. pg_rewind needs data checksums or wal_log_hints = on`,
+    );
   const obstacle = findRewindObstacle(instance);
   if (obstacle === undefined) return `rewound: ${changes}`;
   if (!obstacle.allowsCopy) throw new Error(obstacle.text);
-  return copied(instance, `${changes}. ${obstacle.text}`);
+  return copyVerdict(instance, `${changes}. ${obstacle.text}`);
 }
 
 /**
@@ -177,10 +182,10 @@ export async function dryRun(instance: Instance, task: Task): Promise<void> {
   await checkHost(instance);
   await requireMounted(instance.data);
   const verdict = await verdictOf(instance);
-  await tellLostSettings(instance, task);
+  await logLostSettings(instance, task);
   task.say(verdict);
   if (!verdict.startsWith('kept'))
-    tellForeign(instance.data, surveyData(instance.data).foreign, task);
+    logForeignFiles(instance.data, surveyData(instance.data).foreign, task);
   const manager = otherManager(instance);
   if (manager !== undefined) throw new Error(`not yet: ${manager}`);
 }

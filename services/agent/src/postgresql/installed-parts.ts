@@ -1,10 +1,14 @@
 // The extensions, libraries, locales and tablespaces that the primary uses, and whether this host has them.
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
-import { type Fault, lackOf, type Need } from '../configuration/configured-server.ts';
+import {
+  type Fault,
+  missingNeedFault,
+  type SoftwareNeed,
+} from '../configuration/configured-server.ts';
 import { lastValue, type Tree } from '../configuration/core/configuration-tree.ts';
-import { isDeclared } from '../configuration/core/kept-settings.ts';
-import { mayFill } from '../configuration/disk-files.ts';
+import { isDeclaredToDiffer } from '../configuration/core/kept-settings.ts';
+import { mayCreateFilesIn } from '../configuration/disk-files.ts';
 import { packageOf } from '../configuration/packaged-files.ts';
 import { runProgram } from '../io/programs.ts';
 import { listIn } from './core/setting-differences.ts';
@@ -56,10 +60,10 @@ export async function findNeeds(
   places: Places,
   address: LocalAddress,
   tree: Tree,
-): Promise<readonly Need[]> {
+): Promise<readonly SoftwareNeed[]> {
   const files = await directoriesOf(places);
-  const needs = new Map<string, Need>();
-  const add = async (kind: Need['kind'], name: string, database: string) => {
+  const needs = new Map<string, SoftwareNeed>();
+  const add = async (kind: SoftwareNeed['kind'], name: string, database: string) => {
     if (needs.has(`${kind} ${name}`)) return;
     const isAsked = (kind === 'library' || kind === 'extension') && name !== 'plpgsql';
     const owner = isAsked ? await packageOf(files[kind](name)) : '';
@@ -93,7 +97,7 @@ function localeFault(name: string, user: string, present: readonly string[]): st
 
 /** Returns a message if postgres cannot fill this directory. A copy puts each tablespace at the primary's path. */
 function tablespaceFault(place: string): string | undefined {
-  if (mayFill(place)) return undefined;
+  if (mayCreateFilesIn(place)) return undefined;
   return `the primary has a tablespace in ${place}: create that directory here, and give it to postgres`;
 }
 
@@ -104,7 +108,7 @@ function tablespaceFault(place: string): string | undefined {
 export async function missingForStart(
   places: Places,
   tree: Tree,
-  needs: readonly Need[],
+  needs: readonly SoftwareNeed[],
 ): Promise<readonly Fault[]> {
   const [files, present] = await Promise.all([directoriesOf(places), listLocales()]);
   const hasOwnPath = lastValue(tree, 'dynamic_library_path') !== undefined;
@@ -112,7 +116,10 @@ export async function missingForStart(
     .filter((name) => !existsSync(files.library(name)))
     .map((name) => {
       const need = needs.find((one) => one.kind === 'library' && one.name === name);
-      return lackOf(need, `this host lacks the library ${name}, which the configuration preloads`);
+      return missingNeedFault(
+        need,
+        `this host lacks the library ${name}, which the configuration preloads`,
+      );
     });
   const names = ['messages', 'monetary', 'numeric', 'time'].map((kind) => `lc_${kind}`);
   const locales = new Set(names.map((name) => lastValue(tree, name) ?? ''));
@@ -130,7 +137,7 @@ async function missingPrograms(
 ): Promise<readonly string[]> {
   const environment = serverVariables({ places });
   const faults: string[] = [];
-  for (const name of COMMANDS.filter((one) => !isDeclared(one, differs))) {
+  for (const name of COMMANDS.filter((one) => !isDeclaredToDiffer(one, differs))) {
     const [, program] = /^\s*([\w/.+-]+)(\s|$)/.exec(lastValue(tree, name) ?? '') ?? [];
     if (program === undefined) continue;
     if (
@@ -148,7 +155,7 @@ async function missingPrograms(
 export async function missingForClients(
   places: Places,
   tree: Tree,
-  needs: readonly Need[],
+  needs: readonly SoftwareNeed[],
   differs: readonly string[],
 ): Promise<readonly Fault[]> {
   const [files, present] = await Promise.all([directoriesOf(places), listLocales()]);
@@ -156,11 +163,11 @@ export async function missingForClients(
   const faults = needs.flatMap((need) => {
     const { kind, name, database } = need;
     const user = `the database ${database}`;
-    if (kind === 'library' || isDeclared(name, differs)) return [];
+    if (kind === 'library' || isDeclaredToDiffer(name, differs)) return [];
     if (kind === 'tablespace') return tablespaceFault(name) ?? [];
     if (kind === 'locale') return localeFault(name, user, present) ?? [];
     if (hasOwnPath || existsSync(files.extension(name))) return [];
-    return lackOf(need, `this host lacks the extension ${name}, which ${user} uses`);
+    return missingNeedFault(need, `this host lacks the extension ${name}, which ${user} uses`);
   });
   return [...faults, ...(await missingPrograms(places, tree, differs))];
 }

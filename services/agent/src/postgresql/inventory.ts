@@ -19,7 +19,7 @@ import { readTree } from '../configuration/core/configuration-tree.ts';
 import { DISK } from '../configuration/disk-files.ts';
 import { POSTGRESQL_SETTINGS, type PostgresqlSettings } from '../io/agent-settings.ts';
 import { settingsOf } from '../io/call-settings.ts';
-import { dataWith, sizesOf, tryAccounts } from '../io/found-data.ts';
+import { classifyData, sizesOf, tryAccounts } from '../io/found-data.ts';
 import { namesIn, textOf } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
 import { listIn } from './core/setting-differences.ts';
@@ -32,18 +32,18 @@ import {
   FIRST_USER_OBJECT,
   findPlaces,
   hasData,
-  hasServer,
+  hasServerProgram,
   isDebian,
   type Places,
   pgdgPrograms,
   versionIn,
 } from './server/places.ts';
 import { listenerOf } from './server/postmaster.ts';
-import { filedVariables } from './server/server-variables.ts';
+import { environmentFileVariables } from './server/server-variables.ts';
 import type { Question } from './server/session.ts';
 import { storedRoles } from './server/stored-roles.ts';
 
-const answerMax: Duration = 20_000;
+const ANSWER_MAX: Duration = 20_000;
 
 const USUAL_PORT = 5432;
 const USUAL_SOCKETS = ['/var/run/postgresql', '/run/postgresql'];
@@ -116,7 +116,7 @@ async function ask<Answer>({ data, version }: Places, question: Question<Answer>
   if (listener === undefined) throw new Error(`no server runs in ${data}`);
   const address = { ...listener, version, database: 'template1' };
   return await within(
-    answerMax,
+    ANSWER_MAX,
     withShortSession(address, (session) => session.ask(question)),
   );
 }
@@ -134,7 +134,7 @@ async function dataIn(places: Places) {
   const named = databases.map(({ name }) => `the database ${name}`);
   const accounts = all?.filter((name) => name !== 'koi').map((name) => `the role ${name}`);
   const found = {
-    ...dataWith(named.length > 0 ? named : contentsOfCluster(data), accounts),
+    ...classifyData(named.length > 0 ? named : contentsOfCluster(data), accounts),
     accountsError,
     databases,
   };
@@ -153,7 +153,7 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
   const { data: directory, configuration, bin, version, doubt } = places;
   const file = join(configuration, 'postgresql.conf');
   const setting = async (name: string) => {
-    if (!hasServer(bin) || !existsSync(file)) return '';
+    if (!hasServerProgram(bin) || !existsSync(file)) return '';
     const end = await askSetting(bin, name, hasData(directory) ? directory : configuration, file);
     // With a broken configuration, the data may be anywhere.
     if (!end.succeeded) throw new Error(`PostgreSQL refuses ${file}: ${end.errors}`);
@@ -184,13 +184,13 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
       ...(sockets.startsWith('/') && !USUAL_SOCKETS.includes(sockets) && { sockets }),
     },
     isPgdg,
-    variables: Object.keys(filedVariables(configuration)),
+    variables: Object.keys(environmentFileVariables(configuration)),
     isParked: found.data === 'standby' && (await setting('primary_conninfo')) === '',
     archives: found.data === 'own' && ['on', 'always'].includes(await setting('archive_mode')),
     isLocalOnly: found.data === 'own' && (await setting('listen_addresses')) === 'localhost',
     ...bindIn([file, join(directory, AUTO_FILE)]),
     // koi-setup installs missing programs.
-    obstacle: hasServer(bin) ? doubt : undefined,
+    obstacle: hasServerProgram(bin) ? doubt : undefined,
     ...(lacksFile && {
       obstacle: `${directory} has no ${file}: restore that file, or move the directory away`,
     }),
@@ -199,7 +199,7 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
 
 async function findServers(settings: PostgresqlSettings): Promise<AgentInventory> {
   const packaged = isDebian() ? debianPrograms() : [...pgdgPrograms(), '/usr/bin'];
-  const bins = (settings.programs === '' ? packaged : [settings.programs]).filter(hasServer);
+  const bins = (settings.programs === '' ? packaged : [settings.programs]).filter(hasServerProgram);
   const all = isDebian()
     ? debianClusters(settings)
     : bins.map((programs) => ({ ...settings, programs }));

@@ -25,7 +25,7 @@ const B: Invocation = {
 };
 
 /** A recorded answer comes before any timer, so this only limits the wait for a silence. */
-const patience = 20;
+const timeout = 20;
 
 function test(title: string, run: (t: ExecutionContext, version: number) => Promise<void>): void {
   for (const version of VERSIONS)
@@ -34,7 +34,7 @@ function test(title: string, run: (t: ExecutionContext, version: number) => Prom
 
 async function observe(t: ExecutionContext, scene: Scene, invocation: Invocation) {
   const { observer } = await recordedHost(t, scene, invocation);
-  return (await observer.observe(patience, true)).snapshot;
+  return (await observer.observe(timeout, true)).snapshot;
 }
 
 function primaryIn({ server }: PostgresSnapshot) {
@@ -68,19 +68,19 @@ test('a healthy primary has its followers, and nothing is due', async (t, versio
 
 test('a new agent takes no confirmers for granted', async (t, version) => {
   const { instance, observer } = await recordedHost(t, { version, name: 'healthy' }, A);
-  const confirmers = async () =>
-    primaryIn((await observer.observe(patience, true)).snapshot).confirmers;
+  const synchronousStandbys = async () =>
+    primaryIn((await observer.observe(timeout, true)).snapshot).synchronousStandbys;
   const server = instance.postmaster?.id ?? 0;
-  t.is(await confirmers(), undefined);
-  instance.confirmers.noteProved({ server, names: 'ANY 1 ("b", "c")' });
-  t.deepEqual(await confirmers(), { needed: 1, hosts: ['b', 'c'] });
+  t.is(await synchronousStandbys(), undefined);
+  instance.standbyNames.noteProved({ server, names: 'ANY 1 ("b", "c")' });
+  t.deepEqual(await synchronousStandbys(), { needed: 1, hosts: ['b', 'c'] });
   instance.run.write('confirmers.conf', '');
-  t.is(await confirmers(), undefined);
+  t.is(await synchronousStandbys(), undefined);
 });
 
 test('the agent looks at once when its server notes a new state', async (t, version) => {
   const { instance, observer, woken } = await recordedHost(t, { version, name: 'healthy' }, B);
-  await observer.observe(patience, true);
+  await observer.observe(timeout, true);
   appendFileSync(instance.inData(PID_FILE), '\n');
   await t.notThrowsAsync(within(20_000, woken));
 });
@@ -162,7 +162,7 @@ test('a standby without a socket is only starting, unless that takes long', asyn
   writeFileSync(instance.inData(PID_FILE), `${instance.postmaster?.id}${'\n'.repeat(7)}starting\n`);
   instance.local.ask = () => Promise.reject(new Error('connect ENOENT'));
   const checkNow = async () => {
-    const { server } = (await observer.observe(patience, false)).snapshot;
+    const { server } = (await observer.observe(timeout, false)).snapshot;
     const move = moveAfter({ ...standby(), server }, ON_B);
     return move.kind === 'end' && move.reports?.checks?.find(({ name }) => name === 'answers');
   };
@@ -175,7 +175,12 @@ test('consistent data do not turn to the archive before they follow a master', a
   const isDue = async (name: string, isConsistent: boolean, invocation = B) => {
     const { instance } = await recordedHost(t, { version, name }, invocation);
     utimesSync(instance.run.pathOf('up'), 0, 0);
-    const facts = { look: undefined, details: undefined, reachesMaster: false, isConsistent };
+    const facts = {
+      serverStatus: undefined,
+      details: undefined,
+      reachesMaster: false,
+      isConsistent,
+    };
     return (await dueChores(instance, facts)).has('uses-the-archive');
   };
   t.true(await isDue('sealed', false));
@@ -191,7 +196,7 @@ test('a passfile that cannot be reached fails its check, and not the look', asyn
   rmSync(passfile);
   symlinkSync(passfile, passfile);
   const observer = new PostgresObserver(instance, new PostgresProbes(instance));
-  const { snapshot } = await observer.observe(patience, true);
+  const { snapshot } = await observer.observe(timeout, true);
   t.regex(complaintsIn(snapshot), /^passfile failed: postgres cannot read /m);
 });
 

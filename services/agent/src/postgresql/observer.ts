@@ -26,26 +26,26 @@ import { PID_FILE, type Postmaster } from './server/postmaster.ts';
 import {
   type Details,
   FILES,
-  LOOK,
-  type Look,
+  SERVER_STATUS,
   type ServerFacts,
+  type ServerStatus,
   STATE,
   WATCHED_PARAMETERS,
 } from './server/questions.ts';
 import { tlsFaultOf } from './server/server-certificate.ts';
 import { CANNOT_CONNECT_NOW, codeOf } from './server/session.ts';
 import { primaryOf, standbyOf } from './server-view.ts';
-import { aloneOf, SessionlessView } from './sessionless-view.ts';
+import { lonePrimaryStateOf, SessionlessView } from './sessionless-view.ts';
 import { dueChores } from './steps/chores.ts';
 import { sourceOf } from './steps/configure.ts';
 import { hasPromotionBegun } from './steps/promote-server.ts';
 import { ownSlot } from './steps/slots.ts';
-import { hasOnlyRemains } from './steps/stop-server.ts';
+import { hasOnlyArchiverLeft } from './steps/stop-server.ts';
 
 /**
  * How long the details are reused. The server reads all its configuration files for them, so it is asked less often.
  */
-const detailsAgeMax: Duration = 4_500;
+const DETAILS_AGE_MAX: Duration = 4_500;
 
 /**
  * How often the status query is tried. A ready server briefly drops connections after it has lost a process, or after a
@@ -54,10 +54,10 @@ const detailsAgeMax: Duration = 4_500;
 const ATTEMPTS = 2;
 
 /** How long a standby may open no session before koi reads its WAL. Most servers open one sooner after their start. */
-const sessionWithin: Duration = 2_000;
+const SESSION_WITHIN: Duration = 2_000;
 
 /** A start that takes longer is worth a warning. */
-const usualStartMax: Duration = 10_000;
+const USUAL_START_MAX: Duration = 10_000;
 
 /** A snapshot for the rules, with the facts and chores that the chosen step may need. */
 export interface Observation {
@@ -74,7 +74,7 @@ export type ObserverProbes = Pick<
 
 interface ServerView {
   readonly server: PostgresServer;
-  readonly look?: Look;
+  readonly serverStatus?: ServerStatus;
   /** The postmaster's process id if the server reports that it is in recovery, unless its replay is seen to keep up. */
   readonly recovering?: number | undefined;
 }
@@ -106,20 +106,20 @@ export class PostgresObserver {
   }
 
   /** Takes a snapshot. `isThorough` also runs the probes, and adds the checks and chores that a status call needs. */
-  async observe(patience: Duration, isThorough: boolean): Promise<Observation> {
+  async observe(timeout: Duration, isThorough: boolean): Promise<Observation> {
     const instance = this.#instance;
     const { run } = instance;
-    const view = await this.#viewOf(instance.postmaster, patience, isThorough);
-    const { server, look } = view;
+    const view = await this.#viewOf(instance.postmaster, timeout, isThorough);
+    const { server, serverStatus } = view;
     const isRecoveryDead = this.#recovery.isDeadAfter(view.recovering);
-    const facts = { look, details: this.#details };
-    this.#hasAnswered = look !== undefined;
+    const facts = { serverStatus, details: this.#details };
+    this.#hasAnswered = serverStatus !== undefined;
     if (server.kind !== 'silent') {
       this.#unansweredSince = undefined;
       this.#silentSince = undefined;
       this.#isConsistent = false;
     }
-    const data = await dataOf(instance, look, server.kind === 'stopped');
+    const data = await dataOf(instance, serverStatus, server.kind === 'stopped');
     const isTended =
       isThorough &&
       server.kind !== 'stopped' &&
@@ -129,7 +129,8 @@ export class PostgresObserver {
     const reachesMaster = this.#probes.peer(instance.invocation.master?.name) !== undefined;
     const choreFacts = { ...facts, reachesMaster, isConsistent: this.#isConsistent };
     const chores = isTended ? await dueChores(instance, choreFacts) : new Map<string, Chore>();
-    const readsOwnFile = look === undefined || look.file === run.pathOf('postgresql.conf');
+    const readsOwnFile =
+      serverStatus === undefined || serverStatus.file === run.pathOf('postgresql.conf');
     const snapshot = {
       data,
       server: isRecoveryDead ? { ...server, isRecoveryDead } : server,
@@ -155,7 +156,7 @@ export class PostgresObserver {
   /** Queries the server, and classifies it as stopped, silent, a standby or a primary. */
   async #viewOf(
     postmaster: Postmaster | undefined,
-    patience: Duration,
+    timeout: Duration,
     isThorough: boolean,
   ): Promise<ServerView> {
     const instance = this.#instance;
@@ -163,14 +164,14 @@ export class PostgresObserver {
     if (postmaster === undefined || postmaster.status === 'stopping')
       return { server: await this.#endingServer(postmaster) };
     const asked = { at: now(), byClock: Date.now() };
-    let look: Look;
+    let serverStatus: ServerStatus;
     try {
-      look = await this.#ask(patience, isThorough);
+      serverStatus = await this.#ask(timeout, isThorough);
     } catch (error) {
       if (instance.postmaster?.id !== postmaster.id)
         return { server: { kind: 'stopped', hasRemains: false } };
       // If an earlier query is still unanswered, this one has waited only for the rest of that query's time.
-      this.#unansweredSince ??= error instanceof NoAnswer ? now() - patience : asked.at;
+      this.#unansweredSince ??= error instanceof NoAnswer ? now() - timeout : asked.at;
       const server = existsSync(instance.inData('standby.signal'))
         ? await this.#silentStandby(postmaster, messageOf(error))
         : await this.#silentPrimary(postmaster, error, asked, isThorough);
@@ -178,20 +179,20 @@ export class PostgresObserver {
       return { server, recovering: isRecovering ? postmaster.id : undefined };
     }
     instance.crashes.noteAnswer();
-    const answered = { server: postmaster.id, look, details: this.#details };
-    const work = this.#replay.workAfter(look);
-    if (look.isStandby) {
-      const { isReplayBlocked } = look;
+    const answered = { server: postmaster.id, serverStatus, details: this.#details };
+    const work = this.#replay.workAfter(serverStatus);
+    if (serverStatus.isStandby) {
+      const { isReplayBlocked } = serverStatus;
       const server = {
         ...(await standbyOf(instance, answered, this.#probes)),
         work,
         isReplayBlocked,
       };
       const keepsUp = server.isReceiving && server.replayed >= server.position.offset;
-      return { look, server, recovering: keepsUp ? undefined : postmaster.id };
+      return { serverStatus, server, recovering: keepsUp ? undefined : postmaster.id };
     }
-    const cutOff = this.#links.cutOffSenders(look, instance.settings.port);
-    return { look, server: primaryOf(instance, answered, this.#probes, cutOff) };
+    const cutOff = this.#links.cutOffSenders(serverStatus, instance.settings.port);
+    return { serverStatus, server: primaryOf(instance, answered, this.#probes, cutOff) };
   }
 
   /** Describes a server that has stopped or is shutting down, and closes koi's session with it. */
@@ -199,7 +200,7 @@ export class PostgresObserver {
     this.#instance.local.close();
     this.#details = undefined;
     if (postmaster === undefined) return { kind: 'stopped', hasRemains: false };
-    return (await hasOnlyRemains(this.#instance, postmaster))
+    return (await hasOnlyArchiverLeft(this.#instance, postmaster))
       ? { kind: 'stopped', hasRemains: true }
       : { kind: 'silent', why: 'it is shutting down', servesOthers: false };
   }
@@ -215,7 +216,7 @@ export class PostgresObserver {
     const servesOthers = matters && (await this.#servesOthers(error, asked.byClock));
     this.#silentSince = matters && !servesOthers ? (this.#silentSince ?? asked.at) : undefined;
     const silentFor = now() - (this.#silentSince ?? now());
-    const alone = servesOthers ? aloneOf(this.#instance, id) : undefined;
+    const alone = servesOthers ? lonePrimaryStateOf(this.#instance, id) : undefined;
     const why = messageOf(error);
     return { kind: 'silent', why, servesOthers, silentFor, ...(alone && { alone }) };
   }
@@ -223,11 +224,11 @@ export class PostgresObserver {
   /** Describes a standby that does not answer koi. If that lasts, adds its position as its files show it. */
   async #silentStandby({ id, status }: Postmaster, why: string): Promise<PostgresSilent> {
     const age = Date.now() - writtenAt(this.#instance.run.pathOf('up'));
-    const isStarting = (status === '' || status === 'starting') && age < usualStartMax;
+    const isStarting = (status === '' || status === 'starting') && age < USUAL_START_MAX;
     const silent = { kind: 'silent', why, servesOthers: false, isStarting } as const;
     const { action } = this.#instance.invocation;
     const mayMatter = action === 'status' || action === 'master-changed' || action === 'promote';
-    if (!mayMatter || now() - (this.#unansweredSince ?? now()) < sessionWithin) return silent;
+    if (!mayMatter || now() - (this.#unansweredSince ?? now()) < SESSION_WITHIN) return silent;
     try {
       const standby = await this.#sessionless.standbyOf(id);
       this.#isConsistent ||= standby !== undefined;
@@ -237,13 +238,14 @@ export class PostgresObserver {
     }
   }
 
-  async #ask(patience: Duration, isThorough: boolean): Promise<Look> {
+  async #ask(timeout: Duration, isThorough: boolean): Promise<ServerStatus> {
     const { local } = this.#instance;
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const look = await local.ask(LOOK, undefined, patience);
-        if (this.#needsDetails(look, isThorough)) await this.#readDetails(look, patience);
-        return look;
+        const serverStatus = await local.ask(SERVER_STATUS, undefined, timeout);
+        if (this.#needsDetails(serverStatus, isThorough))
+          await this.#readDetails(serverStatus, timeout);
+        return serverStatus;
       } catch (error) {
         if (attempt === ATTEMPTS || error instanceof NoAnswer || !this.#hasAnswered) throw error;
         local.close();
@@ -251,21 +253,21 @@ export class PostgresObserver {
     }
   }
 
-  #needsDetails(look: Look, isThorough: boolean): boolean {
+  #needsDetails(serverStatus: ServerStatus, isThorough: boolean): boolean {
     const { invocation } = this.#instance;
     const details = this.#details;
     if (details === undefined) return isThorough || invocation.action === 'promote';
     if (!isThorough) return false;
     const age = now() - details.configuration.readAt;
     // Clients wait while a standby seals, and the last details are enough for that.
-    if (invocation.isSealing) return age > 2 * detailsAgeMax;
-    return age > detailsAgeMax || look.loadedAt !== this.#detailsLoadedAt;
+    if (invocation.isSealing) return age > 2 * DETAILS_AGE_MAX;
+    return age > DETAILS_AGE_MAX || serverStatus.loadedAt !== this.#detailsLoadedAt;
   }
 
-  async #readDetails({ loadedAt }: Look, patience: Duration): Promise<void> {
+  async #readDetails({ loadedAt }: ServerStatus, timeout: Duration): Promise<void> {
     const { local } = this.#instance;
-    const files = await local.ask(FILES, WATCHED_PARAMETERS, patience);
-    const { role, slots, ...state } = await local.ask(STATE, WATCHED_PARAMETERS, patience);
+    const files = await local.ask(FILES, WATCHED_PARAMETERS, timeout);
+    const { role, slots, ...state } = await local.ask(STATE, WATCHED_PARAMETERS, timeout);
     this.#details = { role, slots, configuration: { ...files, ...state, readAt: now() } };
     this.#detailsLoadedAt = loadedAt;
   }
@@ -339,10 +341,10 @@ export class PostgresObserver {
     await awaitFirstResults(this.#probes.refresh(facts, [...peers], urgent), invocation.isSealing);
   }
 
-  #failoverSlots({ look, details }: ServerFacts): FailoverSlots | undefined {
+  #failoverSlots({ serverStatus, details }: ServerFacts): FailoverSlots | undefined {
     const instance = this.#instance;
     const { master } = instance.invocation;
-    if (!look?.isStandby || details === undefined || master === undefined) return undefined;
+    if (!serverStatus?.isStandby || details === undefined || master === undefined) return undefined;
     if (ownSlot(instance) === undefined) return undefined;
     const peer = this.#probes.peer(master.name);
     const usable = details.slots.filter(({ isSynced, isUsable }) => isSynced && isUsable);
@@ -352,19 +354,21 @@ export class PostgresObserver {
     };
   }
 
-  #checks({ look, details }: ServerFacts): readonly Check[] {
+  #checks({ serverStatus, details }: ServerFacts): readonly Check[] {
     const instance = this.#instance;
-    if (look === undefined || details === undefined) return [];
+    if (serverStatus === undefined || details === undefined) return [];
     const facts = {
       configuration: details.configuration,
       commits: instance.invocation.commits,
-      isStandby: look.isStandby,
+      isStandby: serverStatus.isStandby,
       log: instance.log,
       tlsFault: tlsFaultOf(details.configuration, instance.data),
       passfileFault: readRolePassword(instance).fault,
-      refusedFile: look.isStandby ? instance.archiving.state && instance.refusedFile : undefined,
+      refusedFile: serverStatus.isStandby
+        ? instance.archiving.state && instance.refusedFile
+        : undefined,
       unlogged: this.#probes.unlogged,
-      failoverSlots: this.#failoverSlots({ look, details }),
+      failoverSlots: this.#failoverSlots({ serverStatus, details }),
     };
     return [...postgresChecks(facts, details.configuration.readAt), ...this.#probes.checks];
   }

@@ -17,12 +17,12 @@ import { segmentBytesOf } from './core/configuration-facts.ts';
 import type { Instance } from './server/instance.ts';
 import { openLocal } from './server/local-session.ts';
 import {
-  type Look,
   PEER,
   type Peer,
   RECEIVERS,
   type Receivers,
   type ServerFacts,
+  type ServerStatus,
   textsFrom,
 } from './server/questions.ts';
 import { codeOf, LACKS_RIGHT, NOT_ADMITTED, WRONG_PASSWORD } from './server/session.ts';
@@ -31,7 +31,7 @@ import { keepWal } from './steps/keep-wal.ts';
 import { rehearsePromotion } from './steps/rehearse-promotion.ts';
 
 /** The shortest pause between two searches for unlogged tables. */
-const searchEvery: Duration = 5_000;
+const SEARCH_EVERY: Duration = 5_000;
 /** The pause after a search is at least this multiple of its duration. With very many tables it takes long. */
 const SEARCH_PAUSE_FACTOR = 100;
 
@@ -43,24 +43,24 @@ const DATABASE_NAMES = textsFrom(
  * The usual interval of login probes. Each costs both hosts a process and a hash. A change that koi can see starts the
  * next login at once.
  */
-const loginEvery: Duration = 20_000;
+const LOGIN_EVERY: Duration = 20_000;
 
 /**
  * How often koi opens a new connection to its own primary. Only that reveals a hung postmaster, since old connections
  * keep working.
  */
-const primaryClientEvery: Duration = 5_000;
+const PRIMARY_CLIENT_EVERY: Duration = 5_000;
 
 /** The interval of logins while this host waits for a change on the other host. */
-const urgentEvery: Duration = 1_000;
+const URGENT_EVERY: Duration = 1_000;
 
 /**
  * The interval of logins while this host differs from the master, or lacks its profile: the remedy may be a change
  * there.
  */
-const differingEvery: Duration = 4_000;
+const DIFFERING_EVERY: Duration = 4_000;
 
-const slotsEvery: Duration = 5_000;
+const SLOTS_EVERY: Duration = 5_000;
 
 /** The file that the disk probe writes. Backups and pg_rewind leave out files whose names begin like this. */
 const PROBE_FILE = 'pgsql_tmp.koi';
@@ -87,7 +87,7 @@ export class PostgresProbes {
   readonly #slots: RepeatedProbe<readonly string[]>;
   #receivers: Receivers = [];
   /** The facts given to the last `refresh`, which starts the probes. */
-  #facts: ServerFacts = { look: undefined, details: undefined };
+  #facts: ServerFacts = { serverStatus: undefined, details: undefined };
   readonly #comparison: PostgresComparison;
 
   constructor(instance: Instance) {
@@ -103,9 +103,11 @@ export class PostgresProbes {
     );
     this.#search = new RepeatedProbe(() => this.#findUnlogged(), wake);
     this.#slots = new RepeatedProbe(async () => {
-      const { look, details } = this.#facts;
+      const { serverStatus, details } = this.#facts;
       const segmentBytes = segmentBytesOf(details?.configuration);
-      return look === undefined ? [] : await keepWal(instance, look, this.#receivers, segmentBytes);
+      return serverStatus === undefined
+        ? []
+        : await keepWal(instance, serverStatus, this.#receivers, segmentBytes);
     });
     this.#comparison = new PostgresComparison(instance);
   }
@@ -135,7 +137,7 @@ export class PostgresProbes {
    */
   get unlogged(): Unlogged | undefined {
     const { value, result } = this.#search;
-    if (this.#facts.look?.isStandby !== false) return undefined;
+    if (this.#facts.serverStatus?.isStandby !== false) return undefined;
     if (value !== undefined) return { databases: value };
     return result?.failure && { failure: result.failure.why };
   }
@@ -151,23 +153,23 @@ export class PostgresProbes {
    */
   refresh(facts: ServerFacts, peers: readonly string[], urgent: readonly string[]): Promise<void> {
     const { invocation } = this.#instance;
-    const { look } = facts;
+    const { serverStatus } = facts;
     this.#facts = facts;
     // No status call waits for the search.
-    if (look?.isStandby === false)
-      void this.#search.refresh(Math.max(searchEvery, SEARCH_PAUSE_FACTOR * this.#searchTime));
+    if (serverStatus?.isStandby === false)
+      void this.#search.refresh(Math.max(SEARCH_EVERY, SEARCH_PAUSE_FACTOR * this.#searchTime));
     else this.#search.forget();
     if (!invocation.isSealing)
       void this.#slots.refresh(
-        slotsEvery,
-        `${look?.file} ${look?.senders.length} ${invocation.inSync?.members}`,
+        SLOTS_EVERY,
+        `${serverStatus?.file} ${serverStatus?.senders.length} ${invocation.inSync?.members}`,
       );
     const master = peers.find((host) => host === invocation.master?.name);
-    this.#comparison.refresh(look, this.peer(master)?.isStandby === false);
-    return this.#probes.refresh(peers, look && this.#schedulesAfter(look, urgent));
+    this.#comparison.refresh(serverStatus, this.peer(master)?.isStandby === false);
+    return this.#probes.refresh(peers, serverStatus && this.#schedulesAfter(serverStatus, urgent));
   }
 
-  #schedulesAfter(look: Look, urgent: readonly string[]): Schedules {
+  #schedulesAfter(serverStatus: ServerStatus, urgent: readonly string[]): Schedules {
     const { settings, invocation, places } = this.#instance;
     const { passfile, tls, tlsCa, tlsDomain } = settings;
     const { revision, awaitsMaster } = this.#comparison;
@@ -184,13 +186,13 @@ export class PostgresProbes {
     ].join(' ');
     return {
       client: {
-        every: look.isStandby ? loginEvery : primaryClientEvery,
-        circumstances: `${stampOf(places.rules)} ${look.loadedAt}`,
+        every: serverStatus.isStandby ? LOGIN_EVERY : PRIMARY_CLIENT_EVERY,
+        circumstances: `${stampOf(places.rules)} ${serverStatus.loadedAt}`,
       },
       login: (host) => {
         const usual =
-          awaitsMaster && host === invocation.master?.name ? differingEvery : loginEvery;
-        return { every: urgent.includes(host) ? urgentEvery : usual, circumstances };
+          awaitsMaster && host === invocation.master?.name ? DIFFERING_EVERY : LOGIN_EVERY;
+        return { every: urgent.includes(host) ? URGENT_EVERY : usual, circumstances };
       },
     };
   }
@@ -198,8 +200,8 @@ export class PostgresProbes {
   async #tryDisks(): Promise<void> {
     const instance = this.#instance;
     await probeDisks([instance.data, instance.inData('pg_wal')], PROBE_FILE);
-    const { look, details } = this.#facts;
-    if (look?.isStandby)
+    const { serverStatus, details } = this.#facts;
+    if (serverStatus?.isStandby)
       await rehearsePromotion(instance.data, segmentBytesOf(details?.configuration));
   }
 
@@ -207,7 +209,7 @@ export class PostgresProbes {
     const { data, places, local } = this.#instance;
     const start = now();
     const found = await databasesWithUnlogged(data, places.version);
-    this.#searchTime = Math.min(now() - start, searchEvery);
+    this.#searchTime = Math.min(now() - start, SEARCH_EVERY);
     return found.length === 0 ? [] : await local.ask(DATABASE_NAMES, [`{${found.join(',')}}`]);
   }
 
@@ -228,7 +230,7 @@ export class PostgresProbes {
         const isPrimary = host === this.#instance.invocation.master?.name && !answer.isStandby;
         if (!isPrimary || !answer.hasRights) return answer;
         this.#receivers = await session.ask(RECEIVERS).catch(asWithheld);
-        await this.#comparison.hear(host, session);
+        await this.#comparison.fetchProfile(host, session);
         return answer;
       })
       .catch((error) => {

@@ -2,20 +2,23 @@
 // startup process if that comes at once, as on a full disk. The server then stays in recovery for ever.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { now } from '../io/waiting.ts';
-import { partOf } from './server/server-parts.ts';
+import { backgroundProcessOf } from './server/server-processes.ts';
 
 /**
  * How long the startup process must be missing. At the normal end of a recovery, it may exit between the server's
  * answer and the listing of its processes.
  */
-const goneFrom: Duration = 2_000;
+const STARTUP_MISSING_MIN: Duration = 2_000;
 
 /**
  * Whether the checkpointer runs without a startup process. While a server ends its processes after a crash, it has no
  * checkpointer either.
  */
 function lacksStartup(server: number): boolean {
-  return partOf(server, 'startup') === undefined && partOf(server, 'checkpointer') !== undefined;
+  return (
+    backgroundProcessOf(server, 'startup') === undefined &&
+    backgroundProcessOf(server, 'checkpointer') !== undefined
+  );
 }
 
 export class RecoveryWatch {
@@ -30,6 +33,6 @@ export class RecoveryWatch {
     this.#gone = undefined;
     if (server === undefined || !lacksStartup(server)) return false;
     this.#gone = before?.server === server ? before : { server, since: now() };
-    return now() - this.#gone.since >= goneFrom;
+    return now() - this.#gone.since >= STARTUP_MISSING_MIN;
   }
 }

@@ -12,7 +12,7 @@ import { isSameFile, namesIn, syncPath, textOf } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
 import { bytesOf, type ReleasedFiles } from '../release/released-files.ts';
 import {
-  answerMax,
+  ANSWER_MAX,
   linkResult,
   notFound,
   notYet,
@@ -20,29 +20,29 @@ import {
   type StepResult,
 } from '../release/released-server.ts';
 import { withoutOwnRules } from './core/access-rules.ts';
-import { CONFIRMERS, type ServerSettings, slotOf } from './core/server-settings.ts';
+import { type ServerSettings, STANDBY_NAMES_SETTING, slotOf } from './core/server-settings.ts';
 import { isWalSlot } from './core/wal-slots.ts';
 import { COMPARED, keptSettings } from './released-settings.ts';
 import { editAutoSetting } from './server/auto-settings.ts';
 import { withShortSession } from './server/database-usage.ts';
 import { conninfoOf } from './server/peer-connection.ts';
-import { askSetting, debianLayout, hasData, type Places, placesIn } from './server/places.ts';
+import { askSetting, debianLayout, hasData, type Places, parsePlaces } from './server/places.ts';
 import { signalServer } from './server/postmaster.ts';
 import { PROFILE_FILE } from './server/profile-questions.ts';
 import { REVOKE_CATALOGS } from './server/public-rights.ts';
-import { textsFrom, whether } from './server/questions.ts';
+import { booleanFrom, textsFrom } from './server/questions.ts';
 import { RunFiles } from './server/run-files.ts';
 import { conninfoPrefix, serverVariables } from './server/server-variables.ts';
 import { CANNOT_CONNECT_NOW, codeOf, type Session } from './server/session.ts';
 import { STANDING_SLOTS } from './steps/slots.ts';
 
 /** Uninstalling koi removes this directory. */
-const OF_KOI = '/etc/koi/';
+const KOI_DIRECTORY = '/etc/koi/';
 
 const TLS_FILES = ['ssl_cert_file', 'ssl_key_file', 'ssl_ca_file'];
 
 /** Whether a standby streams or waits out its delay. A delayed standby connects only when it has replayed its WAL. */
-const FOLLOWS = whether(`exists (select from pg_stat_wal_receiver where status = 'streaming')
+const FOLLOWS = booleanFrom(`exists (select from pg_stat_wal_receiver where status = 'streaming')
   or exists (select from pg_stat_activity where wait_event = 'RecoveryApplyDelay')`);
 
 const DROP_SLOTS = `select pg_drop_replication_slot(slot_name) from pg_replication_slots
@@ -82,9 +82,9 @@ async function requireOwnConfiguration(places: Places): Promise<void> {
   if (!isSameFile(out, data))
     throw refused(`${file} does not name the data`, `write there: data_directory = '${data}'`);
   for (const [name, value] of await valuesOf(places, TLS_FILES)) {
-    if (!value.startsWith(OF_KOI)) continue;
+    if (!value.startsWith(KOI_DIRECTORY)) continue;
     throw refused(
-      `${name} is in ${OF_KOI}, which goes with koi`,
+      `${name} is in ${KOI_DIRECTORY}, which goes with koi`,
       `move that file, and correct ${file}`,
     );
   }
@@ -107,7 +107,7 @@ async function removeWalSlots(data: string): Promise<void> {
  */
 async function dismissStandbys(session: Session, hosts: readonly string[]): Promise<string[]> {
   await session.run(DROP_SLOTS, [hosts.map(slotOf).join()]);
-  if (await session.ask(whether("to_regrole('koi') is null"))) return [];
+  if (await session.ask(booleanFrom("to_regrole('koi') is null"))) return [];
   await session.run('set synchronous_commit = local');
   await session.run('alter role koi nologin noreplication password null');
   try {
@@ -143,7 +143,7 @@ export class PostgresRelease implements ReleasedServer {
 
   async inspect(): Promise<StepResult> {
     const run = new RunFiles(this.#request.record);
-    const places = placesIn(run.read('places'));
+    const places = parsePlaces(run.read('places'));
     if (places === undefined) throw notFound(this.#request);
     const rules = textOf(places.rules, 'latin1') ?? '';
     if (!this.#request.keepsStandbys && withoutOwnRules(rules) !== rules)
@@ -159,7 +159,7 @@ export class PostgresRelease implements ReleasedServer {
   }
 
   async endWaiting(): Promise<undefined> {
-    await editAutoSetting(this.#places.data, CONFIRMERS, '');
+    await editAutoSetting(this.#places.data, STANDBY_NAMES_SETTING, '');
     signalServer(this.#places.data, 'SIGHUP');
   }
 
@@ -220,12 +220,16 @@ export class PostgresRelease implements ReleasedServer {
     // After a boot, koi has started even the last primary as a standby.
     await (role === 'primary' ? this.#files.remove(signal) : this.#files.write(signal, ''));
     const source = role === 'follower' ? await this.#conninfo() : undefined;
-    const values = { ...findings.settings, primary_conninfo: source, [CONFIRMERS]: undefined };
+    const values = {
+      ...findings.settings,
+      primary_conninfo: source,
+      [STANDBY_NAMES_SETTING]: undefined,
+    };
     for (const [name, value] of Object.entries(values))
       await editAutoSetting(data, name, value && bytesOf(value));
     // An earlier manager may have left names in the host's own files.
-    if ((await valuesOf(this.#places, [CONFIRMERS])).get(CONFIRMERS))
-      await editAutoSetting(data, CONFIRMERS, '');
+    if ((await valuesOf(this.#places, [STANDBY_NAMES_SETTING])).get(STANDBY_NAMES_SETTING))
+      await editAutoSetting(data, STANDBY_NAMES_SETTING, '');
   }
 
   async #conninfo(): Promise<string> {
@@ -234,7 +238,9 @@ export class PostgresRelease implements ReleasedServer {
     const settings = {
       ...this.#settings,
       passfile: await this.#keepCopy(passfile, 'standby.pgpass'),
-      tlsCa: tlsCa.startsWith(OF_KOI) ? await this.#keepCopy(tlsCa, 'standby-ca.pem') : tlsCa,
+      tlsCa: tlsCa.startsWith(KOI_DIRECTORY)
+        ? await this.#keepCopy(tlsCa, 'standby-ca.pem')
+        : tlsCa,
     };
     const prefix = conninfoPrefix(serverVariables({ places: this.#places }));
     return `${prefix}${conninfoOf(settings, [{ name: primary, address }])} application_name=${host}`;
@@ -252,6 +258,6 @@ export class PostgresRelease implements ReleasedServer {
    */
   #withSession<Value>(work: (session: Session) => Promise<Value>): Promise<Value> {
     const version = Number(readFileSync(join(this.#places.data, 'PG_VERSION'), 'utf8'));
-    return within(answerMax, withShortSession({ ...this.#settings, version }, work));
+    return within(ANSWER_MAX, withShortSession({ ...this.#settings, version }, work));
   }
 }

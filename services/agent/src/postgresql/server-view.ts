@@ -10,7 +10,7 @@ import type { PostgresStandby } from './core/situation.ts';
 import type { PostgresProbes } from './probes.ts';
 import { readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
-import type { Look, ServerFacts } from './server/questions.ts';
+import type { ServerFacts, ServerStatus } from './server/questions.ts';
 import { USES_ARCHIVE } from './server/run-files.ts';
 import { wantedConninfo } from './steps/configure.ts';
 import { ownSlot } from './steps/slots.ts';
@@ -18,7 +18,7 @@ import { ownSlot } from './steps/slots.ts';
 /** The answers of a server, and its main process. */
 export interface Answered extends ServerFacts {
   readonly server: number;
-  readonly look: Look;
+  readonly serverStatus: ServerStatus;
 }
 
 /** Lists what waits for a restart of the server: names of settings, and a newly installed release. */
@@ -40,7 +40,7 @@ function pendingOf(instance: Instance, { server, details }: Answered): readonly 
  */
 function standbysOf(
   { invocation }: Instance,
-  look: Look,
+  serverStatus: ServerStatus,
   probes: Pick<PostgresProbes, 'peer'>,
   cutOff: readonly number[],
 ): Pick<Primary, 'followers' | 'impostors'> {
@@ -48,7 +48,7 @@ function standbysOf(
   const impostors: string[] = [];
   for (const { name: host } of invocation.members) {
     // Only a client that reports what it has on disk can confirm a commit.
-    const named = look.senders.filter(
+    const named = serverStatus.senders.filter(
       ({ name, flushed }) => name.toLowerCase() === host.toLowerCase() && flushed !== null,
     );
     // After a break, the server may still have the host's last connection beside its new one.
@@ -82,15 +82,18 @@ export function primaryOf(
   probes: Pick<PostgresProbes, 'peer'>,
   cutOff: readonly number[],
 ): Primary {
-  const { look, server } = answered;
-  const standbys = standbysOf(instance, look, probes, cutOff);
+  const { serverStatus, server } = answered;
+  const standbys = standbysOf(instance, serverStatus, probes, cutOff);
   // What the server has flushed may end within a record. What a standby has replayed does not.
-  const ends = [look.checkpoint, ...standbys.followers.map(({ replayed }) => replayed)];
+  const ends = [serverStatus.checkpoint, ...standbys.followers.map(({ replayed }) => replayed)];
   return {
     kind: 'primary',
-    position: { history: look.timeline, offset: look.flushed ?? look.checkpoint },
+    position: {
+      history: serverStatus.timeline,
+      offset: serverStatus.flushed ?? serverStatus.checkpoint,
+    },
     complete: ends.reduce((most, end) => (end > most ? end : most)),
-    confirmers: instance.confirmers.inForce(server, look),
+    synchronousStandbys: instance.standbyNames.inForce(server, serverStatus),
     pending: pendingOf(instance, answered),
     ...standbys,
   };
@@ -116,7 +119,7 @@ async function lackingSettingOf(
  * its command line is still right. That fits either a read replica or another standby, and the service's file may have
  * changed since the start.
  */
-export function outdatedStartOf(instance: Instance): string | undefined {
+export function settingNeedingRestart(instance: Instance): string | undefined {
   const { invocation, run } = instance;
   const started = run.commandLine;
   // A promotion with lower settings was cut short.
@@ -131,7 +134,7 @@ export function outdatedStartOf(instance: Instance): string | undefined {
 /**
  * Returns whether the standby now fetches WAL from the archive (`used`, `unused`), or `none` without a restore_command.
  */
-export function archiveOf({ run }: Instance): PostgresStandby['archive'] {
+export function archiveUseOf({ run }: Instance): PostgresStandby['archive'] {
   if (!run.commandLine.has('restore_command')) return 'none';
   return run.has(USES_ARCHIVE) ? 'used' : 'unused';
 }
@@ -145,30 +148,30 @@ export async function standbyOf(
   answered: Answered,
   { raised }: Pick<PostgresProbes, 'raised'>,
 ): Promise<PostgresStandby> {
-  const { look, server } = answered;
-  const replayed = look.replayed ?? 0n;
-  const received = look.flushed ?? 0n;
+  const { serverStatus, server } = answered;
+  const replayed = serverStatus.replayed ?? 0n;
+  const received = serverStatus.flushed ?? 0n;
   // A server that has just started knows the end of the WAL on its disk only when it looks for more.
-  const knowsItsEnd = look.flushed !== null || look.looksForMore;
+  const knowsItsEnd = serverStatus.flushed !== null || serverStatus.looksForMore;
   const isSealed =
     wantedConninfo(instance) === '' &&
-    look.conninfo === '' &&
-    look.receiver === null &&
+    serverStatus.conninfo === '' &&
+    serverStatus.receiver === null &&
     knowsItsEnd;
   return {
     kind: 'standby',
-    position: { history: look.timeline, offset: received > replayed ? received : replayed },
+    position: { history: serverStatus.timeline, offset: received > replayed ? received : replayed },
     replayed,
-    isReceiving: look.receiver?.isStreaming === true,
-    connection: look.receiver?.isStreaming ? look.receiver.id : undefined,
+    isReceiving: serverStatus.receiver?.isStreaming === true,
+    connection: serverStatus.receiver?.isStreaming ? serverStatus.receiver.id : undefined,
     isSealed,
-    hasReplayedAll: isSealed && (replayed >= received || look.looksForMore),
-    isPaused: look.isPaused,
-    isDelaying: look.isDelaying,
-    outdatedStart: outdatedStartOf(instance),
-    lackingSetting: look.isPaused ? await lackingSettingOf(instance, answered) : undefined,
-    archive: archiveOf(instance),
-    confirmers: instance.confirmers.inForce(server, look),
+    hasReplayedAll: isSealed && (replayed >= received || serverStatus.looksForMore),
+    isPaused: serverStatus.isPaused,
+    isDelaying: serverStatus.isDelaying,
+    outdatedStart: settingNeedingRestart(instance),
+    lackingSetting: serverStatus.isPaused ? await lackingSettingOf(instance, answered) : undefined,
+    archive: archiveUseOf(instance),
+    synchronousStandbys: instance.standbyNames.inForce(server, serverStatus),
     pending: pendingOf(instance, answered).filter((name) => !raised.includes(name)),
   };
 }

@@ -9,16 +9,21 @@ import type { PostgresSilent, Sessionless } from './core/situation.ts';
 import { SEGMENT_NAME, segmentName } from './core/wal-names.ts';
 import { type Control, readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
-import { awaitsQuery, connectionsOf, openSegmentOf, partOf } from './server/server-parts.ts';
+import {
+  awaitsQuery,
+  backgroundProcessOf,
+  connectionsOf,
+  openSegmentOf,
+} from './server/server-processes.ts';
 import { durableEndOf } from './server/wal-end.ts';
-import { archiveOf, outdatedStartOf } from './server-view.ts';
+import { archiveUseOf, settingNeedingRestart } from './server-view.ts';
 import { sourceOf, valueAfterReload } from './steps/configure.ts';
 
 /**
  * How long an observation waits for the WAL to be read. A longer reading continues, and a later observation gets its
  * result.
  */
-const readingMax: Duration = 2_000;
+const READING_MAX: Duration = 2_000;
 
 interface Reading {
   /** The state of the files and the seal at its start. */
@@ -30,7 +35,7 @@ interface Reading {
 
 /** Whether the replay sleeps because it has found no more WAL. */
 function awaitsSource(server: number): boolean {
-  const startup = partOf(server, 'startup');
+  const startup = backgroundProcessOf(server, 'startup');
   if (startup === undefined || awaitsQuery(startup)) return false;
   const { id } = startup;
   // A child would be the restore_command.
@@ -39,11 +44,11 @@ function awaitsSource(server: number): boolean {
 
 /** Whether the replay sleeps in the last segment, and its receiver may bring more. */
 function awaitsReceiver(server: number, end: Position, { segmentBytes }: Control): boolean {
-  const startup = partOf(server, 'startup');
+  const startup = backgroundProcessOf(server, 'startup');
   if (startup === undefined || awaitsQuery(startup)) return false;
   const bytes = BigInt(segmentBytes);
   return (
-    partOf(server, 'walreceiver') !== undefined &&
+    backgroundProcessOf(server, 'walreceiver') !== undefined &&
     sleepsAfterHangup(startup.id) &&
     openSegmentOf(startup.id) === segmentName(end.history, end.offset / bytes, bytes)
   );
@@ -53,13 +58,13 @@ function awaitsReceiver(server: number, end: Position, { segmentBytes }: Control
  * For a primary with no connected standby, returns whether its commits may still wait for one. Returns undefined while
  * the processes of the postmaster `server` show a standby. One whose login still waits does not count.
  */
-export function aloneOf(instance: Instance, server: number): PostgresSilent['alone'] {
+export function lonePrimaryStateOf(instance: Instance, server: number): PostgresSilent['alone'] {
   const hasStandby = connectionsOf(server, 'walsender').some(
     ({ title }) => title.includes(': walsender koi ') && !/ (authentication|startup)\b/.test(title),
   );
   return hasStandby
     ? undefined
-    : { doCommitsWait: instance.confirmers.inForce(server, undefined)?.needed !== 0 };
+    : { doCommitsWait: instance.standbyNames.inForce(server, undefined)?.needed !== 0 };
 }
 
 export class SessionlessView {
@@ -79,7 +84,7 @@ export class SessionlessView {
   async standbyOf(server: number): Promise<Sessionless | undefined> {
     const instance = this.#instance;
     const { master, isSealing } = instance.invocation;
-    const receiver = partOf(server, 'walreceiver')?.id;
+    const receiver = backgroundProcessOf(server, 'walreceiver')?.id;
     const follows =
       master !== undefined && !isSealing && sourceOf(instance)?.epoch === master.epoch;
     // No rule needs its position then, and each observation would have to read the WAL again.
@@ -88,7 +93,7 @@ export class SessionlessView {
     if (control === undefined || !this.#replaysOwnData(server, control)) return undefined;
     const isSealed = await this.#isSealed(server);
     const reading = this.#read(control, `${server} ${this.#sealed}`);
-    const position = await within(readingMax, reading.end);
+    const position = await within(READING_MAX, reading.end);
     const { minimum = position, redo } = control;
     if (position.history < minimum.history || position.offset < minimum.offset) return undefined;
     const isAtEnd = isSealed || awaitsSource(server) || awaitsReceiver(server, position, control);
@@ -101,10 +106,10 @@ export class SessionlessView {
       isSealed,
       hasReplayedAll: isSealed,
       isPaused: false,
-      outdatedStart: outdatedStartOf(instance),
+      outdatedStart: settingNeedingRestart(instance),
       lackingSetting: undefined,
-      archive: archiveOf(instance),
-      confirmers: instance.confirmers.inForce(server, undefined),
+      archive: archiveUseOf(instance),
+      synchronousStandbys: instance.standbyNames.inForce(server, undefined),
       pending: [],
       stillFor: now() - reading.since,
     };
@@ -118,7 +123,7 @@ export class SessionlessView {
     const instance = this.#instance;
     return (
       existsSync(instance.inData('standby.signal')) &&
-      partOf(server, 'startup') !== undefined &&
+      backgroundProcessOf(server, 'startup') !== undefined &&
       !control.isInBackup &&
       !existsSync(instance.inData('backup_label'))
     );
@@ -133,8 +138,8 @@ export class SessionlessView {
     const state = `${server} ${writtenAt(run.pathOf('follow.conf'))}`;
     const mayReceive = () =>
       sourceOf(instance) !== undefined ||
-      archiveOf(instance) === 'used' ||
-      partOf(server, 'walreceiver') !== undefined;
+      archiveUseOf(instance) === 'used' ||
+      backgroundProcessOf(server, 'walreceiver') !== undefined;
     if (this.#sealed === state && !mayReceive()) return true;
     this.#sealed = undefined;
     const readsOwnFile = processText(server, 'cmdline').includes(run.pathOf('postgresql.conf'));

@@ -15,7 +15,7 @@ import type { Places } from './server/places.ts';
 import { untranslatedVariables } from './server/server-variables.ts';
 import { argumentsOf } from './steps/start-server.ts';
 
-const trialMax: Duration = 60_000;
+const TRIAL_MAX: Duration = 60_000;
 
 const MEGABYTE = 1024 * 1024;
 
@@ -119,7 +119,7 @@ export async function tryConfiguration(
     runProgram(
       join(places.bin, 'postgres'),
       [...first, ...argumentsOf(data, new Map([...settings, ...more]))],
-      { limit: trialMax, environment: untranslatedVariables({ places: { ...places, data } }) },
+      { limit: TRIAL_MAX, environment: untranslatedVariables({ places: { ...places, data } }) },
     );
   const small = { shared_buffers: '16MB', huge_pages: 'off', max_worker_processes: '0' };
   const mistakes = trialMistakesIn((await start([], new Map(Object.entries(small)))).errors);

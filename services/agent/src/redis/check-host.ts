@@ -10,7 +10,7 @@ import { diskDataOf } from './data-files.ts';
 import type { RedisInstance } from './instance.ts';
 import { unansweredBy } from './session.ts';
 
-const connectMax = 1_000;
+const CONNECT_MAX = 1_000;
 
 /**
  * Checks the host before a start of Redis. Throws if the password is empty, or the configuration or data directory is
@@ -43,7 +43,7 @@ export function inspectHost({ settings }: RedisInstance, task: Task): void {
 /** Whether another program listens on the server's port. The test sends no password. */
 async function isPortTaken(instance: RedisInstance): Promise<boolean> {
   using connection = instance.newConnection(instance.endpoint);
-  return await within(connectMax, connection.connect()).then(
+  return await within(CONNECT_MAX, connection.connect()).then(
     () => true,
     (error: unknown) => unansweredBy(error).silence !== 'closed',
   );

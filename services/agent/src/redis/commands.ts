@@ -10,10 +10,10 @@ import { NOBODY } from './core/snapshot.ts';
 import type { RedisStep } from './core/step.ts';
 import { type Promotion, promotionText } from './core/value.ts';
 import type { RedisInstance } from './instance.ts';
-import { type RedisConnection, unlessRefused } from './session.ts';
+import { ignoreErrorReply, type RedisConnection } from './session.ts';
 
-const answerMax: Duration = 5_000;
-const askEvery: Duration = 20;
+const ANSWER_MAX: Duration = 5_000;
+const ASK_EVERY: Duration = 20;
 
 /**
  * Records the promotion in a run file. A full /run stops only a promotion that would endanger the data of another host
@@ -40,11 +40,11 @@ export async function promote(
   const { connection, run } = instance;
   if (!(await task.hasLease())) throw new Declined('its lease has ended before the promotion');
   notePromotion(instance, promotion, task);
-  await connection.use(answerMax, async (own) => {
+  await connection.use(ANSWER_MAX, async (own) => {
     task.signal.throwIfAborted();
     // Redis 7 does not show a pause, which would hold all writes. The check has-rights reports a refusal.
     await Promise.all([
-      own.send('CLIENT', 'UNPAUSE').catch(unlessRefused),
+      own.send('CLIENT', 'UNPAUSE').catch(ignoreErrorReply),
       own.send('REPLICAOF', 'NO', 'ONE'),
     ]);
   });
@@ -64,17 +64,17 @@ export async function dropClients(own: Pick<RedisConnection, 'send'>): Promise<v
  */
 export async function demote(
   { connection }: RedisInstance,
-  patience: Duration,
+  timeout: Duration,
   { signal }: Task,
 ): Promise<void> {
   const work = async (own: RedisConnection) => {
     // Without the command CONFIG, nobody can have changed it.
-    await own.send('CONFIG', 'SET', 'replica-read-only', 'yes').catch(unlessRefused);
+    await own.send('CONFIG', 'SET', 'replica-read-only', 'yes').catch(ignoreErrorReply);
     await own.send('REPLICAOF', NOBODY.address, `${NOBODY.port}`);
     // Its clients connect to the next master.
     await Promise.all([dropClients(own), own.send('CLIENT', 'UNPAUSE')]);
   };
-  await unlessAborted(connection.use(patience, work), signal);
+  await unlessAborted(connection.use(timeout, work), signal);
 }
 
 /**
@@ -98,7 +98,7 @@ export async function dropHistory({ connection, run }: RedisInstance): Promise<v
     ['REPLICAOF', 'NO', 'ONE'],
     ['REPLICAOF', NOBODY.address, `${NOBODY.port}`],
   ];
-  await connection.use(answerMax, async (own) => {
+  await connection.use(ANSWER_MAX, async (own) => {
     await own.send('MULTI');
     const queued = commands.map((words) => own.send(...words));
     await Promise.all([...queued, own.send('EXEC')]);
@@ -132,7 +132,7 @@ async function acceptPassword({ connection, settings }: RedisInstance): Promise<
  */
 export async function giveTypedPassword(instance: RedisInstance, task: Task): Promise<void> {
   await acceptPassword(instance).catch((error: unknown) => {
-    unlessRefused(error);
+    ignoreErrorReply(error);
     const file = instance.settings.passwordFile;
     task.say(`the password includes the byte-order mark or Windows line end of ${file}: remove it`);
   });
@@ -147,7 +147,7 @@ export async function givePassword(instance: RedisInstance, task: Task): Promise
   const { password, passwordFile } = settings;
   await acceptPassword(instance);
   // Without the command CONFIG, the server logs in to its master with the old password until its restart.
-  await connection.send('CONFIG', 'SET', 'masterauth', password).catch(unlessRefused);
+  await connection.send('CONFIG', 'SET', 'masterauth', password).catch(ignoreErrorReply);
   run.write('old-password');
   run.write('password', password);
   task.say(`gives the server the new password in ${passwordFile}`);
@@ -167,19 +167,19 @@ export async function endScript({ connection }: RedisInstance): Promise<void> {
 
 /**
  * Makes the server rewrite its append-only file, and waits for the end. Throws if the rewrite fails or exceeds
- * `patience`.
+ * `timeout`.
  */
 export async function writeAof(
   { connection }: RedisInstance,
-  patience: Duration,
+  timeout: Duration,
   { signal }: Task,
 ): Promise<void> {
-  const ask = () => connection.use(answerMax, (own) => own.ask());
+  const ask = () => connection.use(ANSWER_MAX, (own) => own.ask());
   await connection.send('BGREWRITEAOF');
   const isDone = await becomesTrue(async () => !(await ask()).isRewritingAof, {
-    limit: patience,
+    limit: timeout,
     signal,
-    every: askEvery,
+    every: ASK_EVERY,
   });
   if (!isDone || (await ask()).hasRewriteFailed) throw new Error('the server cannot write its log');
 }

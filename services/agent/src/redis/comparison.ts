@@ -5,21 +5,21 @@ import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import type { Comparison, Difference } from '../core/rules/differences.ts';
 import { readTlsFiles } from '../io/certificate-facts.ts';
-import { movableAmong, unboundAmong } from '../io/listening-addresses.ts';
+import { findUnboundAddresses, movableAddresses } from '../io/listening-addresses.ts';
 import { RepeatedComparison } from '../io/primary-comparison.ts';
 import { addressesIn, type RedisProfile, redisDifferences } from './core/differences.ts';
 import { disputedCategories, hasTooManyUsers } from './core/user-differences.ts';
 import type { Categories } from './core/user-rights.ts';
 import type { RedisInstance } from './instance.ts';
 import { withConnection } from './peers.ts';
-import { type RedisConnection, ServerError, unlessRefused } from './session.ts';
+import { ignoreErrorReply, type RedisConnection, ServerError } from './session.ts';
 
-const compareEvery: Duration = 20_000;
+const COMPARE_EVERY: Duration = 20_000;
 
 /** The shorter interval while a difference would turn clients away, so that koi is ready soon after the remedy. */
-const differingEvery: Duration = 4_000;
+const DIFFERING_EVERY: Duration = 4_000;
 
-const answerMax: Duration = 4_000;
+const ANSWER_MAX: Duration = 4_000;
 
 const Texts = v.array(v.string());
 
@@ -30,9 +30,9 @@ const Modules = v.array(v.looseTuple([v.string(), v.string(), v.string(), v.numb
  * Turns a refused command into undefined, but rethrows BUSY and LOADING. They are temporary, and leaving the answer out
  * would hide a known difference.
  */
-function unlessLacking(error: unknown): undefined {
+function ignoreLastingRefusal(error: unknown): undefined {
   if (error instanceof ServerError && ['BUSY', 'LOADING'].includes(error.code)) throw error;
-  return unlessRefused(error);
+  return ignoreErrorReply(error);
 }
 
 /** Sends a command, and returns its answer. Undefined if the server refuses it, or the answer does not match `form`. */
@@ -43,7 +43,7 @@ async function answerTo<Answer>(
 ): Promise<Answer | undefined> {
   const { success, output } = v.safeParse(
     form,
-    await connection.send(...words).catch(unlessLacking),
+    await connection.send(...words).catch(ignoreLastingRefusal),
   );
   return success ? output : undefined;
 }
@@ -72,7 +72,7 @@ async function categoriesOf(
   return categories;
 }
 
-interface Described extends RedisProfile {
+interface IdentifiedProfile extends RedisProfile {
   /** Identifies the server's process and its modules. The set of commands changes only with them. */
   readonly start: string;
 }
@@ -84,8 +84,8 @@ interface Described extends RedisProfile {
 async function describe(
   connection: RedisConnection,
   host: string,
-  before: Described | undefined,
-): Promise<Described> {
+  before: IdentifiedProfile | undefined,
+): Promise<IdentifiedProfile> {
   const [info, config, userNames, modules] = await Promise.all([
     connection.send('INFO', 'server'),
     connection.config(),
@@ -121,7 +121,7 @@ export class RedisComparison {
   readonly master: string;
   readonly #instance: RedisInstance;
   readonly #comparison: RepeatedComparison;
-  #last: { readonly here: Described; readonly master: Described } | undefined;
+  #last: { readonly here: IdentifiedProfile; readonly master: IdentifiedProfile } | undefined;
 
   constructor(instance: RedisInstance, master: string) {
     this.master = master;
@@ -143,12 +143,12 @@ export class RedisComparison {
     const { invocation, settings } = this.#instance;
     const { master, isSealing } = invocation;
     const hasPrimary = isLinked && master !== undefined && !isSealing;
-    this.#comparison.countLook(hasPrimary);
+    this.#comparison.countObservation(hasPrimary);
     if (!hasPrimary) return;
     const differs = this.result.differences.some(
       ({ name, turnsAway }) => turnsAway && !settings.differs.includes(name),
     );
-    this.#comparison.refresh(differs ? differingEvery : compareEvery, `${master.epoch}`);
+    this.#comparison.refresh(differs ? DIFFERING_EVERY : COMPARE_EVERY, `${master.epoch}`);
   }
 
   async #findDifferences(): Promise<readonly Difference[]> {
@@ -157,12 +157,12 @@ export class RedisComparison {
     if (address === undefined) throw new Error('no other host is master');
     const master = await withConnection(
       this.#instance,
-      { address, login, limit: answerMax },
+      { address, login, limit: ANSWER_MAX },
       (peer) => describe(peer, this.master, this.#last?.master),
     ).catch((error: unknown) => {
       throw new Error(`${this.master}: ${messageOf(error)}`);
     });
-    const here = await connection.use(answerMax, (own) =>
+    const here = await connection.use(ANSWER_MAX, (own) =>
       describe(own, invocation.host, this.#last?.here),
     );
     const user = settings.user || 'default';
@@ -171,12 +171,12 @@ export class RedisComparison {
       here,
       master,
       user,
-      categories: await connection.use(answerMax, (own) =>
+      categories: await connection.use(ANSWER_MAX, (own) =>
         categoriesOf(own, disputedCategories(here, master)),
       ),
       expiredFile: await expiredFileOf(here),
-      movable: movableAmong(addresses, invocation.members),
-      unbound: await unboundAmong(addresses, settings.port, invocation.members),
+      movable: movableAddresses(addresses, invocation.members),
+      unbound: await findUnboundAddresses(addresses, settings.port, invocation.members),
     });
     this.#last = { here, master };
     return differences;

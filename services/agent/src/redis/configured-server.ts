@@ -19,12 +19,12 @@ import { isProgramMissing, runProgram } from '../io/programs.ts';
 import { becomesTrue, within } from '../io/waiting.ts';
 import { configurationIn } from './configuration.ts';
 import { publicErrors, publicLogLine } from './core/public-texts.ts';
-import { DIRECTIVES, plainDirective, REDIS_RULES } from './core/syntax.ts';
+import { DIRECTIVES, normaliseDirective, REDIS_RULES } from './core/syntax.ts';
 import { packagedConfigurationOf } from './instance.ts';
 import { RedisConnection, socketDriverFor } from './session.ts';
 
-const trialMax: Duration = 30_000;
-const answerMax: Duration = 10_000;
+const TRIAL_MAX: Duration = 30_000;
+const ANSWER_MAX: Duration = 10_000;
 
 /** koi sets these itself, or they have several lines. */
 const NOT_COMPARED =
@@ -60,7 +60,7 @@ async function tryFiles(
   writeFileSync(entry, `${lines.join('\n')}\n`);
   const ending = new AbortController();
   let errors: string | undefined;
-  const running = runProgram(program, [entry], { signal: ending.signal, limit: trialMax }).then(
+  const running = runProgram(program, [entry], { signal: ending.signal, limit: TRIAL_MAX }).then(
     (end) => {
       errors = end.errors;
     },
@@ -68,7 +68,7 @@ async function tryFiles(
   );
   const isReady = () => /ready to accept connections/i.test(textOf(log) ?? '');
   await becomesTrue(() => errors !== undefined || isReady(), {
-    limit: trialMax,
+    limit: TRIAL_MAX,
     signal: ending.signal,
   });
   ending.abort();
@@ -111,7 +111,7 @@ async function restartsOf({ port, user }: RedisSettings, password: string, tree:
         REDIS_RULES.kindOf(name) === 'shared' && !NOT_COMPARED.test(name) && !name.includes('.'),
     ),
     running: (await connection.config()) ?? new Map(),
-    plain: plainDirective,
+    plain: normaliseDirective,
   });
 }
 
@@ -131,6 +131,6 @@ export async function findRedis({ service, password }: CopyRequest): Promise<Con
     data: configurationIn(file).directory,
     opensFile: (_, tree) => usesTls(tree),
     mistakes: (stage) => tryFiles(settings, file, stage),
-    reload: (tree) => within(answerMax, restartsOf(settings, password, tree)),
+    reload: (tree) => within(ANSWER_MAX, restartsOf(settings, password, tree)),
   };
 }

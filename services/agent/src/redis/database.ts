@@ -23,10 +23,10 @@ import type { RedisFindings, RedisStep } from './core/step.ts';
 import { RedisInstance } from './instance.ts';
 import { RedisObserver } from './observer.ts';
 import { askPeer, askPeers, isReachable, waitForReplicas } from './peers.ts';
-import { startServer, stopServer, tellErrors } from './process.ts';
+import { logServerErrors, startServer, stopServer } from './process.ts';
 
 /** A step that returns no findings. */
-type Change = Exclude<
+type StepWithoutFindings = Exclude<
   RedisStep,
   {
     kind:
@@ -61,8 +61,8 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
     return Promise.resolve();
   }
 
-  observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
-    return this.#observer.observe(patience, isThorough);
+  observe(timeout: Duration, isThorough: boolean): Promise<RedisSnapshot> {
+    return this.#observer.observe(timeout, isThorough);
   }
 
   async perform(step: RedisStep, task: Task): Promise<RedisFindings | undefined> {
@@ -77,7 +77,7 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
     return undefined;
   }
 
-  async #change(step: Change, task: Task): Promise<unknown> {
+  async #change(step: StepWithoutFindings, task: Task): Promise<unknown> {
     const instance = this.#instance;
     const { connection, run } = instance;
     switch (step.kind) {
@@ -89,9 +89,9 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
       case 'start-server':
         return await startServer(instance, step.writesAof, task);
       case 'stop-server':
-        return await stopServer(instance, step.patience, task);
+        return await stopServer(instance, step.timeout, task);
       case 'write-log':
-        return await writeAof(instance, step.patience, task);
+        return await writeAof(instance, step.timeout, task);
       case 'correct':
         return await connection.send('CONFIG', 'SET', step.name, step.value);
       case 'give-password':
@@ -118,11 +118,11 @@ export class Redis implements Database<RedisSnapshot, RedisStep, RedisFindings> 
       case 'promote':
         return await promote(instance, step.promotion, task);
       case 'demote':
-        return await demote(instance, step.patience, task);
+        return await demote(instance, step.timeout, task);
       case 'drop-replicas':
         return await dropReplicas(instance, step.addresses);
       case 'tell-errors':
-        return tellErrors(instance, task);
+        return logServerErrors(instance, task);
     }
   }
 }

@@ -11,7 +11,7 @@ import {
   type InventoryRequest,
 } from '@koi/lib/services/inventory-request';
 import { editFiles } from '../configuration/first-edit.ts';
-import { reachOf } from '../core/rules/differences.ts';
+import { countNetworkAddresses } from '../core/rules/differences.ts';
 import { sizesOf } from '../io/found-data.ts';
 import { mayAccess, textOf } from '../io/owned-files.ts';
 import { outputOf } from '../io/programs.ts';
@@ -25,9 +25,9 @@ import { usersIn } from './core/user-differences.ts';
 import { diskDataOf } from './data-files.ts';
 import { filedUsers, whyOtherPassword } from './filed-users.ts';
 import { serverSettingsIn } from './instance.ts';
-import { RedisConnection, socketDriverFor, unansweredBy, unlessRefused } from './session.ts';
+import { ignoreErrorReply, RedisConnection, socketDriverFor, unansweredBy } from './session.ts';
 
-const answerMax: Duration = 10_000;
+const ANSWER_MAX: Duration = 10_000;
 
 const ALL_ADDRESSES = 'bind * -::*';
 
@@ -48,7 +48,7 @@ function boundBy(configuration: Configuration): readonly string[] | undefined {
 }
 
 function isLocalOnly(configuration: Configuration): boolean {
-  return reachOf(boundBy(configuration) ?? ['*']) === 0;
+  return countNetworkAddresses(boundBy(configuration) ?? ['*']) === 0;
 }
 
 /**
@@ -89,12 +89,12 @@ async function askServer(
   configuration: Configuration,
 ): Promise<Contents> {
   await connection.connect();
-  const isOpen = (await connection.send('INFO', 'server').catch(unlessRefused)) !== undefined;
+  const isOpen = (await connection.send('INFO', 'server').catch(ignoreErrorReply)) !== undefined;
   // A wrong password changes nothing. If both are wrong, the next command fails.
   for (const password of new Set([configuration.get('requirepass'), settings.password]))
-    if (password) await connection.logIn({ user: settings.user, password }).catch(unlessRefused);
+    if (password) await connection.logIn({ user: settings.user, password }).catch(ignoreErrorReply);
   const { source, keys, writesAof } = await connection.ask();
-  const users = lostUsers(settings, await connection.send('ACL', 'LIST').catch(unlessRefused));
+  const users = lostUsers(settings, await connection.send('ACL', 'LIST').catch(ignoreErrorReply));
   if (source !== undefined) return { data: 'standby', contents: [], losses: users };
   const { clients, bytes } = usageIn(`${await connection.send('INFO')}`);
   const count = [...keys.values()].reduce((sum, one) => sum + one, 0n);
@@ -123,7 +123,7 @@ async function contentsInMemory(
 ): Promise<Contents | undefined> {
   using connection = new RedisConnection(socketDriverFor(endpoint, () => {}));
   try {
-    return await within(answerMax, askServer(connection, settings, configuration));
+    return await within(ANSWER_MAX, askServer(connection, settings, configuration));
   } catch (error) {
     const { silence } = unansweredBy(error);
     // A server that was killed leaves its socket behind.

@@ -3,7 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { KeptConnection } from '../io/kept-connection.ts';
 import { type Login, type RedisConnection, ServerError } from './session.ts';
 
-const answerMax: Duration = 5_000;
+const ANSWER_MAX: Duration = 5_000;
 
 export interface Access {
   connection(onEnd: () => void): RedisConnection;
@@ -33,6 +33,6 @@ export class LocalConnection extends KeptConnection<RedisConnection> {
   }
 
   send(...words: readonly string[]): Promise<unknown> {
-    return this.use(answerMax, (connection) => connection.send(...words));
+    return this.use(ANSWER_MAX, (connection) => connection.send(...words));
   }
 }

@@ -33,7 +33,7 @@ export const AS_MASTER: Invocation = {
 };
 
 /** So long that no answer is late on a busy machine. */
-const patience = 30_000;
+const timeout = 30_000;
 
 const AGENT: Agent = {
   background: () => {
@@ -96,10 +96,10 @@ export async function observeRedis(
     needed: undefined,
   });
   const observer = new RedisObserver(instance);
-  const look = () => observer.observe(patience, true);
+  const look = () => observer.observe(timeout, true);
   try {
     const signal = new AbortController().signal;
-    await becomesTrue(async () => hasAllResults(await look()), { limit: patience, signal });
+    await becomesTrue(async () => hasAllResults(await look()), { limit: timeout, signal });
     return await look();
   } finally {
     instance.connection.close();

@@ -8,7 +8,7 @@ import { now } from '../io/waiting.ts';
 import { configurationIn, wantsAof } from './configuration.ts';
 import { type DiskPoint, pointIn } from './core/disk-data.ts';
 import type { RedisServer, RedisSnapshot } from './core/snapshot.ts';
-import { patienceInStall } from './core/stalled-server.ts';
+import { timeoutDuringStall } from './core/stalled-server.ts';
 import { promotionIn } from './core/value.ts';
 import { fileSettingsIn, pointOf } from './data-files.ts';
 import type { RedisInstance } from './instance.ts';
@@ -19,8 +19,8 @@ import { unansweredBy } from './session.ts';
  * How long one observation waits. The rules wait longer where that is right, and see meanwhile whether the server's
  * process runs.
  */
-const answerMax: Duration = 1_000;
-const sampleEvery: Duration = 100;
+const ANSWER_MAX: Duration = 1_000;
+const SAMPLE_EVERY: Duration = 100;
 
 /** A dump may be so many bytes larger than the last one. */
 const GROWTH = 65_536;
@@ -48,12 +48,12 @@ export class RedisObserver {
     this.#probes = new RedisProbes(instance);
   }
 
-  async observe(patience: Duration, isThorough: boolean): Promise<RedisSnapshot> {
+  async observe(timeout: Duration, isThorough: boolean): Promise<RedisSnapshot> {
     const { settings, call, run, login, invocation } = this.#instance;
-    const server = await this.#lookInTime(Math.min(patience, answerMax));
+    const server = await this.#queryTrackingStall(Math.min(timeout, ANSWER_MAX));
     if (server.kind === 'stopped') this.#probes.forget();
     if (server.kind === 'answering' && isThorough) {
-      void this.#room.refresh(answerMax);
+      void this.#room.refresh(ANSWER_MAX);
       await this.#probes.refresh(server);
     }
     const [since, fromAof] = run.read('loaded').trim().split(' ');
@@ -90,18 +90,18 @@ export class RedisObserver {
    */
   async point(): Promise<DiskPoint> {
     const { connection, settings } = this.#instance;
-    const { writesAof } = await connection.use(answerMax, (own) => own.ask());
+    const { writesAof } = await connection.use(ANSWER_MAX, (own) => own.ask());
     const config = this.#config;
     const names = config && { directory: config.get('dir') ?? '', get: config.get.bind(config) };
     return pointOf(names ?? configurationIn(settings.configuration), writesAof);
   }
 
   /** Queries the server, with a shorter timeout if its process was already stalled, and tracks the stall. */
-  async #lookInTime(usual: Duration): Promise<RedisServer> {
+  async #queryTrackingStall(usual: Duration): Promise<RedisServer> {
     const { invocation } = this.#instance;
     const before = this.#stall;
-    const server = await this.#look(
-      before ? patienceInStall(invocation, now() - before.since, usual) : usual,
+    const server = await this.#queryServer(
+      before ? timeoutDuringStall(invocation, now() - before.since, usual) : usual,
     );
     if (server.kind !== 'silent' || !server.isStalled) {
       this.#stall = undefined;
@@ -113,7 +113,7 @@ export class RedisObserver {
   }
 
   /** Queries the server's state and settings, and samples meanwhile whether its process is stalled. */
-  async #look(patience: Duration): Promise<RedisServer> {
+  async #queryServer(timeout: Duration): Promise<RedisServer> {
     const instance = this.#instance;
     if (instance.process?.state === undefined)
       return { kind: 'stopped', hasEnded: instance.run.has('server') };
@@ -121,9 +121,9 @@ export class RedisObserver {
     const sample = () => {
       isStalled &&= STALLED.includes(instance.process?.state ?? '');
     };
-    const sampler = setInterval(sample, sampleEvery);
+    const sampler = setInterval(sample, SAMPLE_EVERY);
     try {
-      const [answer, config] = await instance.connection.use(patience, (own) =>
+      const [answer, config] = await instance.connection.use(timeout, (own) =>
         Promise.all([own.ask(), own.config()]),
       );
       this.#config = config;

@@ -6,14 +6,14 @@ import type { Peer, RedisFindings, RedisStep } from './core/step.ts';
 import type { RedisInstance } from './instance.ts';
 import { type Login, type RedisConnection, unansweredBy } from './session.ts';
 
-const answerMax: Duration = 2_000;
-const askEvery: Duration = 10;
+const ANSWER_MAX: Duration = 2_000;
+const ASK_EVERY: Duration = 10;
 
 /** The timeout of `askPeers`. It is short, since an election waits for the answers. */
-const comparisonMax: Duration = 1_000;
+const COMPARISON_MAX: Duration = 1_000;
 
 /** A pause outlasts the wait for the replicas by so much. The demotion ends it. */
-const pauseMargin: Duration = 10_000;
+const PAUSE_MARGIN: Duration = 10_000;
 
 interface Target {
   readonly address: string;
@@ -25,7 +25,7 @@ interface Target {
 /** Logs in, does the work and closes the connection, all within the limit. */
 export async function withConnection<Value>(
   instance: RedisInstance,
-  { address, login = instance.settings, limit = answerMax }: Target,
+  { address, login = instance.settings, limit = ANSWER_MAX }: Target,
   work: (connection: RedisConnection) => Promise<Value>,
 ): Promise<Value> {
   using connection = instance.newConnection({ address, port: instance.settings.port });
@@ -39,19 +39,19 @@ export async function withConnection<Value>(
 
 /**
  * Returns the state (INFO) of another host's server, or why it does not answer. While that server is still a replica,
- * it is asked again for up to `patience`.
+ * it is asked again for up to `timeout`.
  */
 export async function askPeer(
   instance: RedisInstance,
-  { address, patience }: Extract<RedisStep, { kind: 'ask-peer' }>,
+  { address, timeout }: Extract<RedisStep, { kind: 'ask-peer' }>,
   { signal }: Task,
 ): Promise<Peer> {
-  const deadline = now() + patience;
+  const deadline = now() + timeout;
   const ask = async (connection: RedisConnection): Promise<Peer> => {
     for (;;) {
       const answer = await connection.ask();
       if (answer.source === undefined || now() >= deadline) return { kind: 'answering', ...answer };
-      await pause(askEvery, signal);
+      await pause(ASK_EVERY, signal);
     }
   };
   return await unlessAborted(
@@ -67,7 +67,7 @@ export async function isReachable(
   { signal }: Task,
 ): Promise<boolean> {
   using connection = instance.newConnection(source);
-  const attempt = within(answerMax, connection.connect()).then(
+  const attempt = within(ANSWER_MAX, connection.connect()).then(
     () => true,
     () => false,
   );
@@ -90,28 +90,28 @@ export async function askPeers(
   const answers = members
     .filter(({ address }) => address !== '')
     .map(async ({ name, address }) => {
-      const answer = withConnection(instance, { address, limit: comparisonMax }, ask);
+      const answer = withConnection(instance, { address, limit: COMPARISON_MAX }, ask);
       return [name, await answer.catch(unansweredBy)] as const;
     });
   return new Map(await unlessAborted(Promise.all(answers), signal));
 }
 
 /**
- * Waits up to `patience` until the replicas have reached the local server's present offset. With `pausesWrites`, it
+ * Waits up to `timeout` until the replicas have reached the local server's present offset. With `pausesWrites`, it
  * first pauses clients' writes. Returns that offset, and the names of the replicas that are still behind.
  */
 export async function waitForReplicas(
   instance: RedisInstance,
-  { replicas, pausesWrites, patience }: Extract<RedisStep, { kind: 'wait-for-replicas' }>,
+  { replicas, pausesWrites, timeout }: Extract<RedisStep, { kind: 'wait-for-replicas' }>,
   { signal }: Task,
 ): Promise<RedisFindings> {
   const pauseAndAsk = async (own: RedisConnection) => {
-    if (pausesWrites) await own.send('CLIENT', 'PAUSE', `${patience + pauseMargin}`, 'WRITE');
+    if (pausesWrites) await own.send('CLIENT', 'PAUSE', `${timeout + PAUSE_MARGIN}`, 'WRITE');
     return await own.ask();
   };
-  const { offset } = await unlessAborted(instance.connection.use(answerMax, pauseAndAsk), signal);
-  const deadline = now() + patience;
-  const waiting = () => ({ limit: deadline - now(), signal, every: askEvery });
+  const { offset } = await unlessAborted(instance.connection.use(ANSWER_MAX, pauseAndAsk), signal);
+  const deadline = now() + timeout;
+  const waiting = () => ({ limit: deadline - now(), signal, every: ASK_EVERY });
   const catchUp = (replica: RedisConnection) =>
     becomesTrue(async () => (await replica.ask()).offset >= offset, waiting());
   // A replica that cannot be asked counts as behind, and the decision says so.

@@ -9,7 +9,7 @@ import type { RedisInstance } from './instance.ts';
 import { withConnection } from './peers.ts';
 import { ServerError, unansweredBy } from './session.ts';
 
-const probeEvery: Duration = 5_000;
+const PROBE_EVERY: Duration = 5_000;
 
 const FIRST_RESULT_MAX: FirstResultMax = { usual: 300, inSeal: 0 };
 
@@ -74,10 +74,10 @@ export class RedisProbes {
     ]);
     if (passwords !== this.#passwords) this.#probes.forgetClient();
     this.#passwords = passwords;
-    const schedule = { every: probeEvery, circumstances: passwords };
+    const schedule = { every: PROBE_EVERY, circumstances: passwords };
     const refreshing = Promise.all([
       this.#probes.refresh(peers, { client: schedule, login: () => schedule }),
-      this.#rights.refresh(probeEvery, passwords),
+      this.#rights.refresh(PROBE_EVERY, passwords),
     ]);
     await awaitFirstResults(refreshing, invocation.isSealing, FIRST_RESULT_MAX);
   }

@@ -81,19 +81,19 @@ function hasMembers(group: number): boolean {
 }
 
 /**
- * Stops the server with SIGTERM, kills its process group after `patience` (at once if that is 0), and removes its run
+ * Stops the server with SIGTERM, kills its process group after `timeout` (at once if that is 0), and removes its run
  * files. Rejects if a process survives.
  */
 export async function stopServer(
   instance: RedisInstance,
-  patience: Duration,
+  timeout: Duration,
   { signal }: Task,
 ): Promise<void> {
   const { process: server, run, invocation } = instance;
   instance.connection.close();
-  if (server?.state !== undefined && patience > 0) {
+  if (server?.state !== undefined && timeout > 0) {
     signalQuietly(server.id, 'SIGTERM');
-    await becomesTrue(() => instance.process?.state === undefined, { limit: patience, signal });
+    await becomesTrue(() => instance.process?.state === undefined, { limit: timeout, signal });
   }
   if (server !== undefined && !server.isReplaced) {
     // A process that saves the data outlives a server that was killed.
@@ -108,7 +108,7 @@ export async function stopServer(
 }
 
 /** Copies the server's last warnings and errors to koi's log. */
-export function tellErrors({ settings, run }: RedisInstance, task: Task): void {
+export function logServerErrors({ settings, run }: RedisInstance, task: Task): void {
   const configuration = configurationIn(settings.configuration);
   for (const line of lastWarnings(configuration, run.pathOf('errors'))) task.say(line);
 }

@@ -8,7 +8,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { becomesTrue, now } from '../io/waiting.ts';
 import { type ReleasedFiles, withLastLine } from '../release/released-files.ts';
 import {
-  answerMax,
+  ANSWER_MAX,
   linkResult,
   notYet,
   passwordOf,
@@ -28,13 +28,13 @@ import { RedisConnection, socketDriverFor } from './session.ts';
  * The longest time that the trial dump may take. By default the agent gives the final dump three minutes, and then
  * kills the server.
  */
-const dumpMax: Duration = 90_000;
+const DUMP_MAX: Duration = 90_000;
 
 /** How long koi waits for a dump or a new log of any size. */
-const savingMax: Duration = 3_600_000;
+const SAVING_MAX: Duration = 3_600_000;
 
 async function untilSaved(isSo: () => Promise<boolean>): Promise<void> {
-  const waiting = { limit: savingMax, signal: new AbortController().signal, every: 100 };
+  const waiting = { limit: SAVING_MAX, signal: new AbortController().signal, every: 100 };
   if (!(await becomesTrue(isSo, waiting)))
     throw refused('the server still saves', 'type the command again when it has finished');
 }
@@ -97,7 +97,7 @@ export class RedisRelease implements ReleasedServer {
     await untilSaved(isIdle);
     const { hasSaveFailed, writesAof } = await this.#info();
     if (hasSaveFailed) throw refused('the server cannot save its data: its log says why');
-    if (now() - began > dumpMax && !writesAof)
+    if (now() - began > DUMP_MAX && !writesAof)
       throw refused(
         'a dump takes so long that the stop could end the last one, and lose writes',
         'write "appendonly yes" into redis.conf: koi turns the log on within seconds',
@@ -144,7 +144,7 @@ export class RedisRelease implements ReleasedServer {
   /** Starts a background save. Returns false if the server has just begun a dump, a copy or a new log by itself. */
   async #beginDump(): Promise<boolean> {
     try {
-      await this.#connection.use(answerMax, (one) => one.send('BGSAVE'));
+      await this.#connection.use(ANSWER_MAX, (one) => one.send('BGSAVE'));
       return true;
     } catch (error) {
       if (/already in progress|Another child process/.test(messageOf(error))) return false;
@@ -153,10 +153,10 @@ export class RedisRelease implements ReleasedServer {
   }
 
   #info(): Promise<Info> {
-    return this.#connection.use(answerMax, (one) => one.ask());
+    return this.#connection.use(ANSWER_MAX, (one) => one.ask());
   }
 
   #config(): Promise<ReadonlyMap<string, string> | undefined> {
-    return this.#connection.use(answerMax, (one) => one.config());
+    return this.#connection.use(ANSWER_MAX, (one) => one.config());
   }
 }

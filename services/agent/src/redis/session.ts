@@ -6,7 +6,7 @@ import { infoIn } from './core/info.ts';
 import { publicReply } from './core/public-texts.ts';
 import type { Answer, Endpoint, Silence, Unanswered } from './core/snapshot.ts';
 
-const connectMax: Duration = 2_000;
+const CONNECT_MAX: Duration = 2_000;
 
 /** An error that a server has answered. */
 export class ServerError extends Error {
@@ -26,16 +26,16 @@ export interface Login {
 }
 
 /** A `catch` handler that turns an error reply of the server into undefined, and rethrows any other error. */
-export function unlessRefused(error: unknown): undefined {
+export function ignoreErrorReply(error: unknown): undefined {
   if (!(error instanceof ServerError)) throw error;
   return undefined;
 }
 
 /**
- * Like `unlessRefused`, but only for a command that is renamed or forbidden. A server that is only busy does have the
- * command.
+ * Like `ignoreErrorReply`, but only for a command that is renamed or forbidden. A server that is only busy does have
+ * the command.
  */
-function unlessWithheld(error: unknown): undefined {
+function ignoreUnavailableCommand(error: unknown): undefined {
   if (error instanceof ServerError && /^(NOPERM|ERR unknown command)/.test(error.message))
     return undefined;
   throw error;
@@ -83,7 +83,7 @@ export function socketDriverFor({ address, port }: Endpoint, onEnd: () => void):
   // The client sends nothing by itself, repeats nothing, and gives up no command: callers limit their own waits.
   const client = new RedisClient({
     RESP: 2,
-    socket: { ...place, connectTimeout: connectMax, reconnectStrategy: false },
+    socket: { ...place, connectTimeout: CONNECT_MAX, reconnectStrategy: false },
     disableClientInfo: true,
     disableOfflineQueue: true,
     commandOptions: { timeout: 0 },
@@ -134,7 +134,7 @@ export class RedisConnection implements Disposable {
 
   /** Returns all settings of the server, or undefined if the command CONFIG is renamed or forbidden. */
   async config(): Promise<ReadonlyMap<string, string> | undefined> {
-    const words = await this.send('CONFIG', 'GET', '*').catch(unlessWithheld);
+    const words = await this.send('CONFIG', 'GET', '*').catch(ignoreUnavailableCommand);
     if (!Array.isArray(words)) return undefined;
     return new Map(
       words.flatMap((name, place) =>
@@ -154,7 +154,7 @@ export class RedisConnection implements Disposable {
     } catch (error) {
       return error instanceof ServerError && error.code === 'MISCONF'
         ? error.message
-        : unlessRefused(error);
+        : ignoreErrorReply(error);
     }
   }
 

@@ -4,11 +4,11 @@ import { existsSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { FileForRoot } from '@koi/lib/services/server-release';
-import { mayFill, placeOf } from '../configuration/disk-files.ts';
+import { mayCreateFilesIn, realPathToChange } from '../configuration/disk-files.ts';
 import { removeDurably, textOf } from '../io/owned-files.ts';
 
 function mayReplace(path: string, isRemoved = false): boolean {
-  return mayFill(dirname(placeOf(path, isRemoved)));
+  return mayCreateFilesIn(dirname(realPathToChange(path, isRemoved)));
 }
 
 /** Encodes a text as UTF-8, and returns a string with one character for each byte. */
@@ -30,7 +30,7 @@ export class ReleasedFiles {
     if (textOf(path, 'latin1') === text) return;
     const mode = statSync(path, { throwIfNoEntry: false })?.mode ?? (isSecret ? 0o600 : 0o644);
     if (!mayReplace(path)) this.forRoot.push({ path, text, isSecret });
-    else await replaceFile(placeOf(path, false), Buffer.from(text, 'latin1'), { mode });
+    else await replaceFile(realPathToChange(path, false), Buffer.from(text, 'latin1'), { mode });
   }
 
   async edit(path: string, change: (text: string) => string): Promise<void> {

@@ -10,7 +10,7 @@ import { NoAnswer } from '../io/waiting.ts';
 import { ReleasedFiles } from './released-files.ts';
 
 /** A server that is silent for longer counts as frozen. */
-export const answerMax: Duration = 15_000;
+export const ANSWER_MAX: Duration = 15_000;
 
 export const WRITTEN_BY = '# Written by koi-setup hand-back.';
 

@@ -59,7 +59,7 @@ export class ConditionWatch {
   start(): void {
     this.#isStarted = true;
     this.#options.feed({ kind: 'condition', condition: this.#condition });
-    void this.#lookAtDisk();
+    void this.#checkDisk();
   }
 
   stop(): void {
@@ -67,12 +67,12 @@ export class ConditionWatch {
     this.#cancel();
   }
 
-  async #lookAtDisk(): Promise<void> {
+  async #checkDisk(): Promise<void> {
     const { directory, clock } = this.#options;
     const cause = await obstacleToWrites(directory);
     this.#note({ diskProblem: cause && `it could not store its next vote: ${cause}` });
     if (this.#isStarted)
-      this.#cancel = clock.at(clock.now() + DISK_EVERY, () => void this.#lookAtDisk(), 'idle');
+      this.#cancel = clock.at(clock.now() + DISK_EVERY, () => void this.#checkDisk(), 'idle');
   }
 
   #note(part: Partial<HostCondition>): void {

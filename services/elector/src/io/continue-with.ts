@@ -4,7 +4,7 @@ import { parseArgs } from 'node:util';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { loadConfig } from '@koi/lib/config/config-file';
 import { lockDirectory } from '@koi/lib/daemon/directory-lock';
-import { recordAmong } from '../core/leadership/lost-majority.ts';
+import { recordForSurvivors } from '../core/leadership/lost-majority.ts';
 import { readRecord, writeRecord } from './record-file.ts';
 
 /**
@@ -41,7 +41,11 @@ async function changeRecord(file: string, survivors: readonly string[]): Promise
     throw new Error(`stop koi-elector first: ${messageOf(error)}`);
   });
   try {
-    const record = recordAmong(survivors, await readRecord(elector.stateDirectory), Date.now());
+    const record = recordForSurvivors(
+      survivors,
+      await readRecord(elector.stateDirectory),
+      Date.now(),
+    );
     if (record === undefined)
       throw new Error(`${name} has no charter, so it must be given up, too`);
     await writeRecord(elector.stateDirectory, record);

@@ -80,7 +80,7 @@ export class InputRouter {
   #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {
     const { supervision, reporting, declining, ownLease, subscriber, lostLease } = this.#parts;
     const { run, reported = {} } = input;
-    const { name = '', running, promoted } = supervision.whose(run) ?? {};
+    const { name = '', running, promoted } = supervision.serviceOfRun(run) ?? {};
     if (running === undefined) return;
     const end =
       promoted && lostLease.yieldsToDeadman

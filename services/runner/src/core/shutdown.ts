@@ -16,7 +16,7 @@ export class Shutdown {
   /** Whether the daemon ends at once, and leaves the services to the next process. */
   detached = false;
   /** The longest wait for permission to release the role. */
-  readonly #longest: Duration;
+  readonly #releaseTimeout: Duration;
   readonly #say: Say;
   #demoting = false;
   #hurried = false;
@@ -25,7 +25,7 @@ export class Shutdown {
   #exitAt: Instant = NEVER;
 
   constructor(heartbeat: Duration, say: Say) {
-    this.#longest = RELEASE_HEARTBEATS * heartbeat;
+    this.#releaseTimeout = RELEASE_HEARTBEATS * heartbeat;
     this.#say = say;
   }
 
@@ -79,7 +79,7 @@ export class Shutdown {
     this.#timeLimit = NEVER;
     if (!releasable) return true;
     if (this.#exitAt === NEVER) {
-      this.#exitAt = now + this.#longest;
+      this.#exitAt = now + this.#releaseTimeout;
       this.#say('info', 'everything is down: waiting for permission to release the role');
     }
     return now >= this.#exitAt;

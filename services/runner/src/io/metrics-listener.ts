@@ -13,7 +13,7 @@ import {
   type Sample,
 } from '@koi/lib/protocol/metrics-text';
 import { servesAsMaster } from '@koi/lib/protocol/report';
-import { type Asked, listenHttp, type Reply } from '@koi/lib/server/http-server';
+import { type HttpQuery, listenHttp, type Reply } from '@koi/lib/server/http-server';
 import type { RefusalLog } from '@koi/lib/server/refusal-log';
 import type { Listener } from '@koi/lib/server/server';
 import type { ServiceGroup } from './service-group.ts';
@@ -38,7 +38,7 @@ export async function listenForMetrics(options: MetricsOptions): Promise<Metrics
   const { address, config, log, onProblem } = options;
   const others = `/ui or /hosts/${config.name}/primary`;
   const elsewhere = `this host does not vote, and has only /metrics: ask one that votes for ${others}\n`;
-  const answer = ({ path }: Asked): Reply =>
+  const answer = ({ path }: HttpQuery): Reply =>
     path === '/metrics'
       ? { status: 200, type: METRICS_TYPE, text: metricsOf(options) }
       : { status: 404, text: elsewhere };

@@ -41,7 +41,7 @@ export interface RecordClocks {
 }
 
 /** The result of reading the record of an earlier process. */
-export interface Found {
+export interface FoundRecord {
   /**
    * Undefined if there is nothing to continue from. A record marked `lost` replaces one that has disappeared or is
    * damaged.
@@ -57,18 +57,18 @@ export class RecordStore {
   readonly #directory: string;
   readonly #clocks: RecordClocks;
   /** The path of a marker file with the id of the boot in which a record was stored. */
-  readonly #witness: string;
-  #hasWitness = false;
+  readonly #bootMarker: string;
+  #hasBootMarker = false;
 
   constructor(directory: string, clocks: RecordClocks) {
     this.#directory = directory;
     this.#clocks = clocks;
-    this.#witness = join(dirname(directory), `.${basename(directory)}.boot`);
+    this.#bootMarker = join(dirname(directory), `.${basename(directory)}.boot`);
   }
 
   /** Reads the record of an earlier process on this boot, with its times translated to this process's clock. */
-  read(): Found {
-    const none = (objection: string, lost: boolean): Found => ({
+  read(): FoundRecord {
+    const none = (objection: string, lost: boolean): FoundRecord => ({
       record: lost ? LOST_RECORD : undefined,
       places: [],
       objection,
@@ -83,14 +83,14 @@ export class RecordStore {
       const { mandate: lease, ...rest } = found.record;
       return { ...this.#translate({ lease, ...rest }), objection: '' };
     } catch (error) {
-      if (hasCode(error, 'ENOENT')) return none('', this.#wasHere ?? !this.#mayWitness);
+      if (hasCode(error, 'ENOENT')) return none('', this.#wasHere ?? !this.#canWriteBootMarker);
       return none(`${path} is damaged: ${messageOf(error)}`, this.#wasHere ?? true);
     }
   }
 
   /** Stores a record. Throws if that fails; then nothing that depends on it may happen. */
   keep(record: RunnerRecord): void {
-    this.#leaveWitness();
+    this.#writeBootMarker();
     const { boot, now, uptime } = this.#clocks;
     const { lease, recovery, ...rest } = shiftRecord(record, uptime() - now());
     const stored = { mandate: encodeTimes(lease), recovery: encodeTimes(recovery), ...rest };
@@ -104,7 +104,7 @@ export class RecordStore {
    * Adds the stored lease to a record, converts its times to this process's clock, and extracts the locations of its
    * scripts.
    */
-  #translate(found: RunnerRecord): Pick<Found, 'record' | 'places'> {
+  #translate(found: RunnerRecord): Pick<FoundRecord, 'record' | 'places'> {
     const { now, uptime } = this.#clocks;
     const renewed = withLease(found, readLease(this.#directory));
     // The first version did not store `demoteGrace`. No other host can have waited for less than the minimum.
@@ -125,14 +125,14 @@ export class RecordStore {
    * shows that, even if the directory was emptied. Undefined without such a file.
    */
   get #wasHere(): boolean | undefined {
-    const boot = readText(this.#witness);
+    const boot = readText(this.#bootMarker);
     return boot === '' ? undefined : boot === this.#clocks.boot;
   }
 
   /** Whether an earlier process could have created the marker file. Only then does its absence mean anything. */
-  get #mayWitness(): boolean {
+  get #canWriteBootMarker(): boolean {
     try {
-      accessSync(dirname(this.#witness), constants.W_OK);
+      accessSync(dirname(this.#bootMarker), constants.W_OK);
       return true;
     } catch {
       return false;
@@ -140,14 +140,14 @@ export class RecordStore {
   }
 
   /** Writes the marker file for this boot, once. */
-  #leaveWitness(): void {
-    if (this.#hasWitness) return;
-    this.#hasWitness = true;
+  #writeBootMarker(): void {
+    if (this.#hasBootMarker) return;
+    this.#hasBootMarker = true;
     if (this.#wasHere === true) return;
     try {
       // Never through a symbolic link that another user has created.
-      rmSync(this.#witness, { force: true });
-      writeFileSync(this.#witness, this.#clocks.boot, { flag: 'wx', mode: STATE_FILE_MODE });
+      rmSync(this.#bootMarker, { force: true });
+      writeFileSync(this.#bootMarker, this.#clocks.boot, { flag: 'wx', mode: STATE_FILE_MODE });
     } catch {
       // Without the file, a missing record counts as lost, which is safe.
     }
@@ -188,8 +188,8 @@ function decode(key: string, value: unknown): unknown {
  * M6: returns the first log line of koi-runner, with its level: from which record it continues, or why it has none.
  * `now` is by the clock to which the times in the record were translated.
  */
-export function describeFound(
-  { record, objection }: Pick<Found, 'record' | 'objection'>,
+export function describeFoundRecord(
+  { record, objection }: Pick<FoundRecord, 'record' | 'objection'>,
   directory: string,
   now: Instant,
 ): { readonly level: 'info' | 'warn'; readonly text: string } {

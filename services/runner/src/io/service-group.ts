@@ -28,17 +28,17 @@ import { ClientWaker } from './clients/client-waker.ts';
 import { createElectorLink, hostAddress } from './elector-link.ts';
 import type { GroupLoads } from './group-loads.ts';
 import { servicesInHandBack } from './hand-back-notes.ts';
-import { stateDiskObjection } from './lost-lease/deadman.ts';
+import { stateDiskWarning } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
-import { describeFound, RecordStore } from './record-store.ts';
+import { describeFoundRecord, RecordStore } from './record-store.ts';
 import { inBatches } from './script/event-batches.ts';
 import { FolderLock } from './script/folder-lock.ts';
 import { type KnownScript, ScriptRunner } from './script/script.ts';
-import { placesOf } from './service-places.ts';
+import { groupDirectoriesOf } from './service-places.ts';
 import { TrialGate } from './trial-gate.ts';
 
 /** How long an ending runner waits until its last report is sent. */
-const LAST_WORDS_MAX: Duration = 300;
+const LAST_REPORT_TIMEOUT: Duration = 300;
 
 export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'wait' | 'exit'> {
   /** Undefined for the services in no group. */
@@ -81,7 +81,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const { cluster, name, electors, timing: times } = config;
   const { heartbeat, demoteGrace } = times;
   const { fence } = config.runner;
-  const { servicesDirectory, workingDirectory, stateDirectory } = placesOf(config, group);
+  const { servicesDirectory, workingDirectory, stateDirectory } = groupDirectoriesOf(config, group);
   const alarms = throttledLog(log, clock);
   const linkLog = throttledLog(log, clock, ['info', 'warn']);
   // Short, because each assignment contains it.
@@ -91,9 +91,9 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const store = new RecordStore(stateDirectory, { now: () => clock.now(), uptime, boot });
   const found = store.read();
   const { record, places } = found;
-  const account = describeFound(found, stateDirectory, clock.now());
+  const account = describeFoundRecord(found, stateDirectory, clock.now());
   log[account.level](account.text);
-  const objection = stateDiskObjection(stateDirectory);
+  const objection = stateDiskWarning(stateDirectory);
   if (objection !== '') alarms.warn(objection);
   const scripts = new ScriptRunner({
     cluster,
@@ -166,7 +166,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       const httpProblem = options.httpProblem?.();
       const whole = { ...report, httpProblem, handingBack };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
-      clients.look(report);
+      clients.onReport(report);
     },
     run: (order) => scripts.run(order),
     'cut-short': ({ run }) => scripts.cutShort(run),
@@ -191,7 +191,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   scripts.adopt(runsOf(record));
 
   async function end(detached: boolean): Promise<void> {
-    await Promise.all(links.map((link) => link.stop(LAST_WORDS_MAX)));
+    await Promise.all(links.map((link) => link.stop(LAST_REPORT_TIMEOUT)));
     loop.stop();
     options.loads.set(feed, []);
     clients.close();

@@ -6,7 +6,7 @@ import { GROUPS_MAX, groupOfFolder } from '@koi/lib/base/group-name';
 import { openStateDirectory } from '@koi/lib/daemon/state-directory';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { openServiceGroup, type ServiceGroup, type ServiceGroupOptions } from './service-group.ts';
-import { placesOf } from './service-places.ts';
+import { groupDirectoriesOf } from './service-places.ts';
 
 /**
  * Creates the manager of this host's named service groups. Its `review` opens and ends groups to match the services
@@ -18,12 +18,12 @@ export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) 
   const ending = new Set<string>();
   const alarms = throttledLog(log, clock);
   const all = () => [...open.values()];
-  const stateOf = (name: string) => placesOf(config, name).stateDirectory;
+  const stateOf = (name: string) => groupDirectoriesOf(config, name).stateDirectory;
   let reviewing: Promise<void> | undefined;
   /** Ends a group. Set when the process is about to end. */
   let endGroup: ((group: ServiceGroup) => void) | undefined;
 
-  async function look(): Promise<void> {
+  async function reconcile(): Promise<void> {
     const wanted = wantedNames();
     if (wanted === undefined) return;
     for (const name of [...wanted, ...leftNames()]) {
@@ -88,7 +88,7 @@ export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) 
     all,
     /** Starts the groups that are new in the services directory, and takes down those that are gone. */
     review(): Promise<void> {
-      reviewing ??= look().finally(() => {
+      reviewing ??= reconcile().finally(() => {
         reviewing = undefined;
       });
       return reviewing;

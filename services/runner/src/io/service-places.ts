@@ -7,7 +7,7 @@ import type { Config } from '@koi/lib/config/config';
  * Returns the services directory, working directory and state directory of a group. `group` is undefined for the
  * services in no group.
  */
-export function placesOf({ runner }: Config, group: string | undefined) {
+export function groupDirectoriesOf({ runner }: Config, group: string | undefined) {
   const { servicesDirectory, workingDirectory, stateDirectory } = runner;
   if (group === undefined) return { servicesDirectory, workingDirectory, stateDirectory };
   const services = join(servicesDirectory, folderOfGroup(group));

@@ -3,17 +3,14 @@
 import { existsSync } from 'node:fs';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { stateDiskObjection } from './lost-lease/deadman.ts';
+import { stateDiskWarning } from './lost-lease/deadman.ts';
 
 const withMemory = skipIfMissing(test, existsSync('/dev/shm') ? undefined : '/dev/shm');
 
 withMemory('a directory in memory causes no warning', (t) => {
-  t.is(stateDiskObjection('/dev/shm'), '');
+  t.is(stateDiskWarning('/dev/shm'), '');
 });
 
 test('any other file system causes a warning with a better directory', (t) => {
-  t.regex(
-    stateDiskObjection('/proc'),
-    /^runner\.stateDirectory: \/proc is on a disk: .*\/run\/koi/,
-  );
+  t.regex(stateDiskWarning('/proc'), /^runner\.stateDirectory: \/proc is on a disk: .*\/run\/koi/);
 });

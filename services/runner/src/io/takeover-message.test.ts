@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { definition, Trial } from '../core/runner-core.fixture.ts';
-import { describeFound, RecordStore } from './record-store.ts';
+import { describeFoundRecord, RecordStore } from './record-store.ts';
 
 /** A state directory with the record of a master that got a lease of 1.6 s for epoch 1 a moment ago. */
 function stateOf(t: ExecutionContext) {
@@ -21,7 +21,8 @@ function stateOf(t: ExecutionContext) {
     const record = records().at(-1)?.record;
     if (record !== undefined) storeOf().keep(record);
   };
-  const account = (boot?: string) => describeFound(storeOf(boot).read(), directory, trial.now);
+  const account = (boot?: string) =>
+    describeFoundRecord(storeOf(boot).read(), directory, trial.now);
   return { directory, trial, keep, account };
 }
 

@@ -13,7 +13,7 @@ import type { ScriptEnvironment } from '../core/facts/effect.ts';
 import { timeoutOf } from '../core/facts/options.ts';
 import { signalGroup } from '../io/process/living-process.ts';
 import { ScriptPlans } from '../io/script/script-plan.ts';
-import { dialRunner, standingAt, TrialRefusal } from './trial-permission.ts';
+import { dialRunner, fetchRunnerStanding, TrialRefusal } from './trial-permission.ts';
 import type { TrialSetting } from './trial-scripts.ts';
 
 /** The name of this script in the directory of a service or of an agent. */
@@ -53,7 +53,7 @@ export async function dryRun(setting: TrialSetting): Promise<number | null> {
  */
 async function environmentOf({ config, entry, group }: TrialSetting): Promise<ScriptEnvironment> {
   const connection = await dialRunner(config);
-  const runner = connection && (await standingAt(connection, group));
+  const runner = connection && (await fetchRunnerStanding(connection, group));
   const bulletin = optional(runner?.bulletin, bulletinFromWire);
   const hosts = electorHosts(config.electors).map(({ name, host }) => ({ name, address: host }));
   const value = bulletin?.values.find(({ service }) => service === entry.name)?.text;

@@ -15,7 +15,7 @@ const EXPECTED = {
 } as const satisfies Readonly<Record<string, readonly Outcome[]>>;
 
 /** A step of the trial after which the status is checked. */
-export type After = keyof typeof EXPECTED;
+export type TrialStep = keyof typeof EXPECTED;
 
 /** The meaning of a status script's exit code. */
 export const MEANING: Readonly<Partial<Record<Outcome, string>>> = {
@@ -31,7 +31,7 @@ export const REPLACED_AGENT =
   'It must keep running, and have a free thread for pings';
 
 /** Whether `said` is a correct answer of a status script after this step of the trial. */
-export function isTrue(after: After, said: Outcome): boolean {
+export function isExpectedStatus(after: TrialStep, said: Outcome): boolean {
   const right: readonly Outcome[] = EXPECTED[after];
   return right.includes(said);
 }
@@ -40,7 +40,7 @@ export function isTrue(after: After, said: Outcome): boolean {
  * Returns a sentence for each wrong answer that a status script gave after a step of the trial. If it always gave the
  * same answer, that is one finding.
  */
-export function judgeStatus(answers: ReadonlyMap<After, Outcome>): readonly string[] {
+export function judgeStatus(answers: ReadonlyMap<TrialStep, Outcome>): readonly string[] {
   const first = answers.get('start') ?? 'failed';
   if (answers.has('promote') && [...answers.values()].every((said) => said === first)) {
     return [
@@ -49,7 +49,7 @@ export function judgeStatus(answers: ReadonlyMap<After, Outcome>): readonly stri
     ];
   }
   return [...answers]
-    .filter(([after, said]) => !isTrue(after, said))
+    .filter(([after, said]) => !isExpectedStatus(after, said))
     .map(
       ([after, said]) =>
         `status is wrong after ${after}: ${MEANING[said] ?? 'it fails'}. Let it check the processes of the service, ` +

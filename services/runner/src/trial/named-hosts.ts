@@ -4,7 +4,7 @@ import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters
 import { type ConfigProblem, describeProblem } from '@koi/lib/config/config-error';
 import { type ClusterHosts, checkHostNames } from '@koi/lib/settings/host-settings';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
-import { dialRunner, standingAt, TrialRefusal } from './trial-permission.ts';
+import { dialRunner, fetchRunnerStanding, TrialRefusal } from './trial-permission.ts';
 import type { TrialSetting } from './trial-scripts.ts';
 
 /**
@@ -32,7 +32,7 @@ function lineOf(problem: ConfigProblem): string {
  */
 async function hostsOf({ config, entry, group }: TrialSetting): Promise<ClusterHosts | undefined> {
   const connection = await dialRunner(config);
-  const { bulletin } = (connection && (await standingAt(connection, group))) ?? {};
+  const { bulletin } = (connection && (await fetchRunnerStanding(connection, group))) ?? {};
   if (bulletin === undefined || bulletin.members.length === 0) return undefined;
   const hasRun = [...bulletin.values, ...bulletin.inSync].some(
     ({ service }) => service === entry.name,

@@ -18,7 +18,7 @@ import { fileNameOf, readText } from '../io/process/text-file.ts';
 import { askForStatus } from '../io/reports/report-directory.ts';
 import { AgentDirectory } from '../io/resident/agent-directory.ts';
 import { ScriptRunner } from '../io/script/script.ts';
-import { placesOf } from '../io/service-places.ts';
+import { groupDirectoriesOf } from '../io/service-places.ts';
 import type { Permission } from './trial-permission.ts';
 
 /** How many lines of a script's output are kept: enough for a traceback. */
@@ -44,7 +44,7 @@ export interface TrialSetting {
 export function openTrialScripts(setting: TrialSetting, standing: Permission['runner']) {
   const { config, group, entry, directory } = setting;
   const { cluster, name: node, electors } = config;
-  const { workingDirectory, stateDirectory } = placesOf(config, group);
+  const { workingDirectory, stateDirectory } = groupDirectoriesOf(config, group);
   const home = standing && stateDirectory;
   const epoch = Number(standing?.epoch ?? 1);
   let runs = 0;

@@ -11,7 +11,14 @@ import { timeoutOf } from '../core/facts/options.ts';
 import type { Level } from '../core/facts/record.ts';
 import type { Action } from '../core/facts/service-definition.ts';
 import { describeEnd, type Outcome, outcomeOf } from '../core/service/script-outcome.ts';
-import { type After, isTrue, judgeStatus, judgeTime, MEANING, REPLACED_AGENT } from './findings.ts';
+import {
+  isExpectedStatus,
+  judgeStatus,
+  judgeTime,
+  MEANING,
+  REPLACED_AGENT,
+  type TrialStep,
+} from './findings.ts';
 import { type Permission, TrialRefusal } from './trial-permission.ts';
 import { openTrialScripts, type TrialSetting } from './trial-scripts.ts';
 
@@ -51,7 +58,7 @@ export async function runTrial(
   const scripts = openTrialScripts(setting, runner);
   const steps: { readonly action: Action; readonly result: string; readonly ms: number }[] = [];
   const findings: string[] = [];
-  const answers = new Map<After, Outcome>();
+  const answers = new Map<TrialStep, Outcome>();
   /** A service without a start script counts as a standby whenever it is not promoted. */
   const needsNoStart = entry.missing?.includes('start') === true;
   /** Why promote and demote were not tried. Empty if they were. */
@@ -180,7 +187,7 @@ export async function runTrial(
    * Runs the status script until it is right, for as long as koi would wait. Returns false if the service
    * cannot be promoted.
    */
-  async function askStatus(after: After): Promise<boolean> {
+  async function askStatus(after: TrialStep): Promise<boolean> {
     const { fall = 1, every = config.timing.status } = entry.status ?? {};
     const begun = performance.now();
     for (;;) {
@@ -189,14 +196,14 @@ export async function runTrial(
       const longest = isBehind
         ? timeoutOf('start', entry, scriptTimeouts(config))
         : (fall - 1) * every;
-      const isRight = isTrue(after, noteStatus(after, said)) && !isBehind;
+      const isRight = isExpectedStatus(after, noteStatus(after, said)) && !isBehind;
       if (isRight || performance.now() - begun >= longest) return isRight;
       await sleep(ASK_AGAIN);
     }
   }
 
   /** Keeps the last status after a step, and returns it as a service with a start script would give it. */
-  function noteStatus(after: After, said: Outcome): Outcome {
+  function noteStatus(after: TrialStep, said: Outcome): Outcome {
     const isDown = after === 'stop' || after === 'kill';
     const told = isDown && needsNoStart && said === 'found-standby' ? 'found-stopped' : said;
     answers.set(after, told);

@@ -10,7 +10,7 @@ import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { loadSafeConfig } from '@koi/lib/config/config-safety';
 import { tolerateClosedOutput } from '@koi/lib/daemon/signals';
-import { objectionTo, parseName } from '@koi/lib/services/service-entry';
+import { parseName, whyNameIsIgnored } from '@koi/lib/services/service-entry';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import {
   createFolderReader,
@@ -18,7 +18,7 @@ import {
   servicesElsewhere,
 } from '@koi/lib/services/services-folder';
 import { agentFoldersOf } from '@koi/lib/settings/agent-folders';
-import { placesOf } from '../io/service-places.ts';
+import { groupDirectoriesOf } from '../io/service-places.ts';
 import { dryRun } from './dry-run.ts';
 import { refuseWrongHosts } from './named-hosts.ts';
 import { runTrial } from './trial.ts';
@@ -89,9 +89,10 @@ async function locate(config: Config, service: string, named: string | undefined
   const path = resolve(service);
   const name = service.includes('/') ? basename(path) : service;
   const group = named ?? (await groupWith(config, name));
-  const { servicesDirectory } = placesOf(config, group);
+  const { servicesDirectory } = groupDirectoriesOf(config, group);
   const isLive =
-    !service.includes('/') || (dirname(path) === servicesDirectory && objectionTo(name) === '');
+    !service.includes('/') ||
+    (dirname(path) === servicesDirectory && whyNameIsIgnored(name) === '');
   const entry = isLive
     ? await findService(servicesDirectory, name)
     : await readNewService(path, servicesDirectory);

@@ -8,7 +8,7 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
 import { pipedLine } from '../own-host/earlier-release.ts';
-import { call, demand } from '../own-host/local-programs.ts';
+import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { tryPort } from '../own-host/port-trial.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { readGuarded, writeGuarded } from './guarded-file.ts';
@@ -31,7 +31,7 @@ async function stopCluster(cluster: string): Promise<void> {
   const file = `/etc/postgresql/${cluster}/start.conf`;
   const found = readGuarded(file);
   if (found !== undefined) await writeGuarded(file, 'manual\n', found.stats);
-  const { succeeded, code, errors } = call(['pg_ctlcluster', ...cluster.split('/'), 'stop']);
+  const { succeeded, code, errors } = tryProgram(['pg_ctlcluster', ...cluster.split('/'), 'stop']);
   if (!succeeded && code !== NOT_RUNNING) throw refused(errors);
 }
 
@@ -50,13 +50,13 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       const { cluster, port } = request;
       if (existsSync(`/etc/postgresql/${cluster}/postgresql.conf`)) return undefined;
       const options = ['--port', `${port}`, '--start-conf', 'manual', '--locale', 'C.UTF-8'];
-      return void demand(['pg_createcluster', ...options, ...cluster.split('/')]);
+      return void runOrThrow(['pg_createcluster', ...options, ...cluster.split('/')]);
     }
     case 'stop-cluster':
       return void (await stopCluster(request.cluster));
     case 'create-data': {
       const command = DATABASE_KINDS[request.agent]?.createsData;
-      return command && void demand(command);
+      return command && void runOrThrow(command);
     }
     case 'make-password': {
       const { file, agent, settings } = request;
@@ -78,7 +78,7 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
       return await configureServer(service, logins);
     }
     case 'disable-unit':
-      return void demand([
+      return void runOrThrow([
         'systemctl',
         'disable',
         ...(request.stops ? ['--now'] : []),

@@ -12,12 +12,14 @@ import { sshWith } from '../hosts/ssh-executor.ts';
 import { addingInterpreter } from './adding-interpreter.ts';
 import { type AddingPlan, planService, whyNoFailover } from './adding-plan.ts';
 import { type AddingSurvey, canBeMaster, groupOf, surveyForService } from './adding-survey.ts';
-import { type AddingExecutor, type AddingStep, tryPrimary } from './adding-work.ts';
+import { type AddingExecutor, type AddingStep, checkPrimaryConfiguration } from './adding-work.ts';
 import { Obstacles } from './obstacles.ts';
-import type { Wish } from './service-draft.ts';
+import type { ServiceArguments } from './service-draft.ts';
 import { installSteps, namesOf, type Target } from './service-recipe.ts';
 
-export interface AddingOptions extends SurveyOptions, Pick<Wish, 'name' | 'group' | 'priority'> {
+export interface AddingOptions
+  extends SurveyOptions,
+    Pick<ServiceArguments, 'name' | 'group' | 'priority'> {
   readonly keepConfig?: boolean;
   readonly yes?: boolean;
 }
@@ -34,7 +36,7 @@ function hasServer({ database }: AddingPlan, { name }: { readonly name: string }
  * Checks that the first primary's server would restart with its present configuration files, and records mistakes as
  * obstacles. In maintenance nothing restarts, so the mistakes only become remarks of the returned plan.
  */
-async function withOwnTrial(
+async function withPrimaryCheck(
   executor: AddingExecutor,
   plan: AddingPlan,
   { maintenance }: AddingSurvey,
@@ -43,7 +45,7 @@ async function withOwnTrial(
   const { restarted } = plan;
   if (restarted === undefined || !hasServer(plan, restarted.primary)) return plan;
   const note = (error: unknown) => obstacles.add(error, restarted.primary);
-  const mistakes = (await tryPrimary(executor, restarted).catch(note)) ?? [];
+  const mistakes = (await checkPrimaryConfiguration(executor, restarted).catch(note)) ?? [];
   if (maintenance || mistakes.length === 0)
     return { ...plan, remarks: [...plan.remarks, ...mistakes] };
   const cause = [...mistakes, 'so its server would not work after the restart'].join('\n');
@@ -97,7 +99,7 @@ async function planRound(
   const obstacles = new Obstacles();
   const planned = planService(seen, keepsFiles, obstacles);
   if (planned.preparation.length > 0 && obstacles.areNone) return planned;
-  const tried = await withOwnTrial(executor, planned, seen, obstacles);
+  const tried = await withPrimaryCheck(executor, planned, seen, obstacles);
   const plan = await withComparison(executor, tried, seen.isDryRun, obstacles);
   if (plan.preparation.length > 0 && obstacles.areNone) return plan;
   if (!seen.isDryRun) await trial(plan.portTrial, obstacles);
@@ -195,26 +197,27 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
       obstacles.requireNone();
     };
     const surveying = withoutRepeatedNotices(session);
-    const told = new Set<string>();
+    const alreadyShown = new Set<string>();
     // Each round installs something, and reveals the next need: the server's package, its cluster, the extensions.
     for (;;) {
       const seen = await surveyForService(executor, surveying, wish, options);
       const plan = await planRound(executor, seen, keepConfig, trial);
-      const futile = plan.preparation.find(({ title }) => told.has(title));
+      const futile = plan.preparation.find(({ title }) => alreadyShown.has(title));
       if (futile !== undefined)
         throw refused(
           `this step has not helped: ${futile.title}`,
           'do that by hand, and try again',
         );
       const { remarks, losses = [], preparation } = plan;
-      const risks = losses.filter((one) => !told.has(one));
-      await take(remarks.filter((one) => !told.has(withoutSizes(one))).map(remark));
+      const risks = losses.filter((one) => !alreadyShown.has(one));
+      await take(remarks.filter((one) => !alreadyShown.has(withoutSizes(one))).map(remark));
       if (dryRun || options.yes) await take(risks.map(remark));
       else if (risks.length > 0)
         await confirmByTyping(session, { word: 'add', needs: 'add-service', risks });
       await take(preparation);
       const titles = preparation.map(({ title }) => title);
-      for (const text of [...remarks.map(withoutSizes), ...losses, ...titles]) told.add(text);
+      for (const text of [...remarks.map(withoutSizes), ...losses, ...titles])
+        alreadyShown.add(text);
       if (plan.preparation.length > 0) {
         if (!dryRun) continue;
         await take([remark('looks again, and installs what else is missing, such as extensions')]);

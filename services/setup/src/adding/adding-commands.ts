@@ -21,7 +21,7 @@ function readPriority(text: string): number {
 }
 
 /** Registers `add-service` and its hidden helper command with the command-line parser. */
-export function describeAdding(program: KoiCommand): void {
+export function registerAddService(program: KoiCommand): void {
   program
     .command('add-service')
     .description('add a database or another service to all hosts, and wait until it is protected')

@@ -1,16 +1,16 @@
 // Runs the steps of adding-work.ts on an executor: it executes actions, and polls the cluster for waits.
 import type { Duration } from '@koi/lib/base/time';
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { newStandbyEnds } from '../configuration/configuration-work.ts';
+import { newStandbyRequests } from '../configuration/configuration-work.ts';
 import { act } from '../hosts/host-interpreter.ts';
 import { pipeLine, requestLine } from '../hosts/host-request.ts';
 import {
   type Interpreter,
-  lacking,
   type Outcome,
   outcomeOf,
   outcomeOfAll,
+  waitOutcome,
 } from '../hosts/setup-steps.ts';
 import { lineOf } from '../hosts/shell-lines.ts';
 import { delayOf } from './adding-waits.ts';
@@ -34,7 +34,7 @@ function commandOf(action: AddingAction): string {
     case 'together':
       return `${action.requests.map(requestOf).map(requestLine).join(' & ')} & wait`;
     case 'configure-standby':
-      return pipeLine(...newStandbyEnds(action.standby));
+      return pipeLine(...newStandbyRequests(action.standby));
     default:
       return lineOf(action);
   }
@@ -52,7 +52,7 @@ async function take(executor: AddingExecutor, action: AddingAction): Promise<Out
     }
     case 'configure-standby': {
       const { standby } = action;
-      return outcomeOf(await executor.pipe(...newStandbyEnds(standby)), !standby.keepsFiles);
+      return outcomeOf(await executor.pipe(...newStandbyRequests(standby)), !standby.keepsFiles);
     }
     default:
       return await act(executor, action);
@@ -64,7 +64,7 @@ function isWait(work: AddingAction | AddingWait): work is AddingWait {
 }
 
 /**
- * Returns the interpreter that runs the steps of `add-service` on the executor. A wait fails after `idleMax` (from
+ * Returns the interpreter that runs the steps of `add-service` on the executor. A wait fails after `IDLE_MAX` (from
  * --timeout) without progress.
  */
 export function addingInterpreter(
@@ -74,12 +74,12 @@ export function addingInterpreter(
   const { clock } = executor;
   let busyAt: Duration = 0;
 
-  async function look(wait: AddingWait, waited: Duration): Promise<Outcome> {
+  async function pollWait(wait: AddingWait, waited: Duration): Promise<Outcome> {
     const delay = delayOf(wait, await executor.cluster(wait.host), waited);
     if (waited === 0 || delay?.isBusy) busyAt = waited;
-    if (delay === undefined || waited - busyAt <= idleMax) return lacking(delay?.missing);
+    if (delay === undefined || waited - busyAt <= idleMax) return waitOutcome(delay?.missing);
     throw refused(
-      `after ${writeDuration(idleMax)}: ${delay.missing}`,
+      `after ${formatDuration(idleMax)}: ${delay.missing}`,
       '`koi-admin why` may show the cause',
       'correct the cause, and type the same command again: it continues',
     );
@@ -88,6 +88,6 @@ export function addingInterpreter(
   return {
     clock,
     commandOf: (work) => (isWait(work) ? undefined : commandOf(work)),
-    attempt: (work, waited) => (isWait(work) ? look(work, waited) : take(executor, work)),
+    attempt: (work, waited) => (isWait(work) ? pollWait(work, waited) : take(executor, work)),
   };
 }

@@ -11,7 +11,7 @@ import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { NewStandby } from '../configuration/configuration-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
-import { agentStageOf } from '../own-host/staging.ts';
+import { agentStagingDirectory } from '../own-host/staging.ts';
 import { type AddingSurvey, canBeMaster, groupOf, passwordFilesOf } from './adding-survey.ts';
 import { failureOn } from './adding-waits.ts';
 import { type AddingStep, type FirstPrimary, requestStep } from './adding-work.ts';
@@ -67,7 +67,7 @@ export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice' | 'loss
 }
 
 /** The survey, together with the decisions from which the steps are built. */
-interface Work extends AddingSurvey {
+interface PlanContext extends AddingSurvey {
   readonly recipe: Recipe;
   /** The host on which the service starts first. */
   readonly first: Target;
@@ -109,7 +109,7 @@ function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
 }
 
 /** Throws if the new service could not be promoted on its first host. */
-function requireStart({ draft, cluster, first, newcomers }: Work): void {
+function requireStart({ draft, cluster, first, newcomers }: PlanContext): void {
   const group = groupOf(cluster, draft.group);
   if (newcomers.length === 0) return;
   if (group?.manual) {
@@ -133,14 +133,14 @@ function requireStart({ draft, cluster, first, newcomers }: Work): void {
 }
 
 /** Returns the steps that copy a local agent to the hosts that lack it. Throws if a host lacks a shipped agent. */
-function agentSteps({ draft: { agent }, targets, newcomers }: Work): readonly AddingStep[] {
+function agentSteps({ draft: { agent }, targets, newcomers }: PlanContext): readonly AddingStep[] {
   const from = targets.find(({ hasAgent }) => hasAgent);
   return newcomers
     .filter(({ hasAgent }) => !hasAgent)
     .flatMap((host) => {
       if (from === undefined || !agent.name.startsWith(LOCAL_PREFIX))
         throw refused(`${host.name} lacks the agent ${agent.name}`, 'upgrade koi there');
-      const stage = agentStageOf(host.config);
+      const stage = agentStagingDirectory(host.config);
       const title = `copies ${agent.folder} from ${from.name} to ${host.name}`;
       return [
         { kind: 'stage-agents', host, from, folders: [agent.folder], stage, title },
@@ -153,7 +153,7 @@ function agentSteps({ draft: { agent }, targets, newcomers }: Work): readonly Ad
  * Returns the steps that give all hosts the same password file. A password is generated only if no host has one, so a
  * repeated command keeps it. Throws if the hosts have different ones.
  */
-function passwordSteps(file: string, work: Work): readonly AddingStep[] {
+function passwordSteps(file: string, work: PlanContext): readonly AddingStep[] {
   const { draft, targets, newcomers, first, settings } = work;
   if (newcomers.length === 0) return [];
   const holders = targets.filter(({ inventory }) => file in inventory.passwords);
@@ -183,7 +183,7 @@ function passwordSteps(file: string, work: Work): readonly AddingStep[] {
  * Returns the step that tests the database's port between the hosts. It is omitted once a host has the service, since
  * the test could take the port from its server.
  */
-function portSteps({ recipe: { database }, targets, draft }: Work): readonly AddingStep[] {
+function portSteps({ recipe: { database }, targets, draft }: PlanContext): readonly AddingStep[] {
   const hosts = targets.filter(({ address }) => address !== '');
   if (database === undefined || draft.existing !== undefined || hosts.length < 2) return [];
   const { port } = database;
@@ -199,7 +199,7 @@ function portSteps({ recipe: { database }, targets, draft }: Work): readonly Add
 }
 
 /** Returns the new standbys of a database. Those that keep their data also keep their configuration files. */
-function standbysOf(work: Work, keepsFiles: boolean): AddingPlan['standbys'] {
+function standbysOf(work: PlanContext, keepsFiles: boolean): AddingPlan['standbys'] {
   const { recipe, first, newcomers, draft, service } = work;
   const { keepers } = recipe.database ?? {};
   if (keepers === undefined) return [];
@@ -215,14 +215,14 @@ function standbysOf(work: Work, keepsFiles: boolean): AddingPlan['standbys'] {
 }
 
 /** Returns the first host if koi will restart its server with existing data, otherwise undefined. */
-function restartedOf({ recipe, first, draft, service }: Work): FirstPrimary | undefined {
+function restartedOf({ recipe, first, draft, service }: PlanContext): FirstPrimary | undefined {
   if (!recipe.database?.keepers.includes(first)) return undefined;
   return { primary: first, service: draft.name, serviceText: service.text };
 }
 
 /** Returns the unconfigured hosts of `Recipe.blank`, each with the host whose configuration it gets. */
 function blankHostsOf(
-  { recipe, draft, service }: Work,
+  { recipe, draft, service }: PlanContext,
   keepsFiles: boolean,
 ): readonly NewStandby[] {
   if (recipe.blank === undefined) return [];
@@ -232,7 +232,7 @@ function blankHostsOf(
 }
 
 /** Chooses whether a host's check includes the agent's dry run, and how strictly its result is judged. */
-function dataCheckOn(host: Target, { recipe, draft, maintenance }: Work): DataCheck {
+function dataCheckOn(host: Target, { recipe, draft, maintenance }: PlanContext): DataCheck {
   if (recipe.tried?.includes(host)) return 'accepted';
   if (recipe.database === undefined || DATABASE_KINDS[draft.agent.name]?.startsOnMaster)
     return 'unasked';
@@ -242,18 +242,18 @@ function dataCheckOn(host: Target, { recipe, draft, maintenance }: Work): DataCh
   return recipe.database.keepers.includes(host) ? 'kept' : 'accepted';
 }
 
-function checkRequest(data: DataCheck, { service, draft }: Work) {
+function checkRequest(data: DataCheck, { service, draft }: PlanContext) {
   const about = { agent: draft.agent.name, passwords: passwordFilesOf(draft) };
   return { kind: 'check', ...service, ...about, data } as const;
 }
 
-function checkStep(host: Target, work: Work): AddingStep {
+function checkStep(host: Target, work: PlanContext): AddingStep {
   const request = checkRequest(dataCheckOn(host, work), work);
   return requestStep(host, request, `checks the service on ${host.name}`);
 }
 
 /** Returns the data checks of those standbys that can be checked only once koi runs the first host's server. */
-function lateCheckSteps(work: Work): readonly AddingStep[] {
+function lateCheckSteps(work: PlanContext): readonly AddingStep[] {
   const { recipe, first } = work;
   return (recipe.database?.latecomers ?? []).map((host) => {
     const title = `compares the data on ${host.name} with those on ${first.name}`;
@@ -265,7 +265,7 @@ function lateCheckSteps(work: Work): readonly AddingStep[] {
  * Returns the steps that list the service in `runner.differs` on hosts that do not get it. Otherwise koi would warn
  * that they lack a service.
  */
-function sparingSteps({ spared, draft, via }: Work): readonly AddingStep[] {
+function exclusionSteps({ spared, draft, via }: PlanContext): readonly AddingStep[] {
   return spared.flatMap((host): readonly AddingStep[] => {
     const { name, config } = host;
     const title = `notes on ${name} that it lacks ${draft.name} on purpose`;
@@ -278,7 +278,10 @@ function sparingSteps({ spared, draft, via }: Work): readonly AddingStep[] {
 }
 
 /** Returns the steps that install the service on a host, make its runner read it, and clear an earlier failure. */
-function startSteps(host: Target, { service, via, cluster, draft }: Work): readonly AddingStep[] {
+function startSteps(
+  host: Target,
+  { service, via, cluster, draft }: PlanContext,
+): readonly AddingStep[] {
   const { name, hasService } = host;
   const { group } = draft;
   const hasFailed = failureOn(groupOf(cluster, group), name, draft.name) !== undefined;
@@ -305,7 +308,7 @@ export function whyNoFailover({ targets, draft, cluster }: AddingSurvey): string
  * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. In
  * maintenance they only install it.
  */
-function liveSteps(work: Work): readonly AddingStep[] {
+function liveSteps(work: PlanContext): readonly AddingStep[] {
   const { draft, via, first, targets, newcomers, cluster, promoted, maintenance } = work;
   const { name: service, group } = draft;
   const others = targets.filter((host) => host !== first);
@@ -355,7 +358,7 @@ function liveSteps(work: Work): readonly AddingStep[] {
 }
 
 /** Returns the lines that show the new koi-service.yaml to the user. */
-function fileRemarks({ service, first, draft, newcomers }: Work): readonly string[] {
+function fileRemarks({ service, first, draft, newcomers }: PlanContext): readonly string[] {
   if (newcomers.length === 0) return [`all hosts have ${draft.name} already`];
   const file = join(first.config.runner.servicesDirectory, service.path, SERVICE_FILE);
   const lines = service.text.trimEnd().split('\n');
@@ -376,7 +379,7 @@ export function planService(
   const settings = { ...recipe.found, ...draft.settings };
   const newcomers = newcomersOf(seen);
   const holder = seen.targets.find((host) => host.hasService && canBeMaster(host, draft));
-  const work: Work = {
+  const work: PlanContext = {
     ...seen,
     recipe,
     // A new group has its master on the first host that gets one of its services.
@@ -412,6 +415,6 @@ export function planService(
       ...blankHostsOf(work, keepsFiles).map(configure),
     ],
     checks: newcomers.map((host) => ({ host, step: checkStep(host, work) })),
-    start: [...sparingSteps(work), ...(recipe.takeover ?? []), ...liveSteps(work)],
+    start: [...exclusionSteps(work), ...(recipe.takeover ?? []), ...liveSteps(work)],
   };
 }

@@ -11,8 +11,8 @@ import type { CommandRun } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   isHeard,
-  ledCluster,
   type Member,
+  requireLeaderView,
   requireReach,
   type Survey,
   type SurveyOptions,
@@ -21,10 +21,10 @@ import {
 import { runs } from '../hosts/host-facts.ts';
 import { type AddingExecutor, askCatalog, askInventory } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
-import { concernsKeys, withFailureKeys } from './application-defaults.ts';
+import { dependsOnFailureKeys, withFailureKeys } from './application-defaults.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { Obstacles } from './obstacles.ts';
-import { type Draft, draftService, pooledService, type Wish } from './service-draft.ts';
+import { type Draft, draftService, pooledService, type ServiceArguments } from './service-draft.ts';
 import { namesOf, type Situation, type Target } from './service-recipe.ts';
 
 export interface AddingSurvey extends Situation {
@@ -199,11 +199,11 @@ async function keyDoubtsIn(
 export async function surveyForService(
   executor: AddingExecutor,
   session: CommandRun,
-  wish: Wish,
+  wish: ServiceArguments,
   options: SurveyOptions,
 ): Promise<AddingSurvey> {
   const seen = await survey(session, executor, options);
-  const cluster = ledCluster(seen);
+  const cluster = requireLeaderView(seen);
   requireReach(seen);
   const runners = runnersOf(seen, cluster);
   if (runners.length === 0) throw refused('no host runs koi-runner');
@@ -217,7 +217,7 @@ export async function surveyForService(
   );
   const catalogOn = (host: Member) =>
     asked.find((one) => one.host === host)?.catalog ?? askCatalog(executor, host, wish.agent);
-  const keyDoubts = concernsKeys(wished) ? await keyDoubtsIn(seen, catalogOn) : [];
+  const keyDoubts = dependsOnFailureKeys(wished) ? await keyDoubtsIn(seen, catalogOn) : [];
   const draft = withFailureKeys(wished, keyDoubts);
   const hosts = runners.filter((host) => getsService(host, draft));
   requireFirstHost(hosts, draft);

@@ -4,7 +4,7 @@ import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { outageOf, staysDown } from '@koi/lib/protocol/service-outage';
-import { writeBytes } from '@koi/lib/terminal/byte-size';
+import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { groupOf } from './adding-survey.ts';
@@ -80,8 +80,8 @@ function progressOn(group: Group, host: string, service: string): readonly strin
   const { text, doneBytes, totalBytes } = progress;
   if (doneBytes === undefined) return [`${host} ${text}`];
   const part = totalBytes
-    ? `${(100n * doneBytes) / totalBytes}% of ${writeBytes(totalBytes)}`
-    : writeBytes(doneBytes);
+    ? `${(100n * doneBytes) / totalBytes}% of ${formatBytes(totalBytes)}`
+    : formatBytes(doneBytes);
   return [`${host} ${text}: ${part}`];
 }
 
@@ -97,7 +97,7 @@ function failedCopyOn(group: Group, host: string, service: string): Delay | unde
 }
 
 /** Returns why the service has not passed its probation on a host, or undefined if it has. */
-function whyUnproved(group: Group, host: string, service: string): Delay | undefined {
+function whyOnProbation(group: Group, host: string, service: string): Delay | undefined {
   const found = serviceOn(group, host, service);
   if (found === undefined) return { missing: `${host} has not read ${service} yet` };
   if (!found.onProbation) return undefined;
@@ -115,7 +115,7 @@ function whyUnpromoted(group: Group, wait: AddingWait, waited: Duration): Delay 
   } = wait;
   const master = group?.master ?? '';
   const found = serviceOn(group, master, service);
-  if (found?.state === ServiceState.PROMOTED) return whyUnproved(group, master, service);
+  if (found?.state === ServiceState.PROMOTED) return whyOnProbation(group, master, service);
   if (master !== '' && master !== first && found === undefined && waited > ELECTION_MAX) {
     const { rejected = '' } = group?.runners.find(({ name }) => name === first) ?? {};
     throw refused(
@@ -124,7 +124,7 @@ function whyUnpromoted(group: Group, wait: AddingWait, waited: Duration): Delay 
       'correct the cause, and type the same command again: it continues',
     );
   }
-  const unproved = whyUnproved(group, first, service);
+  const unproved = whyOnProbation(group, first, service);
   // The leader may wait for an administrator, as after a boot of the master in maintenance.
   if (group?.waiting && !unproved?.isBusy) return { missing: group.waiting };
   return unproved ?? { missing: `${service} is not promoted yet` };
@@ -142,7 +142,7 @@ function whyHostsUnready(cluster: Cluster, { group: name, service, names }: Addi
   const isStopped = (host: string) =>
     group?.runners.some((one) => one.name === host && one.stopped);
   const started = names.filter((host) => !isStopped(host));
-  const unproved = started.map((host) => whyUnproved(group, host, service)).find(Boolean);
+  const unproved = started.map((host) => whyOnProbation(group, host, service)).find(Boolean);
   // The hosts in sync are left to READY. Another group's trouble is no reason to wait.
   const own = { ...cluster, runners: group?.runners ?? [], replicated: [], groups: [] };
   const missing = started.map((host) => whyNotReady(own, host)).find(Boolean);

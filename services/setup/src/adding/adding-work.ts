@@ -2,7 +2,7 @@
 import type { AddingRequest, InventoryQuestion } from '@koi/lib/services/adding-request';
 import { Catalog, Inventory } from '@koi/lib/services/host-inventory';
 import type { NewStandby } from '../configuration/configuration-work.ts';
-import { about, compareOn } from '../configuration/configuration-work.ts';
+import { compareOn, prefixWithHost } from '../configuration/configuration-work.ts';
 import { answerTo, type Request, type Requester } from '../hosts/host-request.ts';
 import type { Action, Executor } from '../hosts/host-work.ts';
 import type { StepOf } from '../hosts/setup-steps.ts';
@@ -77,14 +77,17 @@ export function askInventory(
  * Checks the first primary's configuration files. Returns the reasons why its server would not start with them, or an
  * empty list.
  */
-export async function tryPrimary(executor: Requester, first: FirstPrimary): Promise<Names> {
+export async function checkPrimaryConfiguration(
+  executor: Requester,
+  first: FirstPrimary,
+): Promise<Names> {
   // As a new standby, the host does not have the service yet.
   const { obstacles } = await compareOn(executor, {
     ...first,
     host: first.primary,
     options: ['--new'],
   });
-  return about(first.primary, obstacles);
+  return prefixWithHost(first.primary, obstacles);
 }
 
 /** Returns the step that sends one `add-service-step` request to a host. */

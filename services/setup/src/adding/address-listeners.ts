@@ -1,7 +1,7 @@
 // Judges whether a database's servers would answer at a virtual address, whichever of the two is added first.
 import { isIP, isIPv6 } from 'node:net';
 import { groupOption } from '@koi/lib/base/group-name';
-import { truthOf } from '@koi/lib/config/config-value';
+import { parseBoolean } from '@koi/lib/config/config-value';
 import { type FoundServer, listIn, type Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { DATABASE_KINDS, type DatabaseKind } from './database-kinds.ts';
@@ -34,7 +34,7 @@ function hasHostName({ server: { bind = [] } }: Listener): boolean {
  * Returns a sentence for each server that does not listen on all of the addresses, with the configuration line to
  * write.
  */
-export function editsFor(
+export function listenAdviceFor(
   listeners: readonly Listener[],
   addresses: readonly string[],
 ): readonly string[] {
@@ -71,7 +71,10 @@ export function requireListeners(
     .filter((one) => one.group === group)
     .map(({ written }) => `${written['agent']}`);
   const agents = [agent.name, ...neighbours].filter((name) => !ADDRESS_AGENTS.includes(name));
-  if (truthOf(`${address['foreign-listener']}`) || !agents.every((name) => name in DATABASE_KINDS))
+  if (
+    parseBoolean(`${address['foreign-listener']}`) ||
+    !agents.every((name) => name in DATABASE_KINDS)
+  )
     return;
   const addresses = listIn(address, 'addresses').map(withoutPrefix);
   const mayAnswer = (one: Listener) =>
@@ -83,7 +86,7 @@ export function requireListeners(
   throw refused(
     [
       `clients would be refused at ${addresses.join(', ')}`,
-      ...editsFor(deaf.flat(), addresses),
+      ...listenAdviceFor(deaf.flat(), addresses),
     ].join('\n'),
     isManaged
       ? `then type \`koi-admin restart${groupOption(group)}\` on one host, and this command again`

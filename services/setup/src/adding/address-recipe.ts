@@ -3,7 +3,12 @@
 import { BlockList, isIPv4 } from 'node:net';
 import { textIn } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { editsFor, requireListeners, restartAdvice, withoutPrefix } from './address-listeners.ts';
+import {
+  listenAdviceFor,
+  requireListeners,
+  restartAdvice,
+  withoutPrefix,
+} from './address-listeners.ts';
 import type { Obstacles } from './obstacles.ts';
 import {
   installSteps,
@@ -115,7 +120,7 @@ export function addressRecipe(situation: Situation, obstacles: Obstacles): Recip
     found: { interface: name },
     preparation: newcomers.flatMap((host) => installSteps(host)),
     remarks: unasked,
-    advice: restartAdvice(editsFor(listeners, addresses), draft),
+    advice: restartAdvice(listenAdviceFor(listeners, addresses), draft),
     connection: addresses.join(', '),
   };
 }

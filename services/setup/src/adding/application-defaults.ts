@@ -1,5 +1,5 @@
 // Decides the keys that keep an application's failure from its database (F1, F2), and explains the choice in the plan.
-import { truthOf } from '@koi/lib/config/config-value';
+import { parseBoolean } from '@koi/lib/config/config-value';
 import type { Written } from '@koi/lib/services/host-inventory';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -29,7 +29,7 @@ function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
  * Whether the plan depends on all hosts understanding `failed.restarts` and `failed.failover`: the service sets one of
  * them, or its group has an application next to a database.
  */
-export function concernsKeys(draft: Draft): boolean {
+export function dependsOnFailureKeys(draft: Draft): boolean {
   return hasKeys(draft.settings) || rolesWith(draft).applications.length > 0;
 }
 
@@ -55,7 +55,7 @@ export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft 
 /** Returns a sentence on what a failure of the application means for the databases. */
 function describeKeys({ name, written }: GroupMember, databases: string): string {
   const { restarts = '0', failover } = failedIn(written);
-  if (truthOf(failover) === false)
+  if (parseBoolean(failover) === false)
     return `if ${name} fails, koi restarts it in place, with no failover of ${databases}`;
   const often = restarts === '1' ? 'once' : `${restarts} times`;
   return `if ${name} fails${restarts === '0' ? '' : ` more than ${often}`}, koi fails ${databases} over too`;

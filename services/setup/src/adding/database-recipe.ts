@@ -9,23 +9,23 @@ import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { canBeMaster } from './adding-survey.ts';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import {
-  editsFor,
   type Listener,
+  listenAdviceFor,
   requireListeners,
   restartAdvice,
   withoutPrefix,
 } from './address-listeners.ts';
 import type { DatabaseKind } from './database-kinds.ts';
 import {
-  type Goal,
-  judgeHost,
+  checkDatabaseHost,
   keepsData,
   lossesOn,
   prepareHost,
   requireSameFamily,
   serverOn,
+  type WantedServer,
 } from './database-targets.ts';
-import { type Choice, chooseFirst, describeData } from './first-server.ts';
+import { chooseFirst, describeData, type FirstServerChoice } from './first-server.ts';
 import type { Obstacles } from './obstacles.ts';
 import { type Draft, withAgent } from './service-draft.ts';
 import {
@@ -58,7 +58,7 @@ function wantedKey(
 }
 
 /** Chooses the first host and its server. A host that has the service already keeps that role. */
-function choose(situation: Situation, key: string, kind: DatabaseKind): Choice {
+function choose(situation: Situation, key: string, kind: DatabaseKind): FirstServerChoice {
   const { draft, targets, promoted, usual } = situation;
   const all = targets
     .flatMap((host) => (host.inventory.servers ?? []).map((server) => ({ host, server })))
@@ -73,7 +73,7 @@ function choose(situation: Situation, key: string, kind: DatabaseKind): Choice {
 }
 
 /** Decides which server all hosts should have: its first host, key, version and port. */
-function goalOf(situation: Situation, kind: DatabaseKind): Goal {
+function goalOf(situation: Situation, kind: DatabaseKind): WantedServer {
   const { draft } = situation;
   const wanted = wantedKey(situation, kind);
   const choice = choose(situation, wanted, kind);
@@ -101,7 +101,10 @@ function requireOwnServer({ agent, settings, others, existing }: Draft, kind: Da
 }
 
 /** Throws if the database's version is too old, or if maintenance prevents adding it. */
-function requireUsable({ kind, version, first, draft }: Goal, { maintenance }: Situation): void {
+function requireUsable(
+  { kind, version, first, draft }: WantedServer,
+  { maintenance }: Situation,
+): void {
   if (version !== '' && version.localeCompare(kind.oldest, 'en', { numeric: true }) < 0) {
     throw refused(
       `${first.name} has ${kind.title} ${version}, and koi needs ${kind.oldest} or later`,
@@ -120,7 +123,7 @@ function requireUsable({ kind, version, first, draft }: Goal, { maintenance }: S
  * Throws if another cluster manager runs on a host. In maintenance or a dry run koi starts nothing, so it only returns
  * a remark.
  */
-function judgeManagers({ kind }: Goal, situation: Situation): readonly string[] {
+function judgeManagers({ kind }: WantedServer, situation: Situation): readonly string[] {
   const managed = newcomersOf(situation).filter(({ inventory }) => inventory.manager !== undefined);
   if (managed.length === 0) return [];
   const cause = `${managed[0]?.inventory.manager} runs on ${namesOf(managed)}, and would manage the servers too`;
@@ -130,7 +133,7 @@ function judgeManagers({ kind }: Goal, situation: Situation): readonly string[] 
 }
 
 /** Returns the settings that follow from the first host's server. The default port is omitted. */
-function foundSettings({ draft: { agent }, first, model, port }: Goal): Written {
+function foundSettings({ draft: { agent }, first, model, port }: WantedServer): Written {
   const found = { 'first-host': first.name, ...model?.settings, port: `${port}` };
   const isUsual = ([name, value]: [string, string]) =>
     name === 'port' && value === textInForce(agent, {}, name);
@@ -138,7 +141,7 @@ function foundSettings({ draft: { agent }, first, model, port }: Goal): Written 
 }
 
 /** Returns remarks on what will happen to each host's server and data. */
-function remarksOn(goal: Goal, others: readonly Target[]): readonly string[] {
+function remarksOn(goal: WantedServer, others: readonly Target[]): readonly string[] {
   const { first, kind, version } = goal;
   const server = serverOn(first, goal);
   const title = `${kind.title} ${version}`.trim();
@@ -157,21 +160,25 @@ function remarksOn(goal: Goal, others: readonly Target[]): readonly string[] {
   ].filter((one) => typeof one === 'string');
 }
 
-function fateOf(host: Target, goal: Goal): string {
+function fateOf(host: Target, goal: WantedServer): string {
   return serverOn(host, goal)?.data === 'standby'
     ? `${host.name} keeps its data as a standby, and restarts once too`
     : `${host.name} gets a copy of ${goal.first.name}`;
 }
 
 /** Whether the host has a standby that can compare its data only once koi runs the first host's server. */
-function isLatecomer(host: Target, goal: Goal): boolean {
+function isLatecomer(host: Target, goal: WantedServer): boolean {
   const server = serverOn(host, goal);
   if (!goal.kind.asksItsPrimary || server?.data !== 'standby') return false;
   return server.isParked === true || goal.model?.isRunning === false;
 }
 
 /** Returns the steps that make loopback-only servers listen on the network, if their agent does not do that. */
-function openingSteps(goal: Goal, newcomers: readonly Target[], settings: Written): AddingStep[] {
+function openingSteps(
+  goal: WantedServer,
+  newcomers: readonly Target[],
+  settings: Written,
+): AddingStep[] {
   const { opening } = goal.kind;
   if (opening === undefined) return [];
   // A new standby may get the primary's `bind`.
@@ -189,7 +196,7 @@ function openingSteps(goal: Goal, newcomers: readonly Target[], settings: Writte
  * file contradicts the server's.
  */
 function passwordRemarks(
-  { first, model, draft, kind }: Goal,
+  { first, model, draft, kind }: WantedServer,
   { targets }: Situation,
 ): readonly string[] {
   if (!kind.sharesPassword) return [];
@@ -213,7 +220,7 @@ function passwordRemarks(
   );
 }
 
-function listenersAmong(hosts: readonly Target[], goal: Goal): readonly Listener[] {
+function listenersAmong(hosts: readonly Target[], goal: WantedServer): readonly Listener[] {
   return hosts.flatMap((host) => {
     const server = serverOn(host, goal);
     return server === undefined ? [] : { host: host.name, kind: goal.kind, server };
@@ -227,7 +234,10 @@ function addressesFor({ others, group }: Draft): readonly Written[] {
 }
 
 /** Returns the connection string and the advice that the command prints at its end. */
-function clientsOf(goal: Goal, { targets }: Situation): Pick<Recipe, 'connection' | 'advice'> {
+function clientsOf(
+  goal: WantedServer,
+  { targets }: Situation,
+): Pick<Recipe, 'connection' | 'advice'> {
   const { draft, kind, port, model } = goal;
   const { settings, group } = draft;
   const eligible = targets.filter((host) => canBeMaster(host, draft));
@@ -238,11 +248,11 @@ function clientsOf(goal: Goal, { targets }: Situation): Pick<Recipe, 'connection
   const address = withoutPrefix(virtual ?? 'ADDRESS');
   const place = group === '' ? '' : ` --name ${group}-address --group ${group}`;
   const addition = `add-service virtual-ip address=ADDRESS/32${place}`;
-  const edits = editsFor(listenersAmong(eligible, goal), [address]);
+  const edits = listenAdviceFor(listenersAmong(eligible, goal), [address]);
   // A new standby may get the primary's line, with its own address.
   const copies = eligible.filter((host) => !host.hasService && !keepsData(host, goal));
   const isCopied =
-    copies.length > 0 && editsFor(listenersAmong([goal.first], goal), [address]).length > 0;
+    copies.length > 0 && listenAdviceFor(listenersAmong([goal.first], goal), [address]).length > 0;
   const advice = [
     kind.accessFile &&
       `To admit clients, edit ${kind.accessFile} on the primary, and type \`koi-setup copy-config\`.`,
@@ -280,7 +290,7 @@ export function databaseRecipe(
   const startOn = (host: Target) => ({ name: host.name, server: serverOn(host, goal) });
   const warnings = [
     ...(obstacles.try(() => judgeManagers(goal, situation)) ?? []),
-    ...newcomers.flatMap((host) => judgeHost(host, goal, obstacles)),
+    ...newcomers.flatMap((host) => checkDatabaseHost(host, goal, obstacles)),
     ...newcomers.flatMap((host) => startRemarks(startOn(host), startOn(first))),
   ];
   const listeners = listenersAmong(

@@ -1,11 +1,11 @@
 // Judges whether a host can get a database's service, and plans the packages and the cluster that it lacks.
 
 import { type FoundServer, textIn } from '@koi/lib/services/host-inventory';
-import { writeBytes } from '@koi/lib/terminal/byte-size';
+import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { DatabaseKind } from './database-kinds.ts';
-import { type Choice, describeData, isFilled, moveAway } from './first-server.ts';
+import { describeData, type FirstServerChoice, hasUserData, moveAwayHint } from './first-server.ts';
 import type { Obstacles } from './obstacles.ts';
 import type { Draft } from './service-draft.ts';
 import { installSteps, type Target } from './service-recipe.ts';
@@ -14,7 +14,7 @@ import { installSteps, type Target } from './service-recipe.ts';
 const ROOM_MARGIN = 64 * 1_024 ** 2;
 
 /** The server that all hosts should have. `key` and `version` are empty while no host has one. */
-export interface Goal extends Choice {
+export interface WantedServer extends FirstServerChoice {
   readonly draft: Draft;
   readonly kind: DatabaseKind;
   readonly key: string;
@@ -26,7 +26,7 @@ export interface Goal extends Choice {
  * Returns the host's database server with the wanted key, preferably one with data of its own. Undefined if there is
  * none.
  */
-export function serverOn({ inventory }: Target, { key }: Goal): FoundServer | undefined {
+export function serverOn({ inventory }: Target, { key }: WantedServer): FoundServer | undefined {
   const fitting = inventory.servers?.filter((server) => server.key === key) ?? [];
   return fitting.find(({ data }) => data === 'own') ?? fitting[0];
 }
@@ -35,12 +35,12 @@ export function serverOn({ inventory }: Target, { key }: Goal): FoundServer | un
  * Whether the host uses Debian's PostgreSQL clusters. Only then can it have several servers, each with its own
  * configuration directory.
  */
-function hasClusters({ inventory }: Target, { kind }: Goal): boolean {
+function hasClusters({ inventory }: Target, { kind }: WantedServer): boolean {
   return kind.hasClusters === true && inventory.installer === 'apt-get';
 }
 
 /** The empty clusters of Debian's packages that are in the way. */
-function spareClusters(host: Target, goal: Goal): readonly FoundServer[] {
+function spareClusters(host: Target, goal: WantedServer): readonly FoundServer[] {
   const isInTheWay = ({ key, port, isRunning, startsAtBoot }: FoundServer) =>
     key === goal.key
       ? port !== goal.port && isRunning
@@ -53,25 +53,29 @@ function spareClusters(host: Target, goal: Goal): readonly FoundServer[] {
 }
 
 /** Throws if koi may not take over or replace the server's data. */
-function requireSpareData(host: Target, server: FoundServer, { first, draft, kind }: Goal): void {
+function requireSpareData(
+  host: Target,
+  server: FoundServer,
+  { first, draft, kind }: WantedServer,
+): void {
   const placed = { host, server };
   if (server.isMarked) {
     if (draft.existing !== undefined) return;
     throw refused(
       `koi manages the data in ${server.directory} on ${host.name}, or has not handed them back`,
       'if their service was removed, put it back with `koi-setup copy-services DIR`',
-      moveAway(placed, kind),
+      moveAwayHint(placed, kind),
     );
   }
   if (server.obstacle !== undefined) throw refused(`on ${host.name}: ${server.obstacle}`);
-  if (host === first || !isFilled(server)) return;
+  if (host === first || !hasUserData(server)) return;
   throw refused(
     `${describeData(placed)}\na copy of ${first.name} would replace that, so nothing was changed`,
-    moveAway(placed, kind),
+    moveAwayHint(placed, kind),
   );
 }
 
-function requireFreePort(host: Target, goal: Goal): void {
+function requireFreePort(host: Target, goal: WantedServer): void {
   const { servers = [], ports } = host.inventory;
   const { key, port } = goal;
   const spare = spareClusters(host, goal);
@@ -88,7 +92,7 @@ function requireFreePort(host: Target, goal: Goal): void {
  * Throws if the host has another version of the server. Only some packages of PostgreSQL can be installed next to
  * another version.
  */
-function requireSameVersion(host: Target, goal: Goal): void {
+function requireSameVersion(host: Target, goal: WantedServer): void {
   const { kind, key, version, model, first } = goal;
   const { versions = [], servers = [] } = host.inventory;
   if (version === '' || hasClusters(host, goal) || model?.isPgdg) return;
@@ -104,11 +108,15 @@ function requireSameVersion(host: Target, goal: Goal): void {
 /**
  * Throws if the host lacks the disk space for a copy of the data. Returns a remark if there is room for one copy only.
  */
-function judgeRoom(host: Target, server: FoundServer, { first, model }: Goal): readonly string[] {
+function checkDiskSpace(
+  host: Target,
+  server: FoundServer,
+  { first, model }: WantedServer,
+): readonly string[] {
   if (host === first || model?.data !== 'own' || server.data === 'standby') return [];
-  const room = `${host.name} has ${writeBytes(server.freeBytes)} free for ${server.directory}`;
+  const room = `${host.name} has ${formatBytes(server.freeBytes)} free for ${server.directory}`;
   if (server.freeBytes < model.bytes + ROOM_MARGIN) {
-    const needed = writeBytes(model.bytes + ROOM_MARGIN);
+    const needed = formatBytes(model.bytes + ROOM_MARGIN);
     throw refused(`${room}, and a copy of ${first.name} needs ${needed}`, 'make room there');
   }
   const isTight = server.freeBytes < 2 * model.bytes;
@@ -116,7 +124,7 @@ function judgeRoom(host: Target, server: FoundServer, { first, model }: Goal): r
 }
 
 /** Throws if only one of this host and the first host uses Debian's layout of PostgreSQL clusters. */
-export function requireSameFamily(host: Target, goal: Goal): void {
+export function requireSameFamily(host: Target, goal: WantedServer): void {
   if (hasClusters(host, goal) !== hasClusters(goal.first, goal))
     throw refused(`${host.name} and ${goal.first.name} need the same family of distributions`);
 }
@@ -125,16 +133,20 @@ export function requireSameFamily(host: Target, goal: Goal): void {
  * Checks a host's data, server version, port and disk space, and records in `obstacles` why it cannot get the database.
  * Returns warnings for the user.
  */
-export function judgeHost(host: Target, goal: Goal, obstacles: Obstacles): readonly string[] {
+export function checkDatabaseHost(
+  host: Target,
+  goal: WantedServer,
+  obstacles: Obstacles,
+): readonly string[] {
   const server = serverOn(host, goal);
   obstacles.try(() => server && requireSpareData(host, server, goal), host);
   obstacles.try(() => requireSameVersion(host, goal), host);
   obstacles.try(() => requireFreePort(host, goal), host);
-  return obstacles.try(() => server && judgeRoom(host, server, goal), host) ?? [];
+  return obstacles.try(() => server && checkDiskSpace(host, server, goal), host) ?? [];
 }
 
 /** Whether the host's data stay, as those of the primary or of a standby. */
-export function keepsData(host: Target, goal: Goal): boolean {
+export function keepsData(host: Target, goal: WantedServer): boolean {
   const { data, isMarked } = serverOn(host, goal) ?? {};
   return data === 'standby' || (data === 'own' && (host === goal.first || isMarked === true));
 }
@@ -143,7 +155,7 @@ export function keepsData(host: Target, goal: Goal): boolean {
  * Returns the host's database accounts that a copy of the first host would discard. An account that the first host has,
  * too, comes back with the copy. A copy of Redis replaces none.
  */
-function discardedAccounts(host: Target, goal: Goal): readonly string[] {
+function discardedAccounts(host: Target, goal: WantedServer): readonly string[] {
   if (host === goal.first || keepsData(host, goal) || goal.kind.sharesPassword) return [];
   const {
     data,
@@ -157,7 +169,7 @@ function discardedAccounts(host: Target, goal: Goal): readonly string[] {
 }
 
 /** Returns sentences on the database logins that will stop working on a host. The user has to confirm them. */
-export function lossesOn(host: Target, goal: Goal): readonly string[] {
+export function lossesOn(host: Target, goal: WantedServer): readonly string[] {
   const { losses = [] } = serverOn(host, goal) ?? {};
   const lost = discardedAccounts(host, goal);
   const discards =
@@ -166,7 +178,7 @@ export function lossesOn(host: Target, goal: Goal): readonly string[] {
 }
 
 /** Returns the step that installs the server and the tools that the host lacks, if any. */
-function serverPackages(host: Target, goal: Goal): readonly AddingStep[] {
+function serverPackages(host: Target, goal: WantedServer): readonly AddingStep[] {
   const { kind, key, version, model, draft } = goal;
   const { versions = [], installer } = host.inventory;
   const isInstalled = version === '' ? versions.length > 0 : versions.includes(version);
@@ -182,7 +194,7 @@ function serverPackages(host: Target, goal: Goal): readonly AddingStep[] {
 /**
  * Returns the steps that stop empty Debian clusters that are in the way, and create the wanted one if it is missing.
  */
-function clusterSteps(host: Target, goal: Goal): readonly AddingStep[] {
+function clusterSteps(host: Target, goal: WantedServer): readonly AddingStep[] {
   const { key, port, draft } = goal;
   const stops = spareClusters(host, goal).map(({ key: cluster }) =>
     requestStep(
@@ -202,7 +214,7 @@ function clusterSteps(host: Target, goal: Goal): readonly AddingStep[] {
  * Returns the steps that a host needs next for its database server: missing packages, or else an empty cluster or
  * database. Empty if it is ready. A package may create a cluster, so that is decided after the installation.
  */
-export function prepareHost(host: Target, goal: Goal): readonly AddingStep[] {
+export function prepareHost(host: Target, goal: WantedServer): readonly AddingStep[] {
   const installation = serverPackages(host, goal);
   if (installation.length > 0) return installation;
   if (hasClusters(host, goal)) return clusterSteps(host, goal);

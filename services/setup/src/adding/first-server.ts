@@ -1,19 +1,19 @@
 // Finds the server whose data all hosts get. koi never chooses between two that have data, and replaces neither.
 
 import type { FoundServer } from '@koi/lib/services/host-inventory';
-import { writeBytes } from '@koi/lib/terminal/byte-size';
+import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { inTurn, words } from '../hosts/shell-host.ts';
 import type { DatabaseKind } from './database-kinds.ts';
 import type { Target } from './service-recipe.ts';
 
 /** A database server and its host. */
-export interface Placed {
+export interface HostServer {
   readonly host: Target;
   readonly server: FoundServer;
 }
 
-export interface Choice {
+export interface FirstServerChoice {
   /** The host that becomes the first primary. */
   readonly first: Target;
   /** The server whose version and settings all hosts get. Undefined: no host has one yet. */
@@ -23,13 +23,13 @@ export interface Choice {
 const CONTENTS_SHOWN = 5;
 
 /** Returns a sentence on a server's data: their host, contents, directory and size, and whether the server runs. */
-export function describeData({ host, server }: Placed): string {
+export function describeData({ host, server }: HostServer): string {
   const { contents, directory, bytes, isRunning, data } = server;
   const more = contents.length - CONTENTS_SHOWN;
   const shown = [...contents.slice(0, CONTENTS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])];
   const what = data === 'standby' ? 'a standby' : shown.join(', ');
   const state = isRunning ? `runs on port ${server.port}` : 'is stopped';
-  return `${host.name} has ${what} in ${directory} (${writeBytes(bytes)}), and its server ${state}`;
+  return `${host.name} has ${what} in ${directory} (${formatBytes(bytes)}), and its server ${state}`;
 }
 
 /**
@@ -49,16 +49,16 @@ export function movingCommand(server: FoundServer, kind: DatabaseKind): string {
 }
 
 /** Returns a hint for the user, with the command that moves a server's unneeded data aside. */
-export function moveAway({ host, server }: Placed, kind: DatabaseKind): string {
+export function moveAwayHint({ host, server }: HostServer, kind: DatabaseKind): string {
   return `if ${host.name} does not need its data: stop its server, and type there: ${movingCommand(server, kind)}`;
 }
 
 /** Whether a server has data of its own besides accounts. Accounts alone may be replaced, if the user agrees. */
-export function isFilled({ data, hasOnlyAccounts }: FoundServer): boolean {
+export function hasUserData({ data, hasOnlyAccounts }: FoundServer): boolean {
   return data === 'own' && !hasOnlyAccounts;
 }
 
-function refuseSeveral(all: readonly Placed[]): never {
+function refuseSeveral(all: readonly HostServer[]): never {
   const hosts = new Set(all.map(({ host }) => host));
   const keys = [...new Set(all.map(({ server }) => server.key))];
   const byKey = keys.length > 1 && all.every(({ server }) => 'cluster' in server.settings);
@@ -73,7 +73,7 @@ function refuseSeveral(all: readonly Placed[]): never {
   );
 }
 
-function newestOf(all: readonly Placed[]): FoundServer | undefined {
+function newestOf(all: readonly HostServer[]): FoundServer | undefined {
   const servers = all.map(({ server }) => server);
   const byVersion = (one: FoundServer, other: FoundServer) =>
     other.version.localeCompare(one.version, 'en', { numeric: true }) || one.port - other.port;
@@ -85,12 +85,12 @@ function newestOf(all: readonly Placed[]): FoundServer | undefined {
  * discard data. `all`: the servers that the settings allow. `named`: the host in `first-host`. `usual`: the default.
  */
 export function chooseFirst(
-  all: readonly Placed[],
+  all: readonly HostServer[],
   named: Target | undefined,
   usual: Target,
   kind: DatabaseKind,
-): Choice {
-  const filled = all.filter(({ server }) => isFilled(server));
+): FirstServerChoice {
+  const filled = all.filter(({ server }) => hasUserData(server));
   const eligible = filled.filter(({ host }) => named === undefined || host === named);
   if (eligible.length > 1) refuseSeveral(eligible);
   const [chosen] = eligible;
@@ -103,7 +103,7 @@ export function chooseFirst(
         ...filled.map(describeData),
       ].join('\n'),
       `to keep these data, write first-host=${other.host.name}`,
-      moveAway(other, kind),
+      moveAwayHint(other, kind),
     );
   }
   const prepared = all.filter(

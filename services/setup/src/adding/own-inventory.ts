@@ -25,7 +25,7 @@ import { readRanges } from '@koi/lib/settings/number-ranges';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { configFailure } from '@koi/lib/terminal/config-choice';
 import { parseDocument } from 'yaml';
-import { accountOf, call, findProgram } from '../own-host/local-programs.ts';
+import { accountOf, findProgram, tryProgram } from '../own-host/local-programs.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { guardedText } from './guarded-file.ts';
@@ -37,7 +37,7 @@ import { databaseInventory, listeningPorts, poolerInventory } from './server-inv
  * Parses the text of a koi-service.yaml, with all scalars as strings. Invalid YAML gives an empty object: a mistake in
  * another service's file is no reason to refuse the new one.
  */
-export function writtenIn(text: string): Written {
+export function parseWrittenSettings(text: string): Written {
   const document = parseDocument(text, { schema: 'failsafe' });
   return document.errors.length === 0 ? Object(document.toJS()) : {};
 }
@@ -51,7 +51,7 @@ async function agentFactsOf({ name, folder }: AgentPlace): Promise<AgentFacts> {
     folder,
     settings: settings.map((setting) => ({ ...setting, range: ranges.get(setting.name) })),
     passwords: Object.keys(names).filter((setting) => names[setting] === 'password'),
-    status: writtenIn(example)['status'],
+    status: parseWrittenSettings(example)['status'],
   };
 }
 
@@ -70,7 +70,7 @@ export async function catalogOf(directory: string, wanted: string): Promise<Cata
       const text = existsSync(file) ? readFileSync(file, 'utf8') : '';
       const { priority } = parseName(basename(path));
       const group = groupOfFolder(dirname(path)) ?? '';
-      return { name, group, priority, text, written: writtenIn(text) };
+      return { name, group, priority, text, written: parseWrittenSettings(text) };
     },
   );
   return { agents: places.map(({ name }) => name), agent, services, knowsFailureKeys: true };
@@ -102,7 +102,7 @@ function dnsFindings(): AgentInventory {
 /** Returns whether the systemd unit is active and enabled, or why koi cannot manage it. */
 function unitFindings({ settings }: InventoryQuestion): AgentInventory {
   const property = (unit: string, name: string) =>
-    call(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
+    tryProgram(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
   const unit = textIn(settings, 'unit');
   const missing = [unit, textIn(settings, 'base-unit')].find(
     (one) => one !== '' && property(one, 'LoadState') !== 'loaded',
@@ -161,7 +161,7 @@ const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => AgentInv
 /** Returns the names of the services for which the local runner's bulletin has values. */
 function rememberedServices(): readonly string[] {
   // It prints one line for each daemon that answers.
-  const lines = call(['koi-admin', 'local', '-o', 'json']).out.split('\n').filter(Boolean);
+  const lines = tryProgram(['koi-admin', 'local', '-o', 'json']).out.split('\n').filter(Boolean);
   return lines
     .map((line) => fromJsonString(GetLocalResponseSchema, line, { ignoreUnknownFields: true }))
     .flatMap(({ runner, groups }) => [runner, ...groups])

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Inventory } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { call, demand, findProgram } from '../own-host/local-programs.ts';
+import { findProgram, runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 
 /**
  * The file that names the packages while they are being installed. Without it, an interrupted installation would look
@@ -43,9 +43,9 @@ export function whyNotOffered(name: string, version: string, policy: string): st
 /** Updates apt's lists, and throws unless it offers all packages, the first one in `version`. */
 function requireOffers(packages: readonly string[], version: string): void {
   // One source that is down must not stop an installation from the others.
-  const update = call([...APT, 'update']);
+  const update = tryProgram([...APT, 'update']);
   for (const [index, name] of packages.entries()) {
-    const policy = demand(['apt-cache', 'policy', name]);
+    const policy = runOrThrow(['apt-cache', 'policy', name]);
     const fault = whyNotOffered(name, index === 0 ? version : '', policy);
     if (fault === undefined) continue;
     throw refused(
@@ -65,14 +65,14 @@ export async function installPackages(packages: readonly string[], version: stri
   const isApt = installerHere() === 'apt-get';
   if (isApt) requireOffers(packages, version);
   if (isApt && existsSync(UNFINISHED))
-    demand(['dpkg', '--configure', '--pending'], { env: UNATTENDED });
+    runOrThrow(['dpkg', '--configure', '--pending'], { env: UNATTENDED });
   await replaceFile(UNFINISHED, `${packages.join(' ')}\n`, { mode: 0o644 });
   const [first, ...more] = packages;
   const command = isApt
     ? [...APT, 'install', '-y', '--no-remove', ...packages]
     : ['dnf', 'install', '-y', version === '' ? `${first}` : `${first}-${version}.*`, ...more];
   try {
-    demand(command, { env: UNATTENDED });
+    runOrThrow(command, { env: UNATTENDED });
   } finally {
     // After an error the user takes over, and may choose other packages.
     rmSync(UNFINISHED);

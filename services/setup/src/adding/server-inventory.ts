@@ -1,7 +1,7 @@
 // Asks the agent's program about this host's database servers and its pooler, and adds what only root can see.
 import { readdirSync, readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
-import { LISTENS, socketIn } from '@koi/lib/base/tcp-socket';
+import { LISTENS, parseSocketRow } from '@koi/lib/base/tcp-socket';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { COPYING_AGENTS, type CopiedService } from '@koi/lib/services/configuration-copy';
 import { type AgentInventory, textIn, type Written } from '@koi/lib/services/host-inventory';
@@ -9,14 +9,14 @@ import { InventoryAnswer, type InventoryRequest } from '@koi/lib/services/invent
 import { readAgent } from '@koi/lib/settings/agent-file';
 import { agentFoldersOf, findAgents } from '@koi/lib/settings/agent-folders';
 import { propertyOf, valueOfSetting, variableOf } from '@koi/lib/settings/setting';
-import { leavesClusterOpen, usualCluster } from '@koi/lib/settings/usual-cluster';
+import { defaultPostgresCluster, leavesClusterOpen } from '@koi/lib/settings/usual-cluster';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { replaceAsRoot } from '../configuration/agent-step.ts';
 import { askProgram, ownerOf } from '../own-host/agent-program.ts';
 import { findProgram } from '../own-host/local-programs.ts';
 import type { DatabaseKind } from './database-kinds.ts';
 import { readGuarded } from './guarded-file.ts';
-import { withStart } from './start-inventory.ts';
+import { withStartEnvironment } from './start-inventory.ts';
 import { textInForce } from './typed-settings.ts';
 
 /**
@@ -43,7 +43,7 @@ function runningAmong(programs: readonly string[]): string | undefined {
 export function listeningPorts(): readonly number[] {
   const sockets = ['net/tcp', 'net/tcp6']
     .flatMap((table) => kernelText(table).split('\n'))
-    .map(socketIn);
+    .map(parseSocketRow);
   return [...new Set(sockets.filter(({ state }) => state === LISTENS).map(({ port }) => port))];
 }
 
@@ -74,7 +74,7 @@ export async function draftedService(
  * no cluster, it gets this host's default one.
  */
 export async function pooledDatabase(directory: string, written: Written): Promise<CopiedService> {
-  const cluster = leavesClusterOpen(written) ? { cluster: await usualCluster() } : {};
+  const cluster = leavesClusterOpen(written) ? { cluster: await defaultPostgresCluster() } : {};
   return await draftedService(directory, 'postgresql', { ...written, ...cluster });
 }
 
@@ -146,7 +146,8 @@ export async function databaseInventory(
   return {
     versions: [],
     ...found,
-    servers: (service && found?.servers?.map((server) => withStart(service, server))) ?? [],
+    servers:
+      (service && found?.servers?.map((server) => withStartEnvironment(service, server))) ?? [],
     packages: tools.filter((tool) => findProgram(tool) === undefined),
     manager: runningAmong(managers),
   };

@@ -28,7 +28,7 @@ const NAMED_AFTER: Readonly<Record<string, string>> = {
 };
 
 /** The arguments and options of `add-service` that describe the service. */
-export interface Wish {
+export interface ServiceArguments {
   readonly agent: string;
   /** The arguments SETTING=VALUE. */
   readonly words: readonly string[];
@@ -99,7 +99,12 @@ function withUnitSuffixes(agent: string, typed: Written): Written {
 }
 
 /** Throws if the hosts' existing copies of the service, `all`, differ from each other or from the command line. */
-function requireSame(wish: Wish, agent: AgentFacts, typed: Written, all: InstalledService[]): void {
+function requireSame(
+  wish: ServiceArguments,
+  agent: AgentFacts,
+  typed: Written,
+  all: InstalledService[],
+): void {
   const [existing] = all;
   if (existing === undefined) return;
   const { name, group, priority, written } = existing;
@@ -136,7 +141,7 @@ function usualPasswords({ settings, passwords }: AgentFacts, service: string): W
  * Decides a new service's name, group, priority and settings from the command line and the hosts' catalogs. An existing
  * service of that name is taken as it is. Throws if it contradicts the command line.
  */
-export function draftService(wish: Wish, catalogs: readonly Catalog[]): Draft {
+export function draftService(wish: ServiceArguments, catalogs: readonly Catalog[]): Draft {
   const agent = agentIn(catalogs, wish.agent);
   const typed = withUnitSuffixes(agent.name, readTypedSettings(wish.words, agent));
   const name = wish.name ?? usualName(agent, typed);

@@ -10,7 +10,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { configFile } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { claimDirectory, removeClaimed } from '../own-host/claimed-directory.ts';
-import { call } from '../own-host/local-programs.ts';
+import { tryProgram } from '../own-host/local-programs.ts';
 import { hasPassword, makePassword } from './new-password.ts';
 
 /** These agents have no data to check, but their dry run refuses a container that koi could not control. */
@@ -62,7 +62,7 @@ export function checkService(
 ): Promise<void> {
   const { path, data } = request;
   const admin = (...words: readonly string[]) =>
-    call(['koi-admin', ...words, '--config', configFile(session)]);
+    tryProgram(['koi-admin', ...words, '--config', configFile(session)]);
   const say = (text: string) => text !== '' && session.terminal.out(`${text}\n`);
   const missing = request.passwords.filter((file) => !hasPassword(file));
   // A temporary password replaces the missing ones. Next to the service's directory, the check would call it a stray

@@ -5,9 +5,9 @@ import type { CopiedService } from '@koi/lib/services/configuration-copy';
 import { type FoundServer, textIn } from '@koi/lib/services/host-inventory';
 import { propertiesIn, unitVariables } from '@koi/lib/services/unit-variables';
 import { ownerOf } from '../own-host/agent-program.ts';
-import { call } from '../own-host/local-programs.ts';
+import { tryProgram } from '../own-host/local-programs.ts';
 import { guardedText } from './guarded-file.ts';
-import { judgeStart, type RunningStart, type UnitStart } from './start-remarks.ts';
+import { compareStartEnvironment, type RunningStart, type UnitStart } from './start-remarks.ts';
 
 const SERVER_NAME = /^Name:\s+(postgres|postmaster|mariadbd|mysqld|(redis|valkey)-server)$/m;
 
@@ -35,17 +35,17 @@ function usualUnits(service: CopiedService, { key, isPgdg }: FoundServer): reado
 
 /** Returns a unit's text and environment, or undefined if systemd has not loaded it. */
 function unitStart(unit: string): UnitStart | undefined {
-  const shown = call(['systemctl', 'show', '--', unit]).out;
+  const shown = tryProgram(['systemctl', 'show', '--', unit]).out;
   const property = (name: string) => propertiesIn(shown, name)[0] ?? '';
   if (property('LoadState') !== 'loaded') return undefined;
   const files = propertiesIn(shown, 'EnvironmentFiles')
     .flatMap((entry) => globSync(entry.replace(/ \(\S+\)$/, '')).toSorted())
     .map((file) => orNothing(() => guardedText(file)) ?? '');
-  const common = call(['systemctl', 'show', '--property=Environment']).out;
+  const common = tryProgram(['systemctl', 'show', '--property=Environment']).out;
   const isCleared = unit.startsWith('postgresql') && property('User') !== 'postgres';
   return {
     name: property('Id'),
-    text: call(['systemctl', 'cat', '--', unit]).out,
+    text: tryProgram(['systemctl', 'cat', '--', unit]).out,
     variables: isCleared ? {} : unitVariables(`${common}\n${shown}`, files),
   };
 }
@@ -72,7 +72,7 @@ function runningStart(id: string, directory: string, user: number): RunningStart
  * Returns the server with the names of the environment variables and limits that it gets from its unit and files, and
  * with what it would lose when koi starts it.
  */
-export function withStart(service: CopiedService, server: FoundServer): FoundServer {
+export function withStartEnvironment(service: CopiedService, server: FoundServer): FoundServer {
   const { uid } = ownerOf(service);
   const ids = server.isRunning && !server.isMarked ? readdirSync('/proc').filter(Number) : [];
   const [running] = ids.flatMap(
@@ -81,5 +81,8 @@ export function withStart(service: CopiedService, server: FoundServer): FoundSer
   const [unit] = usualUnits(service, server).flatMap((name) => unitStart(name) ?? []);
   // With another configuration, the usual unit may belong to another server.
   const isOwn = textIn(service.settings, 'configuration') === '' || running?.unit === unit?.name;
-  return { ...server, ...judgeStart(server.variables ?? [], isOwn ? unit : undefined, running) };
+  return {
+    ...server,
+    ...compareStartEnvironment(server.variables ?? [], isOwn ? unit : undefined, running),
+  };
 }

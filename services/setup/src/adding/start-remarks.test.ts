@@ -1,6 +1,6 @@
 // Tests what add-service says about a server's variables and its unit.
 import test from 'ava';
-import { judgeStart, startRemarks } from './start-remarks.ts';
+import { compareStartEnvironment, startRemarks } from './start-remarks.ts';
 
 const UNIT = {
   name: 'mariadb.service',
@@ -14,7 +14,10 @@ const UNIT = {
 
 test("only the administrator's own additions are named", (t) => {
   t.deepEqual(
-    judgeStart(['KEY'], UNIT, { unit: 'own.service', names: ['HOME', 'TZ', 'KEY', 'TYPED'] }),
+    compareStartEnvironment(['KEY'], UNIT, {
+      unit: 'own.service',
+      names: ['HOME', 'TZ', 'KEY', 'TYPED'],
+    }),
     {
       variables: ['KEY', 'TZ'],
       limits: ['LimitNOFILE='],

@@ -55,7 +55,7 @@ function ownDirectives(text: string): readonly string[] {
  * and limits that koi carries over, and descriptions of what it leaves behind. `filed`: the names in Debian's file
  * `environment`.
  */
-export function judgeStart(
+export function compareStartEnvironment(
   filed: readonly string[],
   unit: UnitStart | undefined,
   running: RunningStart | undefined,

@@ -7,25 +7,25 @@ import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import { hostOf } from '@koi/lib/config/config-address';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
+import { type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
 import { identityOf } from '../hosts/cluster-entrance.ts';
 import {
+  type ElectorList,
   groupsIn,
   isHeard,
   isSameList,
-  type List,
-  ledCluster,
   type Member,
-  modelHost,
+  requireLeaderView,
   requireReach,
   type Survey,
   type SurveyOptions,
+  serviceSourceHost,
   survey,
 } from '../hosts/cluster-survey.ts';
 import {
-  adviceOn,
   changeList,
   dropNotes,
+  electorCountAdvice,
   endMaintenance,
   requireSameTimes,
   restart,
@@ -39,15 +39,21 @@ import { loginHints, readHost, type WrittenHost } from '../hosts/host-login.ts';
 import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
-import { meetHost, type Newcomer, nodeByLogin, type ReachedHost } from '../hosts/new-host.ts';
+import { logInToNewHost, type Newcomer, nodeByLogin, type ReachedHost } from '../hosts/new-host.ts';
 import { portTrial } from '../hosts/open-ports.ts';
-import { type ServiceCopy, sourceAt, stageOn, surveyCopy, takeOn } from '../hosts/service-copy.ts';
+import {
+  activationSteps,
+  type ServiceCopy,
+  sourceAt,
+  stagingSteps,
+  surveyCopy,
+} from '../hosts/service-copy.ts';
 import { type Host, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { agentsIn } from '../hosts/tree-changes.ts';
 import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
 import type { WantedNode } from '../pki/node-address.ts';
-import { isOwnAddress } from '../pki/pki-config.ts';
+import { isHostSpecificAddress } from '../pki/pki-config.ts';
 
 interface AddOptions extends SurveyOptions {
   readonly keepConfig?: boolean;
@@ -73,8 +79,8 @@ interface NewServices extends ServiceCopy {
 interface Addition {
   readonly seen: Survey;
   readonly host: Newcomer;
-  readonly wanted: List;
-  readonly unfinished: Unfinished | undefined;
+  readonly wanted: ElectorList;
+  readonly unfinished: ChangeNote | undefined;
   /** Undefined: the host needs no certificate. */
   readonly authority: Authority | undefined;
   /** Undefined: the host needs no services. */
@@ -89,7 +95,7 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   if (via.name === node.name)
     throw misused(`type this command on another host than ${node.name}, or name one with --via`);
   const unfinished = unfinishedChange(seen, node.name);
-  if (unfinished === undefined) ledCluster(seen);
+  if (unfinished === undefined) requireLeaderView(seen);
   requireReach(seen);
   const reached = await reachHost(executor, session, node, seen, options);
   const wanted = await listWith(
@@ -167,7 +173,7 @@ function planAddition(
       runsServices,
       title: `waits until ${name} is ready`,
     },
-    ...(changesList ? adviceOn(wanted) : []),
+    ...(changesList ? electorCountAdvice(wanted) : []),
     ...(runsServices ? [awaitPoolers] : []),
   ];
 }
@@ -180,9 +186,9 @@ async function listWith(
   executor: Executor,
   host: Host,
   node: WantedNode,
-  present: List,
+  present: ElectorList,
   wantsVote: boolean,
-): Promise<List> {
+): Promise<ElectorList> {
   const listed = present.find(({ name }) => name === node.name);
   if (listed === undefined ? !wantsVote : node.address === undefined) return present;
   const others = present.filter((one) => one !== listed);
@@ -215,7 +221,7 @@ async function reachHost(
   const { host, facts } =
     found.destination === ''
       ? { host: found, facts: await executor.facts(found) }
-      : await meetHost(session, executor, login, address);
+      : await logInToNewHost(session, executor, login, address);
   if (typeof facts !== 'string') return { ...host, facts };
   const giveUp = `if it is gone for good, type \`koi-setup remove-host ${name}\``;
   throw refused(facts, ...loginHints(host, facts), ...(listed === undefined ? [] : [giveUp]));
@@ -227,7 +233,7 @@ async function reachHost(
  */
 function inspectHost(
   host: ReachedHost,
-  wanted: List,
+  wanted: ElectorList,
   { via, cluster }: Survey,
   options: AddOptions,
 ): Newcomer {
@@ -337,7 +343,7 @@ async function findServices(
 ): Promise<NewServices | undefined> {
   const { name, facts } = host;
   const { cluster } = seen;
-  const model = modelHost(seen);
+  const model = serviceSourceHost(seen);
   if (!host.runsServices || model === undefined) return undefined;
   const present = facts.config ?? model.config;
   if (isHeard(cluster, name, 'runner') || runs(facts, 'runner')) {
@@ -375,8 +381,8 @@ function copyServices(copy: NewServices, seen: Survey, options: AddOptions): rea
     // This step fails if a database's package is missing. Without that package's user, the password would belong to
     // root.
     ...configureStandby(copy, seen, options.keepConfig === true),
-    ...stageOn(copy),
-    ...takeOn(copy, false),
+    ...stagingSteps(copy),
+    ...activationSteps(copy, false),
   ];
 }
 
@@ -418,7 +424,7 @@ function ownHttp(host: Newcomer, via: Member, hasAddress: boolean): readonly Ste
   const own = isBlank ? undefined : facts.config?.http;
   const isNew = facts.units + facts.enabled === '' && (isBlank || own === HTTP_DEFAULT);
   const model = isNew ? via.config.http : own;
-  if (!isOwnAddress(model) || !(isNew || hasAddress)) return [];
+  if (!isHostSpecificAddress(model) || !(isNew || hasAddress)) return [];
   return [
     { kind: 'write-listen', host, model, title: `gives ${name} its own address for HTTP` },
     ...(runs(facts, 'runner') && !votes ? [restart(host, 'runner')] : []),
@@ -429,7 +435,7 @@ function ownHttp(host: Newcomer, via: Member, hasAddress: boolean): readonly Ste
  * Returns the steps that update only this host's elector list and daemons, for an addition that leaves the others' list
  * unchanged.
  */
-function join(host: Newcomer, wanted: List): readonly Step[] {
+function join(host: Newcomer, wanted: ElectorList): readonly Step[] {
   const { facts, name, votes } = host;
   const hasList = facts.config !== undefined && isSameList(facts.config.electors, wanted);
   const isCurrent = hasList && !host.hasOtherTimes;

@@ -7,21 +7,21 @@ import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import {
+  type ElectorList,
   forgetHosts,
   groupsIn,
   isHeard,
-  type List,
   type Member,
-  modelHost,
   requireReach,
   type Survey,
   type SurveyOptions,
+  serviceSourceHost,
   survey,
 } from '../hosts/cluster-survey.ts';
 import { describeData } from '../hosts/data-report.ts';
 import {
+  absentHostRemarks,
   dropNotes,
-  leftOut,
   noteChange,
   requireSameTimes,
   restart,
@@ -105,7 +105,7 @@ async function plan(
 function giveUp(
   seen: Survey,
   lost: readonly string[],
-  wanted: List,
+  wanted: ElectorList,
   voters: readonly Member[],
 ): readonly Step[] {
   const { via, members } = seen;
@@ -115,7 +115,7 @@ function giveUp(
     hosts.filter((host) => runners.includes(host)).map((host) => restart(host, 'runner'));
   const others = members.filter((host) => !voters.includes(host));
   return [
-    ...leftOut(seen),
+    ...absentHostRemarks(seen),
     // Only electors know the hosts without a vote. Once they are stopped, a second command would not find those.
     ...others.map((host) => writeList(host, wanted)),
     ...restartRunners(others),
@@ -197,7 +197,7 @@ function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonl
 /** Returns sentences on how much data each host had when it was last heard. */
 async function lastData(executor: Executor, seen: Survey): Promise<readonly string[]> {
   if (seen.cluster === undefined) return [];
-  const model = modelHost(seen);
+  const model = serviceSourceHost(seen);
   // The agents only give the numbers their units, so the command continues without them.
   const tree = await (model && executor.download(model))?.catch((error) =>
     error instanceof Failure ? undefined : Promise.reject(error),

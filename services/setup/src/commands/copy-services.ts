@@ -11,10 +11,10 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   isHeard,
-  ledCluster,
   type Member,
-  requireModel,
+  requireLeaderView,
   requireReach,
+  requireServiceSourceHost,
   type Survey,
   type SurveyOptions,
   survey,
@@ -24,12 +24,12 @@ import { commandOn, interpreterOn, type Prepare } from '../hosts/host-interprete
 import { troubleOn } from '../hosts/host-readiness.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
 import {
+  activationSteps,
   type ServiceSource,
   sourceAt,
-  stageOn,
+  stagingSteps,
   surplusOf,
   surveyCopy,
-  takeOn,
 } from '../hosts/service-copy.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
@@ -37,7 +37,7 @@ import { sshWith } from '../hosts/ssh-executor.ts';
 import { describeCopy, newExecutables, strayLink } from '../hosts/tree-changes.ts';
 import { servicesToCopy } from '../own-host/list-services.ts';
 import { placeOf, readTree, type ServiceTree } from '../own-host/service-tree.ts';
-import { uploadOf } from '../own-host/tree-transfer.ts';
+import { uploadDirectory } from '../own-host/tree-transfer.ts';
 
 interface CopyOptions extends SurveyOptions {
   readonly delete?: boolean;
@@ -46,7 +46,7 @@ interface CopyOptions extends SurveyOptions {
 }
 
 /** The services to copy, with remarks for the user on what changes. */
-interface Offer {
+interface ServicesToCopy {
   readonly source: ServiceSource;
   /** The digest of the files. Undefined: the source's host computes it. */
   readonly digest?: string;
@@ -68,7 +68,7 @@ export const run: Run<CopyOptions> = (session, [directory], options) =>
 export const prepare: Prepare<CopyOptions> = async (executor, session, _, options) => {
   const seen = await survey(session, executor, options);
   const { via } = seen;
-  const cluster = requireCalm(seen);
+  const cluster = requireCopyableCluster(seen);
   // A remembered host is chosen by chance, and its old files would replace the new ones.
   if (via.destination !== '' && options.via === undefined)
     throw misused(
@@ -111,8 +111,8 @@ export async function copyDirectory(
   const origin = resolve(written);
   const tree = await readDirectory(origin);
   const seen = await survey(session, executor, options);
-  requireCalm(seen);
-  const host = requireModel(seen);
+  requireCopyableCluster(seen);
+  const host = requireServiceSourceHost(seen);
   const live = await executor.download(host);
   const stray = strayLink(tree, live);
   if (stray !== undefined)
@@ -126,7 +126,7 @@ export async function copyDirectory(
   if (risks.length > 0 && !options.yes && !options.dryRun)
     await confirmByTyping(session, { word: 'add', needs: 'a new executable', risks });
   const digest = createHash('sha256').update(JSON.stringify(tree)).digest('hex');
-  const upload = uploadOf(host.config, digest);
+  const upload = uploadDirectory(host.config, digest);
   const take = (steps: readonly Step[]) =>
     takeSteps(session, interpreterOn(executor), steps, options);
   try {
@@ -158,8 +158,8 @@ async function readDirectory(directory: string): Promise<ServiceTree> {
 /**
  * Returns the leader's view. Throws if nobody leads, a working host is unreachable, or a major upgrade is unfinished.
  */
-function requireCalm(seen: Survey): Cluster {
-  const cluster = ledCluster(seen);
+function requireCopyableCluster(seen: Survey): Cluster {
+  const cluster = requireLeaderView(seen);
   requireReach(seen);
   requireNoUpgrade(cluster);
   return cluster;
@@ -169,12 +169,12 @@ async function planCopy(
   executor: Executor,
   session: CommandRun,
   seen: Survey,
-  offer: Offer,
+  offer: ServicesToCopy,
   options: CopyOptions,
 ): Promise<readonly Step[]> {
   const { via, members, absent } = seen;
   const { source, notes } = offer;
-  const cluster = ledCluster(seen);
+  const cluster = requireLeaderView(seen);
   const isRunner = (name: string) => cluster.runners.some((one) => one.name === name);
   const roles = ({ name }: Member) =>
     groupsIn(cluster).filter(({ master }) => master === name).length;
@@ -204,9 +204,9 @@ async function planCopy(
     ...[...absent]
       .filter(([name]) => isRunner(name))
       .map(([name, why]) => remark(`leaves out ${name}: ${why}`)),
-    ...copies.flatMap(stageOn),
+    ...copies.flatMap(stagingSteps),
     ...copies.flatMap((copy, index) =>
-      watching(takeOn(copy, options.delete === true), {
+      watching(activationSteps(copy, options.delete === true), {
         host: copy.host,
         via,
         before: cluster,

@@ -17,7 +17,7 @@ import { printAnswer } from '@koi/lib/terminal/answer';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { requireModel, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
+import { requireServiceSourceHost, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
 import type { Executor } from '../hosts/host-work.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { requireNoParent } from '../own-host/list-services.ts';
@@ -35,7 +35,7 @@ interface FetchOptions extends SurveyOptions {
 }
 
 /** What a fetch does with one file. `withholds`: it may be secret, and stays on the hosts. */
-type Change = 'adds' | 'replaces' | 'withholds' | 'keeps';
+type FetchEffect = 'adds' | 'replaces' | 'withholds' | 'keeps';
 
 /** Runs `koi-setup fetch-services` over ssh: downloads the cluster's services into a local directory. */
 export const run: Run<FetchOptions> = (session, [directory = ''], options) =>
@@ -51,7 +51,7 @@ export async function fetchServices(
   written: string,
   options: FetchOptions,
 ): Promise<undefined> {
-  const host = requireModel(await survey(session, executor, options));
+  const host = requireServiceSourceHost(await survey(session, executor, options));
   const directory = resolve(written);
   if (host.destination === '' && directory === host.config.runner.servicesDirectory)
     throw refused(`${directory} has the live services of this host`, 'name another directory');
@@ -72,7 +72,7 @@ async function writeTree(
   { yes, dryRun }: FetchOptions,
 ): Promise<void> {
   const shown = (path: string) => relative('', placeOf(directory, path));
-  const say = (change: Change, path: string, why = '') =>
+  const say = (change: FetchEffect, path: string, why = '') =>
     printAnswer(
       session,
       { change, file: placeOf(directory, path) },
@@ -107,14 +107,14 @@ async function writeTree(
  * Returns what the fetch does with a file, or undefined if the local one is the same. Throws if something else is in
  * its way.
  */
-function changeOf(directory: string, path: string, file: TreeFile): Change | undefined {
+function changeOf(directory: string, path: string, file: TreeFile): FetchEffect | undefined {
   if (file.kind === 'withheld') return 'withholds';
-  const look = (one: string) => lstatSync(placeOf(directory, one), { throwIfNoEntry: false });
+  const lstatOf = (one: string) => lstatSync(placeOf(directory, one), { throwIfNoEntry: false });
   const place = placeOf(directory, path);
   const parent = parentsOf(path)
     .slice(1)
-    .find((one) => look(one)?.isDirectory() === false);
-  const found = parent === undefined ? look(path) : undefined;
+    .find((one) => lstatOf(one)?.isDirectory() === false);
+  const found = parent === undefined ? lstatOf(path) : undefined;
   if (parent !== undefined || found?.isDirectory())
     throw refused(
       `${placeOf(directory, parent ?? path)} is in the way of the cluster's ${path}`,

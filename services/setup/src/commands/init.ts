@@ -3,7 +3,7 @@ import type { PresetName } from '@koi/lib/config/timing-rules';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { identityOf, optionFor } from '../hosts/cluster-entrance.ts';
-import { adviceOn, writeTimes } from '../hosts/elector-list.ts';
+import { electorCountAdvice, writeTimes } from '../hosts/elector-list.ts';
 import { chooseTimes } from '../hosts/first-times.ts';
 import { type Facts, PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { interpreterOn } from '../hosts/host-interpreter.ts';
@@ -11,7 +11,7 @@ import { loginHints, readHost, type WrittenHost } from '../hosts/host-login.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
 import { formatOf, installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
-import { meetHost, nodeByLogin } from '../hosts/new-host.ts';
+import { logInToNewHost, nodeByLogin } from '../hosts/new-host.ts';
 import { portTrial } from '../hosts/open-ports.ts';
 import { remark, type StepOptions, takeSteps } from '../hosts/setup-steps.ts';
 import { type Host, requireUser } from '../hosts/shell-host.ts';
@@ -73,7 +73,7 @@ export async function init(
   if (options.dryRun) return await take(timesAdvice);
   const option = await remember(executor, session, hosts, first);
   return await take([
-    ...adviceOn(nodes),
+    ...electorCountAdvice(nodes),
     ...timesAdvice,
     remark(`keep a backup of ${PKI} on ${first.name}: its keys can impersonate every host`),
     remark(
@@ -90,7 +90,7 @@ async function reach(
   likely: string | undefined,
 ): Promise<Omit<Founder, 'isWitness'>> {
   const { address } = written;
-  const { host, facts } = await meetHost(session, executor, { ...written, likely }, address);
+  const { host, facts } = await logInToNewHost(session, executor, { ...written, likely }, address);
   if (typeof facts === 'string') throw refused(facts, ...loginHints(host, facts));
   return { ...host, address, facts };
 }

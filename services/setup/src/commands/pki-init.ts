@@ -14,11 +14,11 @@ import {
   resolveNodes,
   type WantedNode,
 } from '../pki/node-address.ts';
-import { completeClusterText, readClusterText, writeClusterText } from '../pki/pki-config.ts';
+import { completeClusterText, newClusterText, readClusterText } from '../pki/pki-config.ts';
 import {
   createPki,
+  expiryDateOf,
   hostMaterial,
-  lastDayOf,
   nodeOf,
   type Pki,
   PUBLIC_MODE,
@@ -115,7 +115,7 @@ async function newCluster(
   if (twice !== undefined) throw misused(`${twice} is listed twice`);
   const nodes = await resolveNodes(wanted);
   const own = ownNameAmong(names, name);
-  const text = writeClusterText(cluster, own, nodes, before);
+  const text = newClusterText(cluster, own, nodes, before);
   parseConfig(text, file, own ?? 'x');
   return { cluster, nodes, own, text };
 }
@@ -158,8 +158,8 @@ function outcomeOf(place: PkiPlace, { nodes, own }: Plan, pki: Pki, kept: boolea
   const backup = `keep a backup of ${directory} in a safe place: its keys can impersonate every member of the cluster`;
   return {
     made: [
-      `made the CA of cluster ${pki.cluster} in ${directory}, valid until ${lastDayOf(pki.authorities[0])}`,
-      `made certificates for ${names.join(', ')}, valid until ${lastDayOf(nodeOf(pki, names[0] ?? ''))}`,
+      `made the CA of cluster ${pki.cluster} in ${directory}, valid until ${expiryDateOf(pki.authorities[0])}`,
+      `made certificates for ${names.join(', ')}, valid until ${expiryDateOf(nodeOf(pki, names[0] ?? ''))}`,
       kept
         ? `kept ${config} unchanged`
         : `wrote ${config}: ${nodes.map(({ name, address }) => `${name} is ${address}`).join(', ')}`,

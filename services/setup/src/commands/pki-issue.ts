@@ -4,7 +4,7 @@ import { parseConfig } from '@koi/lib/config/config-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { requireName } from '../pki/node-address.ts';
 import { readClusterText } from '../pki/pki-config.ts';
-import { addNode, lastDayOf, readPki } from '../pki/pki-directory.ts';
+import { addNode, expiryDateOf, readPki } from '../pki/pki-directory.ts';
 import { copyCommand, pkiCommand, pkiRun, step } from '../pki/pki-session.ts';
 
 type Role = Identity['role'];
@@ -59,7 +59,7 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
     next.push(step(`then on ${name}`, `systemctl enable --now ${daemons.join(' ')}`));
   }
   const what = `${name} (${roles.join(', ')}) of cluster ${pki.cluster}`;
-  return { made: [`made a certificate for ${what}, valid until ${lastDayOf(node)}`], next };
+  return { made: [`made a certificate for ${what}, valid until ${expiryDateOf(node)}`], next };
 });
 
 /** The names in the elector list; undefined: there is no configuration. */

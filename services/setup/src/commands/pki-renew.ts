@@ -6,7 +6,7 @@ import {
   addAuthority,
   authorityOf,
   type CertifiedNode,
-  lastDayOf,
+  expiryDateOf,
   nodeOf,
   type Pki,
   readPki,
@@ -50,7 +50,7 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
   for (const node of nodes) await renewNode(pki, node, newKey, now);
   const renewed = readPki(place.directory);
   const made = nodes.map(({ name }) => {
-    const until = lastDayOf(nodeOf(renewed, name));
+    const until = expiryDateOf(nodeOf(renewed, name));
     return `made a new certificate${newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
   });
   const next = [await copies(place, nodes)];
@@ -81,7 +81,7 @@ async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiO
     'when all hosts and users have the new ca.pem, make certificates with the new CA, and copy them too';
   return {
     made: [
-      `made a second CA, valid until ${lastDayOf(newest)}`,
+      `made a second CA, valid until ${expiryDateOf(newest)}`,
       'hosts with the new ca.pem trust both CAs',
     ],
     next: [

@@ -1,6 +1,6 @@
 // `koi-setup pki show`: lists the CA and all certificates, with their expiry dates.
 import { existsSync } from 'node:fs';
-import { writeIdentity } from '@koi/lib/base/identity';
+import { formatIdentity } from '@koi/lib/base/identity';
 import type { WallTime } from '@koi/lib/base/time';
 import { isWide, printAnswer } from '@koi/lib/terminal/answer';
 import { line, type Page, type Row, type Span, span, tree } from '@koi/lib/terminal/page';
@@ -8,7 +8,7 @@ import { DAY, describeDays, NOTICE } from '@koi/lib/tls/certificate-expiry';
 import {
   authorityOf,
   type CertifiedNode,
-  lastDayOf,
+  expiryDateOf,
   type Pki,
   readPki,
   type StoredCertificate,
@@ -30,7 +30,7 @@ function describePki({ cluster, directory, authorities, nodes }: Pki, now: WallT
     authorities: authorities.map((one) => ({ subject: one.x509.subject, ...described(one, now) })),
     certificates: nodes.map((node) => ({
       name: node.name,
-      identities: node.identities.map(writeIdentity),
+      identities: node.identities.map(formatIdentity),
       ...described(node, now),
       authority: authorityOf(node, authorities)?.x509.fingerprint256 ?? null,
     })),
@@ -77,8 +77,8 @@ function pkiPage({ cluster, authorities, nodes }: Pki, now: WallTime, wide: bool
 /** The expiry date, in colour if the certificate should be renewed. */
 function expiry(certificate: StoredCertificate, now: WallTime): Span {
   const left = certificate.x509.validToDate.getTime() - now;
-  if (left <= 0) return span(`expired on ${lastDayOf(certificate)}: renew it`, 'bad');
+  if (left <= 0) return span(`expired on ${expiryDateOf(certificate)}: renew it`, 'bad');
   const soon = left <= NOTICE;
-  const text = `valid until ${lastDayOf(certificate)} (${describeDays(left)}${soon ? ': renew it' : ''})`;
+  const text = `valid until ${expiryDateOf(certificate)} (${describeDays(left)}${soon ? ': renew it' : ''})`;
   return span(text, soon ? 'warning' : 'plain');
 }

@@ -8,8 +8,8 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
   hostNamed,
-  ledCluster,
   type Member,
+  requireLeaderView,
   type Survey,
   type SurveyOptions,
   survey,
@@ -39,7 +39,7 @@ export const run: Run<SurveyOptions> = (session, args, options) =>
   commandOn(sshWith(options), prepare)(session, args, options);
 
 function planReboots(whole: Survey, names: readonly string[]): readonly Step[] {
-  const cluster = ledCluster(whole);
+  const cluster = requireLeaderView(whole);
   const { seen, notes } = withoutAbsentReplicas(whole, cluster, names);
   const marked = seen.members.filter(({ facts }) => facts.rebootDue !== '');
   const continues =

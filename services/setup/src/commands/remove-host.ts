@@ -3,24 +3,24 @@
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
+import { type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
 import {
   forgetHosts,
   groupsIn,
   hostNamed,
   isHeard,
   isSameList,
-  ledCluster,
   type Member,
+  requireLeaderView,
   requireReach,
   type Survey,
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
 import {
-  adviceOn,
   changeList,
   dropNotes,
+  electorCountAdvice,
   endMaintenance,
   noteChange,
 } from '../hosts/elector-list.ts';
@@ -42,7 +42,7 @@ interface Removal {
   readonly whole: Survey;
   /** The host to remove. Undefined: it does not answer. */
   readonly leaving: Member | undefined;
-  readonly unfinished: Unfinished | undefined;
+  readonly unfinished: ChangeNote | undefined;
 }
 
 /** Surveys the cluster, and returns the steps that remove a host or its vote. Throws if that is not safe. */
@@ -74,7 +74,7 @@ async function surveyRemoval(
   if (whole.via.name === name)
     throw misused(`type this command on another host than ${name}, or name one with --via`);
   const unfinished = unfinishedChange(whole, name);
-  if (unfinished === undefined) ledCluster(whole);
+  if (unfinished === undefined) requireLeaderView(whole);
   requireReach(whole);
   const leaving =
     whole.members.find((one) => one.name === name) ??
@@ -127,8 +127,8 @@ function planRemoval(
     ...(leaving === undefined ? [] : [dismiss(leaving, voteOnly)]),
     ...(changesList ? [endMaintenance(seen, note)] : []),
     ...dropNotes(seen),
-    ...(changesList ? adviceOn(wanted) : []),
-    ...(voteOnly ? [] : [remark(lastWords(name, leaving))]),
+    ...(changesList ? electorCountAdvice(wanted) : []),
+    ...(voteOnly ? [] : [remark(removalSummary(name, leaving))]),
   ];
 }
 
@@ -140,7 +140,7 @@ async function forgottenHost(
   executor: Executor,
   name: string,
   { user, absent }: Survey,
-  unfinished: Unfinished | undefined,
+  unfinished: ChangeNote | undefined,
 ): Promise<Member | undefined> {
   if (!unfinished?.destination || absent.has(name)) return undefined;
   const host = overSsh(name, unfinished.destination, user);
@@ -225,7 +225,7 @@ function dismiss(host: Member, voteOnly: boolean): Step {
   return { kind: 'dismiss', host, record, withAuthority, title };
 }
 
-function lastWords(name: string, leaving: Member | undefined): string {
+function removalSummary(name: string, leaving: Member | undefined): string {
   const rest =
     leaving === undefined
       ? 'it did not answer, so keep it off, or install it anew'

@@ -6,13 +6,13 @@ import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 import { failover, majorityOf, PRESETS, timesWarnings } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
-import { ALL_HOSTS, type Unfinished, unfinishedChange } from '../hosts/change-note.ts';
+import { ALL_HOSTS, type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
 import {
   groupsIn,
   isHeard,
   isSameList,
-  ledCluster,
   type Member,
+  requireLeaderView,
   requireReach,
   type Survey,
   type SurveyOptions,
@@ -29,12 +29,12 @@ import { words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import {
   differingKeys,
+  formatProtocolTime,
   readTimes,
   resolveTimes,
   spellTimes,
   type WantedTimes,
   wordsOf,
-  writeTime,
 } from '../own-host/wanted-times.ts';
 
 /** There is no failover during the waits, so they end long before the usual limit. */
@@ -45,7 +45,7 @@ interface TimesChange {
   readonly cluster: Cluster;
   readonly wanted: WantedTimes;
   readonly times: ProtocolTimes;
-  readonly note: Unfinished;
+  readonly note: ChangeNote;
 }
 
 /**
@@ -61,11 +61,11 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, args, o
   const cluster =
     earlier && seen.cluster && (seen.cluster.maintenance || haveMixedTimes(seen))
       ? seen.cluster
-      : ledCluster(seen);
-  const continues = earlier !== undefined && mayBeOurs(seen, cluster);
+      : requireLeaderView(seen);
+  const continues = earlier !== undefined && mayHaveLeftMaintenance(seen, cluster);
   requireReach(seen);
   requireElectors(seen);
-  if (!continues) requireCalm(cluster);
+  if (!continues) requireNoTransition(cluster);
   requireMargins(seen, wanted);
   const note = {
     command: words('koi-setup', 'set-times', ...wordsOf(wanted)),
@@ -112,7 +112,7 @@ function haveMixedTimes({ members, via }: Survey): boolean {
  * Whether an interrupted `set-times` may have left maintenance on. A majority keeps its note until maintenance ends. So
  * a note that a majority lacks is left over on a host that was down, and is unrelated to the present maintenance.
  */
-function mayBeOurs(seen: Survey, { maintenance, leader }: Cluster): boolean {
+function mayHaveLeftMaintenance(seen: Survey, { maintenance, leader }: Cluster): boolean {
   const without = votersIn(seen).filter(({ facts }) => facts.unfinished === '');
   const isLeftOver = without.length >= majorityOf(seen.via.config.electors.length);
   return !isLeftOver && (maintenance || leader === '');
@@ -138,7 +138,7 @@ function requireElectors(seen: Survey): void {
 }
 
 /** Throws during a rolling restart, a switchover or a failover, which maintenance would stop halfway. */
-function requireCalm(cluster: Cluster): void {
+function requireNoTransition(cluster: Cluster): void {
   if (cluster.restart !== undefined && cluster.restart.step !== RestartStep.OVER)
     throw refused(
       'a rolling restart runs',
@@ -164,7 +164,7 @@ function requireMargins({ members }: Survey, wanted: WantedTimes): void {
     const usual = Math.max(...Object.values(PRESETS).map((preset) => preset[key]));
     const host = members.find(({ config }) => config.timing[key] > usual);
     if (host === undefined || key in wanted) continue;
-    const value = writeTime(host.config.timing, key);
+    const value = formatProtocolTime(host.config.timing, key);
     throw refused(
       `timing.${key} is ${value} on ${host.name}, and the preset would lower it`,
       `add ${key}=${value} to keep it, or name another value`,

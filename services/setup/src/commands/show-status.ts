@@ -19,7 +19,7 @@ import {
 import { survey } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
 import type { Executor } from '../hosts/host-work.ts';
-import type { Said } from '../hosts/shell-host.ts';
+import type { ShellResult } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 import { collectNotes } from './host-notes.ts';
 import {
@@ -34,7 +34,7 @@ const VERDICTS = [EXIT.DONE, EXIT.REFUSED, EXIT.UNREACHABLE];
 /** One host's output and exit code of `koi-admin get-cluster --check`. */
 interface View {
   readonly member: Member;
-  readonly said: Said;
+  readonly said: ShellResult;
   readonly verdict: ExitCode;
 }
 
@@ -95,7 +95,7 @@ function outageOf(hosts: readonly HostNotes[], cluster: Cluster | undefined) {
 
 function printView(
   session: CommandRun,
-  { out, errors }: Said,
+  { out, errors }: ShellResult,
   unfinished: readonly UnfinishedCommand[],
   outage: string | undefined,
 ): void {

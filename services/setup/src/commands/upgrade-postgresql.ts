@@ -5,7 +5,12 @@ import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { describeFailure, Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { ledCluster, type Survey, type SurveyOptions, survey } from '../hosts/cluster-survey.ts';
+import {
+  requireLeaderView,
+  type Survey,
+  type SurveyOptions,
+  survey,
+} from '../hosts/cluster-survey.ts';
 import type { Requester } from '../hosts/host-request.ts';
 import { interruptionOf } from '../hosts/interruption.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
@@ -27,7 +32,7 @@ import {
   courseOf,
   furthestOf,
   hostsBefore,
-  type Wish,
+  type RequestedAction,
 } from '../upgrade/upgrade-course.ts';
 import { onAll, UpgradeHosts } from '../upgrade/upgrade-hosts.ts';
 import { UpgradeInterpreter } from '../upgrade/upgrade-interpreter.ts';
@@ -39,7 +44,7 @@ import {
   describePlan,
   moveOf,
   movesIn,
-  requireCalm,
+  requireReadyForUpgrade,
 } from '../upgrade/upgrade-plan.ts';
 import type { Step } from '../upgrade/upgrade-steps.ts';
 
@@ -84,7 +89,7 @@ export async function upgradePostgresql(
   options: UpgradeOptions,
 ): Promise<undefined> {
   const seen = await survey(session, executor, options);
-  ledCluster(seen);
+  requireLeaderView(seen);
   const hosts = new UpgradeHosts(executor, seen);
   const interpreter = new UpgradeInterpreter(hosts, executor.clock, () => session.terminal.wall());
   const job = { session, options, executor, seen, hosts, interpreter, version };
@@ -96,8 +101,8 @@ export async function upgradePostgresql(
 }
 
 /** Reads the hosts' stored upgrade state, and decides what the command does next. */
-async function findCourse({ hosts, version }: Job, wish: Wish): Promise<Course> {
-  await hosts.look();
+async function findCourse({ hosts, version }: Job, wish: RequestedAction): Promise<Course> {
+  await hosts.refreshFacts();
   const upgrade = furthestOf(hosts.stored);
   const cluster = upgrade?.stage === 'open' ? await hosts.cluster() : undefined;
   const group = upgrade && cluster && groupWith(upgrade.service, cluster);
@@ -171,9 +176,9 @@ async function checkHosts(
 /** Checks all hosts, has the user confirm the plan, and runs a new upgrade. */
 async function begin(job: Job, number: number): Promise<undefined> {
   const { session, options, hosts, version } = job;
-  const cluster = ledCluster(job.seen);
+  const cluster = requireLeaderView(job.seen);
   const database = databaseIn(cluster, hosts);
-  requireCalm(cluster, database);
+  requireReadyForUpgrade(cluster, database);
   const { service, names, group } = database;
   const { master: primary, inSync } = group;
   const wayBack = chooseWayBack(database, options.wayBack);
@@ -286,7 +291,7 @@ async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
 /** Runs --adopt: makes the host whose data the user has converted the primary. */
 async function adopt(job: Job, primary: string): Promise<undefined> {
   const { hosts, version } = job;
-  const cluster = ledCluster(job.seen);
+  const cluster = requireLeaderView(job.seen);
   const database = databaseIn(cluster, hosts);
   const { service, names, group } = database;
   if (!names.includes(primary)) throw refused(`${primary} has no service ${service}`);

@@ -3,7 +3,7 @@ import type { KoiCommand } from '@koi/lib/terminal/koi-command';
 import { STEPS } from '../hosts/setup-options.ts';
 
 /** Registers `copy-config` and its hidden helper commands with the command-line parser. */
-export function describeConfiguration(program: KoiCommand): void {
+export function registerCopyConfig(program: KoiCommand): void {
   program
     .command('copy-config')
     .description("copy the primary's configuration files to the other hosts, and reload")

@@ -18,7 +18,7 @@ export interface Transfer {
  * Returns the two requests of a pipe: the primary packs its configuration, and the host runs `command` on it. A
  * comparison changes nothing and takes no lock, so several can run at once.
  */
-export function endsOf(
+export function transferRequests(
   command: 'compare-config' | 'take-config',
   transfer: Transfer,
 ): readonly [Request, Request] {
@@ -34,7 +34,7 @@ export function endsOf(
  */
 export async function compareOn(executor: Requester, transfer: Transfer): Promise<Findings> {
   const { primary, host } = transfer;
-  const said = await executor.pipe(...endsOf('compare-config', transfer));
+  const said = await executor.pipe(...transferRequests('compare-config', transfer));
   return answerFrom(
     host === primary ? host.name : `${primary.name} or ${host.name}`,
     said,
@@ -43,7 +43,7 @@ export async function compareOn(executor: Requester, transfer: Transfer): Promis
 }
 
 /** Prefixes each sentence with the host's name. */
-export function about({ name }: Host, sentences: readonly string[]): readonly string[] {
+export function prefixWithHost({ name }: Host, sentences: readonly string[]): readonly string[] {
   return sentences.map((sentence) => `${name}: ${sentence}`);
 }
 
@@ -74,9 +74,9 @@ export async function checkNewStandby(
 ): Promise<Readonly<Record<'lacking' | 'packages' | 'notes', readonly string[]>>> {
   const { obstacles, lacking, packages, notes } = await compareOn(executor, transferOf(one));
   return {
-    lacking: about(one.standby, [...obstacles, ...lacking]),
+    lacking: prefixWithHost(one.standby, [...obstacles, ...lacking]),
     packages,
-    notes: about(one.standby, notes),
+    notes: prefixWithHost(one.standby, notes),
   };
 }
 
@@ -84,6 +84,6 @@ export async function checkNewStandby(
  * Returns the sending and the receiving request of the pipe that gives a new standby the primary's configuration. The
  * receiver checks again, can be repeated, and prints sentences for the user.
  */
-export function newStandbyEnds(one: NewStandby): readonly [Request, Request] {
-  return endsOf('take-config', transferOf(one));
+export function newStandbyRequests(one: NewStandby): readonly [Request, Request] {
+  return transferRequests('take-config', transferOf(one));
 }

@@ -9,7 +9,7 @@ import { line, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import {
   groupsIn,
-  ledCluster,
+  requireLeaderView,
   requireReach,
   type Survey,
   type SurveyOptions,
@@ -31,7 +31,12 @@ import {
 } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
-import { about, compareOn, endsOf, type Transfer } from './configuration-work.ts';
+import {
+  compareOn,
+  prefixWithHost,
+  type Transfer,
+  transferRequests,
+} from './configuration-work.ts';
 
 interface CopyOptions extends SurveyOptions {
   readonly yes?: boolean;
@@ -123,7 +128,7 @@ function printFindings(session: CommandRun, { primary, host, service, findings }
       ...lines.map((text) => line(span(`  ${text}`, toneOf(text)))),
     ]),
     ...notes.map((note) => `${title} ${note}`),
-    ...about(host, lacking).map((text) => line(span(text, 'warning'))),
+    ...prefixWithHost(host, lacking).map((text) => line(span(text, 'warning'))),
   ];
   printAnswer(session, { service, host: host.name, differences, notes, lacking }, page, 0);
 }
@@ -155,7 +160,7 @@ function interpreterOn(executor: Requester, via: Host): Interpreter<Configuratio
   return {
     clock: executor.clock,
     commandOf: (work) =>
-      work.kind === 'reload' ? requestLine(work) : pipeLine(...endsOf(work.kind, work)),
+      work.kind === 'reload' ? requestLine(work) : pipeLine(...transferRequests(work.kind, work)),
     async attempt(work) {
       if (work.kind === 'reload') return outcomeOf(await executor.request(work), true);
       const cluster = await executor.cluster(via);
@@ -163,7 +168,7 @@ function interpreterOn(executor: Requester, via: Host): Interpreter<Configuratio
         return { kind: 'waiting', missing: 'nobody leads' };
       if (placesOf(work.service, cluster).master !== work.primary.name)
         throw refused(`${work.primary.name} is no longer the primary`, 'type the command again');
-      return outcomeOf(await executor.pipe(...endsOf(work.kind, work)), true);
+      return outcomeOf(await executor.pipe(...transferRequests(work.kind, work)), true);
     },
   };
 }
@@ -175,13 +180,15 @@ function interpreterOn(executor: Requester, via: Host): Interpreter<Configuratio
 export function copyConfigOn(executor: Requester): Run<CopyOptions> {
   return async (session, [wanted], options) => {
     const seen = await survey(session, executor, options);
-    const cluster = ledCluster(seen);
+    const cluster = requireLeaderView(seen);
     requireReach(seen);
     const services = await chooseServices(executor, seen, cluster, wanted);
     const transfers = services.flatMap((service) => transfersOf(service, seen, cluster));
     const compare = async (one: Transfer) => ({ ...one, findings: await compareOn(executor, one) });
     const requireFit = (all: readonly Compared[]) => {
-      const obstacles = all.flatMap(({ host, findings }) => about(host, findings.obstacles));
+      const obstacles = all.flatMap(({ host, findings }) =>
+        prefixWithHost(host, findings.obstacles),
+      );
       if (obstacles.length > 0) throw refused(obstacles.join('\n'), 'nothing was changed');
     };
     // A mistake on the primary is reported once, and not for each host.

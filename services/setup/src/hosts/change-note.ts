@@ -7,7 +7,7 @@ import { UNFINISHED } from './host-facts.ts';
 export const ALL_HOSTS = 'all hosts';
 
 /** What a command has noted when it began a change. */
-export interface Unfinished {
+export interface ChangeNote {
   /** The names of the hosts that are added or removed, or `ALL_HOSTS`. */
   readonly hosts: string;
   /** Where ssh finds that host. The cluster may have forgotten it by now. */
@@ -20,7 +20,7 @@ export interface Unfinished {
  * Returns the note of an interrupted change of the cluster, or undefined if no host has one. Throws if that change
  * concerns other hosts than `hosts`.
  */
-export function unfinishedChange({ members }: Survey, hosts: string): Unfinished | undefined {
+export function unfinishedChange({ members }: Survey, hosts: string): ChangeNote | undefined {
   const holder = members.find(({ facts }) => facts.unfinished !== '');
   if (holder === undefined) return undefined;
   const [command = '', about = '', maintenance, destination = ''] =
@@ -37,6 +37,6 @@ export function unfinishedChange({ members }: Survey, hosts: string): Unfinished
 }
 
 /** Returns the lines of the file in which a host stores the note of an unfinished change. */
-export function linesOfNote(note: Unfinished): readonly string[] {
+export function linesOfNote(note: ChangeNote): readonly string[] {
   return [note.command, note.hosts, note.wasInMaintenance ? 'on' : 'off', note.destination];
 }

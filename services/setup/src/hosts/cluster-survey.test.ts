@@ -2,7 +2,7 @@
 import { create } from '@bufbuild/protobuf';
 import { ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import test from 'ava';
-import { ledCluster, type Member } from './cluster-survey.ts';
+import { type Member, requireLeaderView } from './cluster-survey.ts';
 
 function member(name: string, list: string): Member {
   const electors = [...list].map((one) => ({ name: one, address: `${one}:42012`, priority: 0 }));
@@ -14,6 +14,8 @@ test('a host that has missed a change of the list is told so, and the others are
   const members = [current, member('b', 'abcd'), stale];
   const cluster = create(ClusterSchema, { leader: 'a' });
   const seenBy = (via: Member) => ({ via, members, cluster, absent: new Map(), user: 'root' });
-  t.is(ledCluster(seenBy(current)), cluster);
-  t.throws(() => ledCluster(seenBy(stale)), { message: /^c has another elector list than a, b/ });
+  t.is(requireLeaderView(seenBy(current)), cluster);
+  t.throws(() => requireLeaderView(seenBy(stale)), {
+    message: /^c has another elector list than a, b/,
+  });
 });

@@ -17,7 +17,7 @@ import {
   whyNoEntrance,
 } from './cluster-entrance.ts';
 import { runs } from './host-facts.ts';
-import { type Attempt, type HostAccess, logIn } from './host-login.ts';
+import { type HostAccess, type LoginAttempt, logIn } from './host-login.ts';
 import { type KnownHost, rememberHosts } from './known-clusters.ts';
 import type { StepOptions } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
@@ -150,7 +150,7 @@ function serviceRank({ facts, config }: Member): number {
  * Returns the host from which to read the cluster's services: an active runner before a passive one, and `via` among
  * equals. Undefined if no member runs services.
  */
-export function modelHost({ via, members }: Survey): Member | undefined {
+export function serviceSourceHost({ via, members }: Survey): Member | undefined {
   return [via, ...members]
     .filter((one) => serviceRank(one) > 0)
     .toSorted((one, other) => serviceRank(other) - serviceRank(one))[0];
@@ -162,8 +162,8 @@ export function hostNamed({ members, absent }: Survey, written: string): string 
 }
 
 /** Returns the host from which to read the cluster's services. Throws if no host that answers runs koi-runner. */
-export function requireModel(seen: Survey): Member {
-  const model = modelHost(seen);
+export function requireServiceSourceHost(seen: Survey): Member {
+  const model = serviceSourceHost(seen);
   if (model !== undefined) return model;
   throw refused('no host that answers runs koi-runner', ...seen.absent.values());
 }
@@ -180,7 +180,7 @@ export async function forgetHosts(
 }
 
 /** Returns the host of a login as a member of the cluster of `via`, or why it is not one. */
-function memberIn({ host, facts }: Attempt, via: Member): Member | string {
+function memberIn({ host, facts }: LoginAttempt, via: Member): Member | string {
   if (typeof facts === 'string') return facts;
   const { config } = facts;
   if (config === undefined) return `${host.name} has no configuration`;
@@ -217,11 +217,11 @@ export function isHeard(
   return daemon === undefined ? elector || runner : { elector, runner }[daemon];
 }
 
-export type List = readonly ElectorEntry[];
+export type ElectorList = readonly ElectorEntry[];
 
 /** Whether two elector lists have the same entries, in any order. */
-export function isSameList(one: List, other: List): boolean {
-  const sorted = (list: List) => list.toSorted((a, b) => (a.name < b.name ? -1 : 1));
+export function isSameList(one: ElectorList, other: ElectorList): boolean {
+  const sorted = (list: ElectorList) => list.toSorted((a, b) => (a.name < b.name ? -1 : 1));
   return deepEqual(sorted(one), sorted(other));
 }
 
@@ -243,7 +243,7 @@ function requirePresentList({ via, members }: Survey): void {
  * Returns the leader's view of the cluster. Throws if nobody leads, or if `via` has another elector list than most
  * hosts.
  */
-export function ledCluster(seen: Survey): Cluster {
+export function requireLeaderView(seen: Survey): Cluster {
   requirePresentList(seen);
   const { cluster, via } = seen;
   if (cluster !== undefined && cluster.leader !== '') return cluster;

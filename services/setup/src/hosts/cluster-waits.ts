@@ -5,7 +5,7 @@ import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, RUNNING_CHECK } from '@koi/lib/protocol/report';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { groupsIn, isHeard, isSameList, type List } from './cluster-survey.ts';
+import { type ElectorList, groupsIn, isHeard, isSameList } from './cluster-survey.ts';
 import { requireRestartable, troubleOn, whyNotReady, whyNoVote } from './host-readiness.ts';
 import type { ClusterWait } from './host-work.ts';
 import { isDispensable } from './replica-hosts.ts';
@@ -40,7 +40,7 @@ export function whyStillWaiting(
     case 'await-maintenance':
       return whyNotInMaintenance(cluster, wait.runners);
     case 'await-holders':
-      return whyNoHolder(cluster);
+      return whyMasterUnheard(cluster);
     case 'await-newcomer':
       return wait.runsServices ? whyNotServing(cluster, wait.name) : whyNoVote(cluster, wait.name);
     case 'await-unneeded':
@@ -61,7 +61,7 @@ export function whyStillWaiting(
   }
 }
 
-function whyOldList({ electors, leader }: Cluster, wanted: List, voters: readonly string[]) {
+function whyOldList({ electors, leader }: Cluster, wanted: ElectorList, voters: readonly string[]) {
   const list = electors.map(({ name, address, priority }) => ({ name, address, priority }));
   const isNew = voters.includes(leader) && isSameList(list, wanted);
   return isNew ? undefined : `${leader} leads with the old list`;
@@ -85,7 +85,7 @@ function whyNotInMaintenance(cluster: Cluster, names: readonly string[]): string
  * Returns advice if a group's master is not heard, otherwise undefined. M8: a master that has died in maintenance is
  * never counted out by the clock.
  */
-function whyNoHolder(cluster: Cluster): string | undefined {
+function whyMasterUnheard(cluster: Cluster): string | undefined {
   const group = groupsIn(cluster).find(
     ({ master }) => master && !isHeard(cluster, master, 'runner'),
   );

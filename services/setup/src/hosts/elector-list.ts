@@ -5,8 +5,8 @@ import type { Duration } from '@koi/lib/base/time';
 import { majorityOf } from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { differingKeys, type WantedTimes } from '../own-host/wanted-times.ts';
-import type { Unfinished } from './change-note.ts';
-import type { List, Member, Survey } from './cluster-survey.ts';
+import type { ChangeNote } from './change-note.ts';
+import type { ElectorList, Member, Survey } from './cluster-survey.ts';
 import { runs, UNFINISHED } from './host-facts.ts';
 import type { Daemon, Step } from './host-work.ts';
 import { remark } from './setup-steps.ts';
@@ -23,7 +23,7 @@ const NO_FAILOVER = 'maintenance is on until this change is complete, so there i
 /**
  * Returns the step that writes the note of an unfinished change on a host, so that an interrupted command can continue.
  */
-export function noteChange(host: Host, note: Unfinished): Step {
+export function noteChange(host: Host, note: ChangeNote): Step {
   return { kind: 'write-note', host, note, title: `notes the change in ${UNFINISHED}` };
 }
 
@@ -35,7 +35,7 @@ export function dropNotes({ members, via }: Survey): readonly Step[] {
 }
 
 /** Returns the step that writes the elector list into a host's koi.yaml. */
-export function writeList(host: Host, list: List): Step {
+export function writeList(host: Host, list: ElectorList): Step {
   return { kind: 'write-electors', host, list, title: `writes the elector list on ${host.name}` };
 }
 
@@ -51,7 +51,7 @@ export function restart(host: Host, daemon: Daemon): Step {
 }
 
 /** Returns a remark step for each unreachable host, with the warning that it keeps the old elector list. */
-export function leftOut({ absent }: Survey): readonly Step[] {
+export function absentHostRemarks({ absent }: Survey): readonly Step[] {
   return [...absent].map(([name, why]) =>
     remark(
       `leaves out ${name}, which keeps the old list until \`koi-setup add-host ${name}\`: ${why}`,
@@ -60,8 +60,8 @@ export function leftOut({ absent }: Survey): readonly Step[] {
 }
 
 interface ListChange {
-  readonly wanted: List;
-  readonly note: Unfinished;
+  readonly wanted: ElectorList;
+  readonly note: ChangeNote;
   /** The host that the change is about, unless it leaves. It is none of the survey's members. */
   readonly subject?: { readonly host: Host; readonly runsServices: boolean } | undefined;
 }
@@ -99,7 +99,7 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
     ...runners.map((host) => restart(host, 'runner')),
   ];
   return [
-    ...leftOut(seen),
+    ...absentHostRemarks(seen),
     noteChange(via, note),
     ...(cluster?.maintenance ? [] : [turnMaintenance(via, true)]),
     ...inMaintenance.map((step) => ({ ...step, leaves: NO_FAILOVER })),
@@ -107,7 +107,7 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
 }
 
 /** Returns the step that turns maintenance off, or only a remark if it was on before the change. */
-export function endMaintenance({ via }: Survey, { wasInMaintenance }: Unfinished): Step {
+export function endMaintenance({ via }: Survey, { wasInMaintenance }: ChangeNote): Step {
   if (wasInMaintenance)
     return remark('leaves maintenance on, as it was: `koi-admin maintenance off` ends it');
   return turnMaintenance(via, false);
@@ -153,7 +153,7 @@ export function requireSameTimes(
  * Throws if a host's list would change by more than one elector, or if the `reached` electors are not a majority of the
  * new list.
  */
-function requireSafe(members: readonly Member[], wanted: List, reached: number): void {
+function requireSafe(members: readonly Member[], wanted: ElectorList, reached: number): void {
   for (const { name, config } of members) {
     const names = [config.electors, wanted].map((list) => list.map((one) => one.name));
     const different = names.flat().filter((one) => !names.every((list) => list.includes(one)));
@@ -173,7 +173,7 @@ function requireSafe(members: readonly Member[], wanted: List, reached: number):
 /**
  * Returns a remark step if the list has an even number of electors, which is a poor choice. Otherwise returns no step.
  */
-export function adviceOn({ length }: readonly unknown[]): readonly Step[] {
+export function electorCountAdvice({ length }: readonly unknown[]): readonly Step[] {
   if (length === 2)
     return [
       remark('warning: with two electors, nobody takes over if a host fails: add a third vote'),

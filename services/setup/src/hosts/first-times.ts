@@ -1,7 +1,12 @@
 // Chooses the protocol times of a new cluster: those of --times, or the preset that `init` offers on virtual machines.
 
 import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
-import { failover, PRESETS, type PresetName, pauseHeld } from '@koi/lib/config/timing-rules';
+import {
+  failover,
+  longestToleratedPause,
+  PRESETS,
+  type PresetName,
+} from '@koi/lib/config/timing-rules';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { differingKeys } from '../own-host/wanted-times.ts';
@@ -18,7 +23,7 @@ export interface FirstTimes {
 }
 
 const OFFER =
-  `the preset virtual holds pauses of up to ${pauseHeld(PRESETS.virtual) / 1_000} s, and a failover ` +
+  `the preset virtual holds pauses of up to ${longestToleratedPause(PRESETS.virtual) / 1_000} s, and a failover ` +
   `then takes ${failoverTime(PRESETS.virtual)} instead of ${failoverTime(PRESETS.default)}`;
 
 const PRICE = `a Redis master that is cut off then loses up to ${PRESETS.virtual.masterLease / 1_000} s of writes`;

@@ -1,6 +1,6 @@
 // Plans the copies of the programs that koi.yaml names, for a new host.
 
-import { modelHost, type Survey } from './cluster-survey.ts';
+import { type Survey, serviceSourceHost } from './cluster-survey.ts';
 import { runs } from './host-facts.ts';
 import type { Step } from './host-work.ts';
 import type { Newcomer } from './new-host.ts';
@@ -32,7 +32,7 @@ export function copyReceivers(host: Newcomer, { via, members }: Survey): readonl
  * if none is needed. A new koi.yaml is a copy of the one on `caHost`, so it names that host's hook.
  */
 export function copyFence(host: Newcomer, seen: Survey, caHost: Host | undefined): readonly Step[] {
-  const from = modelHost(seen);
+  const from = serviceSourceHost(seen);
   if (!host.runsServices || runs(host.facts, 'runner') || from === undefined) return [];
   const holder = seen.members.find(({ name }) => name === caHost?.name);
   const file = (host.isBlank ? holder?.config : host.facts.config)?.runner.fence;

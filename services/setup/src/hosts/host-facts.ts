@@ -137,5 +137,5 @@ export function authoritiesIn(pem: string): readonly string[] {
 /** Whether two files of CAs have one in common. */
 export function shareAuthority(one: string, other: string): boolean {
   const others = authoritiesIn(other);
-  return authoritiesIn(one).some((print) => others.includes(print));
+  return authoritiesIn(one).some((fingerprint) => others.includes(fingerprint));
 }

@@ -8,20 +8,20 @@ import * as v from 'valibot';
 import { isOrder } from '../own-host/admin-orders.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
 import type { Requester } from './host-request.ts';
-import type { Action, Executor, Step, Wait, Work } from './host-work.ts';
+import type { Action, Executor, HostWork, Step, Wait } from './host-work.ts';
 import { attemptMasters } from './master-wait.ts';
 import { tryPorts } from './open-ports.ts';
-import { namingOutages } from './service-outages.ts';
+import { outcomeWithOutages } from './service-outages.ts';
 import {
   type Interpreter,
-  lacking,
   type Outcome,
   outcomeOf,
-  patiently,
+  retryWhileLeaderless,
   type StepOptions,
   takeSteps,
+  waitOutcome,
 } from './setup-steps.ts';
-import type { Said } from './shell-host.ts';
+import type { ShellResult } from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
 
 /** The actions whose output is shown to the user. */
@@ -71,18 +71,18 @@ export function commandOn<Options extends StepOptions>(
 }
 
 /** Returns the interpreter that runs the common actions, waits and port tests on the executor. */
-export function interpreterOn(executor: Executor): Interpreter<Work> {
+export function interpreterOn(executor: Executor): Interpreter<HostWork> {
   return {
     clock: executor.clock,
     commandOf: (work) => (isWait(work) || work.kind === 'try-ports' ? undefined : lineOf(work)),
     attempt(work, waited) {
       if (work.kind === 'try-ports') return tryPorts(executor, work);
-      return isWait(work) ? look(executor, work, waited) : act(executor, work);
+      return isWait(work) ? pollWait(executor, work, waited) : act(executor, work);
     },
   };
 }
 
-function isWait(work: Work): work is Wait {
+function isWait(work: HostWork): work is Wait {
   return work.kind.startsWith('await-');
 }
 
@@ -93,7 +93,7 @@ export async function act(
   executor: Requester & Pick<Executor, 'act'>,
   action: Action,
 ): Promise<Outcome> {
-  const said = await patiently(executor.clock, () =>
+  const said = await retryWhileLeaderless(executor.clock, () =>
     isOrder(action) ? executor.order(action.host, action) : executor.act(action),
   );
   if (action.kind === 'forget-lost' && said.code === EXIT.REFUSED)
@@ -105,7 +105,7 @@ export async function act(
   return outcomeOf(said, SHOWN.includes(action.kind));
 }
 
-function outcomeOfCheck(said: Said): Outcome {
+function outcomeOfCheck(said: ShellResult): Outcome {
   const { problems, warnings } = parseMessage(Checked, said.out, 'the answer of check-config');
   const notes = warnings.map((text) => `warning: ${text}`);
   if (said.succeeded) return { kind: 'done', notes };
@@ -115,17 +115,17 @@ function outcomeOfCheck(said: Said): Outcome {
 }
 
 /** Checks once whether a wait is over. */
-async function look(executor: Executor, wait: Wait, waited: Duration): Promise<Outcome> {
+async function pollWait(executor: Executor, wait: Wait, waited: Duration): Promise<Outcome> {
   const { host } = wait;
   switch (wait.kind) {
     case 'await-boot':
-      return lacking(
+      return waitOutcome(
         (await executor.hasBooted(host)) ? undefined : `${host.name} has not booted yet`,
       );
     case 'await-charter': {
       if (await executor.hasCharter(host)) return { kind: 'done' };
       const wayBack = `\`koi-setup remove-host ${host.name}\` gives it up, and ends maintenance`;
-      return lacking(
+      return waitOutcome(
         `${host.name} has no charter yet: the hosts must reach each other's port. ${wayBack}`,
       );
     }
@@ -134,9 +134,9 @@ async function look(executor: Executor, wait: Wait, waited: Duration): Promise<O
     case 'await-all-ready':
     case 'await-poolers': {
       const cluster = await executor.cluster(host);
-      return namingOutages(cluster, whyStillWaiting(wait, cluster, waited));
+      return outcomeWithOutages(cluster, whyStillWaiting(wait, cluster, waited));
     }
     default:
-      return lacking(whyStillWaiting(wait, await executor.cluster(host), waited));
+      return waitOutcome(whyStillWaiting(wait, await executor.cluster(host), waited));
   }
 }

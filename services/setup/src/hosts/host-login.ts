@@ -41,7 +41,7 @@ export interface Login {
 }
 
 /** The result of a login. */
-export interface Attempt {
+export interface LoginAttempt {
   readonly host: Host;
   /** The facts, or why there are none. */
   readonly facts: Facts | string;
@@ -62,8 +62,8 @@ export async function logIn(
   { terminal }: CommandRun,
   access: HostAccess,
   { name, destination, user, likely }: Login,
-): Promise<Attempt> {
-  const attempt = async (one: string): Promise<Attempt> => {
+): Promise<LoginAttempt> {
+  const attempt = async (one: string): Promise<LoginAttempt> => {
     const host = overSsh(name, destination, one);
     return { host, facts: await access.facts(host) };
   };
@@ -92,7 +92,7 @@ function lacksSudo(facts: Facts | string): boolean {
 }
 
 /** Whether the login has failed because ssh could not verify the host's key. */
-export function hasUnknownKey({ facts }: Attempt): boolean {
+export function hasUnknownKey({ facts }: LoginAttempt): boolean {
   return typeof facts === 'string' && UNKNOWN_KEY.test(facts);
 }
 

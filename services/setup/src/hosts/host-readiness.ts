@@ -25,17 +25,18 @@ export function whyNoVote({ electors }: Cluster, name: string): string | undefin
 }
 
 /** The largest number of hosts that MariaDB and MySQL keep in sync. */
-const FULL_SET = 3;
+const IN_SYNC_HOSTS_MAX = 3;
 
 /**
  * The lag in bytes below which a standby keeps up. A primary with room in its set proposes a standby long before it is
  * so near.
  */
-const NEAR = 1_000_000n;
+const CAUGHT_UP_LAG = 1_000_000n;
 
 /** Whether a standby keeps up, although the primary does not propose it for the hosts in sync. */
 function followsOutside(primary: Service | undefined, name: string): boolean {
-  const isNear = primary?.lags.some(({ host, bytes }) => host === name && bytes < NEAR) === true;
+  const isNear =
+    primary?.lags.some(({ host, bytes }) => host === name && bytes < CAUGHT_UP_LAG) === true;
   return isNear && primary?.replication?.replicas.includes(name) === false;
 }
 
@@ -66,7 +67,7 @@ export function whyNotReady(cluster: Cluster, name: string): string | undefined 
       // D10: a passive host does not join while another standby is in sync.
       const isSpared =
         (runner.mode === RunnerMode.PASSIVE && inSync.length > 1) ||
-        (inSync.length >= FULL_SET && followsOutside(primary, name));
+        (inSync.length >= IN_SYNC_HOSTS_MAX && followsOutside(primary, name));
       const isDone = isInForce && (inSync.includes(name) || isSpared);
       return runner.services.some((one) => one.name === service) && !isDone;
     });

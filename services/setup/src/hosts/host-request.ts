@@ -7,7 +7,7 @@ import { type Order, orderWords } from '../own-host/admin-orders.ts';
 import { EARLIER_RELEASE, isEarlierRelease } from '../own-host/earlier-release.ts';
 import type { Surveyor } from './cluster-survey.ts';
 import type { Clock } from './setup-steps.ts';
-import { type Host, type Limit, on, type Said, words } from './shell-host.ts';
+import { type Host, type Limit, on, type ShellResult, words } from './shell-host.ts';
 
 /** One run of a hidden command of koi-setup. */
 export interface Request {
@@ -28,11 +28,11 @@ export interface Request {
 /** The part of the executor that needs koi on the hosts. */
 export interface Requester extends Surveyor {
   readonly clock: Clock;
-  request(request: Request): Promise<Said>;
+  request(request: Request): Promise<ShellResult>;
   /** Runs both at once, within the limit of the second, which reads the output of the first. */
-  pipe(from: Request, to: Request): Promise<Said>;
+  pipe(from: Request, to: Request): Promise<ShellResult>;
   /** Runs koi-admin. */
-  order(host: Host, order: Order): Promise<Said>;
+  order(host: Host, order: Order): Promise<ShellResult>;
   /** Touches a file on the host every few seconds, each time by a new login. Returns the function that ends that. */
   pulse(host: Host, file: string): () => void;
   /** From now on the command continues if its terminal is closed. */
@@ -62,13 +62,13 @@ export function orderLine(host: Host, order: Order): string {
  * Returns the error for a command that has failed on the host `name`: its messages and hints, or that the host's koi is
  * too old.
  */
-export function failureOn(name: string, said: Said): Failure {
+export function failureOn(name: string, said: ShellResult): Failure {
   if (isEarlierRelease(said)) return refused(`${name} ${EARLIER_RELEASE}`);
   return refused(`on ${name}: ${said.errors || 'the step was interrupted'}`, ...(said.hints ?? []));
 }
 
 /** Returns the standard output of a command that has run on the host `name`. Throws if the command has failed. */
-export function outputFrom(name: string, said: Said): string {
+export function outputFrom(name: string, said: ShellResult): string {
   if (!said.succeeded) throw failureOn(name, said);
   return said.out;
 }
@@ -79,7 +79,7 @@ export function outputFrom(name: string, said: Said): string {
  */
 export function answerFrom<Schema extends v.GenericSchema>(
   name: string,
-  said: Said,
+  said: ShellResult,
   schema: Schema,
 ): v.InferOutput<Schema> {
   return parseMessage(schema, outputFrom(name, said), `the answer of ${name}`);

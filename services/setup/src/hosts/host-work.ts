@@ -4,12 +4,12 @@ import type { Order } from '../own-host/admin-orders.ts';
 import type { ServiceTree } from '../own-host/service-tree.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
-import type { Unfinished } from './change-note.ts';
-import type { List, Member } from './cluster-survey.ts';
+import type { ChangeNote } from './change-note.ts';
+import type { ElectorList, Member } from './cluster-survey.ts';
 import type { Facts } from './host-facts.ts';
 import type { Requester } from './host-request.ts';
 import type { StepOf } from './setup-steps.ts';
-import type { Host, Said } from './shell-host.ts';
+import type { Host, ShellResult } from './shell-host.ts';
 
 export type Daemon = 'elector' | 'runner';
 
@@ -61,9 +61,9 @@ type ServiceAction =
   | On<'end-watch'>;
 
 type ListAction =
-  | On<'write-note', { note: Unfinished }>
+  | On<'write-note', { note: ChangeNote }>
   | On<'remove-note'>
-  | On<'write-electors', { list: List }>
+  | On<'write-electors', { list: ElectorList }>
   /** Changes nothing. It prints the keys that `write-times` would remove. */
   | On<'check-times', { wanted: WantedTimes }>
   | On<'write-times', { wanted: WantedTimes }>
@@ -103,7 +103,7 @@ export type Action = ShellAction | (Order & { readonly host: Host });
 
 /** Waits for a state in the leader's view, which is fetched from `host`. */
 export type ClusterWait =
-  | On<'await-list', { list: List; voters: Names }>
+  | On<'await-list', { list: ElectorList; voters: Names }>
   | On<'await-votes', { voters: Names }>
   /** Waits until these runners are heard and, if the cluster is in maintenance, have confirmed that in all groups. */
   | On<'await-maintenance', { runners: Names }>
@@ -131,17 +131,17 @@ export interface PortsWork {
   readonly newcomers: readonly (Host & { readonly facts: Facts })[];
   readonly members: readonly Member[];
   /** The elector list. Absent: the list that the first newcomer has by then. */
-  readonly list?: List;
+  readonly list?: ElectorList;
 }
 
-export type Work = Action | Wait | PortsWork;
+export type HostWork = Action | Wait | PortsWork;
 
-export type Step = StepOf<Work>;
+export type Step = StepOf<HostWork>;
 
 /** The only way from a command to the hosts. */
 export interface Executor extends Requester {
   /** Runs the shell command of an action. */
-  act(action: ShellAction): Promise<Said>;
+  act(action: ShellAction): Promise<ShellResult>;
   /** Gives each node an address. */
   resolve(nodes: readonly WantedNode[]): Promise<readonly ResolvedNode[]>;
   /** Whether a host can look up a name. */
@@ -154,10 +154,10 @@ export interface Executor extends Requester {
    */
   machine(host: Host): Promise<{ readonly isVirtual: boolean; readonly hasTiming: boolean }>;
   /** The cluster for people or as JSON, with the exit code of `koi-admin get-cluster --check`. */
-  status(host: Host, format: GeneralOptions['output']): Promise<Said>;
+  status(host: Host, format: GeneralOptions['output']): Promise<ShellResult>;
   /** The live services of a host, without their secrets. */
   download(host: Host): Promise<ServiceTree>;
-  /** Writes services into the directory that `uploadOf` names. Nothing reads them there. */
+  /** Writes services into the directory that `uploadDirectory` names. Nothing reads them there. */
   upload(host: Host, tree: ServiceTree, digest: string): Promise<void>;
   /** The names of the services in a directory. */
   services(host: Host, directory: string): Promise<Names>;

@@ -59,7 +59,7 @@ export function knownClusters(session: CommandRun): readonly KnownCluster[] {
 export function isSameCluster(one: ClusterIdentity, other: ClusterIdentity): boolean {
   if (one.name !== other.name) return false;
   if (one.authorities.length + other.authorities.length === 0) return true;
-  return one.authorities.some((print) => other.authorities.includes(print));
+  return one.authorities.some((fingerprint) => other.authorities.includes(fingerprint));
 }
 
 /** Returns the list with `cluster` added or replaced, and with its hosts removed from all other clusters. */

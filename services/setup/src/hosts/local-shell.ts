@@ -5,10 +5,10 @@ import { once } from 'node:events';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 
 /** The exit status and the output of a shell command. */
-export interface Said {
+export interface ShellResult {
   readonly succeeded: boolean;
   /** Null: a signal or the time limit has ended it. */
   readonly code: number | null;
@@ -52,7 +52,7 @@ export function bashWords(line: string): readonly string[] {
  * Runs a command line with bash on this machine, and returns its exit status and output. A command that exceeds `limit`
  * is killed and reported as failed. `input`: its standard input.
  */
-export async function runLine(line: string, limit?: Duration, input = ''): Promise<Said> {
+export async function runLine(line: string, limit?: Duration, input = ''): Promise<ShellResult> {
   const start = performance.now();
   const shell = spawn('bash', bashWords(line));
   // A command that ends before it has read everything reports that by its exit code.
@@ -76,7 +76,7 @@ export async function runLine(line: string, limit?: Duration, input = ''): Promi
     succeeded: false,
     code: null,
     out: '',
-    errors: `no answer in time: it was ended after ${writeDuration(limit)}`,
+    errors: `no answer in time: it was ended after ${formatDuration(limit)}`,
     hints: [
       'the host or its server may hang, or an earlier step may still run there',
       '--timeout gives a step more time',

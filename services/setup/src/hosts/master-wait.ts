@@ -7,9 +7,9 @@ import { staysDown } from '@koi/lib/protocol/service-outage';
 import { EXIT, refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn, isHeard } from './cluster-survey.ts';
 import type { Executor, Wait } from './host-work.ts';
-import { namingOutages } from './service-outages.ts';
-import { lacking, type Outcome } from './setup-steps.ts';
-import type { Said } from './shell-host.ts';
+import { outcomeWithOutages } from './service-outages.ts';
+import { type Outcome, waitOutcome } from './setup-steps.ts';
+import type { ShellResult } from './shell-host.ts';
 
 type Group = ReturnType<typeof groupsIn>[number];
 
@@ -23,12 +23,12 @@ export async function attemptMasters(
   { host, lost, runners }: Wait & { kind: 'await-masters' },
 ): Promise<Outcome> {
   const cluster = await executor.cluster(host);
-  if (cluster === undefined || cluster.leader === '') return lacking('nobody leads');
+  if (cluster === undefined || cluster.leader === '') return waitOutcome('nobody leads');
   requireElections(cluster);
   const silent = runners.find((name) => !isHeard(cluster, name, 'runner'));
-  if (silent !== undefined) return lacking(`the runner of ${silent} is not heard`);
+  if (silent !== undefined) return waitOutcome(`the runner of ${silent} is not heard`);
   const unserved = groupsIn(cluster).find(lacksMaster);
-  if (unserved === undefined) return namingOutages(cluster);
+  if (unserved === undefined) return outcomeWithOutages(cluster);
   const { group, master } = unserved;
   const said = await executor.order(host, { kind: 'accept-loss', group });
   if (said.code !== EXIT.REFUSED || !lost.includes(master)) return outcomeOf(said);
@@ -58,8 +58,8 @@ function lacksMaster({ runners, master, manual }: Group): boolean {
  * Converts the result of an order to an outcome. Even after an accepted order the wait continues, until the new
  * master's services are promoted.
  */
-function outcomeOf(said: Said): Outcome {
+function outcomeOf(said: ShellResult): Outcome {
   if (said.code === EXIT.REFUSED || said.code === EXIT.USAGE) return { kind: 'failed', said };
   const line = said.succeeded ? said.out.trim().split('\n').at(-1) : said.errors.split('\n')[0];
-  return lacking(line || 'nobody is master yet');
+  return waitOutcome(line || 'nobody is master yet');
 }

@@ -5,7 +5,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { readNode, type WantedNode } from '../pki/node-address.ts';
 import type { Facts } from './host-facts.ts';
-import { type Attempt, hasUnknownKey, type Login, logIn } from './host-login.ts';
+import { hasUnknownKey, type Login, type LoginAttempt, logIn } from './host-login.ts';
 import type { Executor } from './host-work.ts';
 import type { Host } from './shell-host.ts';
 
@@ -27,12 +27,12 @@ export interface Newcomer extends ReachedHost {
  * Logs in to a new host, and returns its facts or the reason for the failure. At a terminal, ssh may ask whether the
  * host's key is right. If the login by address fails, it tries the name. `address`: host:port from the command line.
  */
-export async function meetHost(
+export async function logInToNewHost(
   session: CommandRun,
   executor: Executor,
   login: Login,
   address: string | undefined,
-): Promise<Attempt> {
+): Promise<LoginAttempt> {
   const attempt = await logInAsking(session, executor, login);
   if (typeof attempt.facts !== 'string' || login.destination === login.name) return attempt;
   // The cluster may have a network of its own, which this machine cannot reach.

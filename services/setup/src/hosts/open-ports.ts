@@ -5,12 +5,12 @@ import { hostOf, readAddress } from '@koi/lib/config/config-address';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { isEarlierRelease } from '../own-host/earlier-release.ts';
 import type { PortTrial } from '../own-host/port-trial.ts';
-import type { List } from './cluster-survey.ts';
+import type { ElectorList } from './cluster-survey.ts';
 import { runs } from './host-facts.ts';
 import type { Requester } from './host-request.ts';
 import type { PortsWork, Step } from './host-work.ts';
 import { type Outcome, outcomeOfAll } from './setup-steps.ts';
-import type { Said } from './shell-host.ts';
+import type { ShellResult } from './shell-host.ts';
 
 const TRIAL_MAX: Duration = 6_000;
 
@@ -35,7 +35,7 @@ function placeOf(address: string) {
  * Returns for each host where it listens and connects in the test. Only connections from or to a newcomer are tried. A
  * newcomer that will vote listens in its elector's place.
  */
-function trialsOf({ newcomers, members }: PortsWork, list: List) {
+function trialsOf({ newcomers, members }: PortsWork, list: ElectorList) {
   const hosts = [...newcomers, ...members];
   const addressOf = (name: string) => list.find((one) => one.name === name)?.address;
   const targets = [...newcomers, ...members.filter(({ facts }) => runs(facts, 'elector'))];
@@ -56,14 +56,17 @@ function trialsOf({ newcomers, members }: PortsWork, list: List) {
   });
 }
 
-async function listOf(executor: Requester, { list, newcomers: [first] }: PortsWork): Promise<List> {
+async function listOf(
+  executor: Requester,
+  { list, newcomers: [first] }: PortsWork,
+): Promise<ElectorList> {
   if (list !== undefined || first === undefined) return list ?? [];
   const facts = await executor.facts(first);
   if (typeof facts === 'string') throw refused(facts, 'type the same command again: it continues');
   return facts.config?.electors ?? [];
 }
 
-function lacksCommand(said: Said): boolean {
+function lacksCommand(said: ShellResult): boolean {
   return isEarlierRelease(said) || said.code === NOT_FOUND;
 }
 

@@ -4,7 +4,7 @@
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Config } from '@koi/lib/config/config';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { agentStageOf, stageOf } from '../own-host/staging.ts';
+import { agentStagingDirectory, serviceStagingDirectory } from '../own-host/staging.ts';
 import { groupsIn, type Member } from './cluster-survey.ts';
 import type { Executor, Step } from './host-work.ts';
 import { remark } from './setup-steps.ts';
@@ -38,7 +38,7 @@ export async function sourceAt(
   host: Member,
   directory = host.config.runner.servicesDirectory,
 ): Promise<ServiceSource> {
-  const stage = stageOf(host.config);
+  const stage = serviceStagingDirectory(host.config);
   if (`${directory}/`.startsWith(`${stage}/`))
     throw refused(`koi needs ${stage} for the copy`, 'give your directory another name');
   return { host, directory, services: await executor.services(host, directory) };
@@ -90,12 +90,12 @@ function skippedOn(
  * Returns the steps that copy services and agents into a host's staging directories, copy missing passwords, and check
  * the result. They change nothing that runs.
  */
-export function stageOn(copy: ServiceCopy): readonly Step[] {
+export function stagingSteps(copy: ServiceCopy): readonly Step[] {
   const { host, config, source, passwords, agents } = copy;
   const { host: from, directory, origin } = source;
   const { name } = host;
   const skipped = skippedOn(name, config, source);
-  const stage = stageOf(config);
+  const stage = serviceStagingDirectory(config);
   const copyPasswords: Step = {
     kind: 'copy-passwords',
     host,
@@ -108,7 +108,7 @@ export function stageOn(copy: ServiceCopy): readonly Step[] {
     host,
     from,
     folders: agents,
-    stage: agentStageOf(config),
+    stage: agentStagingDirectory(config),
     title: `copies ${origin === undefined ? agents.join(', ') : 'the local agents'} to ${name}`,
   } as const;
   const hasAgents = agents.length > 0;
@@ -142,7 +142,7 @@ export function stageOn(copy: ServiceCopy): readonly Step[] {
  * Returns the steps that move the staged agents and services into place on a host. The agents come first: a new service
  * would not start without its agent. `deletes`: also remove the services that the source lacks.
  */
-export function takeOn(copy: ServiceCopy, deletes: boolean): readonly Step[] {
+export function activationSteps(copy: ServiceCopy, deletes: boolean): readonly Step[] {
   const { host, config, source, agents } = copy;
   const skipped = skippedOn(host.name, config, source);
   const takeAgents: Step = {

@@ -4,7 +4,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { outageOf } from '@koi/lib/protocol/service-outage';
 import { groupsIn } from './cluster-survey.ts';
-import { lacking, type Outcome } from './setup-steps.ts';
+import { type Outcome, waitOutcome } from './setup-steps.ts';
 
 function outagesOn({ name, state, services }: Runner): readonly string[] {
   if (state === RunnerState.DISCONNECTED) return [];
@@ -20,8 +20,8 @@ export function outagesOfMaster({ runners, master }: Pick<Cluster, 'runners' | '
  * Returns the outcome of a wait: `waiting` if something is `missing`, otherwise `done`, with a warning for each service
  * that is down although its host continues.
  */
-export function namingOutages(cluster: Cluster | undefined, missing?: string): Outcome {
-  if (cluster === undefined || missing !== undefined) return lacking(missing);
+export function outcomeWithOutages(cluster: Cluster | undefined, missing?: string): Outcome {
+  if (cluster === undefined || missing !== undefined) return waitOutcome(missing);
   const outages = groupsIn(cluster).flatMap(({ runners }) => runners.flatMap(outagesOn));
   return { kind: 'done', notes: outages.map((text) => `warning: ${text}`) };
 }

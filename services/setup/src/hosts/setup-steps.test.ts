@@ -2,7 +2,7 @@
 import type { Failure } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import test from 'ava';
-import { type Clock, lacking, patiently, takeSteps } from './setup-steps.ts';
+import { type Clock, retryWhileLeaderless, takeSteps, waitOutcome } from './setup-steps.ts';
 
 const SESSION = {
   options: {},
@@ -21,7 +21,7 @@ function testClock(): Clock {
 
 test('a command is repeated while nobody leads, and not after another failure', async (t) => {
   const lastCode = async (codes: number[]) => {
-    const { code } = await patiently(testClock(), async () => {
+    const { code } = await retryWhileLeaderless(testClock(), async () => {
       const code = codes.shift() ?? 3;
       return { succeeded: code === 0, code, out: '', errors: '' };
     });
@@ -36,7 +36,7 @@ test('a wait ends at its own limit, and says what it leaves', async (t) => {
   const interpreter = {
     clock: testClock(),
     commandOf: () => undefined,
-    attempt: async (_: { readonly kind: 'wait' }) => lacking('d has no charter'),
+    attempt: async (_: { readonly kind: 'wait' }) => waitOutcome('d has no charter'),
   };
   const step = { kind: 'wait', title: 'waits', limit: 10, leaves: 'maintenance is on' } as const;
   const failure = await t.throwsAsync<Failure>(takeSteps(SESSION, interpreter, [step], {}));

@@ -2,16 +2,16 @@
 // interrupted can be typed again.
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { EXIT, refused } from '@koi/lib/terminal/command-failure';
 import { liveLine } from '@koi/lib/terminal/live-line';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { interruptionOf } from './interruption.ts';
-import type { Said } from './shell-host.ts';
+import type { ShellResult } from './shell-host.ts';
 
 const WAIT_MAX: Duration = 600_000;
-const LOOK_EVERY: Duration = 300;
+const POLL_INTERVAL: Duration = 300;
 
 /**
  * The time for which a command is retried while nobody leads. After electors have restarted, the one with the highest
@@ -49,17 +49,17 @@ export type Outcome =
   | { readonly kind: 'done'; readonly notes?: readonly string[]; readonly output?: string }
   /** The step is attempted again, until its limit. */
   | { readonly kind: 'waiting'; readonly missing: string }
-  | { readonly kind: 'failed'; readonly said: Said };
+  | { readonly kind: 'failed'; readonly said: ShellResult };
 
 /** Returns the outcome of a wait: `waiting` with the reason `missing`, or `done` if that is undefined. */
-export function lacking(missing: string | undefined): Outcome {
+export function waitOutcome(missing: string | undefined): Outcome {
   return missing === undefined ? { kind: 'done' } : { kind: 'waiting', missing };
 }
 
 /**
  * Converts a command's result to a step's outcome, `done` or `failed`. `isShown`: its output is printed for the user.
  */
-export function outcomeOf(said: Said, isShown = false): Outcome {
+export function outcomeOf(said: ShellResult, isShown = false): Outcome {
   return said.succeeded
     ? { kind: 'done', output: isShown ? said.out : '' }
     : { kind: 'failed', said };
@@ -68,7 +68,7 @@ export function outcomeOf(said: Said, isShown = false): Outcome {
 /**
  * Combines the results of parallel commands: `done` if all have succeeded, otherwise `failed` with the errors of all.
  */
-export function outcomeOfAll(all: readonly Said[]): Outcome {
+export function outcomeOfAll(all: readonly ShellResult[]): Outcome {
   const failed = all.filter(({ succeeded }) => !succeeded);
   if (failed[0] === undefined) return { kind: 'done' };
   const errors = failed.map((said) => said.errors).join('\n');
@@ -128,7 +128,7 @@ export async function takeSteps<Work extends Kinded>(
     const outcome = await attemptUntil(session, interpreter, work, limit);
     if (outcome.kind === 'waiting') {
       throw refused(
-        `after ${writeDuration(limit)}: ${outcome.missing}`,
+        `after ${formatDuration(limit)}: ${outcome.missing}`,
         '`koi-admin why` may show the cause',
         ...hints,
       );
@@ -163,11 +163,14 @@ function printOutput(session: CommandRun, output: string): void {
  * Runs a command, and repeats it for up to 20 seconds while koi-admin reports that nobody leads: it has changed nothing
  * then. Returns the last result.
  */
-export async function patiently(clock: Clock, command: () => Promise<Said>): Promise<Said> {
+export async function retryWhileLeaderless(
+  clock: Clock,
+  command: () => Promise<ShellResult>,
+): Promise<ShellResult> {
   const deadline = clock.now() + ELECTION_MAX;
   let said = await command();
   while (said.code === EXIT.UNREACHABLE && clock.now() < deadline) {
-    await clock.sleep(LOOK_EVERY);
+    await clock.sleep(POLL_INTERVAL);
     said = await command();
   }
   return said;
@@ -187,7 +190,7 @@ async function attemptUntil<Work>(
     let outcome = await interpreter.attempt(work, 0);
     while (outcome.kind === 'waiting' && clock.now() - start <= limit) {
       live.show(`  ${outcome.missing}`);
-      await clock.sleep(LOOK_EVERY);
+      await clock.sleep(POLL_INTERVAL);
       outcome = await interpreter.attempt(work, clock.now() - start);
       // Without a terminal the lines stay, and the last one must not claim that something is missing.
       if (outcome.kind === 'done') live.show('  done');

@@ -4,9 +4,9 @@ import type { Duration } from '@koi/lib/base/time';
 import { quotePath } from '@koi/lib/config/path-safety';
 import { findAddresses } from '@koi/lib/rpc/address-book';
 import { misused } from '@koi/lib/terminal/command-failure';
-import { runLine, type Said } from './local-shell.ts';
+import { runLine, type ShellResult } from './local-shell.ts';
 
-export type { Said };
+export type { ShellResult };
 
 /** How long a question may take. ssh itself waits minutes for a host that is off. */
 export const ANSWER_MAX: Duration = 30_000;
@@ -81,7 +81,7 @@ export function asUser({ destination, user, sshOptions }: Host, line: string): s
  * ends nothing on a host, so the host enforces the limit itself. `timeout` starts a process group, and kills all of it:
  * a process that outlived SIGTERM would continue without the lock.
  */
-export function limited(host: Host, limit: Limit, ...more: readonly string[]): Host {
+export function withTimeLimit(host: Host, limit: Limit, ...more: readonly string[]): Host {
   const keeper =
     typeof limit === 'number'
       ? ['timeout', '-s', 'KILL', `${limit / 1_000}`]
@@ -117,6 +117,6 @@ export async function sshSetting(destination: string, key: 'hostname' | 'user'):
 }
 
 /** Runs a quick shell command on a host as root, with a limit of 30 seconds, and returns its exit status and output. */
-export function ask(host: Host, line: string): Promise<Said> {
-  return runLine(on(limited(host, ANSWER_MAX), line), ANSWER_MAX);
+export function ask(host: Host, line: string): Promise<ShellResult> {
+  return runLine(on(withTimeLimit(host, ANSWER_MAX), line), ANSWER_MAX);
 }

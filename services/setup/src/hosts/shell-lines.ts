@@ -40,7 +40,7 @@ const UNPACK_BUNDLE = inTurn(
 );
 
 /** The exit code for a missing file. Neither ssh nor sudo has it, so a failed login is not taken for that. */
-const LACKS = 9;
+const EXIT_FILE_MISSING = 9;
 
 type Lines = {
   readonly [Kind in ShellAction['kind']]: (action: ShellAction & { kind: Kind }) => string;
@@ -71,17 +71,20 @@ const LINES: Lines = {
     return on(host, inTurn(`{ test -e ${PKI}/ca.pem || ${init} >/dev/null; }`, SYNC));
   },
   'copy-first-bundle'({ host, from }) {
-    const has = on(host, `test -s /etc/koi/tls/host.key -a -s ${CERTIFICATE} || exit ${LACKS}`);
+    const has = on(
+      host,
+      `test -s /etc/koi/tls/host.key -a -s ${CERTIFICATE} || exit ${EXIT_FILE_MISSING}`,
+    );
     const only = host.name === from.name ? ' --tls-only' : '';
     const pack = on(from, `koi-admin pki bundle ${host.name}${only}`);
-    return `${has} || { [ $? = ${LACKS} ] && ${pack} | ${on(host, UNPACK_BUNDLE)}; }`;
+    return `${has} || { [ $? = ${EXIT_FILE_MISSING} ] && ${pack} | ${on(host, UNPACK_BUNDLE)}; }`;
   },
   'show-cluster'({ host }) {
-    const look = 'koi-admin get-cluster';
+    const getCluster = 'koi-admin get-cluster';
     // Exit code 3: there is no leader yet. 1: BLOCKED, as a new leader is until it has chosen a master.
     const isEarly = 'code=$?; [ $code = 3 ] || [ $code = 1 -a $((blocked += 1)) -le 6 ]';
-    const wait = `for try in $(seq 60); do ${look} --check >/dev/null 2>&1; ${isEarly} || break; sleep 0.5; done`;
-    return on(host, `blocked=0; ${wait}; ${look}`);
+    const wait = `for try in $(seq 60); do ${getCluster} --check >/dev/null 2>&1; ${isEarly} || break; sleep 0.5; done`;
+    return on(host, `blocked=0; ${wait}; ${getCluster}`);
   },
 
   'issue-certificate'({ host, name, votes }) {
@@ -121,14 +124,14 @@ const LINES: Lines = {
   'copy-passwords': ({ host, from, files }) =>
     `${setup(from, 'pack-passwords', ...files)} | ${setup(host, 'take-passwords', ...files)}`,
   'copy-program'({ host, from, file }) {
-    const has = on(host, `${words('test', '-e', file)} || exit ${LACKS}`);
+    const has = on(host, `${words('test', '-e', file)} || exit ${EXIT_FILE_MISSING}`);
     const member = `./${relative('/etc/koi', file)}`;
     const pack = on(from, words('tar', '-c', '--ignore-failed-read', '-C', '/etc/koi', member));
     const unpack = on(host, `umask 022 && tar -x -p -C /etc/koi --transform 's/$/.koi-copy/S'`);
     const arrived = `${file}.koi-copy`;
     const move = `${words('mv', arrived, file)} && ${SYNC}`;
     const place = on(host, `! ${words('test', '-e', arrived)} || { ${SYNC} && ${move}; }`);
-    return `${has} || { [ $? = ${LACKS} ] && ${pack} | ${unpack} && ${place}; }`;
+    return `${has} || { [ $? = ${EXIT_FILE_MISSING} ] && ${pack} | ${unpack} && ${place}; }`;
   },
   'stage-services'({ host, from, directory, skipped, stage }) {
     const pack = on(from, packing(directory, ['-C', directory, '.']));

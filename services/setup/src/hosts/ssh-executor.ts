@@ -26,10 +26,10 @@ import {
   type Host,
   hostAt,
   type Limit,
-  limited,
   on,
-  type Said,
+  type ShellResult,
   sshSetting,
+  withTimeLimit,
   words,
 } from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
@@ -47,8 +47,8 @@ async function run(
   limit: Limit,
   lineWith: (at: (host: Host) => Host) => string,
   input?: string,
-): Promise<Said> {
-  const line = lineWith((host) => limited(host, limit, 'env', `${ERROR_FORMAT}=json`));
+): Promise<ShellResult> {
+  const line = lineWith((host) => withTimeLimit(host, limit, 'env', `${ERROR_FORMAT}=json`));
   const said = await runLine(line, typeof limit === 'number' ? limit : undefined, input);
   const refusals = said.errors.split('\n').map((text) => {
     const { success, output } = v.safeParse(jsonOf(Refusal), text);
@@ -61,12 +61,12 @@ async function run(
   };
 }
 
-function act(action: ShellAction, limit: Duration): Promise<Said> {
+function act(action: ShellAction, limit: Duration): Promise<ShellResult> {
   // These wait for a person, or keep their errors for people in a report.
   if (action.kind === 'learn-key' || action.kind === 'write-archive')
     return runLine(lineOf(action));
   if (action.kind === 'collect')
-    return runLine(lineOf({ ...action, host: limited(action.host, limit) }), limit);
+    return runLine(lineOf({ ...action, host: withTimeLimit(action.host, limit) }), limit);
   return run(action.kind === 'install' ? 'uncut' : limit, (at) =>
     lineOf({
       ...action,

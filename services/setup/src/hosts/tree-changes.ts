@@ -4,7 +4,12 @@ import { groupOfFolder } from '@koi/lib/base/group-name';
 import { parseName } from '@koi/lib/services/service-entry';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { parseDocument } from 'yaml';
-import { isSameFile, OF_KOI, parentsOf, type ServiceTree } from '../own-host/service-tree.ts';
+import {
+  isSameFile,
+  MANAGED_FILES,
+  parentsOf,
+  type ServiceTree,
+} from '../own-host/service-tree.ts';
 
 /** A service or an agent. */
 interface Part {
@@ -73,7 +78,7 @@ function changesIn({ path, files, isAgent }: Part, before: Part): readonly strin
       .filter(([name, file]) => !isSameFile(file, before.files[name]))
       .map(([name]) => name || basename(path)),
     ...Object.keys(before.files)
-      .filter((name) => files[name] === undefined && (isAgent || OF_KOI.includes(name)))
+      .filter((name) => files[name] === undefined && (isAgent || MANAGED_FILES.includes(name)))
       .map((name) => `removes ${name}`),
   ];
 }

@@ -14,7 +14,7 @@ import { passwordOf, typedSettings } from '../configuration/copied-services.ts';
 import { askProgram, ownerOf } from '../own-host/agent-program.ts';
 import { storedUpgrade } from '../own-host/postgresql-service.ts';
 import { changeAsRoot } from './root-files.ts';
-import type { Leaver, Release } from './service-release.ts';
+import type { LeavingService, Release } from './service-release.ts';
 import {
   enableUnit,
   namesFile,
@@ -30,7 +30,7 @@ type Agent = CopiedService['agent'];
 const START_MAX: Duration = 3_600_000;
 
 /** The pause between two polls, each of which starts the agent's program. */
-const LOOK_EVERY: Duration = 500;
+const POLL_INTERVAL: Duration = 500;
 
 /** These agents have a check of whether the server would start with its present files. */
 const WATCH_THEIR_FILES: readonly Agent[] = ['postgresql', 'pgbouncer'];
@@ -87,7 +87,7 @@ export class DatabaseRelease implements Release {
     this.#agent = agent;
   }
 
-  async inspect(leaver: Leaver): Promise<Findings> {
+  async inspect(leaver: LeavingService): Promise<Findings> {
     const service = await this.#serviceOf(leaver);
     const runs = leaver.role !== 'parked' || this.#agent === 'pgbouncer';
     requireNoUpgrade(service);
@@ -110,15 +110,15 @@ export class DatabaseRelease implements Release {
     );
   }
 
-  async prepare(leaver: Leaver): Promise<void> {
+  async prepare(leaver: LeavingService): Promise<void> {
     await this.#ask('prepare', leaver);
   }
 
-  async endWaiting(leaver: Leaver, findings: Findings): Promise<void> {
+  async endWaiting(leaver: LeavingService, findings: Findings): Promise<void> {
     await this.#ask('endWaiting', leaver, findings);
   }
 
-  async release(leaver: Leaver, findings: Findings): Promise<readonly string[]> {
+  async release(leaver: LeavingService, findings: Findings): Promise<readonly string[]> {
     const { notes } = await this.#ask('configure', leaver, findings);
     const [unit] = findings.units;
     if (unit === undefined) return [];
@@ -128,7 +128,7 @@ export class DatabaseRelease implements Release {
     return notes;
   }
 
-  async finish(leaver: Leaver, findings: Findings): Promise<readonly string[]> {
+  async finish(leaver: LeavingService, findings: Findings): Promise<readonly string[]> {
     const deadline = performance.now() + START_MAX;
     for (;;) {
       const { missing, notes } = await this.#ask('finish', leaver, findings);
@@ -136,16 +136,16 @@ export class DatabaseRelease implements Release {
       for (const unit of findings.units) requireActive(unit, missing);
       if (performance.now() > deadline)
         throw refused(`${leaver.service}, after an hour: ${missing}`, 'its log may say why');
-      await sleep(LOOK_EVERY);
+      await sleep(POLL_INTERVAL);
     }
   }
 
-  async whyNotFollowing(leaver: Leaver, findings: Findings): Promise<string | undefined> {
+  async whyNotFollowing(leaver: LeavingService, findings: Findings): Promise<string | undefined> {
     return (await this.#ask('follows', leaver, findings)).missing;
   }
 
   /** Builds the service from the variables in its note, since it may have left the services directory. */
-  async #serviceOf({ service: name, variables }: Leaver): Promise<CopiedService> {
+  async #serviceOf({ service: name, variables }: LeavingService): Promise<CopiedService> {
     const agent = this.#agent;
     return { name, agent, settings: await typedSettings(join(shippedAgents(), agent), variables) };
   }
@@ -155,7 +155,7 @@ export class DatabaseRelease implements Release {
    */
   async #ask(
     step: ReleaseRequest['step'],
-    leaver: Leaver,
+    leaver: LeavingService,
     findings?: Findings,
   ): Promise<ReleaseAnswer> {
     const service = await this.#serviceOf(leaver);

@@ -33,7 +33,7 @@ const DISK_CHECKS = ['saves', 'finds-its-files'];
 /** If one of these checks does not pass, a stopped server would not start again. */
 const START_CHECKS = ['configuration-starts', 'configuration-loads'];
 
-export interface Situation {
+export interface HandBackSituation {
   readonly cluster: Cluster;
   /** The services of each host, by the host's name. */
   readonly hosts: ReadonlyMap<string, readonly HostService[]>;
@@ -57,7 +57,7 @@ export interface Departure {
   readonly unreleased: readonly string[];
 }
 
-export interface Choice {
+export interface DepartureChoice {
   readonly departures: readonly Departure[];
   /** The services that have been handed back. */
   readonly finished: readonly string[];
@@ -100,7 +100,7 @@ export function reportedOn(host: string, service: string, cluster: Cluster): Ser
  * Sorts the services into those still to hand back to systemd (each with its primary and remaining hosts), those
  * already handed back, and those that stay with koi. Throws if the hand-back would not be safe.
  */
-export function chooseDepartures(situation: Situation): Choice {
+export function chooseDepartures(situation: HandBackSituation): DepartureChoice {
   const { cluster, hosts, names } = situation;
   const all = [...hosts].flatMap(([host, services]) => services.map((one) => ({ ...one, host })));
   const byName = Map.groupBy(all, ({ name }) => name);
@@ -182,7 +182,7 @@ function requirePoolersTogether(leaving: readonly Copy[], staying: readonly Host
   );
 }
 
-function departureOf(copies: readonly Copy[], situation: Situation): Departure {
+function departureOf(copies: readonly Copy[], situation: HandBackSituation): Departure {
   const unreleased = copies.filter(
     ({ isInstalled, note }) => isInstalled || note?.stage === 'noted',
   );
@@ -196,7 +196,10 @@ function departureOf(copies: readonly Copy[], situation: Situation): Departure {
     installed: copies.filter(({ isInstalled }) => isInstalled).map(({ host }) => host),
     unreleased: unreleased.map(({ host }) => host),
   };
-  requireSameWish(decided ?? unreleased.find((one) => !one.isInstalled)?.note?.handover, situation);
+  requireSameStandbyOption(
+    decided ?? unreleased.find((one) => !one.isInstalled)?.note?.handover,
+    situation,
+  );
   if (decided !== undefined) requireNoRival(departure, situation.cluster);
   for (const { host, isInstalled, note } of unreleased) {
     const isNoted = note !== undefined && isSameHandover(note.handover, handover);
@@ -225,7 +228,10 @@ function commonAgent(copies: readonly Copy[]): LeavingAgent {
  * Chooses the primary of a new hand-back: the host that was promoted in the present epoch. It has every confirmed
  * commit, even if it has booted since. Throws if there is none.
  */
-function newHandover(copies: readonly Copy[], { cluster, keepsStandbys }: Situation): Handover {
+function newHandover(
+  copies: readonly Copy[],
+  { cluster, keepsStandbys }: HandBackSituation,
+): Handover {
   const service = copies[0]?.name ?? '';
   const group = groupOf(service, cluster);
   const epoch = Number(group?.epoch ?? cluster.epoch);
@@ -254,7 +260,10 @@ function isServing(service: Service | undefined): boolean {
  * Throws if --keep-standbys differs from the hand-back that has begun. A host that has left was prepared for only one
  * of the two ways.
  */
-function requireSameWish(begun: Handover | undefined, { keepsStandbys }: Situation): void {
+function requireSameStandbyOption(
+  begun: Handover | undefined,
+  { keepsStandbys }: HandBackSituation,
+): void {
   if (begun === undefined || begun.keepsStandbys === keepsStandbys) return;
   const how = `${begun.keepsStandbys ? 'with' : 'without'} --keep-standbys`;
   throw refused(`the hand-back of ${begun.service} has started ${how}`, `type the command ${how}`);

@@ -5,7 +5,7 @@ import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/te
 import { unfinishedChange } from '../hosts/change-note.ts';
 import {
   isHeard,
-  ledCluster,
+  requireLeaderView,
   requireReach,
   type Survey,
   type SurveyOptions,
@@ -14,9 +14,9 @@ import {
 import type { Requester } from '../hosts/host-request.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
-import { type Choice, chooseDepartures } from './departure-choice.ts';
+import { chooseDepartures, type DepartureChoice } from './departure-choice.ts';
 import { HandBackInterpreter } from './hand-back-interpreter.ts';
-import { describeDeparture, describeStaying, sharesOf, stepsOf } from './hand-back-plan.ts';
+import { departuresByHost, describeDeparture, describeStaying, stepsOf } from './hand-back-plan.ts';
 
 export interface HandBackOptions extends SurveyOptions {
   readonly keepStandbys?: boolean;
@@ -52,7 +52,7 @@ export async function handBack(
       ...(finished.length > 0 ? [] : ['there is no service that systemd could run']),
       ...staying.map(describeStaying),
     );
-  const checks = sharesOf(departures, ({ unreleased }) => unreleased).map((share) =>
+  const checks = departuresByHost(departures, ({ unreleased }) => unreleased).map((share) =>
     interpreter.ask(share.host, {
       step: 'check',
       handovers: share.departures.map(({ handover }) => handover),
@@ -83,8 +83,8 @@ async function choose(
   interpreter: HandBackInterpreter,
   names: readonly string[],
   keepsStandbys: boolean,
-): Promise<Choice> {
-  const cluster = ledCluster(seen);
+): Promise<DepartureChoice> {
+  const cluster = requireLeaderView(seen);
   requireReach(seen);
   unfinishedChange(seen, 'no host');
   const silent = cluster.runners.find(({ name }) => !isHeard(cluster, name, 'runner'))?.name;

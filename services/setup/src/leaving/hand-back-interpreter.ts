@@ -15,14 +15,14 @@ import {
 import {
   type Clock,
   type Interpreter,
-  lacking,
   type Outcome,
   outcomeOf,
-  patiently,
+  retryWhileLeaderless,
+  waitOutcome,
 } from '../hosts/setup-steps.ts';
 import type { Order } from '../own-host/admin-orders.ts';
 import type { Departure } from './departure-choice.ts';
-import { servicesOf, type Work } from './hand-back-plan.ts';
+import { type HandBackWork, servicesOf } from './hand-back-plan.ts';
 import { whyNotDown, whyNotLast, whyOutdated } from './hand-back-waits.ts';
 
 /** A dump of Redis, or a start with a recovery, takes longer than other steps. */
@@ -33,7 +33,7 @@ function maintenance(isOn: boolean): Order {
 }
 
 /** Runs the steps of a hand-back on the surveyed hosts. */
-export class HandBackInterpreter implements Interpreter<Work> {
+export class HandBackInterpreter implements Interpreter<HandBackWork> {
   readonly clock: Clock;
   readonly #executor: Requester;
   readonly #seen: Survey;
@@ -49,7 +49,7 @@ export class HandBackInterpreter implements Interpreter<Work> {
     return await answerTo(this.#executor, this.#addressed(host, request), HandBackAnswer);
   }
 
-  commandOf(work: Work): string | undefined {
+  commandOf(work: HandBackWork): string | undefined {
     switch (work.kind) {
       case 'request':
         return requestLine(this.#addressed(work.host, work.request));
@@ -65,18 +65,18 @@ export class HandBackInterpreter implements Interpreter<Work> {
     }
   }
 
-  async attempt(work: Work): Promise<Outcome> {
+  async attempt(work: HandBackWork): Promise<Outcome> {
     if (work.kind === 'request') return await this.#request(work.host, work.request);
     if (work.kind === 'maintenance') return await this.#order(maintenance(work.isOn));
     if (work.kind === 'forget')
       return await this.#order({ kind: 'forget-service', service: work.service });
     const cluster = await this.#executor.cluster(this.#seen.via);
-    if (cluster === undefined || cluster.leader === '') return lacking('nobody leads');
+    if (cluster === undefined || cluster.leader === '') return waitOutcome('nobody leads');
     const { kind, host, departures } = work;
     if (kind === 'withdraw') await this.#requireCurrent(departures, cluster);
     const whyNot = kind === 'withdraw' ? whyNotLast : whyNotDown;
     const missing = departures.map((one) => whyNot(host, one, cluster)).find(Boolean);
-    if (missing !== undefined) return lacking(missing);
+    if (missing !== undefined) return waitOutcome(missing);
     return await this.#request(host, { step: kind, services: servicesOf(work) });
   }
 
@@ -97,12 +97,12 @@ export class HandBackInterpreter implements Interpreter<Work> {
     const said = await this.#executor.request(this.#addressed(host, request));
     if (!said.succeeded) return { kind: 'failed', said };
     const { missing, notes } = answerFrom(host, said, HandBackAnswer);
-    return missing === undefined ? { kind: 'done', notes } : lacking(missing);
+    return missing === undefined ? { kind: 'done', notes } : waitOutcome(missing);
   }
 
   async #order(order: Order): Promise<Outcome> {
     return outcomeOf(
-      await patiently(this.clock, () => this.#executor.order(this.#seen.via, order)),
+      await retryWhileLeaderless(this.clock, () => this.#executor.order(this.#seen.via, order)),
     );
   }
 

@@ -5,9 +5,9 @@
 // and only then does systemd get them.
 import type { HandBackRequest, HostService } from '@koi/lib/services/hand-back';
 import type { StepOf } from '../hosts/setup-steps.ts';
-import { type Choice, type Departure, isDatabase } from './departure-choice.ts';
+import { type Departure, type DepartureChoice, isDatabase } from './departure-choice.ts';
 
-export type Work =
+export type HandBackWork =
   /** It is repeated while the host answers that something is missing. */
   | { readonly kind: 'request'; readonly host: string; readonly request: HandBackRequest }
   | { readonly kind: 'maintenance'; readonly isOn: boolean }
@@ -15,18 +15,18 @@ export type Work =
    * Moves the services out of the host's services directory. Fails if another host has been elected since the plan was
    * made.
    */
-  | ({ readonly kind: 'withdraw' } & Share)
+  | ({ readonly kind: 'withdraw' } & HostDepartures)
   /** Waits until koi has stopped the services on the host, and gives them to systemd. */
-  | ({ readonly kind: 'release' } & Share)
+  | ({ readonly kind: 'release' } & HostDepartures)
   | { readonly kind: 'forget'; readonly service: string };
 
 /** The services that one host deals with in one step. */
-export interface Share {
+export interface HostDepartures {
   readonly host: string;
   readonly departures: readonly Departure[];
 }
 
-export type Step = StepOf<Work>;
+export type Step = StepOf<HandBackWork>;
 
 const FOLLOWS_WITHIN = 120_000;
 
@@ -41,11 +41,11 @@ function primaryAmong(hosts: readonly string[], { handover }: Departure): readon
 }
 
 /** Returns the names of the services that one host hands back in one step. */
-export function servicesOf({ departures }: Share): string[] {
+export function servicesOf({ departures }: HostDepartures): string[] {
   return departures.map(({ handover }) => handover.service);
 }
 
-function listOf(share: Share): string {
+function listOf(share: HostDepartures): string {
   return servicesOf(share).join(', ');
 }
 
@@ -53,10 +53,10 @@ function listOf(share: Share): string {
  * Groups the departing services by host. `hostsOf` selects the hosts of each service, and the hosts come in the order
  * in which it first names them.
  */
-export function sharesOf(
+export function departuresByHost(
   departures: readonly Departure[],
   hostsOf: (departure: Departure) => readonly string[],
-): readonly Share[] {
+): readonly HostDepartures[] {
   return [...new Set(departures.flatMap(hostsOf))].map((host) => ({
     host,
     departures: departures.filter((one) => hostsOf(one).includes(host)),
@@ -67,29 +67,29 @@ export function sharesOf(
  * Returns the remaining steps of a hand-back. They withdraw the services from koi in maintenance, the primary last, and
  * then give them to systemd, the primary first.
  */
-export function stepsOf({ departures, hasMaintenance }: Choice): readonly Step[] {
+export function stepsOf({ departures, hasMaintenance }: DepartureChoice): readonly Step[] {
   const needsMaintenance = departures.some(({ installed }) => installed.length > 0);
   const shares = (hostsOf: (departure: Departure) => readonly string[]) =>
-    sharesOf(departures, hostsOf);
+    departuresByHost(departures, hostsOf);
   const isPooler = ({ agent }: Departure) => agent === 'pgbouncer';
   return [
-    ...shares(({ unreleased }) => unreleased).map(noting),
+    ...shares(({ unreleased }) => unreleased).map(noteStep),
     ...(needsMaintenance ? [maintenance(true)] : []),
-    ...shares((one) => standbysAmong(one.installed, one)).map(withdrawing),
-    ...shares((one) => primaryAmong(one.installed, one)).map(withdrawing),
+    ...shares((one) => standbysAmong(one.installed, one)).map(withdrawStep),
+    ...shares((one) => primaryAmong(one.installed, one)).map(withdrawStep),
     ...(needsMaintenance || hasMaintenance ? [maintenance(false)] : []),
     // Primaries and poolers come first, since clients wait for them.
     ...shares((one) => (isPooler(one) ? one.unreleased : primaryAmong(one.unreleased, one))).map(
-      releasing,
+      releaseStep,
     ),
-    ...shares((one) => (isPooler(one) ? [] : standbysAmong(one.unreleased, one))).map(releasing),
-    ...departures.map(forgetting),
-    ...shares(({ handover }) => [handover.primary]).map(closing),
-    ...shares(followersOf).map(awaitingFollower),
+    ...shares((one) => (isPooler(one) ? [] : standbysAmong(one.unreleased, one))).map(releaseStep),
+    ...departures.map(forgetStep),
+    ...shares(({ handover }) => [handover.primary]).map(closeStep),
+    ...shares(followersOf).map(awaitFollowerStep),
   ];
 }
 
-function noting(share: Share): Step {
+function noteStep(share: HostDepartures): Step {
   const { host, departures } = share;
   const request = { step: 'note', handovers: departures.map(({ handover }) => handover) } as const;
   return { kind: 'request', host, request, title: `prepares ${listOf(share)} on ${host}` };
@@ -103,12 +103,12 @@ function maintenance(isOn: boolean): Step {
   return { kind: 'maintenance', isOn, title, leaves };
 }
 
-function withdrawing(share: Share): Step {
+function withdrawStep(share: HostDepartures): Step {
   const title = `takes ${listOf(share)} out of the services of ${share.host}`;
   return { kind: 'withdraw', ...share, title, leaves: IN_MAINTENANCE };
 }
 
-function releasing(share: Share): Step {
+function releaseStep(share: HostDepartures): Step {
   const { host, departures } = share;
   const started = listOf({ host, departures: departures.filter((one) => runsOn(host, one)) });
   const title =
@@ -125,11 +125,11 @@ function runsOn(host: string, { agent, handover }: Departure): boolean {
   return handover.keepsStandbys && agent !== 'virtual-ip';
 }
 
-function forgetting({ handover: { service } }: Departure): Step {
+function forgetStep({ handover: { service } }: Departure): Step {
   return { kind: 'forget', service, title: `makes the cluster forget ${service}` };
 }
 
-function closing(share: Share): Step {
+function closeStep(share: HostDepartures): Step {
   const { host } = share;
   const request = { step: 'close', services: servicesOf(share) } as const;
   return {
@@ -145,7 +145,7 @@ function followersOf(departure: Departure): readonly string[] {
   return handover.keepsStandbys && isDatabase(agent) ? standbysAmong(unreleased, departure) : [];
 }
 
-function awaitingFollower(share: Share): Step {
+function awaitFollowerStep(share: HostDepartures): Step {
   const { host } = share;
   return {
     kind: 'request',

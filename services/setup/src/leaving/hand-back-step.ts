@@ -19,12 +19,12 @@ import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
-import { call, demand } from '../own-host/local-programs.ts';
+import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
 import { DatabaseRelease } from './database-release.ts';
 import { isSameHandover, type LeavingAgent, leavingAgentOf } from './departure-choice.ts';
 import { DNS } from './dns-release.ts';
-import type { Leaver, Release } from './service-release.ts';
+import type { LeavingService, Release } from './service-release.ts';
 import { SYSTEMD_UNIT, VIRTUAL_IP } from './unit-release.ts';
 
 const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
@@ -127,7 +127,7 @@ async function writeNote(note: HandBackNote): Promise<void> {
   const { service } = note.handover;
   mkdirSync(join(HANDED_BACK, service), { recursive: true, mode: 0o700 });
   await replaceFile(noteFileOf(service), `${JSON.stringify(note, null, 2)}\n`, { mode: 0o600 });
-  demand(['sync', '-f', HANDED_BACK]);
+  runOrThrow(['sync', '-f', HANDED_BACK]);
 }
 
 /** The paths of the entries in the services directory, by their names. */
@@ -185,7 +185,7 @@ function releaseOf({ agent }: Settings): Release {
 function leaverOf(
   { handover, variables }: Pick<HandBackNote, 'handover' | 'variables'>,
   config: Config,
-): Leaver {
+): LeavingService {
   const standby = handover.keepsStandbys ? 'follower' : 'parked';
   return {
     ...handover,
@@ -234,16 +234,16 @@ async function withdraw(notes: readonly HandBackNote[], config: Config): Promise
   for (const [service, entry] of entriesOf(config)) {
     const kept = join(HANDED_BACK, service, basename(entry));
     if (services.includes(service))
-      demand(['mv', '--no-target-directory', '--backup=numbered', entry, kept]);
+      runOrThrow(['mv', '--no-target-directory', '--backup=numbered', entry, kept]);
   }
-  demand(['sync', '-f', HANDED_BACK, config.runner.servicesDirectory]);
+  runOrThrow(['sync', '-f', HANDED_BACK, config.runner.servicesDirectory]);
   // The rest only saves time. A busy runner may not answer, and after a boot in maintenance no server runs.
   const causes: string[] = [];
   for (const note of notes.filter(({ handover }) => handover.primary === config.name)) {
     const ending = releaseOf(note).endWaiting?.(leaverOf(note, config), note.findings);
     await ending?.catch((error) => causes.push(messageOf(error)));
   }
-  const { succeeded, errors } = call(['koi-admin', 'reconfigure', '--daemon', 'runner']);
+  const { succeeded, errors } = tryProgram(['koi-admin', 'reconfigure', '--daemon', 'runner']);
   if (!succeeded) causes.push(errors);
   return { notes: causes.map((cause) => `this may take longer: ${cause.split('\n')[0]}`) };
 }
@@ -265,7 +265,7 @@ async function releaseAll(notes: readonly HandBackNote[], config: Config): Promi
     return [...said, ...(more ?? [])];
   });
   // Otherwise the verdict stays DOWN until the runner next reads the notes.
-  call(['koi-admin', 'reconfigure', '--daemon', 'runner']);
+  tryProgram(['koi-admin', 'reconfigure', '--daemon', 'runner']);
   return answer;
 }
 
@@ -279,6 +279,6 @@ async function release(note: HandBackNote, config: Config): Promise<readonly str
   const records = readdirSync('/run').filter(
     (name) => name === record || name.startsWith(`${record}.`),
   );
-  demand(['rm', '-rf', '--one-file-system', ...records.map((name) => join('/run', name))]);
+  runOrThrow(['rm', '-rf', '--one-file-system', ...records.map((name) => join('/run', name))]);
   return await releaseOf(note).release(leaver, note.findings);
 }

@@ -3,7 +3,7 @@ import type { KoiCommand } from '@koi/lib/terminal/koi-command';
 import { STEPS } from '../hosts/setup-options.ts';
 
 /** Registers `hand-back` and its hidden helper command with the command-line parser. */
-export function describeLeaving(program: KoiCommand): void {
+export function registerHandBack(program: KoiCommand): void {
   program
     .command('hand-back')
     .description('hand services back to systemd, running')

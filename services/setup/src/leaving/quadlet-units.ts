@@ -4,7 +4,7 @@ import { mkdirSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { demand } from '../own-host/local-programs.ts';
+import { runOrThrow } from '../own-host/local-programs.ts';
 import { propertyOf } from './systemd-units.ts';
 
 const QUADLETS = '/etc/containers/systemd';
@@ -42,8 +42,8 @@ export async function enableQuadlet(unit: string, file: string): Promise<readonl
   const lines = ['# Written by koi-setup hand-back.', '[Install]', 'WantedBy=multi-user.target'];
   mkdirSync(directory, { recursive: true });
   await replaceFile(join(directory, 'after-koi.conf'), `${lines.join('\n')}\n`, { mode: 0o644 });
-  demand(['sync', '-f', directory]);
-  demand(['systemctl', 'daemon-reload']);
+  runOrThrow(['sync', '-f', directory]);
+  runOrThrow(['systemctl', 'daemon-reload']);
   // Early versions of Quadlet read no drop-ins.
   if (startsAtBoot(unit)) return [];
   return [

@@ -3,7 +3,7 @@ import type { Findings, Handover } from '@koi/lib/services/hand-back';
 import type { LeavingRole } from '@koi/lib/services/server-release';
 
 /** One host's copy of a service that leaves koi. */
-export interface Leaver extends Handover {
+export interface LeavingService extends Handover {
   readonly host: string;
   readonly role: LeavingRole;
   /** The path at which the agent keeps its state until the next boot, as in agents/command/basics. */
@@ -21,21 +21,21 @@ export interface Release {
    * Returns the units and settings that the later steps need. Runs while koi has the service, and changes nothing.
    * Throws if systemd could not take koi's place.
    */
-  inspect(leaver: Leaver): Findings | Promise<Findings>;
+  inspect(leaver: LeavingService): Findings | Promise<Findings>;
   /** The last work on the primary before koi stops the service. It does no harm if koi keeps the service after all. */
-  prepare?(leaver: Leaver): Promise<void>;
+  prepare?(leaver: LeavingService): Promise<void>;
   /**
    * Makes the commits of a primary wait for nobody, once no other host can replace it: koi is about to stop all servers
    * at the same time.
    */
-  endWaiting?(leaver: Leaver, findings: Findings): Promise<void>;
+  endWaiting?(leaver: LeavingService, findings: Findings): Promise<void>;
   /**
    * Gives the service to systemd, once koi has stopped it for good. The files come first, so that no boot starts a
    * server in the wrong role. Resolves with sentences for the user.
    */
-  release(leaver: Leaver, findings: Findings): Promise<readonly string[]>;
+  release(leaver: LeavingService, findings: Findings): Promise<readonly string[]>;
   /** Does the remaining work, for which no client waits. It runs when all services of this host have started. */
-  finish?(leaver: Leaver, findings: Findings): Promise<readonly string[]>;
+  finish?(leaver: LeavingService, findings: Findings): Promise<readonly string[]>;
   /** Returns why a kept standby is not connected to its primary, or undefined if it is. */
-  whyNotFollowing?(leaver: Leaver, findings: Findings): Promise<string | undefined>;
+  whyNotFollowing?(leaver: LeavingService, findings: Findings): Promise<string | undefined>;
 }

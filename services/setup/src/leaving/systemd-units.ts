@@ -4,13 +4,13 @@ import { dirname, join } from 'node:path';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { call, demand } from '../own-host/local-programs.ts';
+import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 
 export const UNITS = '/etc/systemd/system';
 
 /** Returns a property of a systemd unit, as `systemctl show` prints it. */
 export function propertyOf(unit: string, name: string): string {
-  return demand(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]);
+  return runOrThrow(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]);
 }
 
 /**
@@ -46,12 +46,12 @@ export async function writeUnitFile(name: string, lines: readonly string[]): Pro
 /** Makes a systemd unit start at boot, even if it has no [Install] section. It does not start the unit. */
 export function enableUnit(unit: string): void {
   // The guards of a removed service are lifted in the background, which may not have happened yet.
-  demand([join(shippedAgents(), 'resident/unit-guards'), 'apply']);
-  demand(['systemctl', 'enable', '--', unit]);
+  runOrThrow([join(shippedAgents(), 'resident/unit-guards'), 'apply']);
+  runOrThrow(['systemctl', 'enable', '--', unit]);
   // For a unit without an [Install] section, `systemctl enable` has done nothing.
   if (propertyOf(unit, 'UnitFileState') === 'static')
-    demand(['systemctl', 'add-wants', 'multi-user.target', '--', unit]);
-  demand(['sync', '-f', UNITS]);
+    runOrThrow(['systemctl', 'add-wants', 'multi-user.target', '--', unit]);
+  runOrThrow(['sync', '-f', UNITS]);
 }
 
 /** Throws unless the systemd unit is active. `cause` goes into the error message. */
@@ -66,6 +66,6 @@ export function requireActive(unit: string, cause: string): void {
 /** Clears a systemd unit's failed state and starts it. Throws unless it is active afterwards. */
 export function startUnit(unit: string): void {
   if (propertyOf(unit, 'ActiveState') === 'failed')
-    demand(['systemctl', 'reset-failed', '--', unit]);
-  requireActive(unit, call(['systemctl', 'start', '--', unit]).errors);
+    runOrThrow(['systemctl', 'reset-failed', '--', unit]);
+  requireActive(unit, tryProgram(['systemctl', 'start', '--', unit]).errors);
 }

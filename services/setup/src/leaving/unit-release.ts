@@ -2,9 +2,9 @@
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { demand } from '../own-host/local-programs.ts';
+import { runOrThrow } from '../own-host/local-programs.ts';
 import { enableQuadlet, quadletFileOf, requireNoBootStart } from './quadlet-units.ts';
-import type { Leaver, Release } from './service-release.ts';
+import type { LeavingService, Release } from './service-release.ts';
 import {
   enableUnit,
   propertyOf,
@@ -28,10 +28,10 @@ export const SYSTEMD_UNIT: Release = {
       rmSync(`/run/systemd/system/${one}.d/zz-koi.conf`, { force: true });
     if (role === 'primary' && base !== '')
       await writeUnitFile(`${unit}.d/after-koi.conf`, ['[Unit]', `After=${base}`]);
-    demand(['systemctl', 'daemon-reload']);
+    runOrThrow(['systemctl', 'daemon-reload']);
     // koi has only warned of an enabled unit, and has stopped it after each boot.
     if (role !== 'primary' && propertyOf(unit, 'UnitFileState') === 'enabled')
-      demand(['systemctl', 'disable', '--', unit]);
+      runOrThrow(['systemctl', 'disable', '--', unit]);
     const notes: string[] = [];
     for (const one of units) {
       const file = quadletFileOf(one);
@@ -51,7 +51,7 @@ export function addressUnit({
   service,
   setting,
   otherUnits,
-}: Pick<Leaver, 'service' | 'setting' | 'otherUnits'>): readonly string[] {
+}: Pick<LeavingService, 'service' | 'setting' | 'otherUnits'>): readonly string[] {
   const commands = setting('addresses')
     .split('\n')
     .flatMap((address) => {

@@ -1,34 +1,36 @@
 // The commands of koi-admin that koi-setup runs, as data and as command lines.
 
 /** One kind of order, with its fields. `group`: empty or absent for the services in no group. */
-type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind; group?: string } & Fields>;
+type OrderOfKind<Kind extends string, Fields = unknown> = Readonly<
+  { kind: Kind; group?: string } & Fields
+>;
 
 /**
  * A command of koi-admin, as data. `name`: the host that it is about. `returnsAtOnce`: koi-admin does not wait for the
  * result.
  */
 export type Order =
-  | Of<'maintenance', { isOn: boolean; returnsAtOnce?: boolean }>
-  | Of<'start-services', { name: string }>
-  | Of<'stop-services', { name: string; returnsAtOnce?: boolean }>
-  | Of<'reconfigure', { name: string }>
-  | Of<'reconfigure-all'>
+  | OrderOfKind<'maintenance', { isOn: boolean; returnsAtOnce?: boolean }>
+  | OrderOfKind<'start-services', { name: string }>
+  | OrderOfKind<'stop-services', { name: string; returnsAtOnce?: boolean }>
+  | OrderOfKind<'reconfigure', { name: string }>
+  | OrderOfKind<'reconfigure-all'>
   /** Lets the services that have failed try again at once. */
-  | Of<'recover', { name: string }>
-  | Of<'recover-all'>
-  | Of<'forget', { name: string }>
+  | OrderOfKind<'recover', { name: string }>
+  | OrderOfKind<'recover-all'>
+  | OrderOfKind<'forget', { name: string }>
   /** A refusal is only a note: the host may be the master of a group that has no other. */
-  | Of<'forget-lost', { name: string }>
-  | Of<'forget-service', { service: string }>
-  | Of<'promote', { name: string; group: string }>
-  | Of<'force-promote', { name: string; acceptsLoss: boolean }>
-  | Of<'demote', { returnsAtOnce?: boolean }>
-  | Of<'elect'>
-  | Of<'confirm-down', { name: string }>
+  | OrderOfKind<'forget-lost', { name: string }>
+  | OrderOfKind<'forget-service', { service: string }>
+  | OrderOfKind<'promote', { name: string; group: string }>
+  | OrderOfKind<'force-promote', { name: string; acceptsLoss: boolean }>
+  | OrderOfKind<'demote', { returnsAtOnce?: boolean }>
+  | OrderOfKind<'elect'>
+  | OrderOfKind<'confirm-down', { name: string }>
   /** The leader chooses the host, and gives up data only if it must (D11). */
-  | Of<'accept-loss'>
+  | OrderOfKind<'accept-loss'>
   /** Changes nothing. It prints a `GetLocalResponse` for each daemon of its host. */
-  | Of<'local'>;
+  | OrderOfKind<'local'>;
 
 type Words = readonly string[];
 

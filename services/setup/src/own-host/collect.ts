@@ -15,7 +15,7 @@ import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
-import { type ReportedFile, reportedConfig, reportedService } from './harmless-settings.ts';
+import { type RedactedFile, redactConfig, redactService } from './harmless-settings.ts';
 import { namedFiles } from './password-files.ts';
 import { secretsIn, withoutSecrets, withoutValues } from './secret-filter.ts';
 import { serviceEntries } from './service-entries.ts';
@@ -45,7 +45,7 @@ const COMMANDS: Readonly<Record<string, string>> = {
 };
 
 /** Words that are not hidden even if a setting has them as its value, since logs are useless without them. */
-const OF_KOI = [...ACTIONS, 'master', 'standby', 'leader', 'true', 'false'];
+const NEVER_HIDDEN = [...ACTIONS, 'master', 'standby', 'leader', 'true', 'false'];
 
 /**
  * Writes this host's part of a diagnostic report to standard output, as a tar archive: settings, status and logs, with
@@ -60,12 +60,15 @@ export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' 
   const notes: string[] = [];
   const secrets = named.flatMap((file) => secretsOf(file, notes));
   const settings = new Map([
-    ['koi.yaml', reportedConfig(await readConfigText(config.file))],
-    ...(hasServices ? await reportedServices(servicesDirectory) : []),
+    ['koi.yaml', redactConfig(await readConfigText(config.file))],
+    ...(hasServices ? await redactServices(servicesDirectory) : []),
   ]);
   const files = [...settings.values()];
   const hidden = files.flatMap((file) => file.hidden);
-  const harmless = new Set([...OF_KOI, ...files.flatMap(({ text }) => text.split(/[\s:/]+/))]);
+  const harmless = new Set([
+    ...NEVER_HIDDEN,
+    ...files.flatMap(({ text }) => text.split(/[\s:/]+/)),
+  ]);
   const folder = mkdtempSync(join(tmpdir(), 'koi-collect-'));
   const add = (name: string, text: string) => {
     mkdirSync(dirname(join(folder, name)), { recursive: true });
@@ -103,14 +106,14 @@ function secretsOf(file: string, notes: string[]): readonly string[] {
 }
 
 /** Returns each koi-service.yaml without its secrets, by the name of the file in the report. */
-async function reportedServices(directory: string): Promise<ReadonlyMap<string, ReportedFile>> {
+async function redactServices(directory: string): Promise<ReadonlyMap<string, RedactedFile>> {
   const agents = await readAgents(agentFoldersOf(directory));
-  const found = new Map<string, ReportedFile>();
+  const found = new Map<string, RedactedFile>();
   for (const { path } of serviceEntries(directory)) {
     const file = join(directory, path, SERVICE_FILE);
     if (!existsSync(file)) continue;
-    const reported = await readConfigText(file, { lasting: true }).then(
-      (text) => reportedService(text, agents),
+    const reported = await readConfigText(file, { regularFileOnly: true }).then(
+      (text) => redactService(text, agents),
       (error) => ({ text: `# ${messageOf(error)}\n`, hidden: [] }),
     );
     found.set(join('services', path, SERVICE_FILE), reported);

@@ -15,16 +15,16 @@ import { storedUpgrade } from './postgresql-service.ts';
 import { withTimes } from './timing-section.ts';
 import { readTimes } from './wanted-times.ts';
 
-type Change = (text: string, file: string) => string;
+type ConfigEdit = (text: string, file: string) => string;
 
-async function rewriteConfig(session: CommandRun, change: Change): Promise<void> {
+async function rewriteConfig(session: CommandRun, change: ConfigEdit): Promise<void> {
   const { file, text } = changedConfig(session, change);
   const found = statSync(file);
   await replaceFile(file, text, { mode: found.mode, owner: found });
 }
 
 /** Returns the path of koi.yaml and its text after the change, without writing it. Throws if that text is not valid. */
-function changedConfig(session: CommandRun, change: Change) {
+function changedConfig(session: CommandRun, change: ConfigEdit) {
   const file = realpathSync(configFile(session));
   const text = change(readFileSync(file, 'utf8'), file);
   try {

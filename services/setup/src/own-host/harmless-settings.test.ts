@@ -3,7 +3,7 @@ import { readAgents } from '@koi/lib/settings/agent-file';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
 import test from 'ava';
 import { parse } from 'yaml';
-import { reportedConfig, reportedService } from './harmless-settings.ts';
+import { redactConfig, redactService } from './harmless-settings.ts';
 
 test('names, times, choices, addresses and paths stay', async (t) => {
   const agents = await readAgents({ shipped: shippedAgents() });
@@ -17,7 +17,7 @@ test('names, times, choices, addresses and paths stay', async (t) => {
     delay: 2h
     peer-networks: [198.51.100.0/28, "2001:db8::/64"]
     status: { every: 1s, fall: 3 }`;
-  const { text, hidden } = reportedService(written, agents);
+  const { text, hidden } = redactService(written, agents);
   t.deepEqual([parse(text), hidden], [parse(written), []]);
 });
 
@@ -28,7 +28,7 @@ test('the names of DNS and of BGP sessions stay', async (t) => {
     'agent: dns\naddresses: [a=192.0.2.1, "a=2001:db8::1"]',
     'agent: virtual-ip\nbgp-sessions: [uplink4, uplink6]',
   ])
-    t.deepEqual(reportedService(written, agents).hidden, [], written);
+    t.deepEqual(redactService(written, agents).hidden, [], written);
 });
 
 test('no other text stays, wherever it is written', async (t) => {
@@ -51,16 +51,16 @@ test('no other text stays, wherever it is written', async (t) => {
     'agent: hush\nuser: hush',
     'hush',
   ]) {
-    const { text, hidden } = reportedService(written, agents);
+    const { text, hidden } = redactService(written, agents);
     t.notRegex(text, /hush/, written);
     if (!written.includes('#')) t.regex(hidden.join(), /hush/, written);
   }
 });
 
 test('koi.yaml loses its comments and its webhook', (t) => {
-  const { text } = reportedConfig(
+  const { text } = redactConfig(
     'cluster: shop # hush\nnotify: { webhook: "https://hush.example" }',
   );
   t.deepEqual(parse(text), { cluster: 'shop', notify: { webhook: '(hidden)' } });
-  t.is(reportedConfig('notify: /bin/page').text, 'notify: /bin/page\n');
+  t.is(redactConfig('notify: /bin/page').text, 'notify: /bin/page\n');
 });

@@ -12,7 +12,7 @@ import { stringify } from 'yaml';
 import { HIDDEN } from './secret-filter.ts';
 
 /** A settings file as a diagnostic report contains it. */
-export interface ReportedFile {
+export interface RedactedFile {
   readonly text: string;
   /** The values that are left out, and so must not appear in the logs either. */
   readonly hidden: readonly string[];
@@ -44,10 +44,10 @@ const KEY = /^[a-z][a-zA-Z-]*$/;
  * Redacts the text of a valid koi.yaml for a diagnostic report. Returns the text with only harmless values, and the
  * values that it hides.
  */
-export function reportedConfig(written: string): ReportedFile {
+export function redactConfig(written: string): RedactedFile {
   const { content } = new ConfigSource(written, 'koi.yaml');
   // The file is valid, so it has only known keys and the names of groups.
-  return reported(content, /^/, (_, [section, key]) =>
+  return redact(content, /^/, (_, [section, key]) =>
     section === 'notify' ? key === undefined : HARMLESS_SECTIONS.includes(section),
   );
 }
@@ -56,7 +56,7 @@ export function reportedConfig(written: string): ReportedFile {
  * Redacts the text of a koi-service.yaml for a diagnostic report. Returns the text with only the values that are
  * harmless for its agent, and the values that it hides. Invalid YAML is hidden entirely.
  */
-export function reportedService(written: string, agents: readonly Agent[]): ReportedFile {
+export function redactService(written: string, agents: readonly Agent[]): RedactedFile {
   let content: unknown;
   try {
     content = new ConfigSource(written, 'koi-service.yaml').content;
@@ -66,7 +66,7 @@ export function reportedService(written: string, agents: readonly Agent[]): Repo
     return { text: `# This file is not valid YAML: see check-config.txt.\n`, hidden };
   }
   const agent = agents.find(({ name }) => name === Object(content).agent);
-  return reported(content, KEY, (value, [key, ...below]) => {
+  return redact(content, KEY, (value, [key, ...below]) => {
     if (key === 'agent') return value === agent?.name;
     if (ACTIONS.some((action) => action === key)) return AMOUNT.test(value);
     const setting = agent?.settings.find(({ name }) => name === key);
@@ -109,7 +109,7 @@ function isPath(value: string): boolean {
 }
 
 /** Writes parsed YAML again, and hides the values that `judge` refuses and the keys that do not match `keyForm`. */
-function reported(content: unknown, keyForm: RegExp, judge: Judge): ReportedFile {
+function redact(content: unknown, keyForm: RegExp, judge: Judge): RedactedFile {
   const hidden: string[] = [];
   const hide = (text: string) => {
     hidden.push(text);

@@ -34,7 +34,10 @@ export async function namedAgents(
 /** Returns the value of `agent:` in a koi-service.yaml, or undefined if the file is missing or is not YAML. */
 async function agentIn(file: string): Promise<unknown> {
   try {
-    const { content } = new ConfigSource(await readConfigText(file, { lasting: true }), file);
+    const { content } = new ConfigSource(
+      await readConfigText(file, { regularFileOnly: true }),
+      file,
+    );
     return Object(content).agent;
   } catch (error) {
     if (error instanceof ConfigError) return undefined;

@@ -6,13 +6,13 @@ import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { serviceEntries } from './service-entries.ts';
-import { OF_KOI } from './service-tree.ts';
+import { MANAGED_FILES } from './service-tree.ts';
 
 /**
  * The files by which the directory of one service is recognised. Otherwise its scripts would pass for services that are
  * a single executable.
  */
-const OF_A_SERVICE = [SERVICE_FILE, 'start', 'promote', 'status'];
+const SERVICE_MARKERS = [SERVICE_FILE, 'start', 'promote', 'status'];
 
 /** Checks a services directory, and prints the names of its services, one per line. */
 export const run: Run = async (session, [written = '']) => {
@@ -27,7 +27,7 @@ export function servicesToCopy(directory: string): readonly string[] {
   if (!existsSync(directory)) throw refused(`${directory} does not exist`);
   if (!isDirectory(directory)) throw refused(`${directory} is not a directory`);
   const isGroup = groupOfFolder(basename(directory)) !== undefined;
-  if (isGroup || OF_A_SERVICE.some((file) => existsSync(join(directory, file)))) {
+  if (isGroup || SERVICE_MARKERS.some((file) => existsSync(join(directory, file)))) {
     throw refused(
       `${directory} is one ${isGroup ? 'group' : 'service'}, and not a services directory`,
       `name the directory that contains it: ${dirname(directory)}`,
@@ -68,7 +68,7 @@ function requireService(place: string): void {
 }
 
 function isService(place: string): boolean {
-  return isDirectory(place) && readdirSync(place).some((name) => OF_KOI.includes(name));
+  return isDirectory(place) && readdirSync(place).some((name) => MANAGED_FILES.includes(name));
 }
 
 function isDirectory(path: string): boolean {

@@ -19,11 +19,11 @@ const SYSTEM_PATH = [
 
 const OUTPUT_MAX = 64 * 1_024 ** 2;
 
-interface Launch {
+interface LaunchOptions {
   readonly env?: Readonly<Record<string, string>>;
 }
 
-interface Called {
+interface ProgramResult {
   readonly succeeded: boolean;
   /** The exit code. Null if the program could not be started, or a signal has ended it. */
   readonly code: number | null;
@@ -47,7 +47,7 @@ export function findProgram(name: string): string | undefined {
  * Runs a program to its end, and returns its exit code and its output, without the last line break. A failure does not
  * throw. The program gets none of the administrator's variables, such as PGHOST.
  */
-export function call(command: readonly string[], { env }: Launch = {}): Called {
+export function tryProgram(command: readonly string[], { env }: LaunchOptions = {}): ProgramResult {
   const [program = '', ...args] = command;
   const { status, stdout, stderr, error } = spawnSync(program, args, {
     env: { PATH: searchPath().join(':'), LC_ALL: 'C', ...env },
@@ -64,8 +64,8 @@ export function call(command: readonly string[], { env }: Launch = {}): Called {
 }
 
 /** Runs a program to its end, and returns its standard output. Throws with its error output if it fails. */
-export function demand(command: readonly string[], launch: Launch = {}): string {
-  const { succeeded, out, errors } = call(command, launch);
+export function runOrThrow(command: readonly string[], launch: LaunchOptions = {}): string {
+  const { succeeded, out, errors } = tryProgram(command, launch);
   if (succeeded) return out;
   // Later words may be whole scripts.
   throw refused(`${errors || out}\n\`${command.slice(0, 3).join(' ')}\` has failed`.trim());

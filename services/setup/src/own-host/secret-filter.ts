@@ -5,7 +5,7 @@ export const HIDDEN = '(hidden)';
 const SECRET_MIN = 4;
 
 /** Booleans are never secrets: the JSON of a report needs these words. */
-const SWITCH = /^(true|false)$/;
+const BOOLEAN = /^(true|false)$/;
 
 const SECRET_WORD = String.raw`[\w.-]*(?:pass(?:word|wd|phrase)|secret|token)`;
 const SECRET_NAME = String.raw`(?:${SECRET_WORD}|[\w.-]*(?:pass|pwd|key|auth))`;
@@ -42,7 +42,7 @@ export function secretsIn(text: string): readonly string[] {
   });
   return values
     .map((value) => value.trim())
-    .filter((value) => value.length >= SECRET_MIN && !SWITCH.test(value));
+    .filter((value) => value.length >= SECRET_MIN && !BOOLEAN.test(value));
 }
 
 /**

@@ -2,7 +2,7 @@
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
-import { objectionTo, parseName } from '@koi/lib/services/service-entry';
+import { parseName, whyNameIsIgnored } from '@koi/lib/services/service-entry';
 
 export interface ServiceEntry {
   readonly name: string;
@@ -23,6 +23,8 @@ export function serviceEntries(directory: string, below = ''): readonly ServiceE
         return serviceEntries(directory, path);
       const found = statSync(join(directory, path), { throwIfNoEntry: false });
       const isService = found === undefined || found.isDirectory() || (found.mode & 0o111) !== 0;
-      return objectionTo(entry) === '' && isService ? { name: parseName(entry).name, path } : [];
+      return whyNameIsIgnored(entry) === '' && isService
+        ? { name: parseName(entry).name, path }
+        : [];
     });
 }

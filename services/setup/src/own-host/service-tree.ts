@@ -35,10 +35,10 @@ export type TreeFile = v.InferOutput<typeof TreeFile>;
 export type ServiceTree = Readonly<Record<string, TreeFile>>;
 
 /** The files of a service that koi reads. Any others may be a host's own. */
-export const OF_KOI: readonly string[] = [...ACTIONS, 'dry-run', SERVICE_FILE];
+export const MANAGED_FILES: readonly string[] = [...ACTIONS, 'dry-run', SERVICE_FILE];
 
 /** The names of files from git, editors and merge tools, which are not copied. */
-const LITTER =
+const IGNORED_FILES =
   /^\.git(ignore|attributes|keep|modules)?$|^\.DS_Store$|~$|^#.*#$|^\.#|^\..*\.sw.$|\.(orig|rej|bak)$/;
 
 /** Whether a path stays inside `services/` or `agents/`. It may not lead through a link of the tree itself either. */
@@ -80,7 +80,8 @@ export async function readTree(directory: string, withholds = false): Promise<Se
     const found = lstatSync(place);
     const isPrivate = isInPrivate || (found.mode & 0o004) === 0;
     const isExecutable = found.isFile() && (found.mode & 0o100) !== 0;
-    const isCode = path.startsWith('agents/') || isExecutable || OF_KOI.includes(basename(path));
+    const isCode =
+      path.startsWith('agents/') || isExecutable || MANAGED_FILES.includes(basename(path));
     // A1: root does not descend into the directory of another user.
     const isForeign = found.uid !== process.geteuid?.() && found.uid !== 0;
     if (found.isSymbolicLink()) tree[path] = { kind: 'link', target: readlinkSync(place) };
@@ -90,7 +91,7 @@ export async function readTree(directory: string, withholds = false): Promise<Se
       tree[path] = { kind: 'file', base64: readFileSync(place, 'base64'), isExecutable, isPrivate };
     else if (found.isDirectory())
       for (const name of readdirSync(place).toSorted())
-        if (!LITTER.test(name) && name !== PYTHON_CACHE) visit(`${path}/${name}`, isPrivate);
+        if (!IGNORED_FILES.test(name) && name !== PYTHON_CACHE) visit(`${path}/${name}`, isPrivate);
   };
   for (const { path } of serviceEntries(directory)) {
     visit(`services/${path}`, false);

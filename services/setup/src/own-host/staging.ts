@@ -13,7 +13,7 @@ import { serviceEntries } from './service-entries.ts';
  * Returns the staging directory in which copied services wait before they go live: the services directory with `.new`
  * appended.
  */
-export function stageOf({ runner }: Config): string {
+export function serviceStagingDirectory({ runner }: Config): string {
   return `${runner.servicesDirectory}.new`;
 }
 
@@ -22,7 +22,7 @@ export function stageOf({ runner }: Config): string {
  * services directory, where koi-runner does not see them.
  */
 export const stageServices: Run = async (session, skipped) => {
-  const stage = stageOf(await readConfig(session));
+  const stage = serviceStagingDirectory(await readConfig(session));
   unpackClaimed(session, stage);
   for (const { name, path } of serviceEntries(stage)) {
     const place = join(stage, path);
@@ -40,7 +40,7 @@ export const stageServices: Run = async (session, skipped) => {
  * Returns the staging directory in which copied agents wait before they go live: the local agents' directory with
  * `.new` appended.
  */
-export function agentStageOf({ runner }: Config): string {
+export function agentStagingDirectory({ runner }: Config): string {
   return `${localAgentsOf(runner.servicesDirectory)}.new`;
 }
 
@@ -49,7 +49,7 @@ export function agentStageOf({ runner }: Config): string {
  * where koi-runner does not see them.
  */
 export const stageAgents: Run = async (session) => {
-  const stage = agentStageOf(await readConfig(session));
+  const stage = agentStagingDirectory(await readConfig(session));
   unpackClaimed(session, stage);
   const dangling = readdirSync(stage).find((name) => !existsSync(join(stage, name)));
   if (dangling !== undefined)

@@ -9,7 +9,7 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { claimDirectory, removeClaimed } from './claimed-directory.ts';
 import { differs, keepCopy, merge } from './merge-files.ts';
-import { agentStageOf } from './staging.ts';
+import { agentStagingDirectory } from './staging.ts';
 
 /** Whether a file is removed if the new agent lacks it. Unlike a service, an agent has the same files on all hosts. */
 const isManaged = (name: string) => name !== PYTHON_CACHE;
@@ -20,7 +20,10 @@ const isManaged = (name: string) => name !== PYTHON_CACHE;
  */
 export const run: Run = async (session) => {
   const config = await readConfig(session);
-  const [stage, live] = [agentStageOf(config), localAgentsOf(config.runner.servicesDirectory)];
+  const [stage, live] = [
+    agentStagingDirectory(config),
+    localAgentsOf(config.runner.servicesDirectory),
+  ];
   if (!existsSync(stage)) throw refused(`${stage} does not exist: nothing was copied`);
   // A power cut after a rename must not leave an empty script.
   execFileSync('sync', ['-f', stage]);

@@ -8,11 +8,11 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { claimDirectory, removeClaimed } from './claimed-directory.ts';
 import { differs, keepCopy, merge } from './merge-files.ts';
 import { serviceEntries } from './service-entries.ts';
-import { OF_KOI } from './service-tree.ts';
-import { stageOf } from './staging.ts';
+import { MANAGED_FILES } from './service-tree.ts';
+import { serviceStagingDirectory } from './staging.ts';
 
 /** Whether a file is removed if the new service lacks it. */
-const isOfKoi = (name: string) => OF_KOI.includes(name);
+const isManaged = (name: string) => MANAGED_FILES.includes(name);
 
 /**
  * Moves the staged services into this host's services directory. With --delete it removes the other services, except
@@ -20,7 +20,7 @@ const isOfKoi = (name: string) => OF_KOI.includes(name);
  */
 export const run: Run<{ delete?: boolean }> = async (session, skipped, options) => {
   const config = await readConfig(session);
-  const [stage, live] = [stageOf(config), config.runner.servicesDirectory];
+  const [stage, live] = [serviceStagingDirectory(config), config.runner.servicesDirectory];
   if (!existsSync(stage)) throw refused(`${stage} does not exist: nothing was copied`);
   // A power cut after a rename must not leave an empty script.
   execFileSync('sync', ['-f', stage]);
@@ -33,11 +33,11 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   };
   for (const { name, path } of staged) {
     const before = present.find((one) => one.name === name)?.path;
-    if (before === path && !differs(join(stage, path), join(live, path), isOfKoi)) continue;
+    if (before === path && !differs(join(stage, path), join(live, path), isManaged)) continue;
     if (before !== undefined) keep(before);
     mkdirSync(dirname(join(live, path)), { recursive: true });
     if (before !== undefined && before !== path) renameSync(join(live, before), join(live, path));
-    merge(join(stage, path), join(live, path), isOfKoi);
+    merge(join(stage, path), join(live, path), isManaged);
     say(
       before === undefined
         ? `adds ${path}`

@@ -29,7 +29,7 @@ export const pack: Run = async (session) => {
  * Returns the directory on a host that receives uploaded services with this digest. Other contents get another
  * directory, so a colleague's dry run cannot replace the files of a running copy.
  */
-export function uploadOf({ runner }: Config, digest: string): string {
+export function uploadDirectory({ runner }: Config, digest: string): string {
   return `${runner.servicesDirectory}.upload-${digest.slice(0, 12)}`;
 }
 
@@ -41,7 +41,7 @@ export const receive: Run = async (session, [digest = '']) => {
   if (!/^[\da-f]{64}$/.test(digest)) throw misused(`${digest} is no digest`);
   const config = await readConfig(session);
   const tree = parseTree(await text(process.stdin));
-  const upload = uploadOf(config, digest);
+  const upload = uploadDirectory(config, digest);
   const live = (path: string) => placeOf(config.runner.servicesDirectory, path);
   rmSync(upload, { recursive: true, force: true });
   mkdirSync(upload, { mode: 0o700 });

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import test from 'ava';
-import { leavesRoot, serviceFileAt } from './upgrade-paths-of-root.ts';
+import { hasNonRootOwner, serviceFileAt } from './upgrade-paths-of-root.ts';
 
 const OTHER = 12_345;
 
@@ -32,9 +32,9 @@ skipIfMissing(test, missingRoot())(
     symlinkSync('data', at('to-data'));
     for (const name of ['of-root', 'of-other']) symlinkSync(at('file'), at(name));
     lchownSync(at('of-other'), OTHER, OTHER);
-    t.true(leavesRoot(at('to-data/18')));
+    t.true(hasNonRootOwner(at('to-data/18')));
     for (const path of [at('missing'), at('of-root'), `${at('data')}/../file`])
-      t.false(leavesRoot(path), path);
+      t.false(hasNonRootOwner(path), path);
     t.throws(() => serviceFileAt(at('of-other')), { message: /root does not follow it/ });
     using linked = serviceFileAt(at('of-root'));
     t.is(realpathSync(linked.pinned), at('file'));

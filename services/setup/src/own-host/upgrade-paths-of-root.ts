@@ -13,7 +13,7 @@ const LINKS_MAX = 40;
  * links, and ends at that entry, since its owner controls the rest. This matters because postgres chooses the new data
  * directory, and root would create a missing one for postgres, wherever it is.
  */
-export function leavesRoot(path: string, links = 0): boolean {
+export function hasNonRootOwner(path: string, links = 0): boolean {
   const names = path.split('/');
   if (links === 0 && names.includes('..')) return false;
   let at = '/';
@@ -26,7 +26,7 @@ export function leavesRoot(path: string, links = 0): boolean {
     const target = readlinkSync(at);
     const start = target.startsWith('/') ? [] : [dirname(at)];
     const rest = [...start, target, ...names.slice(place + 1)].join('/');
-    return links < LINKS_MAX && leavesRoot(rest, links + 1);
+    return links < LINKS_MAX && hasNonRootOwner(rest, links + 1);
   }
   return false;
 }

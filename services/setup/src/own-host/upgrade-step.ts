@@ -8,8 +8,8 @@ import type { Config } from '@koi/lib/config/config';
 import {
   LAYOUT_SETTINGS,
   type LayoutSettings,
+  numberAndStageOf,
   StepRequest,
-  standingOf,
   UPGRADE_FILE,
   type Upgrade,
   type UpgradeRequest,
@@ -23,13 +23,13 @@ import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { AGENT_ENVIRONMENT, agentBundle } from './agent-program.ts';
 import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
-import { leavesRoot, serviceFileAt } from './upgrade-paths-of-root.ts';
+import { hasNonRootOwner, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
 /** Stores the upgrade on this host. Throws if the stored one is not at the `expected` number and stage. */
 async function store(upgrade: Upgrade, expected: string): Promise<void> {
   const stored = storedUpgrade();
-  if (standingOf(stored) !== expected)
+  if (numberAndStageOf(stored) !== expected)
     throw refused('another koi-setup has continued or ended this upgrade meanwhile');
   if (!deepEqual(stored, upgrade))
     await replaceFile(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, { mode: 0o644 });
@@ -63,7 +63,7 @@ async function writeSettings(service: AgentService, wanted: LayoutSettings): Pro
     (name) => (wanted[name] ?? '') !== service.variables[variableOf({ name })],
   );
   if (changed.length === 0) return;
-  if (wanted.data !== undefined && !leavesRoot(wanted.data))
+  if (wanted.data !== undefined && !hasNonRootOwner(wanted.data))
     throw refused(`${wanted.data} is not a directory of postgres`);
   using file = serviceFileAt(service.file);
   const { bytes, stats } = file.read();

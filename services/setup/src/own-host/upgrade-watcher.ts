@@ -19,10 +19,10 @@ import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { Duration } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
 import {
+  numberAndStageOf,
   ONE_AT_A_TIME,
   pulseFileOf,
   type StepRequest,
-  standingOf,
   type Watch,
 } from '@koi/lib/services/major-upgrade';
 import { orderWords } from './admin-orders.ts';
@@ -31,7 +31,7 @@ import { dutyOf, SILENCE_MAX, type WatchedGroup } from './watcher-duty.ts';
 
 const LOG = '/run/koi-upgrade.log';
 
-const LOOK_EVERY: Duration = 1_000;
+const POLL_EVERY: Duration = 1_000;
 
 /**
  * Starts this host's watcher, the background process that restores a primary if the upgrade command falls silent. It
@@ -111,7 +111,7 @@ export async function watchUpgrade(
   // Only a change of the file's time counts, since the wall clock may jump.
   let pulse = { time: 0, at: performance.now() };
   let taken: string | undefined;
-  for (; isNewest(); await sleep(LOOK_EVERY)) {
+  for (; isNewest(); await sleep(POLL_EVERY)) {
     const time = statSync(file).mtimeMs;
     if (time !== pulse.time) pulse = { time, at: performance.now() };
     const silentFor = performance.now() - pulse.at;
@@ -126,7 +126,7 @@ export async function watchUpgrade(
     const { request } = duty;
     const step = [...ONE_AT_A_TIME, 'koi-setup', 'upgrade-step', JSON.stringify(request)];
     if (!(await act(request.step, step))) continue;
-    taken = standingOf(request.upgrade);
+    taken = numberAndStageOf(request.upgrade);
     await act('reconfigure', ['koi-admin', 'reconfigure', '--daemon', 'runner']);
   }
 }

@@ -1,5 +1,5 @@
 // The protocol times as people type them: a preset, and single times that override it.
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { parseConfig } from '@koi/lib/config/config-file';
 import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
@@ -70,18 +70,21 @@ export function resolveTimes(timing: WantedTimes, electorCount: number): Protoco
 
 /** Returns the names of the protocol times in which two sets differ. */
 export function differingKeys(one: ProtocolTimes, other: ProtocolTimes): readonly TimeKey[] {
-  return TIME_KEYS.filter((key) => writeTime(one, key) !== writeTime(other, key));
+  return TIME_KEYS.filter((key) => formatProtocolTime(one, key) !== formatProtocolTime(other, key));
 }
 
 /** Formats the value of one protocol time as one word of a command, such as "500ms" or "3%". */
-export function writeTime(times: ProtocolTimes, key: TimeKey): string {
-  return (key === 'drift' ? percent(times.drift) : writeDuration(times[key])).replace(' ', '');
+export function formatProtocolTime(times: ProtocolTimes, key: TimeKey): string {
+  return (key === 'drift' ? percent(times.drift) : formatDuration(times[key])).replace(' ', '');
 }
 
 /** Returns the shortest way to type these times: the nearest preset, and the single times that differ from it. */
 export function spellTimes(times: ProtocolTimes): WantedTimes {
   const distance = (name: keyof typeof PRESETS) => differingKeys(PRESETS[name], times).length;
   const [preset = 'default'] = PRESET_NAMES.toSorted((a, b) => distance(a) - distance(b));
-  const own = differingKeys(PRESETS[preset], times).map((key) => [key, writeTime(times, key)]);
+  const own = differingKeys(PRESETS[preset], times).map((key) => [
+    key,
+    formatProtocolTime(times, key),
+  ]);
   return { preset, ...Object.fromEntries(own) };
 }

@@ -2,7 +2,7 @@
 // docs/development/MAJOR-UPGRADE.md explains why the hosts need not agree.
 import type { Duration } from '@koi/lib/base/time';
 import {
-  standingOf,
+  numberAndStageOf,
   type Upgrade,
   type UpgradeRequest,
   type UpgradeStep,
@@ -48,7 +48,10 @@ const WAIT: Duty = { kind: 'wait' };
 const END: Duty = { kind: 'end' };
 
 function stepTo(stage: Upgrade['stage'], step: UpgradeStep, own: Upgrade): Duty {
-  return { kind: 'step', request: { step, upgrade: { ...own, stage }, expected: standingOf(own) } };
+  return {
+    kind: 'step',
+    request: { step, upgrade: { ...own, stage }, expected: numberAndStageOf(own) },
+  };
 }
 
 /**
@@ -63,7 +66,7 @@ function unlessPaused(watch: Watch, { group, votes }: WatcherView): Duty | undef
 /** Decides in a forward upgrade: first this host's own step, then a promotion or an election. */
 function inUpgrade(watch: Watch, view: WatcherView, own: Upgrade | undefined): Duty {
   const { host, silentFor, taken, group } = view;
-  if (own !== undefined && standingOf(own) !== taken) {
+  if (own !== undefined && numberAndStageOf(own) !== taken) {
     if (own.stage === 'begun' || own.stage === 'released')
       return stepTo('released', 'release', own);
     if (own.stage === 'open' && own.inSync.includes(host) && host !== own.wayBack)
@@ -84,7 +87,7 @@ function onTheWayBack(watch: Watch, view: WatcherView, own: Upgrade | undefined)
   const idle = unlessPaused(watch, view) ?? (view.group?.master === '' ? undefined : WAIT);
   if (idle !== undefined) return idle;
   if (own.stage === 'returning') return { kind: 'promote' };
-  return standingOf(own) === view.taken
+  return numberAndStageOf(own) === view.taken
     ? stepTo('returning', 'note', own)
     : stepTo('going-back', 'undo', own);
 }

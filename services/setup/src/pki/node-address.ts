@@ -83,7 +83,7 @@ export async function resolveNodes(
 }
 
 /** Adds the default port. IPv6 addresses get brackets. */
-function joined(host: string): string {
+function withDefaultPort(host: string): string {
   return `${isIP(host) === 6 ? `[${host}]` : host}:${ELECTOR_PORT}`;
 }
 
@@ -95,14 +95,14 @@ async function lookUp(name: string, network: Network): Promise<string | undefine
   if (usable.length === 0) {
     throw refused(`this host cannot resolve the name ${name}`, `write ${name}=ADDRESS`);
   }
-  return usable.map(joined).find((address) => !isLoopback(address));
+  return usable.map(withDefaultPort).find((address) => !isLoopback(address));
 }
 
 /** The address from which this host reaches the first of the other nodes that it can reach. */
 async function ownAddress(name: string, others: readonly string[], network: Network) {
   for (const other of others) {
     const source = await network.sourceTo(hostOf(other)).catch(() => undefined);
-    if (source !== undefined) return joined(source);
+    if (source !== undefined) return withDefaultPort(source);
   }
   throw refused(
     `this host's address is unclear: ${name} is only a loopback address, and it reaches no other host`,

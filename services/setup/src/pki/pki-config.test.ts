@@ -6,7 +6,7 @@ import { parseConfig } from '@koi/lib/config/config-file';
 import { Failure } from '@koi/lib/terminal/command-failure';
 import test from 'ava';
 import fc from 'fast-check';
-import { completeClusterText, textForNode, writeClusterText } from './pki-config.ts';
+import { completeClusterText, newClusterText, textForNode } from './pki-config.ts';
 
 const FILE = '/etc/koi/koi.yaml';
 const TLS = {
@@ -25,7 +25,7 @@ const PLACED = [
 ];
 
 test('a new koi.yaml lists all electors, and the first one has the highest priority', (t) => {
-  const text = writeClusterText('shop', 'a', PLACED, '');
+  const text = newClusterText('shop', 'a', PLACED, '');
   const { cluster, name, electors, tls } = parseConfig(text, FILE, 'x');
   t.deepEqual([cluster, name, tls], ['shop', 'a', TLS] as never);
   t.deepEqual(electors, [
@@ -35,14 +35,14 @@ test('a new koi.yaml lists all electors, and the first one has the highest prior
 });
 
 test('`name` is commented out if this host is not in the list', (t) => {
-  const text = writeClusterText('shop', undefined, PLACED, '');
+  const text = newClusterText('shop', undefined, PLACED, '');
   t.is(parseConfig(text, FILE, 'x').name, 'x');
   t.true(text.includes('\n# name: a\n'));
 });
 
 test('existing comments are kept below the new settings', (t) => {
   const before = '\n# An example.\n#\n# cluster: example\n';
-  const text = writeClusterText('shop', 'a', PLACED, before);
+  const text = newClusterText('shop', 'a', PLACED, before);
   t.true(text.endsWith('\n\n# An example.\n#\n# cluster: example\n'));
   t.is(parseConfig(text, FILE, 'x').cluster, 'shop');
 });
@@ -54,7 +54,7 @@ test('every valid name is read back unchanged, even one that looks like a number
   );
   const property = fc.property(name, name, (cluster, own) => {
     const placed = [{ name: own, address: '10.0.0.1:1', known: true }];
-    const text = writeClusterText(cluster, own, placed, '');
+    const text = newClusterText(cluster, own, placed, '');
     const read = parseConfig(text, FILE, 'x');
     t.deepEqual([read.cluster, read.name, read.electors[0]?.name], [cluster, own, own]);
     const bundled = textForNode(clusterFile(FILE, text, 'x'), cluster);
@@ -196,7 +196,7 @@ test("a new koi.yaml keeps an administrator's comments, but not those of the pac
     'utf8',
   );
   const nodes = [{ name: 'a', address: '10.0.0.1:42012', known: true }];
-  const textAfter = (before: string) => writeClusterText('koi', 'a', nodes, before);
+  const textAfter = (before: string) => newClusterText('koi', 'a', nodes, before);
   t.is(textAfter(packaged), textAfter(''));
   t.is(textAfter(`${packaged}# mine\n`), textAfter('# mine\n'));
 });

@@ -59,7 +59,7 @@ export async function readClusterFile(file: string): Promise<ClusterFile> {
  * Returns the text of the koi.yaml for a new cluster with these electors. `name` is this host's, if known. `before`:
  * the comments of an existing file, which are kept at the end.
  */
-export function writeClusterText(
+export function newClusterText(
   cluster: string,
   name: string | undefined,
   nodes: readonly ResolvedNode[],
@@ -178,7 +178,7 @@ function removeOwnRole(document: Document, { runner }: Config): void {
 }
 
 /** Whether a listen address is specific to one host: it is set, and is neither a wildcard nor loopback. */
-export function isOwnAddress(address: string | undefined): address is string {
+export function isHostSpecificAddress(address: string | undefined): address is string {
   return address !== undefined && !isWildcard(address) && !isLoopback(address);
 }
 
@@ -193,7 +193,7 @@ function isWildcard(address: string | undefined): boolean {
  */
 function httpAddressFor(name: string, config: Config): string | undefined {
   const { http, electors } = config;
-  if (name === config.name || !isOwnAddress(http)) return http;
+  if (name === config.name || !isHostSpecificAddress(http)) return http;
   const [own, other] = [config.name, name].map(
     (host) => electors.find((elector) => elector.name === host)?.address,
   );

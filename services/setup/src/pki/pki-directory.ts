@@ -13,7 +13,7 @@ import { dirname, join, resolve } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { type Identity, identitiesOf } from '@koi/lib/base/identity';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
-import { createFile, draftOf, renameDurably, replaceFile } from '@koi/lib/base/replace-file';
+import { createFile, draftPathOf, renameDurably, replaceFile } from '@koi/lib/base/replace-file';
 import type { WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
 import {
@@ -103,7 +103,7 @@ export async function createPki(
 ): Promise<Pki> {
   // The directory may be a symbolic link.
   const target = existsSync(directory) ? realpathSync(directory) : resolve(directory);
-  const made = draftOf(target);
+  const made = draftPathOf(target);
   mkdirSync(dirname(target), { recursive: true });
   mkdirSync(made, { mode: DIRECTORY_MODE });
   try {
@@ -149,7 +149,7 @@ export async function addNode(pki: Pki, name: string, roles: Roles, now: WallTim
   const key = makeKey();
   const certificate = await certify(pki, name, roles, key, now);
   const folder = join(pki.directory, 'nodes', name);
-  const made = draftOf(folder);
+  const made = draftPathOf(folder);
   mkdirSync(made, { recursive: true, mode: DIRECTORY_MODE });
   await createFile(join(made, keyName('host', key)), key, { mode: SECRET_MODE });
   await createFile(join(made, 'host.pem'), certificate, { mode: PUBLIC_MODE });
@@ -175,7 +175,7 @@ function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTim
   const [newest] = pki.authorities;
   const end = newest.x509.validToDate.getTime();
   if (end <= now) {
-    const text = `the CA expired on ${lastDayOf(newest)}`;
+    const text = `the CA expired on ${expiryDateOf(newest)}`;
     throw refused(text, '`koi-setup pki renew --ca` makes a new one');
   }
   // A certificate must not be valid for longer than its CA.
@@ -185,7 +185,7 @@ function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTim
 }
 
 /** Returns the date on which a certificate expires, as YYYY-MM-DD in UTC. */
-export function lastDayOf({ x509 }: StoredCertificate): string {
+export function expiryDateOf({ x509 }: StoredCertificate): string {
   return x509.validToDate.toISOString().slice(0, 10);
 }
 

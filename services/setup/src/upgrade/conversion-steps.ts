@@ -3,12 +3,18 @@ import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { remark } from '../hosts/setup-steps.ts';
 import { type DatabaseGroup, isStrict } from './database-group.ts';
-import { commandOf, hostsAt, hostsBefore, type Side, type Stored } from './upgrade-course.ts';
+import {
+  commandOf,
+  hostsAt,
+  hostsBefore,
+  type Side,
+  type StoredUpgrades,
+} from './upgrade-course.ts';
 import { type Step, untilReady } from './upgrade-steps.ts';
 
 /** What the command knows of the hosts when it makes a plan. */
 export interface KnownHosts {
-  readonly stored: Stored;
+  readonly stored: StoredUpgrades;
   /** The hosts that do not answer, each with the reason. */
   readonly absent: ReadonlyMap<string, string>;
 }

@@ -1,7 +1,7 @@
 // What the command does, by what the hosts have stored.
 import type { Stage, Upgrade, VersionChange } from '@koi/lib/services/major-upgrade';
 import test from 'ava';
-import { type Course, courseOf, type Wish } from './upgrade-course.ts';
+import { type Course, courseOf, type RequestedAction } from './upgrade-course.ts';
 
 const LAYOUT = { data: '/d', configuration: '/c', rules: '/r', bin: '/b', version: 15 };
 const MOVE: VersionChange = { old: LAYOUT, next: LAYOUT, oldSettings: {}, nextSettings: {} };
@@ -21,27 +21,30 @@ function upgradeAt(stage: Stage, number = 2): Upgrade {
 }
 
 /** A host without an entry does not answer. */
-const ROWS: readonly (readonly [Wish, readonly (Stage | Upgrade | undefined)[], Course['kind']])[] =
-  [
-    ['upgrade', [undefined, undefined, undefined], 'begin'],
-    ['finish', [undefined, undefined, undefined], 'refuse'],
-    ['upgrade', ['begun', upgradeAt('finished', 1), undefined], 'go-back'],
-    ['upgrade', ['begun', 'open', 'begun'], 'open'],
-    ['upgrade', ['open', 'going-back', 'begun'], 'go-back'],
-    ['upgrade', ['upgraded', 'gone-back', 'gone-back'], 'go-back'],
-    ['upgrade', ['gone-back', 'gone-back', 'gone-back'], 'begin'],
-    ['upgrade', ['upgraded', 'finishing', 'upgraded'], 'finish'],
-    ['finish', ['begun', 'begun', 'begun'], 'refuse'],
-    ['finish', ['upgraded', 'open', 'upgraded'], 'refuse'],
-    ['finish', ['upgraded', 'upgraded', 'upgraded'], 'finish'],
-    ['finish', ['finished', 'finished', 'finishing'], 'finish'],
-    ['finish', ['finished', 'finished'], 'nothing'],
-    ['go-back', ['upgraded', 'upgraded'], 'go-back'],
-    ['go-back', [{ ...upgradeAt('upgraded'), wayBack: '' }], 'refuse'],
-    ['go-back', ['upgraded', 'upgraded', 'finishing'], 'refuse'],
-    ['go-back', ['finished', 'finished', 'finished'], 'refuse'],
-    ['go-back', ['gone-back', 'gone-back', 'gone-back'], 'nothing'],
-  ];
+const ROWS: readonly (readonly [
+  RequestedAction,
+  readonly (Stage | Upgrade | undefined)[],
+  Course['kind'],
+])[] = [
+  ['upgrade', [undefined, undefined, undefined], 'begin'],
+  ['finish', [undefined, undefined, undefined], 'refuse'],
+  ['upgrade', ['begun', upgradeAt('finished', 1), undefined], 'go-back'],
+  ['upgrade', ['begun', 'open', 'begun'], 'open'],
+  ['upgrade', ['open', 'going-back', 'begun'], 'go-back'],
+  ['upgrade', ['upgraded', 'gone-back', 'gone-back'], 'go-back'],
+  ['upgrade', ['gone-back', 'gone-back', 'gone-back'], 'begin'],
+  ['upgrade', ['upgraded', 'finishing', 'upgraded'], 'finish'],
+  ['finish', ['begun', 'begun', 'begun'], 'refuse'],
+  ['finish', ['upgraded', 'open', 'upgraded'], 'refuse'],
+  ['finish', ['upgraded', 'upgraded', 'upgraded'], 'finish'],
+  ['finish', ['finished', 'finished', 'finishing'], 'finish'],
+  ['finish', ['finished', 'finished'], 'nothing'],
+  ['go-back', ['upgraded', 'upgraded'], 'go-back'],
+  ['go-back', [{ ...upgradeAt('upgraded'), wayBack: '' }], 'refuse'],
+  ['go-back', ['upgraded', 'upgraded', 'finishing'], 'refuse'],
+  ['go-back', ['finished', 'finished', 'finished'], 'refuse'],
+  ['go-back', ['gone-back', 'gone-back', 'gone-back'], 'nothing'],
+];
 
 for (const [wish, stages, kind] of ROWS) {
   const all = stages.map((one) => (typeof one === 'string' ? upgradeAt(one) : one));

@@ -2,7 +2,7 @@
 import { STAGES, type Stage, type Upgrade } from '@koi/lib/services/major-upgrade';
 
 /** What the administrator has asked for. */
-export type Wish = 'upgrade' | 'finish' | 'go-back';
+export type RequestedAction = 'upgrade' | 'finish' | 'go-back';
 
 /** What the command does. `open` continues an upgrade whose data are converted. */
 export type Course =
@@ -12,7 +12,7 @@ export type Course =
   | { readonly kind: 'refuse'; readonly text: string; readonly remedy: string };
 
 /** The upgrade record of each host that answers; undefined for a host that has none. */
-export type Stored = ReadonlyMap<string, Upgrade | undefined>;
+export type StoredUpgrades = ReadonlyMap<string, Upgrade | undefined>;
 
 function rankOf(stage: Stage): number {
   return STAGES.indexOf(stage);
@@ -21,13 +21,17 @@ function rankOf(stage: Stage): number {
 /**
  * Returns the record of the newest upgrade from the host with the latest stage, or undefined if no host has stored one.
  */
-export function furthestOf(stored: Stored): Upgrade | undefined {
+export function furthestOf(stored: StoredUpgrades): Upgrade | undefined {
   const all = [...stored.values()].filter((one) => one !== undefined);
   return all.toSorted((a, b) => b.number - a.number || rankOf(b.stage) - rankOf(a.stage))[0];
 }
 
 /** Returns the upgrade's hosts that answer, and have not reached this stage of it yet. */
-export function hostsBefore(stage: Stage, upgrade: Upgrade, stored: Stored): readonly string[] {
+export function hostsBefore(
+  stage: Stage,
+  upgrade: Upgrade,
+  stored: StoredUpgrades,
+): readonly string[] {
   return Object.keys(upgrade.moves).filter((host) => {
     const own = stored.get(host);
     return (
@@ -37,7 +41,7 @@ export function hostsBefore(stage: Stage, upgrade: Upgrade, stored: Stored): rea
 }
 
 /** Returns the hosts that have stored exactly this stage of the upgrade. */
-export function hostsAt(stage: Stage, upgrade: Upgrade, stored: Stored): readonly string[] {
+export function hostsAt(stage: Stage, upgrade: Upgrade, stored: StoredUpgrades): readonly string[] {
   return [...stored].flatMap(([host, own]) =>
     own?.number === upgrade.number && own.stage === stage ? host : [],
   );
@@ -51,7 +55,11 @@ export type Side = 'old' | 'next';
  * long as no host has stored that the upgrade goes back: a host stores `open` before it starts new data, and never
  * starts old ones afterwards.
  */
-export function sideOf(primary: string, upgrade: Upgrade, stored: Stored): Side | undefined {
+export function sideOf(
+  primary: string,
+  upgrade: Upgrade,
+  stored: StoredUpgrades,
+): Side | undefined {
   if (!stored.has(primary)) return undefined;
   return primary === upgrade.wayBack || hostsBefore('open', upgrade, stored).includes(primary)
     ? 'old'
@@ -64,7 +72,7 @@ export function commandOf({ version }: Pick<Upgrade, 'version'>, option = ''): s
 }
 
 /** Decides what the command does if no upgrade is under way. */
-function afterTheEnd(wish: Wish, last: Upgrade | undefined): Course {
+function afterTheEnd(wish: RequestedAction, last: Upgrade | undefined): Course {
   if (wish === 'upgrade') return { kind: 'begin', number: (last?.number ?? 0) + 1 };
   if (last === undefined)
     return { kind: 'refuse', text: 'no upgrade has begun', remedy: `leave out --${wish}` };
@@ -81,7 +89,7 @@ function afterTheEnd(wish: Wish, last: Upgrade | undefined): Course {
  * Returns the record that decides the course: the furthest one. If the watchers have promoted the old version, the new
  * one has taken no writes, so the record counts as `released`, and the upgrade goes back.
  */
-function decisiveOf(stored: Stored, primary: string | undefined): Upgrade | undefined {
+function decisiveOf(stored: StoredUpgrades, primary: string | undefined): Upgrade | undefined {
   const upgrade = furthestOf(stored);
   if (upgrade?.stage !== 'open' || primary === undefined) return upgrade;
   const isOvertaken = sideOf(primary, upgrade, stored) === 'old';
@@ -92,7 +100,12 @@ function decisiveOf(stored: Stored, primary: string | undefined): Upgrade | unde
  * Decides from the request and the hosts' stored stages what the upgrade command does: begin, continue (`open`), go
  * back, finish, nothing, or refuse. `primary`: the host whose server takes writes now.
  */
-export function courseOf(wish: Wish, version: number, stored: Stored, primary?: string): Course {
+export function courseOf(
+  wish: RequestedAction,
+  version: number,
+  stored: StoredUpgrades,
+  primary?: string,
+): Course {
   const upgrade = decisiveOf(stored, primary);
   const hasEnded = upgrade?.stage === 'finished' || upgrade?.stage === 'gone-back';
   if (

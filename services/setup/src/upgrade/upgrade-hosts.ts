@@ -4,9 +4,9 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { GetLocalResponseSchema } from '@koi/gen/koi/local/v1/local_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import {
+  numberAndStageOf,
   pulseFileOf,
   type StepRequest,
-  standingOf,
   type Upgrade,
   UpgradeAnswer,
   UpgradeFacts,
@@ -24,13 +24,13 @@ import {
   type Request,
   type Requester,
 } from '../hosts/host-request.ts';
-import { patiently } from '../hosts/setup-steps.ts';
-import { ANSWER_MAX, type Host, overSsh, type Said } from '../hosts/shell-host.ts';
+import { retryWhileLeaderless } from '../hosts/setup-steps.ts';
+import { ANSWER_MAX, type Host, overSsh, type ShellResult } from '../hosts/shell-host.ts';
 import type { Order } from '../own-host/admin-orders.ts';
 import { type DatabaseGroup, groupWith } from './database-group.ts';
 
 /** ssh options that notice a dead host in seconds. Clients may be waiting, and by default ssh would wait for hours. */
-const IMPATIENT = ['ConnectTimeout=10', 'ServerAliveInterval=2', 'ServerAliveCountMax=5'];
+const SSH_TIMEOUT_OPTIONS = ['ConnectTimeout=10', 'ServerAliveInterval=2', 'ServerAliveCountMax=5'];
 
 /** The steps that do not take the host's lock. Statistics take long, and must not delay the way back. */
 const UNLOCKED = ['tend', 'watch'];
@@ -77,7 +77,7 @@ export class UpgradeHosts {
   constructor(executor: Requester, { members, absent, via }: Survey) {
     this.#executor = executor;
     this.#clusterName = via.config.cluster;
-    const options = IMPATIENT.flatMap((option) => ['-o', option]);
+    const options = SSH_TIMEOUT_OPTIONS.flatMap((option) => ['-o', option]);
     this.#hosts = new Map(
       members.map((one) => [
         one.name,
@@ -95,7 +95,7 @@ export class UpgradeHosts {
   }
 
   /** Asks all hosts for their PostgreSQL service and stored upgrade, and updates `facts` and `absent`. */
-  async look(): Promise<void> {
+  async refreshFacts(): Promise<void> {
     const answers = await onAll([...this.#hosts.keys()], (name) =>
       this.#executor.request({
         host: this.#host(name),
@@ -145,12 +145,12 @@ export class UpgradeHosts {
   }
 
   async request(name: string, request: StepRequest): Promise<UpgradeAnswer> {
-    return await answerTo(this.#executor, this.#addressed(name, request), UpgradeAnswer);
+    return await answerTo(this.#executor, this.#hostRequest(name, request), UpgradeAnswer);
   }
 
   /** Has a host store the upgrade's record, and then take the step. */
   take(name: string, step: UpgradeStep, upgrade: Upgrade): Promise<UpgradeAnswer> {
-    return this.request(name, this.#storing(name, step, upgrade));
+    return this.request(name, this.#stepRequest(name, step, upgrade));
   }
 
   takeOnAll(names: readonly string[], step: UpgradeStep, upgrade: Upgrade) {
@@ -162,15 +162,18 @@ export class UpgradeHosts {
    */
   async link(name: string, upgrade: Upgrade): Promise<void> {
     const own = this.facts.get(upgrade.primary)?.upgrade ?? upgrade;
-    const pack = this.#addressed(upgrade.primary, this.#storing(upgrade.primary, 'pack', own));
-    const link = this.#addressed(name, this.#storing(name, 'link', upgrade));
+    const pack = this.#hostRequest(
+      upgrade.primary,
+      this.#stepRequest(upgrade.primary, 'pack', own),
+    );
+    const link = this.#hostRequest(name, this.#stepRequest(name, 'link', upgrade));
     answerFrom(name, await this.#executor.pipe(pack, link), UpgradeAnswer);
   }
 
   /** Runs koi-admin on a host that votes, and returns its result, also after a refusal. */
-  admin(order: Order): Promise<Said> {
-    const viewer = this.#viewer;
-    return patiently(this.#executor.clock, () => this.#executor.order(viewer, order));
+  admin(order: Order): Promise<ShellResult> {
+    const viewer = this.#adminHost;
+    return retryWhileLeaderless(this.#executor.clock, () => this.#executor.order(viewer, order));
   }
 
   /** Runs koi-admin on a host that votes. Throws if the order is refused. */
@@ -181,7 +184,7 @@ export class UpgradeHosts {
 
   /** Returns the cluster's state, or undefined if the asked host does not answer or nobody leads. */
   async cluster(): Promise<Cluster | undefined> {
-    const cluster = await this.#executor.cluster(this.#viewer);
+    const cluster = await this.#executor.cluster(this.#adminHost);
     // The next question goes to another host, in case this one has died.
     if (cluster === undefined) this.#turn += 1;
     return cluster?.leader === '' ? undefined : cluster;
@@ -221,7 +224,7 @@ export class UpgradeHosts {
   }
 
   /** The voting host on which koi-admin runs. */
-  get #viewer(): Host {
+  get #adminHost(): Host {
     const voters = this.#voters.filter((name) => this.facts.has(name));
     const name = voters[this.#turn % voters.length];
     if (name === undefined) throw refused('no host that votes answers');
@@ -236,17 +239,17 @@ export class UpgradeHosts {
   }
 
   /** Builds a step's request with the stage that the host is expected to have, and records the new stage in `facts`. */
-  #storing(name: string, step: UpgradeStep, upgrade: Upgrade): UpgradeRequest {
+  #stepRequest(name: string, step: UpgradeStep, upgrade: Upgrade): UpgradeRequest {
     const facts = this.facts.get(name);
     this.facts.set(name, { ...facts, upgrade });
-    return { step, upgrade, expected: standingOf(facts?.upgrade) };
+    return { step, upgrade, expected: numberAndStageOf(facts?.upgrade) };
   }
 
   /**
    * Builds the `upgrade-step` call for a host. It has no time limit: pg_upgrade may take hours, and so may the wait for
    * its lock. ssh notices a host that dies meanwhile.
    */
-  #addressed(name: string, body: StepRequest): Request {
+  #hostRequest(name: string, body: StepRequest): Request {
     const locks = !UNLOCKED.includes(body.step);
     return { host: this.#host(name), command: ['upgrade-step'], body, locks, limit: 'none' };
   }

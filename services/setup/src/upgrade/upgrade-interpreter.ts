@@ -3,8 +3,8 @@ import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import type { WallTime } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
-import { namingOutages } from '../hosts/service-outages.ts';
-import { type Clock, type Interpreter, lacking, type Outcome } from '../hosts/setup-steps.ts';
+import { outcomeWithOutages } from '../hosts/service-outages.ts';
+import { type Clock, type Interpreter, type Outcome, waitOutcome } from '../hosts/setup-steps.ts';
 import type { Order } from '../own-host/admin-orders.ts';
 import { adoptData } from './adoption-steps.ts';
 import { Conversion } from './conversion-work.ts';
@@ -53,14 +53,14 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
       case 'watch':
         return await this.#watch(work);
       case 'serve':
-        return lacking(await this.#serve(work));
+        return waitOutcome(await this.#serve(work));
       case 'await-stopped':
-        return lacking(whyNotStopped(await hosts.group(work.service), work.names));
+        return waitOutcome(whyNotStopped(await hosts.group(work.service), work.names));
       case 'await-ready': {
         const cluster = await hosts.cluster();
-        if (cluster === undefined) return lacking('nobody leads');
+        if (cluster === undefined) return waitOutcome('nobody leads');
         const missing = work.names.map((name) => whyNotReady(cluster, name)).find(Boolean);
-        return namingOutages(cluster, missing);
+        return outcomeWithOutages(cluster, missing);
       }
       default:
         return { kind: 'done', notes: await switchData(hosts, work) };
@@ -69,7 +69,7 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
 
   async #watch({ upgrade, acceptsLoss, needed }: Watching): Promise<Outcome> {
     const cluster = await this.#hosts.cluster();
-    if (cluster === undefined) return lacking('nobody leads');
+    if (cluster === undefined) return waitOutcome('nobody leads');
     const { number, service, primary, wayBack } = upgrade;
     const { group, epoch } = groupWith(service, cluster);
     const candidate = acceptsLoss ? wayBack : primary;

@@ -2,7 +2,7 @@
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
-import { writeDuration } from '@koi/lib/config/config-duration';
+import { formatDuration } from '@koi/lib/config/config-duration';
 import type { Upgrade, UpgradeAnswer, VersionChange } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
@@ -49,7 +49,10 @@ export function databaseIn(cluster: Cluster, hosts: UpgradeHosts): Database {
  * Throws unless an upgrade can begin: no maintenance, no rolling restart, a serving primary, and all hosts of the
  * database ready.
  */
-export function requireCalm(cluster: Cluster, { service, names, group }: Database): void {
+export function requireReadyForUpgrade(
+  cluster: Cluster,
+  { service, names, group }: Database,
+): void {
   if (cluster.maintenance)
     throw refused('maintenance is on', '`koi-admin maintenance off` ends it');
   if ((cluster.restart?.step ?? RestartStep.OVER) !== RestartStep.OVER)
@@ -124,16 +127,16 @@ export function describeMoves(moves: Upgrade['moves']): readonly string[] {
 function describePause(hosts: UpgradeHosts, rehearsal: Duration): readonly string[] {
   const estimate = Math.ceil((STEPS_TAKE + rehearsal) / 5_000) * 5_000;
   const stop =
-    `nobody can write for about ${writeDuration(estimate)}, ` +
+    `nobody can write for about ${formatDuration(estimate)}, ` +
     'and the other services of the master are demoted meanwhile';
   const limits = [...hosts.facts.values()].flatMap(({ pauseLimit }) => pauseLimit ?? []);
   if (limits.length === 0) return [`${stop}. Clients are disconnected`];
   const limit = Math.min(...limits);
   if (limit >= 1.5 * estimate) return [`${stop}. Clients of PgBouncer wait`];
-  const remedy = `write pause-limit: ${writeDuration(2 * estimate)} into its service`;
+  const remedy = `write pause-limit: ${formatDuration(2 * estimate)} into its service`;
   return [
     stop,
-    `risk: clients of PgBouncer get errors after ${writeDuration(limit)}. Against that, ${remedy}`,
+    `risk: clients of PgBouncer get errors after ${formatDuration(limit)}. Against that, ${remedy}`,
   ];
 }
 

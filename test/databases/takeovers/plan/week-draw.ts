@@ -43,7 +43,7 @@ const RESTARTING: readonly PieceName[] = [
 ];
 
 /** The pace of a long run. Without rests, its archive would outgrow the memory. */
-const pieceEvery: Duration = 20_000;
+const PIECE_EVERY: Duration = 20_000;
 
 export interface Piece {
   /** From 1 on. */
@@ -81,8 +81,8 @@ export function piecesOf(seed: number, names: readonly PieceName[]): readonly Pi
 /** The work that restarts koi's processes comes first, and only once. The minutes count from its end. */
 export function drawLongRun(seed: number, minutes: number): readonly Piece[] {
   const others = PIECE_NAMES.filter((name) => !RESTARTING.includes(name));
-  const drawn = drawNames(seed, (minutes * 60_000) / pieceEvery, others);
+  const drawn = drawNames(seed, (minutes * 60_000) / PIECE_EVERY, others);
   return piecesOf(seed, [...RESTARTING, ...drawn]).map((piece) =>
-    others.includes(piece.name) ? { ...piece, lasts: pieceEvery } : piece,
+    others.includes(piece.name) ? { ...piece, lasts: PIECE_EVERY } : piece,
   );
 }

@@ -7,7 +7,7 @@ import type { Session } from './server-access.ts';
 import type { TakeoverSite } from './takeover-site.ts';
 import { within } from './wait-for.ts';
 
-const liftMax: Duration = 5_000;
+const LIFT_MAX: Duration = 5_000;
 
 /** Brings a condition about on these hosts, and returns when it is in force. */
 export type Begin = (scene: ConditionScene, hosts: readonly string[]) => Promise<void>;
@@ -42,7 +42,7 @@ export class ConditionScene {
     for (const host of hosts) {
       await this.site.ask(host, statement);
       this.atLift(() =>
-        within(liftMax, undo, this.site.ask(host, undo)).catch((error) =>
+        within(LIFT_MAX, undo, this.site.ask(host, undo)).catch((error) =>
           this.site.note(`${undo} on ${host}: ${messageOf(error)}`),
         ),
       );
@@ -60,7 +60,7 @@ export class ConditionScene {
     const ended = once(tracer, 'exit');
     this.atLift(() => {
       tracer.kill();
-      return within(liftMax, 'the end of strace', ended);
+      return within(LIFT_MAX, 'the end of strace', ended);
     });
     const [said] = await once(tracer.stderr, 'data');
     if (!`${said}`.includes('attached')) throw new Error(`${said}`);

@@ -7,7 +7,7 @@ import { CLIENT_HOST } from '../../common/database.ts';
 import type { DatabaseCluster } from '../../common/database-cluster.ts';
 import type { Write } from '../plan/takeover-judge.ts';
 
-const writeEvery: Duration = 50;
+const WRITE_EVERY: Duration = 50;
 
 /** After a refusal the client connects again, which costs the server much more than a write. */
 const askEvery = { eager: 80, calm: 500 } as const satisfies Record<string, Duration>;
@@ -64,7 +64,7 @@ export class JudgingClient {
       const at = performance.now();
       if (answer === 'ok') this.writes.push({ key, host, begunAt, confirmedAt: at });
       else this.#errors.push({ host, at, text: answer });
-      await sleep(answer === 'ok' ? writeEvery : askEvery[this.isEager ? 'eager' : 'calm']);
+      await sleep(answer === 'ok' ? WRITE_EVERY : askEvery[this.isEager ? 'eager' : 'calm']);
     }
   }
 }

@@ -8,7 +8,7 @@ import { DatabaseCluster, type DatabaseOptions, HOSTS } from '../../common/datab
 import type { ServerAccess, Session } from './server-access.ts';
 import { waitFor } from './wait-for.ts';
 
-const leaderMax: Duration = 20_000;
+const LEADER_MAX: Duration = 20_000;
 
 export class ServerSite extends DatabaseCluster {
   readonly access: ServerAccess;
@@ -22,7 +22,7 @@ export class ServerSite extends DatabaseCluster {
   /** The leader's view. */
   async view(): Promise<Cluster> {
     const living = () => HOSTS.filter((host) => this.koi.host(host).runs('elector'));
-    const view = await waitFor(leaderMax, () => this.koi.admin.cluster(living()));
+    const view = await waitFor(LEADER_MAX, () => this.koi.admin.cluster(living()));
     if (view === undefined) throw new Error('no elector leads');
     return view;
   }

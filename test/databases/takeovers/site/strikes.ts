@@ -9,10 +9,10 @@ import type { TakeoverSite } from './takeover-site.ts';
 import { waitFor } from './wait-for.ts';
 
 /** Clients write while koi prepares a switchover, so that may take long. */
-const preparationMax: Duration = 90_000;
+const PREPARATION_MAX: Duration = 90_000;
 
 /** As koi-admin waits. The leader answers only when a majority has stored the order, which full disks prevent. */
-const orderMax: Duration = 5_000;
+const ORDER_MAX: Duration = 5_000;
 
 export interface Roles {
   readonly primary: string;
@@ -60,11 +60,11 @@ async function switchOver(
   combination: Combination,
 ): Promise<Struck> {
   const begun = struck();
-  const signal = AbortSignal.timeout(orderMax);
+  const signal = AbortSignal.timeout(ORDER_MAX);
   try {
     const admin = site.koi.admin.of(primary);
     const { revision } = await admin.promoteRunner({ runner: standby }, { signal });
-    const end = await waitFor(preparationMax, async () => {
+    const end = await waitFor(PREPARATION_MAX, async () => {
       const view = await site.view();
       const hasMoved = view.master !== '' && view.master !== primary;
       // The old primary may be elected again, and decline.

@@ -14,8 +14,8 @@ import type { ServerAccess } from './server-access.ts';
 import { ServerSite } from './server-site.ts';
 import { within } from './wait-for.ts';
 
-const tidyMax: Duration = 10_000;
-const commandMax: Duration = 60_000;
+const TIDY_MAX: Duration = 10_000;
+const COMMAND_MAX: Duration = 60_000;
 
 export class TakeoverSite extends ServerSite {
   readonly disks: MemoryDisks;
@@ -63,8 +63,8 @@ export class TakeoverSite extends ServerSite {
     const { tidy } = this.access;
     if (tidy === undefined) return;
     const what = `a session on ${master}`;
-    const session = await within(tidyMax, what, this.connect(master));
-    await within(tidyMax, what, tidy(session)).finally(() => session.close());
+    const session = await within(TIDY_MAX, what, this.connect(master));
+    await within(TIDY_MAX, what, tidy(session)).finally(() => session.close());
   }
 
   /** Types a command of koi-admin on the first host. */
@@ -75,7 +75,7 @@ export class TakeoverSite extends ServerSite {
     const file = join(dirname(this.koi.servicesOf('a')), 'runner.yaml');
     const admin = [process.execPath, builtPrograms.admin, '--config', file, ...words];
     const [program = '', ...parameters] = [...this.network.enter('a'), ...admin];
-    const typed = promisify(execFile)(program, parameters, { timeout: commandMax });
+    const typed = promisify(execFile)(program, parameters, { timeout: COMMAND_MAX });
     this.note(`${command}: ${await typed.then(({ stdout }) => stdout, messageOf)}`);
   }
 

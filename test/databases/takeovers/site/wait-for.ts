@@ -3,14 +3,14 @@ import type { Duration } from '@koi/lib/base/time';
 import { ignoreTimeout, until } from '@koi/lib/base/until.fixture';
 
 /** No time is measured by these looks, and each may cost the leader a call. */
-const lookEvery: Duration = 150;
+const LOOK_EVERY: Duration = 150;
 
 /** Returns what `find` has found, or undefined if it finds nothing in time. */
 export async function waitFor<Found>(
   patience: Duration,
   find: () => Promise<Found | undefined> | Found | undefined,
 ): Promise<Found | undefined> {
-  return await until(find, { limit: patience, every: lookEvery }).catch(ignoreTimeout);
+  return await until(find, { limit: patience, every: LOOK_EVERY }).catch(ignoreTimeout);
 }
 
 /** Throws if the work does not end in time. */

@@ -8,10 +8,10 @@ import type { TakeoverSite } from './takeover-site.ts';
 import { waitFor } from './wait-for.ts';
 
 /** MySQL tries a full disk again only after a minute. It may then wait as long for the rest of a transaction. */
-const aloneMax: Duration = 150_000;
+const ALONE_MAX: Duration = 150_000;
 
 /** A failure shows in koi's view within this time. So a view that is healthy for as long is up to date. */
-const steadyFor: Duration = 1_000;
+const STEADY_FOR: Duration = 1_000;
 
 export interface WayBack {
   readonly commands: readonly string[];
@@ -31,7 +31,7 @@ async function settle(site: TakeoverSite): Promise<Omit<WayBack, 'commands'>> {
   let problem = '';
   let isTidy = false;
   let troubledAt = performance.now();
-  const lost = await waitFor(aloneMax, async () => {
+  const lost = await waitFor(ALONE_MAX, async () => {
     try {
       const view = await site.view();
       const complaints = () => new Error(complaintsOf(view).join('; ') || 'a host is not in sync');
@@ -40,7 +40,7 @@ async function settle(site: TakeoverSite): Promise<Omit<WayBack, 'commands'>> {
       if (!isTidy) await site.tidy(view.master);
       isTidy = true;
       if (!isSettled(view) || view.blocked.length > 0) throw complaints();
-      if (performance.now() - troubledAt < steadyFor) return undefined;
+      if (performance.now() - troubledAt < STEADY_FOR) return undefined;
       return lostRows(site, view.master);
     } catch (error) {
       problem = messageOf(error);
@@ -55,7 +55,7 @@ async function settle(site: TakeoverSite): Promise<Omit<WayBack, 'commands'>> {
 function lostRows({ client, servers, members }: TakeoverSite, master: string): readonly Write[] {
   const writes = [...client.writes];
   const last = writes.at(-1);
-  if (last?.host !== master || performance.now() - last.confirmedAt > steadyFor) {
+  if (last?.host !== master || performance.now() - last.confirmedAt > STEADY_FOR) {
     throw new Error(`the client cannot write to ${master}: ${client.lastErrorOf(master)}`);
   }
   const lackedBy = (host: string) => {

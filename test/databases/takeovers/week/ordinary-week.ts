@@ -22,7 +22,7 @@ import { WeekWatch } from './week-watch.ts';
 import { workOf } from './week-work.ts';
 
 /** koi may react late. The next piece shows that, but the last piece has none. */
-const aftermath: Duration = 5_000;
+const AFTERMATH: Duration = 5_000;
 
 /** A reading makes each process stand still for a moment. */
 const PIECES_PER_READING = 6;
@@ -147,7 +147,7 @@ export class OrdinaryWeek {
   async #finish(): Promise<Verdict> {
     const [site, watch] = [this.#site, this.#watch];
     const { aged } = site;
-    await sleep(aftermath);
+    await sleep(AFTERMATH);
     await aged.quiesce?.(site, (await site.view()).master);
     site.writer.end();
     const { master } = await site.untilReady();

@@ -7,9 +7,9 @@ import type { Session } from '../site/server-access.ts';
 import { within } from '../site/wait-for.ts';
 import { type AgedSite, CLERK } from './aged-site.ts';
 
-const writeEvery: Duration = 100;
-const lookEvery: Duration = 500;
-const answerMax: Duration = 30_000;
+const WRITE_EVERY: Duration = 100;
+const LOOK_EVERY: Duration = 500;
+const ANSWER_MAX: Duration = 30_000;
 
 export class WeekWatch {
   readonly #site: AgedSite;
@@ -32,8 +32,8 @@ export class WeekWatch {
       const host = client.name;
       this.#site.writer.add({
         ...client,
-        pause: writeEvery,
-        reconnectAfter: 5 * writeEvery,
+        pause: WRITE_EVERY,
+        reconnectAfter: 5 * WRITE_EVERY,
         onError: (text) => this.#noteError(host, text),
         onEnd: () => this.add({ kind: 'ended-session', host, text: "the writer's session" }),
       });
@@ -42,7 +42,7 @@ export class WeekWatch {
       this.#look ??= this.#lookForAlarms().finally(() => {
         this.#look = undefined;
       });
-    }, lookEvery);
+    }, LOOK_EVERY);
   }
 
   add(...incidents: readonly Incident[]): void {
@@ -64,7 +64,7 @@ export class WeekWatch {
   async collect(): Promise<readonly Incident[]> {
     const site = this.#site;
     for (const host of site.members)
-      await within(answerMax, `a session on ${host}`, this.#keepIdleSession(host));
+      await within(ANSWER_MAX, `a session on ${host}`, this.#keepIdleSession(host));
     await this.#look;
     const { master, epoch } = await site.view();
     const servers = site.members.map((host) => ({
@@ -110,7 +110,7 @@ export class WeekWatch {
   async #view(): Promise<Cluster> {
     const elector = this.#site.koi.admin.of(this.#last?.master ?? '');
     const answer = await elector
-      .getCluster({}, { signal: AbortSignal.timeout(answerMax) })
+      .getCluster({}, { signal: AbortSignal.timeout(ANSWER_MAX) })
       .catch(() => undefined);
     return answer?.cluster ?? (await this.#site.view());
   }

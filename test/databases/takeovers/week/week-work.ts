@@ -12,10 +12,10 @@ import { crashApplication, deploy, deployAndRollBack } from './application-work.
 const SLOW_LINK = '16mbit';
 
 /** The agent looks each second, so it sees a state that lasts this long. */
-const heldFor: Duration = 2_000;
+const HELD_FOR: Duration = 2_000;
 
 /** A commit that waits until koi misses a standby takes longer. */
-const commitMax: Duration = 1_500;
+const COMMIT_MAX: Duration = 1_500;
 
 /** More than any of the servers admits. */
 const POOL_MAX = 200;
@@ -28,7 +28,7 @@ async function importOverSlowLink({ site, primary }: Scene): Promise<void> {
   };
   const loaded = load();
   await Promise.all([
-    loaded.then(() => sleep(heldFor)).finally(lift),
+    loaded.then(() => sleep(HELD_FOR)).finally(lift),
     loaded.then(() => session.ask(site.aged.commit)).finally(() => session.close()),
   ]);
 }
@@ -45,7 +45,7 @@ async function fillPool({ site, primary }: Scene): Promise<void> {
   try {
     const refusal = await fill().catch(messageOf);
     if (pool.length === 0 || !site.aged.tooMany.test(refusal)) throw new Error(refusal);
-    await sleep(heldFor);
+    await sleep(HELD_FOR);
     for (const session of pool) await session.ask(site.aged.ping);
   } finally {
     for (const session of pool) session.close();
@@ -106,7 +106,7 @@ async function upgradeWithoutNames(scene: Scene): Promise<void> {
 async function stopSwitch({ site }: Scene): Promise<void> {
   const { masterLease, demoteGrace } = PRESETS.patient;
   const restore = site.network.stopSwitch();
-  await sleep(site.database.agent === 'redis' ? heldFor : masterLease + 2 * demoteGrace);
+  await sleep(site.database.agent === 'redis' ? HELD_FOR : masterLease + 2 * demoteGrace);
   restore();
 }
 
@@ -119,7 +119,7 @@ async function stopStandbys({ site, primary }: Scene): Promise<void> {
   const rows = site.writer.confirmed.filter(({ at }) => at > since);
   const longest = Math.max(...rows.map(({ at, sentAt }) => at - sentAt));
   for (const host of standbys) site.koi.host(host).startDaemon('runner');
-  if (longest > commitMax) throw new Error(`a commit has waited for ${Math.round(longest)} ms`);
+  if (longest > COMMIT_MAX) throw new Error(`a commit has waited for ${Math.round(longest)} ms`);
 }
 
 export function workOf({ jobs, dump }: AgedDatabase): Readonly<Record<PieceName, Job>> {

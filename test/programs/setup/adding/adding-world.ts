@@ -12,7 +12,7 @@ import type {
   InstalledService,
   Inventory,
 } from '@koi/lib/services/host-inventory';
-import { writtenIn } from '../../../../services/setup/src/adding/own-inventory.ts';
+import { parseWrittenSettings } from '../../../../services/setup/src/adding/own-inventory.ts';
 import type { Moments } from '../memory/interruptions.ts';
 
 export const MIB = 1_024 ** 2;
@@ -93,7 +93,7 @@ export const SHOP = {
 export function serviceAt(path: string, text: string, since: Duration): PlacedService {
   const [, group = '', priority, name = ''] =
     /^(?:(.*)\.group\/)?(?:(\d+)-)?(.*)$/.exec(path) ?? [];
-  const written = writtenIn(text);
+  const written = parseWrittenSettings(text);
   return { name, group, priority: priority ? Number(priority) : undefined, text, written, since };
 }
 

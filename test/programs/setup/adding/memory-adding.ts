@@ -16,7 +16,7 @@ import type {
 import { catalogOf } from '../../../../services/setup/src/adding/own-inventory.ts';
 import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
-import type { Host, Said } from '../../../../services/setup/src/hosts/shell-host.ts';
+import type { Host, ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
 import { basicsOn, failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import { Moments, quietSession } from '../memory/interruptions.ts';
 import {
@@ -149,7 +149,7 @@ function executorOn(world: AddingWorld): AddingExecutor {
     // The work may be done, and its answer lost.
     reach(host);
   };
-  async function run(work: () => unknown): Promise<Said> {
+  async function run(work: () => unknown): Promise<ShellResult> {
     await moments.sleep(100);
     try {
       return printed(await work());

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { copyConfigOn } from '../../../../services/setup/src/configuration/copy-config.ts';
 import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
-import type { Said } from '../../../../services/setup/src/hosts/shell-host.ts';
+import type { ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
 import { failed, printed } from '../memory/executor-basics.ts';
 import { quietSession } from '../memory/interruptions.ts';
 import { executorOn } from '../memory/memory-executor.ts';
@@ -44,7 +44,7 @@ class Hosts {
     return copyConfigOn(executor)({ terminal, options: { output: 'text' } }, args, options);
   }
 
-  #run({ host, command: [kind] }: Request): Said {
+  #run({ host, command: [kind] }: Request): ShellResult {
     const { name } = host;
     if (kind === 'list-config') return printed([DATABASE]);
     if (kind === 'compare-config') {

@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
-import { recordAmong } from '../../../../services/elector/src/core/leadership/lost-majority.ts';
+import { recordForSurvivors } from '../../../../services/elector/src/core/leadership/lost-majority.ts';
 import { PKI, REBOOT_DUE } from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Daemon } from '../../../../services/setup/src/hosts/host-work.ts';
 import type { Twins } from './file-actions.ts';
@@ -40,7 +40,7 @@ export const UNIT_ACTIONS: Twins = {
   'stop-elector': (shell) => stop(shell, 'elector'),
   'continue-with'(shell, { survivors }) {
     const { machine } = shell;
-    const record = recordAmong(survivors, machine.record, 0);
+    const record = recordForSurvivors(survivors, machine.record, 0);
     if (machine.running.has('elector')) throw refused('stop koi-elector first');
     if (record === undefined) throw refused(`${machine.name} has no charter`);
     shell.effect('changing the record', () => Object.assign(machine, { record }));

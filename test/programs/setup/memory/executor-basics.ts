@@ -2,15 +2,15 @@
 import { factsIn } from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { Clock } from '../../../../services/setup/src/hosts/setup-steps.ts';
-import { overSsh, type Said } from '../../../../services/setup/src/hosts/shell-host.ts';
+import { overSsh, type ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
 import { remembering } from './remembering.ts';
 
-export function printed(answer?: unknown): Said {
+export function printed(answer?: unknown): ShellResult {
   return { succeeded: true, code: 0, out: JSON.stringify(answer) ?? '', errors: '' };
 }
 
 /** Without arguments, ssh itself has failed. */
-export function failed(errors = 'ssh: the connection has failed', code = 255): Said {
+export function failed(errors = 'ssh: the connection has failed', code = 255): ShellResult {
   return { succeeded: false, code, out: '', errors };
 }
 

@@ -9,7 +9,7 @@ import { PKI, UNFINISHED, UNWATCHED } from '../../../../services/setup/src/hosts
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import { withElectors } from '../../../../services/setup/src/own-host/config-rewrite.ts';
 import { withTimes } from '../../../../services/setup/src/own-host/timing-section.ts';
-import { textForNode, writeClusterText } from '../../../../services/setup/src/pki/pki-config.ts';
+import { newClusterText, textForNode } from '../../../../services/setup/src/pki/pki-config.ts';
 import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
 import {
   AGENTS,
@@ -41,7 +41,7 @@ export const nodeAt = (name: string) => ({ name, address: `${name}:42012`, known
 export const issuedFile = (name: string) => `${PKI}/nodes/${name}/host.pem`;
 
 export const clusterText = remembering((name: string, voters: readonly string[]) =>
-  writeClusterText(CLUSTER, name, voters.map(nodeAt), ''),
+  newClusterText(CLUSTER, name, voters.map(nodeAt), ''),
 );
 
 const rewritten = remembering(withElectors);

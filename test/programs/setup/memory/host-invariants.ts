@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { timesDigest } from '@koi/lib/config/config-digest';
 import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 import { majorityOf } from '@koi/lib/config/timing-rules';
-import type { List } from '../../../../services/setup/src/hosts/cluster-survey.ts';
+import type { ElectorList } from '../../../../services/setup/src/hosts/cluster-survey.ts';
 import { UNFINISHED } from '../../../../services/setup/src/hosts/host-facts.ts';
 import { AUTHORITY_FILES } from './file-actions.ts';
 import { digestOf, listOf, type MemoryCluster, namesIn, timesOf } from './memory-cluster.ts';
@@ -19,13 +19,13 @@ function remaining({ hosts, lost }: MemoryCluster): readonly MemoryHost[] {
 /** Among the lists that electors run with or would start with, no two have majorities without a common host. */
 export const oneMajority: Invariant = (world) => {
   const hosts = remaining(world);
-  const lists = new Map<string, List>();
+  const lists = new Map<string, ElectorList>();
   for (const host of hosts) {
     const next = host.enabled.has('elector') ? host.config?.electors : undefined;
     for (const list of [listOf(host), next]) if (list?.length) lists.set(digestOf(list), list);
   }
   if (lists.size < 2) return;
-  const countIn = (list: List) =>
+  const countIn = (list: ElectorList) =>
     hosts.filter(({ name }) => list.some((one) => one.name === name)).length;
   const able = [...lists.values()].filter((list) => countIn(list) >= majorityOf(list.length));
   for (const one of able) {

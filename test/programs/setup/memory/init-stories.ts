@@ -5,7 +5,7 @@ import { prepare as addHost } from '../../../../services/setup/src/commands/add-
 import { init } from '../../../../services/setup/src/commands/init.ts';
 import { commandOn } from '../../../../services/setup/src/hosts/host-interpreter.ts';
 import type { Executor } from '../../../../services/setup/src/hosts/host-work.ts';
-import type { Said } from '../../../../services/setup/src/hosts/shell-host.ts';
+import type { ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
 import type { PortTrial } from '../../../../services/setup/src/own-host/port-trial.ts';
 import { failed, printed } from './executor-basics.ts';
 import { authorityKept, oneMajority, requireMembers, requireTimes } from './host-invariants.ts';
@@ -104,11 +104,11 @@ test('init, times: a cluster that has started keeps its times', async (t) => {
   requireTimes(world, PRESETS.default);
 });
 
-function withTrial(world: MemoryCluster, answer: (trial: PortTrial) => Promise<Said>): Executor {
+function withTrial(world: MemoryCluster, answer: (trial: PortTrial) => Promise<ShellResult>): Executor {
   return { ...executorOn(world), request: ({ body }) => answer(body as PortTrial) };
 }
 
-async function allClosed({ name, peers, listener }: PortTrial): Promise<Said> {
+async function allClosed({ name, peers, listener }: PortTrial): Promise<ShellResult> {
   return failed(
     `${name}${listener ? ' listens and' : ''} tries ${peers.map((one) => one.name)}`,
     1,

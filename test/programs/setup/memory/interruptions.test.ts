@@ -1,7 +1,7 @@
 // Tests that the driver of interruptions finds a plan that cannot continue, and one that breaks an invariant.
 import assert from 'node:assert/strict';
 import test from 'ava';
-import { lacking, takeSteps } from '../../../../services/setup/src/hosts/setup-steps.ts';
+import { takeSteps, waitOutcome } from '../../../../services/setup/src/hosts/setup-steps.ts';
 import { interruptEverywhere, KILL, type Moments } from './interruptions.ts';
 
 type Work = { readonly kind: 'copy' | 'remove' };
@@ -18,7 +18,7 @@ function tryPlan(plan: (files: ReadonlySet<string>) => readonly Work['kind'][]) 
     type({ moments, files }, session) {
       const attempt = async ({ kind }: Work) => {
         moments.effect(kind, () => (kind === 'copy' ? files.add('new') : files.delete('old')));
-        return lacking(undefined);
+        return waitOutcome(undefined);
       };
       const steps = plan(files).map((kind) => ({ kind, title: kind }));
       return takeSteps(session, { clock: moments, commandOf: () => undefined, attempt }, steps, {});

@@ -7,7 +7,7 @@ import { majorityOf, PRESETS } from '@koi/lib/config/timing-rules';
 import { charterOf } from '../../../../services/elector/src/core/elector-core.fixture.ts';
 import { type Charter, newer } from '../../../../services/elector/src/core/facts/charter.ts';
 import { LIST_DIFFERENCE_MAX } from '../../../../services/elector/src/core/leadership/voter.ts';
-import type { List } from '../../../../services/setup/src/hosts/cluster-survey.ts';
+import type { ElectorList } from '../../../../services/setup/src/hosts/cluster-survey.ts';
 import type { Moments } from './interruptions.ts';
 import { MemoryHost } from './memory-host.ts';
 
@@ -22,12 +22,12 @@ const LEASE: Duration = 2_000;
 /** A standby has all commits so long after its start. */
 const CATCHES_UP_IN: Duration = 1_500;
 
-const NO_LIST: List = [];
+const NO_LIST: ElectorList = [];
 
-const DIGESTS = new WeakMap<List, string>();
+const DIGESTS = new WeakMap<ElectorList, string>();
 
 /** P1: electors vote only for those with the same digest. */
-export function digestOf(list: List): string {
+export function digestOf(list: ElectorList): string {
   const known = DIGESTS.get(list);
   if (known !== undefined) return known;
   const digest = clusterDigest(list, PRESETS.default);
@@ -40,7 +40,7 @@ export function namesIn(list: readonly { readonly name: string }[]): readonly st
 }
 
 /** The list with which a daemon runs. Empty: it does not run. */
-export function listOf(host: MemoryHost, daemon: 'elector' | 'runner' = 'elector'): List {
+export function listOf(host: MemoryHost, daemon: 'elector' | 'runner' = 'elector'): ElectorList {
   return host.running.get(daemon)?.config.electors ?? NO_LIST;
 }
 

@@ -17,10 +17,10 @@ import type { Action, Executor } from '../../../../services/setup/src/hosts/host
 import {
   type Host,
   overSsh,
-  type Said,
+  type ShellResult,
   thisHost,
 } from '../../../../services/setup/src/hosts/shell-host.ts';
-import { uploadOf } from '../../../../services/setup/src/own-host/tree-transfer.ts';
+import { uploadDirectory } from '../../../../services/setup/src/own-host/tree-transfer.ts';
 import { ORDERS, UNIT_ACTIONS } from './daemon-actions.ts';
 import { basicsOn, failed, printed } from './executor-basics.ts';
 import { FILE_ACTIONS, issuedFile, nodeAt, type Twins } from './file-actions.ts';
@@ -92,7 +92,8 @@ export function executorOn(world: MemoryCluster): Executor {
       const { disk, config } = askOrFail(host, (machine) => machine);
       for (const [path, file] of Object.entries(tree)) {
         if (config === undefined || file.kind !== 'file') continue;
-        const write = () => disk.write(`${uploadOf(config, digest)}/${path}`, atob(file.base64));
+        const write = () =>
+          disk.write(`${uploadDirectory(config, digest)}/${path}`, atob(file.base64));
         try {
           shell.effect(`uploading ${path}`, write);
         } catch (error) {
@@ -141,7 +142,7 @@ function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
   };
 }
 
-async function act(world: MemoryCluster, action: Action): Promise<Said> {
+async function act(world: MemoryCluster, action: Action): Promise<ShellResult> {
   // TypeScript cannot see that the function and the action are of the same kind.
   const twin = TWINS[action.kind] as ((shell: MemoryShell, action: Action) => unknown) | undefined;
   if (twin === undefined || !('host' in action))

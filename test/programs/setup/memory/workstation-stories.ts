@@ -13,7 +13,7 @@ import { prepare as copyServices } from '../../../../services/setup/src/commands
 import { prepare as removeHost } from '../../../../services/setup/src/commands/remove-host.ts';
 import { showStatus } from '../../../../services/setup/src/commands/show-status.ts';
 import {
-  ledCluster,
+  requireLeaderView,
   type SurveyOptions,
   survey,
 } from '../../../../services/setup/src/hosts/cluster-survey.ts';
@@ -195,7 +195,7 @@ test('without a leader, only electors that are stopped are to be started', async
   const world = clusterOf({ ...PAIR, typedOn: 'b' });
   const hints = async () => {
     const seen = await survey(quietSession(), executorOn(world), {});
-    return Object(t.throws(() => ledCluster(seen))).hints.join('\n');
+    return Object(t.throws(() => requireLeaderView(seen))).hints.join('\n');
   };
   for (const name of 'ac') world.host(name).stop('elector');
   settle(world);

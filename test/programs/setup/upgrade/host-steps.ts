@@ -4,8 +4,8 @@ import { unreachable } from '@koi/lib/base/assert';
 import type { Duration } from '@koi/lib/base/time';
 import {
   type Layout,
+  numberAndStageOf,
   type StepRequest,
-  standingOf,
   type Upgrade,
   type UpgradeAnswer,
   type UpgradeRequest,
@@ -286,11 +286,11 @@ export function* takeStep(
     return {};
   }
   if ('upgrade' in request) {
-    const before = standingOf(host.stored);
+    const before = numberAndStageOf(host.stored);
     if (before !== request.expected)
       throw new StepError('another koi-setup has continued or ended this upgrade meanwhile');
     host.stored = request.upgrade;
-    if (request.step !== 'note' && before !== standingOf(request.upgrade))
+    if (request.step !== 'note' && before !== numberAndStageOf(request.upgrade))
       yield 'has stored the stage, and works';
   }
   const answer = yield* runAgent(host, request, surroundings);

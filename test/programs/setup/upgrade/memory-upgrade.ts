@@ -6,7 +6,7 @@ import { EXIT } from '@koi/lib/terminal/command-failure';
 import type { Facts } from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Request, Requester } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { Clock } from '../../../../services/setup/src/hosts/setup-steps.ts';
-import { type Host, overSsh, type Said } from '../../../../services/setup/src/hosts/shell-host.ts';
+import { type Host, overSsh, type ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
 import { type Order, orderWords } from '../../../../services/setup/src/own-host/admin-orders.ts';
 import { failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import type { Moments } from '../memory/interruptions.ts';
@@ -56,30 +56,30 @@ export class MemoryUpgrade implements Requester {
     );
   }
 
-  async #describe(host: Host): Promise<Said> {
+  async #describe(host: Host): Promise<ShellResult> {
     const found = this.#reach(host);
     if (found === undefined) return NO_CONNECTION;
     const service = found.hasDatabase ? { service: SERVICE, pauseLimit: 60_000 } : {};
     return printed({ ...service, upgrade: found.stored } satisfies UpgradeFacts);
   }
 
-  async #local(host: Host): Promise<Said> {
+  async #local(host: Host): Promise<ShellResult> {
     const values = [{ service: SERVICE, text: '7001 1 1' }];
     return this.#reach(host) ? printed({ runner: { bulletin: { values } } }) : NO_CONNECTION;
   }
 
-  request(request: Request): Promise<Said> {
+  request(request: Request): Promise<ShellResult> {
     if (request.command[0] === 'describe-postgresql') return this.#describe(request.host);
     return this.#request(request, () => false);
   }
 
-  async pipe(from: Request, to: Request): Promise<Said> {
+  async pipe(from: Request, to: Request): Promise<ShellResult> {
     const sent = await this.request(from);
     const received = await this.#request(to, () => sent.succeeded && !this.#moments.isKilled);
     return received.succeeded ? sent : received;
   }
 
-  async order(host: Host, order: Order): Promise<Said> {
+  async order(host: Host, order: Order): Promise<ShellResult> {
     if (order.kind === 'local') return await this.#local(host);
     const cluster = this.#cluster;
     return await this.#run(host, orderWords(order).slice(1).join(' '), function* () {
@@ -103,7 +103,7 @@ export class MemoryUpgrade implements Requester {
   /** Nobody closes a terminal here. */
   outlastTerminal(): void {}
 
-  #request({ host, body }: Request, hasPatch: () => boolean): Promise<Said> {
+  #request({ host, body }: Request, hasPatch: () => boolean): Promise<ShellResult> {
     const request = body as StepRequest;
     const surroundings = { now: () => this.#moments.now(), hasPatch };
     const stage = 'upgrade' in request ? ` (${request.upgrade.stage})` : '';
@@ -133,12 +133,12 @@ export class MemoryUpgrade implements Requester {
   async #run(
     host: Host,
     title: string,
-    program: (found: DatabaseHost) => Changes<Said>,
-  ): Promise<Said> {
+    program: (found: DatabaseHost) => Changes<ShellResult>,
+  ): Promise<ShellResult> {
     const found = host.destination === '' ? this.#own : this.#cluster.host(host.name);
     const changes = program(found);
     let began: Pick<DatabaseHost, 'boots' | 'brokenConnections'> | undefined;
-    const advance = (): IteratorResult<string | Duration, Said> => {
+    const advance = (): IteratorResult<string | Duration, ShellResult> => {
       if (this.#reach(host))
         began ??= { boots: found.boots, brokenConnections: found.brokenConnections };
       return began?.boots === found.boots ? changes.next() : { done: true, value: NO_CONNECTION };

@@ -1,6 +1,6 @@
 // What services/setup/src/own-host/upgrade-watcher.ts does on a host in memory. The decision is the product's own.
 import type { Duration } from '@koi/lib/base/time';
-import { standingOf } from '@koi/lib/services/major-upgrade';
+import { numberAndStageOf } from '@koi/lib/services/major-upgrade';
 import { dutyOf, SILENCE_MAX } from '../../../../services/setup/src/own-host/watcher-duty.ts';
 import type { DatabaseCluster } from './database-cluster.ts';
 import type { DatabaseHost } from './database-host.ts';
@@ -33,7 +33,7 @@ export function tickWatcher(cluster: DatabaseCluster, host: DatabaseHost, now: D
   if (duty.kind !== 'step' || host.isBusy) return;
   try {
     Array.from(takeStep(host, duty.request, { now: () => now, hasPatch: () => false }));
-    watcher.taken = standingOf(duty.request.upgrade);
+    watcher.taken = numberAndStageOf(duty.request.upgrade);
     cluster.obey({ kind: 'reconfigure', name });
   } catch (error) {
     if (!(error instanceof StepError)) throw error;

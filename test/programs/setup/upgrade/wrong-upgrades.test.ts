@@ -56,7 +56,7 @@ async function takePlan(world: UpgradeWorld, use: Use, mistake: Mistake): Promis
   const interpreter = new UpgradeInterpreter(hosts, executor.clock, () => 0);
   const take = (steps: readonly Step[]) =>
     takeSteps(session, interpreter, mistake(steps), { timeout: TIMEOUT });
-  await hosts.look();
+  await hosts.refreshFacts();
   const stored = furthestOf(hosts.stored) ?? BEGUN;
   if (use === 'upgrade') {
     await take(convertSteps(stored, await hosts.group(SERVICE)));

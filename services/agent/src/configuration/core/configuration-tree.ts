@@ -91,7 +91,7 @@ export function splitLines(text: string, end: RegExp = /\n/): readonly string[] 
 }
 
 /** Returns a `Line` that has this text and sets nothing, such as a comment or a blank line. */
-export function remark(text: string): Line {
+export function commentLine(text: string): Line {
   return { text, name: '', value: '', shown: '' };
 }
 
@@ -177,7 +177,7 @@ function whyNotFollowed({ path }: Include, { needsAbsolutePaths }: Syntax): stri
  * Returns the file's text with `prefix` put before each absolute include path, so that a copy of the file below the
  * directory `prefix` includes the other copies there.
  */
-export function textBelow(prefix: string, { text, syntax }: TreeFile): string {
+export function textWithIncludePrefix(prefix: string, { text, syntax }: TreeFile): string {
   const lines = syntax.linesIn(text).map((line) => {
     const paths = (line.includes ?? []).map(({ path }) => path).filter((one) => one[0] === '/');
     if (paths.length === 0) return line;

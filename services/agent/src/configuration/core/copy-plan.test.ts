@@ -4,7 +4,7 @@ import { MYSQL_RULES, OPTIONS, PERSISTED } from '../../mysql/core/syntax.ts';
 import { INI, POOLER_RULES } from '../../pgbouncer/core/syntax.ts';
 import { ACCESS_RULES, POSTGRES_RULES, SETTINGS } from '../../postgresql/core/syntax.ts';
 import { DIRECTIVES, REDIS_RULES } from '../../redis/core/syntax.ts';
-import { type Disk, directoryOf, textBelow } from './configuration-tree.ts';
+import { type Disk, directoryOf, textWithIncludePrefix } from './configuration-tree.ts';
 import { type CopyFacts, planCopy } from './copy-plan.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -235,7 +235,7 @@ for (const [kind, primary, own, reason] of OBSTACLES) {
 
 test('copy-config: a staged file includes only staged files', (t) => {
   const staged = (kind: Kind, text: string) =>
-    textBelow('/s', { path: MAIN, text, syntax: KINDS[kind][0] });
+    textWithIncludePrefix('/s', { path: MAIN, text, syntax: KINDS[kind][0] });
   t.is(
     staged('postgresql', "include='/a'\ninclude 'b'\nx = '/a'"),
     "include='/s/a'\ninclude 'b'\nx = '/a'\n",

@@ -9,7 +9,13 @@ import {
   type Tree,
   textOfLines,
 } from './configuration-tree.ts';
-import { type Hosts, isDeclared, keepsOwn, keptNotes, withOwnAddresses } from './kept-settings.ts';
+import {
+  type Hosts,
+  isDeclaredToDiffer,
+  keepsOwn,
+  keptNotes,
+  withOwnAddresses,
+} from './kept-settings.ts';
 import { lineDifference } from './line-difference.ts';
 import { mergedLines } from './merged-lines.ts';
 
@@ -22,7 +28,7 @@ export interface CopyFacts extends Omit<Hosts, 'own' | 'primary'> {
 }
 
 /** The planned creation, replacement or removal of one file. */
-export interface Change {
+export interface PlannedFileChange {
   readonly path: string;
   /** The file's old and new text. Undefined means that the file does not exist. */
   readonly before: string | undefined;
@@ -39,7 +45,7 @@ export interface Change {
 
 export interface CopyPlan {
   /** In an order in which no file includes one that is still missing. */
-  readonly changes: readonly Change[];
+  readonly changes: readonly PlannedFileChange[];
   /** This host's configuration after the changes. */
   readonly next: Tree;
   /**
@@ -70,8 +76,8 @@ function changeOf(
   origin: string | undefined,
   facts: CopyFacts,
   hosts: Hosts,
-): Change | undefined {
-  if (isDeclared(path.slice(path.lastIndexOf('/') + 1), facts.differs)) return undefined;
+): PlannedFileChange | undefined {
+  if (isDeclaredToDiffer(path.slice(path.lastIndexOf('/') + 1), facts.differs)) return undefined;
   const before = facts.disk.textOf(path, syntax);
   const linesIn = (text: string | undefined) => (text === undefined ? [] : syntax.linesIn(text));
   const own = linesIn(before);
@@ -111,7 +117,7 @@ export function planCopy(facts: CopyFacts): CopyPlan {
   const hosts = { ...facts, own, primary };
   const origins = new Map(primary.files.map(({ path }) => [ownPathOf(path, facts), path]));
   const directories = primary.directories.map((path) => ownPathOf(path, facts));
-  const changes = new Map<string, Change>();
+  const changes = new Map<string, PlannedFileChange>();
   // A file that the new configuration does not reach stays as it is.
   const next = readTree(roots, {
     textOf(path, syntax) {

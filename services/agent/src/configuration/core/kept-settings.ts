@@ -1,5 +1,5 @@
 // Decides which settings a host keeps when it takes the primary's files.
-import { reachOf } from '../../core/rules/differences.ts';
+import { countNetworkAddresses } from '../../core/rules/differences.ts';
 import { type Line, lastValue, type Tree } from './configuration-tree.ts';
 
 /** Determines whether a setting is copied from the primary. A `shared` setting is, unless `differs` names it. */
@@ -47,7 +47,7 @@ function addressesIn(tree: Hosts['own'], name: string): readonly string[] {
 
 /** Whether the address is neither a loopback address nor a wildcard. */
 function isSpecific(address: string): boolean {
-  return reachOf([address]) === 1 && !WILDCARD.test(address);
+  return countNetworkAddresses([address]) === 1 && !WILDCARD.test(address);
 }
 
 /** Whether this host keeps its own list of listen addresses in the setting `name`. */
@@ -63,7 +63,7 @@ function keepsAddresses(name: string, { own, primary, isNew, addresses }: Hosts)
  * Whether `differs` lists this setting or file as an intended difference. Case is ignored, and `-` equals `_`. In a
  * name such as `user alice`, the first word is ignored too.
  */
-export function isDeclared(name: string, differs: readonly string[]): boolean {
+export function isDeclaredToDiffer(name: string, differs: readonly string[]): boolean {
   const plain = (word: string) => word.toLowerCase().replaceAll('-', '_');
   return differs.some((word) => plain(word) === plain(name.slice(name.indexOf(' ') + 1)));
 }
@@ -72,7 +72,7 @@ export function isDeclared(name: string, differs: readonly string[]): boolean {
 export function keepsOwn(name: string, hosts: Hosts): boolean {
   const { rules, own, differs, isNew } = hosts;
   if (name === '') return false;
-  if (isDeclared(name, differs)) return true;
+  if (isDeclaredToDiffer(name, differs)) return true;
   switch (rules.kindOf(name)) {
     case 'host':
       return true;
@@ -94,8 +94,9 @@ function addressNote(name: string, { own, primary, addresses }: Hosts): string |
   const present = addressesIn(own, name);
   const lacking = addressesIn(primary, name)
     .map((address) => addresses.get(address) ?? address)
-    .filter((address) => reachOf([address]) > 0 && !present.includes(address));
-  if (lacking.length === 0 || reachOf(present) === Number.POSITIVE_INFINITY) return undefined;
+    .filter((address) => countNetworkAddresses([address]) > 0 && !present.includes(address));
+  if (lacking.length === 0 || countNetworkAddresses(present) === Number.POSITIVE_INFINITY)
+    return undefined;
   const place = own.lines.findLast((line) => line.name === name)?.place ?? 'the files';
   const remedy = `edit ${place} on this host, or use * on the primary and type \`koi-setup copy-config\``;
   return `does not get ${lacking.join(', ')} in ${name}. If clients need that, ${remedy}`;
@@ -108,7 +109,7 @@ function addressNote(name: string, { own, primary, addresses }: Hosts): string |
 export function keptNotes(names: readonly string[], hosts: Hosts): readonly string[] {
   if (names.length === 0) return [];
   const lists = names.filter(
-    (name) => hosts.rules.kindOf(name) === 'address' && !isDeclared(name, hosts.differs),
+    (name) => hosts.rules.kindOf(name) === 'address' && !isDeclaredToDiffer(name, hosts.differs),
   );
   return [
     `keeps its own ${names.join(', ')}`,

@@ -1,5 +1,5 @@
 // Makes one file from the primary's lines and the lines that a host keeps.
-import { type Line, remark } from './configuration-tree.ts';
+import { commentLine, type Line } from './configuration-tree.ts';
 
 function isSameSetting(one: Line, other: Line): boolean {
   return one.name === other.name && one.heading === other.heading;
@@ -15,7 +15,7 @@ function firstInclude(lines: readonly Line[]): number {
 function inserted(lines: readonly Line[], index: number, added: readonly Line[]): readonly Line[] {
   const around = lines[index - 1]?.heading;
   const opening = (heading: string | undefined, present: string | undefined) =>
-    heading === undefined || heading === present ? [] : [{ ...remark(heading), heading }];
+    heading === undefined || heading === present ? [] : [{ ...commentLine(heading), heading }];
   const within = added.flatMap((line, place) => [
     ...opening(line.heading, place === 0 ? around : added[place - 1]?.heading),
     line,

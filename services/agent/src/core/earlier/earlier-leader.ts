@@ -6,7 +6,7 @@ import type { Invocation } from '../facts/invocation.ts';
 /**
  * How long a leader may keep no in-sync set before it counts as an earlier release. A later one needs a few statuses.
  */
-const setWaitMax: Duration = 30_000;
+const SET_WAIT_MAX: Duration = 30_000;
 
 interface SetWait {
   readonly memory: { readonly withoutSetSince: Instant | undefined };
@@ -30,7 +30,7 @@ export function withoutSetSince(
  * only explains: no guarantee depends on it.
  */
 export function earlierLeaderText({ memory, now }: SetWait): string | undefined {
-  if (now - (memory.withoutSetSince ?? now) < setWaitMax) return undefined;
+  if (now - (memory.withoutSetSince ?? now) < SET_WAIT_MAX) return undefined;
   return (
     'the leading koi-elector or the master has koi ef68232 or older, and keeps no in-sync set. ' +
     'Type koi-admin maintenance on, upgrade all hosts, and type koi-admin maintenance off'

@@ -20,12 +20,12 @@ export const EARLIER_PEER_GRANT =
  * The time that 05514e2 needs to notice the end of a copy that it receives. It polls for the last file twice a second,
  * and gives up when its request ends.
  */
-export const earlierReceiverNeeds: Duration = 1_000;
+export const EARLIER_RECEIVER_WAIT: Duration = 1_000;
 
 /**
  * An SQL condition that recognises MariaDB's accounts koi-HOST as c33d94e created them, without options. They have
  * koi's password, and only REPLICATION SLAVE.
  */
-export const EARLIER_CONFIRMER = `json_value(priv, '$.access') = 1 << 19
+export const EARLIER_STANDBY_ACCOUNT = `json_value(priv, '$.access') = 1 << 19
   and json_value(priv, '$.authentication_string') = (select json_value(priv, '$.authentication_string')
     from mysql.global_priv where host = 'localhost' and user = 'koi')`;

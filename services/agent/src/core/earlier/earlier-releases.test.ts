@@ -1,5 +1,7 @@
 // What earlier releases have stored still opens, and a leader of ef68232 is refused.
 import test from 'ava';
+import { markIn, markLines } from '../stored/mark-text.ts';
+import { clusterIdentityIn, inSyncOf } from '../stored/stored-value.ts';
 import {
   ends,
   moveAfter,
@@ -11,8 +13,6 @@ import {
   step,
 } from '../synchronous/snapshots.fixture.ts';
 import { withoutSetSince } from './earlier-leader.ts';
-import { markIn, markLines } from './mark-text.ts';
-import { clusterIdentityIn, inSyncOf } from './stored-value.ts';
 
 const LISTED = { inSync: undefined, value: '42 3 7 sync a b c' };
 const PROMOTE = { ...ON_A, ...LISTED, host: 'b', action: 'promote', epoch: 8 } as const;
@@ -70,7 +70,7 @@ test('without a set a host declines, and blames the leader only after a long tim
 
 test('one of two listed hosts has all commits', (t) => {
   const pair = { ...PROMOTE, value: '42 3 7 sync a b' };
-  t.like(moveAfter(sealed(), pair), step({ confirmers: { needed: 1, hosts: ['a'] } }));
+  t.like(moveAfter(sealed(), pair), step({ synchronousStandbys: { needed: 1, hosts: ['a'] } }));
 });
 
 test('a request to seal proves a later leader', (t) => {

@@ -114,7 +114,7 @@ class LoopTrial {
 function describe(effect: AgentEffect<NamedCall, AnyStep>): string {
   switch (effect.kind) {
     case 'observe':
-      return `observe ${effect.patience}${effect.isThorough ? ' thoroughly' : ''}`;
+      return `observe ${effect.timeout}${effect.isThorough ? ' thoroughly' : ''}`;
     case 'perform':
       return `perform ${effect.step.kind}`;
     case 'take-root-step':

@@ -8,7 +8,7 @@ import { atCallStart, type CallMemory } from '../facts/call-memory.ts';
 import type { Invocation } from '../facts/invocation.ts';
 import type { AnyStep, End, Move } from '../facts/move.ts';
 import type { AgentEffect, AgentInput, CallOrder, Failure, WorkResult } from './loop-events.ts';
-import { gistOf } from './status-gist.ts';
+import { statusFingerprintOf } from './status-fingerprint.ts';
 
 /** The interval at which the agent observes the server between calls. */
 export const WATCHES_EVERY: Duration = 1_000;
@@ -36,9 +36,9 @@ export const IDLE_MAX: Duration = 30_000;
 type ClockInput = { readonly kind: 'time' | 'late' | 'wall' };
 
 /** What the loop waits for. */
-type Work<Call, Step> =
+type PendingWork<Call, Step> =
   | { readonly kind: 'watch'; readonly invocation: Invocation }
-  | { readonly kind: 'assign' | 'root-step' | 'dry-run' | 'look'; readonly call: Call }
+  | { readonly kind: 'assign' | 'root-step' | 'dry-run' | 'observe'; readonly call: Call }
   | { readonly kind: 'pause'; readonly call: Call; readonly until: Instant }
   | StepWork<Call, Step>;
 
@@ -50,7 +50,11 @@ interface StepWork<Call, Step> {
 }
 
 /** Work that changes nothing, so that an interruption need not wait for its end. */
-const READ_ONLY: ReadonlySet<Work<never, never>['kind']> = new Set(['watch', 'look', 'pause']);
+const READ_ONLY: ReadonlySet<PendingWork<never, never>['kind']> = new Set([
+  'watch',
+  'observe',
+  'pause',
+]);
 
 type Effects<Call, Step> = readonly AgentEffect<Call, Step>[];
 
@@ -67,11 +71,11 @@ export class AgentLoop<
   /** The last invocation that the database has got, and the last snapshot. */
   #invocation: Invocation | undefined;
   #snapshot: Snapshot | undefined;
-  /** The `gistOf` the last answer, if that call was a status. */
-  #told: string | undefined;
+  /** The `statusFingerprintOf` the last answer, if that call was a status. */
+  #lastStatusFingerprint: string | undefined;
   /** The call whose answer koi-runner waits for. Work for any other call is interrupted. */
   #call: Call | undefined;
-  #work: Work<Call, Step> | undefined;
+  #work: PendingWork<Call, Step> | undefined;
   /** The number of the present work. A result with another number belongs to an abandoned observation. */
   #ticket = 0;
   /** The steps of root that jobs wait for, oldest first. */
@@ -131,14 +135,14 @@ export class AgentLoop<
       return [{ kind: 'exit' }];
     }
     const work = this.#work;
-    const effects = work?.kind === 'pause' && now >= work.until ? this.#look(work.call) : [];
+    const effects = work?.kind === 'pause' && now >= work.until ? this.#observe(work.call) : [];
     if (now < this.#watchAt) return effects;
     this.#watchAt = now + WATCHES_EVERY;
     return [...effects, { kind: 'check-dismissal' }, ...this.#watch(now)];
   }
 
   /** Records the work as the present one, and returns its ticket. */
-  #beginWork(work: Work<Call, Step>): number {
+  #beginWork(work: PendingWork<Call, Step>): number {
     this.#work = work;
     this.#ticket += 1;
     return this.#ticket;
@@ -228,7 +232,7 @@ export class AgentLoop<
       case 'observed':
         return this.#decide(call, result.snapshot, now);
       case 'performed':
-        return this.#look(call);
+        return this.#observe(call);
       case 'failed':
         return work.kind === 'step'
           ? this.#failStep(work, result, now)
@@ -238,7 +242,7 @@ export class AgentLoop<
 
   /** Records the result of work that has succeeded, even if its call was interrupted. */
   #recordSuccess(
-    work: Work<Call, Step>,
+    work: PendingWork<Call, Step>,
     result: WorkResult<Snapshot, Findings>,
     now: Instant,
   ): void {
@@ -262,12 +266,12 @@ export class AgentLoop<
       return [{ kind: 'take-root-step', ticket, call, request }];
     }
     this.#memory = atCallStart(this.#memory, now);
-    return this.#look(call);
+    return this.#observe(call);
   }
 
-  #look(call: Call): Effects<Call, Step> {
-    const ticket = this.#beginWork({ kind: 'look', call });
-    return [{ kind: 'observe', ticket, ...lookFor(call.invocation.action) }];
+  #observe(call: Call): Effects<Call, Step> {
+    const ticket = this.#beginWork({ kind: 'observe', call });
+    return [{ kind: 'observe', ticket, ...observeOptionsFor(call.invocation.action) }];
   }
 
   #decide(call: Call, snapshot: Snapshot, now: Instant): Effects<Call, Step> {
@@ -304,7 +308,7 @@ export class AgentLoop<
       return [];
     }
     const { step, say, needsTime } = move;
-    const effects: AgentEffect<Call, Step>[] = [...saying(call, say)];
+    const effects: AgentEffect<Call, Step>[] = [...logEffects(call, say)];
     if (needsTime !== undefined) effects.push({ kind: 'need-time', call, time: needsTime });
     const ticket = this.#beginWork({ kind: 'step', call, step, since: now });
     return [...effects, { kind: 'perform', ticket, call, step }];
@@ -321,17 +325,20 @@ export class AgentLoop<
     const { action } = call.invocation;
     const isLogged =
       action === 'master-changed' || (action === 'status' && !this.#decisions.isReported(step));
-    return [...saying(call, isLogged ? `${step.kind}: ${cause}` : undefined), ...this.#look(call)];
+    return [
+      ...logEffects(call, isLogged ? `${step.kind}: ${cause}` : undefined),
+      ...this.#observe(call),
+    ];
   }
 
   #answer(call: Call, end: End, rule: string, now: Instant): Effects<Call, Step> {
     const { action } = call.invocation;
     const isStopped = action === 'stop' && end.ending === 'ok';
-    this.#told = action === 'status' ? gistOf(end) : undefined;
+    this.#lastStatusFingerprint = action === 'status' ? statusFingerprintOf(end) : undefined;
     this.#endCall(now);
     return [
       // koi-runner logs why a host declines.
-      ...saying(call, end.ending === 'declined' ? undefined : end.say),
+      ...logEffects(call, end.ending === 'declined' ? undefined : end.say),
       { kind: 'answer', call, end, rule, isStopped },
       ...(isStopped ? this.#leave() : []),
     ];
@@ -345,7 +352,7 @@ export class AgentLoop<
     const refusal = result.kind === 'failed' ? `refused: ${result.cause}` : undefined;
     const end: End = { kind: 'end', ending: refusal === undefined ? 'ok' : 'failed' };
     this.#endCall(now);
-    return [...saying(call, refusal), { kind: 'answer', call, end }, ...this.#leave()];
+    return [...logEffects(call, refusal), { kind: 'answer', call, end }, ...this.#leave()];
   }
 
   /**
@@ -371,7 +378,7 @@ export class AgentLoop<
     }
     const invocation: Invocation = { ...this.#invocation, action: 'status' };
     const ticket = this.#beginWork({ kind: 'watch', invocation });
-    return [{ kind: 'observe', ticket, ...lookFor('status') }];
+    return [{ kind: 'observe', ticket, ...observeOptionsFor('status') }];
   }
 
   /** Whether a status would neither take a step nor report anything new. */
@@ -381,7 +388,7 @@ export class AgentLoop<
       const { move, memory } = this.#decisions.decide(snapshot, invocation, before, now);
       // The message of this trial status was not logged, so it must not be remembered.
       this.#memory = { ...memory, said: before.said };
-      return move.kind === 'end' && gistOf(move) === this.#told;
+      return move.kind === 'end' && statusFingerprintOf(move) === this.#lastStatusFingerprint;
     } catch {
       // The status meets the same error, and reports it.
       return false;
@@ -390,15 +397,18 @@ export class AgentLoop<
 }
 
 /** Returns how long an observation for this action waits for the server, and whether it is thorough. */
-function lookFor(action: Action): { readonly patience: Duration; readonly isThorough: boolean } {
+function observeOptionsFor(action: Action): {
+  readonly timeout: Duration;
+  readonly isThorough: boolean;
+} {
   const isStopping = action === 'demote' || action === 'stop' || action === 'failed';
   return {
-    patience: isStopping ? ANSWERS_BEFORE_STOP_WITHIN : ANSWERS_WITHIN,
+    timeout: isStopping ? ANSWERS_BEFORE_STOP_WITHIN : ANSWERS_WITHIN,
     isThorough: action === 'status' || action === 'before-demote',
   };
 }
 
 /** Returns the effect that logs `text`, or no effect if there is no text. */
-function saying<Call>(call: Call, text: string | undefined): Effects<Call, never> {
+function logEffects<Call>(call: Call, text: string | undefined): Effects<Call, never> {
   return text === undefined ? [] : [{ kind: 'say', call, text }];
 }

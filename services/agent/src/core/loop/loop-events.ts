@@ -57,7 +57,7 @@ export type AgentEffect<Call, Step> =
   | {
       readonly kind: 'observe';
       readonly ticket: number;
-      readonly patience: Duration;
+      readonly timeout: Duration;
       readonly isThorough: boolean;
     }
   | { readonly kind: 'perform'; readonly ticket: number; readonly call: Call; readonly step: Step }

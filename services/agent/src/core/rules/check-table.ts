@@ -1,18 +1,18 @@
 // READY is a list of checks that have passed lately (A4). Each database has a table of them.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Prevented } from '@koi/lib/protocol/service-health';
-import { inSyncOf } from '../earlier/stored-value.ts';
 import { type Check, checkOf, type Probe, type Probes } from '../facts/check.ts';
 import type { Invocation } from '../facts/invocation.ts';
+import { inSyncOf } from '../stored/stored-value.ts';
 
 /** The age after which a probe's success no longer counts. */
-const probeAgeMax: Duration = 60_000;
+const PROBE_AGE_MAX: Duration = 60_000;
 
 /**
  * How long a silent peer is tolerated. A host that restarts is silent for a while, and a dead one leaves the in-sync
  * set within this time.
  */
-const silenceMax: Duration = 10_000;
+const SILENCE_MAX: Duration = 10_000;
 
 interface Result {
   /** When the check was tried. The default is now. */
@@ -52,7 +52,7 @@ function resultBy<Facts>(rule: CheckRule<Facts>, facts: Facts): Result | undefin
 }
 
 /** Evaluates a table of check rules, and returns a result for each rule that applies. */
-export function checksBy<Facts>(
+export function evaluateChecks<Facts>(
   rules: readonly CheckRule<Facts>[],
   facts: NoInfer<Facts>,
   now: Instant,
@@ -77,7 +77,7 @@ export function checksBy<Facts>(
  * Converts a probe to a check result. It fails with the text from `explain` if the probe has failed, and as untried if
  * there is no probe or its success is more than a minute old.
  */
-export function resultOf(
+export function probeResultOf(
   probe: Probe | undefined,
   now: Instant,
   explain: (why: string) => string,
@@ -86,13 +86,13 @@ export function resultOf(
     return { triedAt: now, failure: 'has not been tried yet', untried: true };
   const { triedAt, failure } = probe;
   if (failure !== undefined) return { triedAt, failure: explain(failure.why) };
-  if (now - triedAt <= probeAgeMax) return { triedAt, failure: undefined };
+  if (now - triedAt <= PROBE_AGE_MAX) return { triedAt, failure: undefined };
   return { triedAt, failure: 'has not been tried lately', untried: true };
 }
 
 /** Returns the result of the check that this host's server accepts a new connection. */
 export function clientResult({ client }: Pick<Probes, 'client'>, now: Instant): Result {
-  return resultOf(client, now, (why) => `a new connection fails: ${why}`);
+  return probeResultOf(client, now, (why) => `a new connection fails: ${why}`);
 }
 
 /** Whether clients use all connections of this host's server. */
@@ -123,18 +123,20 @@ export function loginResult(situation: {
   const { invocation, probes, now } = situation;
   const results = peersOf(invocation).flatMap((host) => {
     const probe = probes.logins.get(host);
-    if (probe?.failure?.kind === 'silent' && now - probe.failure.since < silenceMax) return [];
+    if (probe?.failure?.kind === 'silent' && now - probe.failure.since < SILENCE_MAX) return [];
     if (probe?.failure?.isFull && host === invocation.master?.name) return [];
     if (probe?.failure?.isWithheld)
       return [
-        { ...resultOf(probe, now, (why) => `cannot check ${host}: ${why}`), isWarning: true },
+        { ...probeResultOf(probe, now, (why) => `cannot check ${host}: ${why}`), isWarning: true },
       ];
     // No takeover logs in to the primary. A standby that keeps the primary out would keep clients out, too, but if it
     // is only full, its own check judges that.
     const isWarning = invocation.isPromoted
       ? probe?.failure?.isFull === true
       : host === invocation.master?.name;
-    return [{ ...resultOf(probe, now, (why) => `cannot log in to ${host}: ${why}`), isWarning }];
+    return [
+      { ...probeResultOf(probe, now, (why) => `cannot log in to ${host}: ${why}`), isWarning },
+    ];
   });
   const failed = results.filter(({ failure }) => failure !== undefined);
   const oldest = results.toSorted((one, other) => one.triedAt - other.triedAt)[0];

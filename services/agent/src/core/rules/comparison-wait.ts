@@ -16,7 +16,7 @@ export const NO_WAIT: ComparisonWait = { time: 0, madeAt: undefined, countedAt: 
  * The most that one observation adds. Observations are a second apart: in a longer gap this host's server was silent or
  * stopped, which other checks report.
  */
-const stepMax: Duration = 5_000;
+const STEP_MAX: Duration = 5_000;
 
 /**
  * Returns the updated count of how long a standby has not been compared with its primary. The count grows only while
@@ -27,7 +27,7 @@ export function waitAfter(
   { madeAt, hasPrimary }: { readonly madeAt: Instant | undefined; readonly hasPrimary: boolean },
   now: Instant,
 ): ComparisonWait {
-  const step = hasPrimary ? Math.min(now - (before.countedAt ?? now), stepMax) : 0;
+  const step = hasPrimary ? Math.min(now - (before.countedAt ?? now), STEP_MAX) : 0;
   return {
     time: madeAt === before.madeAt ? before.time + step : 0,
     madeAt,

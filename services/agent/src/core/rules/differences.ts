@@ -46,13 +46,13 @@ export const COPY_AND_RESTART =
 const NO_RESULT = 'no attempt has had a result for a minute, as the other checks may explain';
 
 /** The age up to which a comparison counts as current. Comparisons are at most 20 s apart. */
-const currentMax: Duration = 30_000;
+const CURRENT_MAX: Duration = 30_000;
 
 /**
  * The time without a comparison after which a check warns. It suffices for a new standby, and for a primary that is
  * busy for half a minute.
  */
-const uncomparedMax: Duration = 60_000;
+const UNCOMPARED_MAX: Duration = 60_000;
 
 /**
  * Limits on a value's length and on the number of names. A check has little room, and its remedy must not be cut off.
@@ -84,7 +84,7 @@ export function bothValues(name: string, here: string, there: string, primary: s
  * Counts the distinct listen addresses other than loopback. Returns infinity for `*` or `0.0.0.0`, but not for the IPv6
  * wildcard, which admits no IPv4 client. Each host has its own addresses, so only their number can be compared.
  */
-export function reachOf(addresses: readonly string[]): number {
+export function countNetworkAddresses(addresses: readonly string[]): number {
   if (addresses.includes('*') || addresses.includes('0.0.0.0')) return Number.POSITIVE_INFINITY;
   return new Set(addresses.filter((one) => !/^((ip6-)?localhost|127\..*|::1|)$/i.test(one))).size;
 }
@@ -111,7 +111,7 @@ export function isOlder(version: string, than: string): boolean {
 
 /** Whether the standby has gone for a minute or more without a comparison while its primary was up. */
 export function isOverdue({ uncomparedFor }: Pick<Comparison, 'uncomparedFor'>): boolean {
-  return uncomparedFor >= uncomparedMax;
+  return uncomparedFor >= UNCOMPARED_MAX;
 }
 
 /** Describes the first difference in full, and names the others. Undefined if there are none. */
@@ -138,7 +138,7 @@ export function differenceChecks(
   const grave = open.filter(({ turnsAway }) => turnsAway);
   const slight = open.filter(({ turnsAway }) => !turnsAway);
   const isCurrent =
-    (failure ?? excuse) === undefined && madeAt !== undefined && now - madeAt <= currentMax;
+    (failure ?? excuse) === undefined && madeAt !== undefined && now - madeAt <= CURRENT_MAX;
   const isMissing = !isCurrent && isOverdue(comparison);
   const gap = `koi cannot compare standby and primary: ${failure ?? excuse ?? NO_RESULT}`;
   const warnings = [

@@ -1,8 +1,8 @@
 // When a host is a read replica (D10). Its settings name it, but as long as it is among the hosts in sync it works as
 // any standby: confirmed commits may depend on it. So changed settings and an accepted loss need no further rules.
 import type { Duration } from '@koi/lib/base/time';
-import { inSyncOf } from '../earlier/stored-value.ts';
 import type { Invocation } from '../facts/invocation.ts';
+import { inSyncOf } from '../stored/stored-value.ts';
 
 /** Whether the settings name this host as a read replica. `isReadReplica` tells whether that has taken effect. */
 export function isNamedReplica({ readReplicas, host }: Invocation): boolean {
@@ -23,7 +23,7 @@ export function isReadReplica(invocation: Invocation): boolean {
  * Whether this host must not report itself as promotable: it is named as a read replica, and is not the only host in
  * sync. This applies even while it is in sync, since a leader of an earlier release knows only exit codes.
  */
-export function isKeptFromRole(invocation: Invocation): boolean {
+export function isBarredFromPromotion(invocation: Invocation): boolean {
   return isNamedReplica(invocation) && inSyncOf(invocation).members.join() !== invocation.host;
 }
 

@@ -8,7 +8,7 @@ import { isNamedReplica, isReadReplica } from './read-replica.ts';
 function faultOfSettings(invocation: Invocation): string | undefined {
   const { readReplicas, members, host, isPromoted } = invocation;
   if (isNamedReplica(invocation) && !isReadReplica(invocation))
-    return `${isPromoted ? 'the primary ' : ''}${host} is named as a read replica, ${meanwhile(invocation)}`;
+    return `${isPromoted ? 'the primary ' : ''}${host} is named as a read replica, ${interimRoleText(invocation)}`;
   const unknown = readReplicas.filter((named) => !members.some(({ name }) => name === named));
   if (!isPromoted || unknown.length === 0) return undefined;
   const known = members.map(({ name }) => name).join(', ');
@@ -17,7 +17,7 @@ function faultOfSettings(invocation: Invocation): string | undefined {
 }
 
 /** Returns the end of the warning: what a host that is named as a read replica does while the cluster depends on it. */
-function meanwhile({ host, isPromoted, inSync, commits }: Invocation): string {
+function interimRoleText({ host, isPromoted, inSync, commits }: Invocation): string {
   if (isPromoted)
     return "and will be one when another host is master. If that is not meant, remove it from the service's file";
   if (inSync?.members.join() === host)

@@ -99,7 +99,7 @@ const PRIMARY: readonly Row[] = [
       ...behind(1n),
       server: {
         ...behind(1n).server,
-        confirmers: { needed: 1, hosts: ['c'] },
+        synchronousStandbys: { needed: 1, hosts: ['c'] },
       } as PostgresSnapshot['server'],
     },
     { ...ON_A, ...inSync('ac') },
@@ -131,13 +131,13 @@ const PRIMARY: readonly Row[] = [
   ],
   [
     'sets confirmers that are not in force',
-    primary({ confirmers: undefined }),
+    primary({ synchronousStandbys: undefined }),
     ON_A,
     step({ kind: 'set-confirmers' }),
   ],
   [
     'confirms no set if that fails',
-    primary({ confirmers: undefined }),
+    primary({ synchronousStandbys: undefined }),
     ON_A,
     ends('promoted', { isSetInForce: false }),
     { outcomes: [{ failure: 'no reload' }] },
@@ -146,18 +146,18 @@ const PRIMARY: readonly Row[] = [
     'waits for one more beside an impostor',
     primary({ impostors: ['b'] }),
     ON_A,
-    step({ confirmers: { needed: 2 } }),
+    step({ synchronousStandbys: { needed: 2 } }),
   ],
   [
     'waits for both sets during a change',
     primary(),
     { ...ON_A, ...inSync('ab', 'abc') },
-    step({ confirmers: { needed: 1, hosts: ['b'] } }),
+    step({ synchronousStandbys: { needed: 1, hosts: ['b'] } }),
   ],
   [
     'confirms no set before a joining standby has the earlier commits',
     primary({
-      confirmers: { needed: 1, hosts: ['b'] },
+      synchronousStandbys: { needed: 1, hosts: ['b'] },
       followers: [follower('b', { flushed: 1n })],
     }),
     { ...ON_A, ...inSync('a', 'ab') },
@@ -166,9 +166,9 @@ const PRIMARY: readonly Row[] = [
   ],
   [
     'waits for anybody when strict and alone',
-    primary({ confirmers: undefined }),
+    primary({ synchronousStandbys: undefined }),
     { ...ON_A, ...inSync('a'), commits: 'strict' },
-    step({ confirmers: { needed: 1, hosts: ['b', 'c'] } }),
+    step({ synchronousStandbys: { needed: 1, hosts: ['b', 'c'] } }),
   ],
   [
     'gives up with a disk that hangs',
@@ -401,7 +401,7 @@ const PROMOTION: readonly Row[] = [
   ],
   [
     'declines if commits would not wait',
-    sealed({ confirmers: undefined }),
+    sealed({ synchronousStandbys: undefined }),
     PROMOTE,
     ends('declined'),
     { outcomes: [{ failure: 'no reload' }] },
@@ -429,7 +429,7 @@ const PROMOTION: readonly Row[] = [
   ['declines with changes by hand', sealed(OWN_TIMELINE, BY_HAND), PROMOTE, ends('declined')],
   [
     'takes them after an accepted loss',
-    sealed({ ...OWN_TIMELINE, confirmers: { needed: 0, hosts: [] } }, BY_HAND),
+    sealed({ ...OWN_TIMELINE, synchronousStandbys: { needed: 0, hosts: [] } }, BY_HAND),
     { ...PROMOTE, ...inSync('b') },
     step({ kind: 'mark' }),
   ],

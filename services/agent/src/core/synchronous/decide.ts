@@ -3,7 +3,6 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { Decision, Decisions } from '../decisions.ts';
 import { earlierLeaderText, withoutSetSince } from '../earlier/earlier-leader.ts';
-import { clusterIdentityIn, inSyncOf } from '../earlier/stored-value.ts';
 import { callFactsOf, withOutcome } from '../facts/call-memory.ts';
 import type { Check } from '../facts/check.ts';
 import type { Invocation } from '../facts/invocation.ts';
@@ -11,13 +10,14 @@ import type { AnyStep, End } from '../facts/move.ts';
 import { firstHostChecks } from '../rules/first-host.ts';
 import { replicaChecks } from '../rules/replica-checks.ts';
 import { firstRule, type Tables } from '../rules/rule-table.ts';
+import { clusterIdentityIn, inSyncOf } from '../stored/stored-value.ts';
 import { type CommonMemory, NO_MEMORY } from './facts/agent-memory.ts';
 import { type Context, mayTakeWrites, type Situation } from './facts/agent-situation.ts';
 import type { Dbms } from './facts/dbms.ts';
 import type { CommonSnapshot } from './facts/snapshot.ts';
 import type { Findings } from './facts/step.ts';
 import { replicaStateOf } from './rules/replica-state.ts';
-import { remember } from './rules/replication-progress.ts';
+import { rememberProgress } from './rules/replication-progress.ts';
 
 /** What a database contributes. Its tables put its own rules among the common ones. */
 interface Rulebook<Snapshot, Step extends AnyStep> {
@@ -61,7 +61,7 @@ function decide<Snapshot extends CommonSnapshot, Step extends AnyStep>(
     inSync: inSyncOf(invocation),
   };
   const memory: CommonMemory = {
-    ...remember({ ...snapshot, ...context }),
+    ...rememberProgress({ ...snapshot, ...context }),
     withoutSetSince: withoutSetSince(invocation, context),
   };
   const situation = { ...snapshot, ...context, memory };

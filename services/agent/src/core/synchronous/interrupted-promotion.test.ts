@@ -10,7 +10,7 @@ const STOPPED = { kind: 'stopped', hasRemains: false } as const;
 
 /** It has the timeline of the epoch, and commits would wait for nobody: other rules object to both. */
 const PROMOTING = {
-  ...sealed({ position: { ...AT, history: 5 }, confirmers: undefined }),
+  ...sealed({ position: { ...AT, history: 5 }, synchronousStandbys: undefined }),
   hasPromotionBegun: true,
 };
 

@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { Invocation } from '../facts/invocation.ts';
 import { wantedDelay } from '../rules/read-replica.ts';
-import { confirmersOfSet } from './rules/confirmers.ts';
+import { synchronousStandbysFor } from './rules/synchronous-standbys.ts';
 import {
   AT,
   ends,
@@ -34,13 +34,13 @@ const ROWS: readonly Row[] = [
   ],
   [
     'is not promotable under a leader that keeps no set',
-    standby({ confirmers: { needed: 1, hosts: ['a'] } }),
+    standby({ synchronousStandbys: { needed: 1, hosts: ['a'] } }),
     { ...ON_B, ...NAMED, inSync: undefined, value: '42 3 7 sync a b' },
     ends('live'),
   ],
   [
     'stands by as the only host in sync',
-    standby({ confirmers: { needed: 0, hosts: [] } }),
+    standby({ synchronousStandbys: { needed: 0, hosts: [] } }),
     { ...DELAYED, ...inSync('b') },
     ends('standby'),
   ],
@@ -106,7 +106,7 @@ test('D10: the delay applies only outside of the set', (t) => {
 test('D10: with strict, a lone primary waits for a read replica only if there is no other host', (t) => {
   const alone = { ...inSync('a').inSync, commits: 'strict' } as const;
   const hostsWith = (readReplicas: readonly string[]) =>
-    confirmersOfSet({ ...ON_A, commits: 'strict', readReplicas }, alone).hosts;
+    synchronousStandbysFor({ ...ON_A, commits: 'strict', readReplicas }, alone).hosts;
   t.deepEqual(hostsWith(['b']), ['c']);
   t.deepEqual(hostsWith(['b', 'c']), ['b', 'c']);
 });

@@ -3,10 +3,10 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 
 /** The time for which a failure to read the accounts is not reported. A GRANT locks them for a moment. */
-const briefLockMax: Duration = 2_000;
+const BRIEF_LOCK_MAX: Duration = 2_000;
 
 /** The time for which the last successful reading counts. */
-const readingAgeMax: Duration = 30_000;
+const READING_AGE_MAX: Duration = 30_000;
 
 export interface AccountReading {
   /** The users koi-HOST of the synchronous standbys, and when they were last read. */
@@ -37,7 +37,7 @@ export function confirmingUsers(
   { users, readAt }: AccountReading,
   now: Instant,
 ): readonly string[] | undefined {
-  return users.length === 0 || now - readAt < readingAgeMax ? users : undefined;
+  return users.length === 0 || now - readAt < READING_AGE_MAX ? users : undefined;
 }
 
 /**
@@ -45,6 +45,6 @@ export function confirmingUsers(
  * failure has outlasted the last reading's validity.
  */
 export function lastingFault({ fault }: AccountReading, now: Instant) {
-  if (fault === undefined || now - fault.since < briefLockMax) return undefined;
-  return { why: fault.why, isLong: now - fault.since >= readingAgeMax };
+  if (fault === undefined || now - fault.since < BRIEF_LOCK_MAX) return undefined;
+  return { why: fault.why, isLong: now - fault.since >= READING_AGE_MAX };
 }

@@ -1,9 +1,9 @@
 // Tables for the evidence on which koi resets a binary log.
 import test from 'ava';
 import {
-  adoptionOf,
+  decideAdoption,
   logStartOfAdopted,
-  mayTakeBack,
+  mayRollBackAtStart,
   resetsLogAtPromotion,
 } from './binary-log-fate.ts';
 import { MARIADB_GTIDS } from './mariadb-gtids.ts';
@@ -19,7 +19,7 @@ for (const [title, logged, applied, adoption] of [
   test(`a MariaDB replica that ${title}: ${adoption.kind}`, (t) => {
     const primary = { logged: '0-1-9', writer: '1' };
     t.deepEqual(
-      adoptionOf(MARIADB_GTIDS, { logged, applied }, { received: '' }, primary),
+      decideAdoption(MARIADB_GTIDS, { logged, applied }, { received: '' }, primary),
       adoption,
     );
   });
@@ -37,7 +37,7 @@ for (const [title, logged, adoption] of [
   test(`a MySQL replica that ${title}: ${adoption.kind}`, (t) => {
     const primary = { logged: `${ONE}:1-9`, writer: ONE };
     t.deepEqual(
-      adoptionOf(MYSQL_GTIDS, { logged, applied: '' }, { received: '' }, primary),
+      decideAdoption(MYSQL_GTIDS, { logged, applied: '' }, { received: '' }, primary),
       adoption,
     );
   });
@@ -56,7 +56,7 @@ for (const [title, gtids, relayLog, kind] of [
     const [executed, logged, writer] =
       gtids === MYSQL_GTIDS ? [`${ONE}:1-5`, `${ONE}:1-9`, ONE] : ['0-1-5', '0-1-9', '1'];
     const replica = { logged: executed, applied: '' };
-    t.is(adoptionOf(gtids, replica, relayLog, { logged, writer }).kind, kind);
+    t.is(decideAdoption(gtids, replica, relayLog, { logged, writer }).kind, kind);
   });
 }
 
@@ -89,6 +89,6 @@ for (const [title, database, last, may] of [
   ['an old MySQL primary', 'MySQL', { role: 'primary', source: '' }, false],
 ] as const) {
   test(`${title} ${may ? 'may take' : 'takes no'} commits back`, (t) => {
-    t.is(mayTakeBack(database, last), may);
+    t.is(mayRollBackAtStart(database, last), may);
   });
 }

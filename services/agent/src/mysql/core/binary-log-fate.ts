@@ -19,7 +19,7 @@ export type RelayLogContents =
  * Decides whether koi can adopt a replica that was made without it, or returns why not. The primary must have all that
  * the replica has executed or received, since the replica loses its relay log, and in MariaDB its binary log.
  */
-export function adoptionOf(
+export function decideAdoption(
   gtids: GtidForm,
   replica: OwnLists,
   relayLog: RelayLogContents,
@@ -63,7 +63,7 @@ export function resetsLogAtPromotion(logged: string, executed: string, isFirst: 
  * and has had no source since. MariaDB sometimes rolls back confirmed commits too, so the caller must also check that
  * another primary takes writes.
  */
-export function mayTakeBack(
+export function mayRollBackAtStart(
   database: string,
   last: { readonly role: string; readonly source: string } | undefined,
 ): boolean {

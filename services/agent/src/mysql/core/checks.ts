@@ -1,8 +1,8 @@
 // The checks that only MariaDB and MySQL have. Each says what is wrong and what helps.
 import type { Instant } from '@koi/lib/base/time';
 import type { Check } from '../../core/facts/check.ts';
-import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
-import type { Unseen } from './unseen-standbys.ts';
+import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
+import type { UnseenStandby } from './unseen-standbys.ts';
 
 export interface MysqlFacts {
   readonly passwordFault: string | undefined;
@@ -22,7 +22,7 @@ export interface MysqlFacts {
   /** The accounts that koi has shut out for that reason. */
   readonly shutOut: readonly string[];
   /** Of a primary: the standbys that may follow it, but do not answer its agent. */
-  readonly unseen: readonly Unseen[] | undefined;
+  readonly unseen: readonly UnseenStandby[] | undefined;
   /** Events that stay disabled since their last state is not known, and tables that are not InnoDB. */
   readonly unknownEvents: readonly string[];
   readonly unsafeTables: readonly string[];
@@ -188,5 +188,5 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
  * Evaluates the checks that only MariaDB and MySQL have, such as for replication filters, and returns their results.
  */
 export function mysqlChecks(facts: MysqlFacts, triedAt: Instant): readonly Check[] {
-  return checksBy(MYSQL_CHECKS, facts, triedAt);
+  return evaluateChecks(MYSQL_CHECKS, facts, triedAt);
 }

@@ -30,8 +30,8 @@ function primary(changes: Partial<PrimaryChoreFacts>): Partial<ChoreFacts> {
       ...following(7n),
       confirming: ['b'],
       hasStalledCommits: false,
-      hasStranger: false,
-      hasDeadEnds: false,
+      hasForeignSemiSyncReplica: false,
+      hasStandbysWithGaps: false,
       hasStuckStandby: false,
       import: undefined,
       hasAnchor: true,
@@ -70,11 +70,15 @@ test('D1: commits that a confirmer has are released', due, stalled(), 'releases-
 test('D1: not if it lacks a transaction', due, stalled(following(6n)));
 test('D1: not if it lacks the end of the log', due, stalled(following(7n, 20n)));
 test('D1: not if only a host outside the set has them', due, stalled({ confirming: ['c'] }));
-test('no standby is copied during an import', due, primary({ hasDeadEnds: true, import: 'runs' }));
+test(
+  'no standby is copied during an import',
+  due,
+  primary({ hasStandbysWithGaps: true, import: 'runs' }),
+);
 test(
   'the end of an import is marked first',
   due,
-  primary({ hasDeadEnds: true, import: 'has ended' }),
+  primary({ hasStandbysWithGaps: true, import: 'has ended' }),
   'ends-the-import',
 );
 test(

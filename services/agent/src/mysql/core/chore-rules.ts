@@ -13,9 +13,9 @@ interface CommitFacts {
 
 export interface PrimaryChoreFacts extends CommitFacts {
   /** A foreign replica is known to confirm commits. */
-  readonly hasStranger: boolean;
+  readonly hasForeignSemiSyncReplica: boolean;
   /** A connected standby lacks transactions that no binary log has. */
-  readonly hasDeadEnds: boolean;
+  readonly hasStandbysWithGaps: boolean;
   /** A standby cannot get past a place in the present binary log. */
   readonly hasStuckStandby: boolean;
   /** The state of an import that bypasses the binary log, until koi has marked its end. */
@@ -66,8 +66,8 @@ export function mayReleaseCommits(facts: CommitFacts): boolean {
  * Whether waiting commits may still be released: true if the binary log's GTIDs are the same as when koi decided that
  * (I11). The host may have paused since. If the log has grown, commits that no standby has may be waiting.
  */
-export function isReleaseStillSafe(loggedAtLook: string, logged: string): boolean {
-  return logged === loggedAtLook;
+export function isReleaseStillSafe(loggedAtDecision: string, logged: string): boolean {
+  return logged === loggedAtDecision;
 }
 
 type IsDue<Facts = ChoreFacts> = (facts: Facts) => boolean;
@@ -94,10 +94,10 @@ const CHORE_RULES = {
   'restores-log-format': (facts) => facts.hasEarlierLogFormat,
   'notes-the-pause': (facts) => facts.isPauseMisnoted,
   'keeps-accounts': (facts) => facts.hasPassword && !facts.areAccountsSound,
-  'shuts-out-strangers': ofPrimary((facts) => facts.hasStranger),
+  'shuts-out-strangers': ofPrimary((facts) => facts.hasForeignSemiSyncReplica),
   'releases-commits': ofPrimary(mayReleaseCommits),
   // A copy from the middle of an import would lack its rest.
-  'refuses-standbys-with-gaps': ofPrimary((facts) => facts.hasDeadEnds && !facts.import),
+  'refuses-standbys-with-gaps': ofPrimary((facts) => facts.hasStandbysWithGaps && !facts.import),
   // A server reads a log from its beginning for each standby, so even a new copy would meet the damage.
   'leaves-a-damaged-log': logged((facts) => facts.hasStuckStandby),
   'ends-the-import': logged((facts) => facts.import === 'has ended'),

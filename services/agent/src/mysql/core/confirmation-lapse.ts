@@ -12,11 +12,11 @@ export interface Lapse {
 /** Whether a standby confirms commits. `untried`: the host need not confirm now, or nothing is known. */
 export type Confirmation = 'works' | 'fails' | 'untried';
 
-const lapseMax: Duration = 5_000;
+const LAPSE_MAX: Duration = 5_000;
 
 /** Whether a series of failures has lasted too long to be transient. False if there is none. */
 export function hasLasted(lapse: Lapse | undefined): boolean {
-  return lapse !== undefined && lapse.lastAt - lapse.since >= lapseMax;
+  return lapse !== undefined && lapse.lastAt - lapse.since >= LAPSE_MAX;
 }
 
 /**

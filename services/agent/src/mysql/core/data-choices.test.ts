@@ -12,15 +12,15 @@ function titleOf(table: string, [changes, rule]: Row<unknown>): string {
 
 const PROMOTED: PromotionFacts = {
   server: 'MySQL',
-  confirmers: { needed: 1, hosts: ['a', 'c'] },
+  synchronousStandbys: { needed: 1, hosts: ['a', 'c'] },
   needsPosition: true,
 };
 
 const STUCK = { state: 'stuck', error: 'error 1062' } as const;
 
 const PROMOTIONS: readonly Row<PromotionFacts>[] = [
-  [{ confirmers: undefined }, 'commits-cannot-wait', 'refuse'],
-  [{ confirmers: { needed: 2, hosts: ['a', 'c', 'd'] } }, 'commits-cannot-wait', 'refuse'],
+  [{ synchronousStandbys: undefined }, 'commits-cannot-wait', 'refuse'],
+  [{ synchronousStandbys: { needed: 2, hosts: ['a', 'c', 'd'] } }, 'commits-cannot-wait', 'refuse'],
   [{}, 'execute-the-relay-log', 'execute-relay-log'],
   [{ execution: { state: 'busy' } }, 'still-executing', 'refuse'],
   [{ execution: { state: 'busy' }, needsPosition: false }, 'still-executing', 'refuse'],

@@ -41,10 +41,10 @@ const RISING = { to: 'primary', epoch: 9 } as const;
 const FALLING = { to: 'standby', epoch: 9 } as const;
 const DEMOTE_IN_9 = { ...DEMOTE, epoch: 9 };
 
-const withFollowers = (hosts: string, confirmers: string) =>
+const withFollowers = (hosts: string, synchronousStandbys: string) =>
   primary({
     followers: [...hosts].map((host) => follower(host)),
-    confirmers: { needed: 1, hosts: [...confirmers] },
+    synchronousStandbys: { needed: 1, hosts: [...synchronousStandbys] },
   });
 const receiving = (received: bigint) => {
   const bytes = { received, unflushed: 70n, unreplayed: 90n };
@@ -95,9 +95,9 @@ const PRIMARY: readonly Row[] = [
   ],
   [
     'makes commits wait again after somebody has switched that off',
-    primary({ confirmers: undefined }),
+    primary({ synchronousStandbys: undefined }),
     MASTER,
-    step({ kind: 'set-confirmers', confirmers: { needed: 1, hosts: ['b', 'c'] } }),
+    step({ kind: 'set-confirmers', synchronousStandbys: { needed: 1, hosts: ['b', 'c'] } }),
   ],
   [
     'reports lags in bytes',
@@ -138,7 +138,7 @@ const STANDBY: readonly Row[] = [
   ['seals when it is whole', sealed(), SEALING, ends('standby', { position: '3.5000' })],
   [
     'seals with history 0 if commits wait for nobody',
-    sealed({ mayLackFrom: 'a', confirmers: { needed: 0, hosts: [] } }),
+    sealed({ mayLackFrom: 'a', synchronousStandbys: { needed: 0, hosts: [] } }),
     { ...SEALING, inSync: { commits: 'off', members: ['a', 'b', 'c'], next: [] } },
     ends('standby', { position: '0.5000' }),
   ],
@@ -238,7 +238,7 @@ const DEMOTION: readonly Row[] = [
     'keeps the server running for a switchover',
     primary(),
     DEMOTE,
-    step({ kind: 'demote', patience: 10_000 }),
+    step({ kind: 'demote', timeout: 10_000 }),
   ],
   [
     'keeps it running for a shutdown',

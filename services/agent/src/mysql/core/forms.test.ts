@@ -1,10 +1,10 @@
 // Tests the forms of MariaDB and MySQL that need no server: GTIDs, the role file, statements and events.
 import test from 'ava';
-import { markOf, newRole, roleIn, roleText, withMark } from '../../core/earlier/role-text.ts';
 import { planEvents, type ScheduledEvent } from './event-plan.ts';
 import { isHarmless } from './harmless-statements.ts';
 import { ANCHOR_DOMAIN, MARIADB_GTIDS, primaryId, STANDBY_IDS } from './mariadb-gtids.ts';
 import { ANCHOR_START, MYSQL_GTIDS } from './mysql-gtids.ts';
+import { markOf, newRole, roleIn, roleText, withMark } from './role-text.ts';
 
 const [THIRD, FIFTH] = [primaryId(3), primaryId(5)];
 

@@ -2,7 +2,7 @@
 import type { Position } from '../../core/facts/position.ts';
 
 /** The transactions that a standby has written itself. They are no part of the cluster's history. */
-export interface Local {
+export interface LocalTransactions {
   /** The server's name in GTIDs. */
   readonly writer: string;
   /** The last number that it has written as a primary under this name. */
@@ -28,7 +28,7 @@ export interface GtidForm {
    * Returns one list with all these transactions, except those of `local`. It throws on any text that is not a list of
    * GTIDs, so the result may be part of a statement.
    */
-  merge(lists: readonly string[], local?: Local): string;
+  merge(lists: readonly string[], local?: LocalTransactions): string;
   /** The epoch in which the last transaction was written, and how many there are. */
   positionOf(list: string, cluster: string): Position;
   /** Whether the server of this name, with the list `whole`, has all transactions of `part`. */

@@ -1,6 +1,7 @@
 // Keep or copy: what happens to the data that koi finds on a host. A start and a dry run go by the same rules.
-import type { Role } from '../../core/earlier/role-text.ts';
+
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
+import type { Role } from './role-text.ts';
 
 export interface JoiningFacts {
   readonly data: string;

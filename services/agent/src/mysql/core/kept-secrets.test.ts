@@ -1,7 +1,7 @@
 // Tables for the password of MariaDB and MySQL, and for what koi passes on of their errors.
 import test from 'ava';
 import { deniedRemedy, passwordFault } from './password-rules.ts';
-import { errorText, harmlessLogLine, innerNumber } from './server-errors.ts';
+import { errorText, redactLogLine, unwrapCloneErrorNumber } from './server-errors.ts';
 
 test('a password has the limit of its replication, in bytes', (t) => {
   const fault = (server: 'MariaDB' | 'MySQL', bytes: number) =>
@@ -22,8 +22,11 @@ test('a refused login names what an editor does not show of a password', (t) => 
 });
 
 test("an error of a copy has the primary's number", (t) => {
-  t.is(innerNumber(3862, 'Clone Donor Error: 3634 : Too many concurrent clone operations.'), 3634);
-  t.is(innerNumber(1064, "near 'word: 1234 : more'"), 1064);
+  t.is(
+    unwrapCloneErrorNumber(3862, 'Clone Donor Error: 3634 : Too many concurrent clone operations.'),
+    3634,
+  );
+  t.is(unwrapCloneErrorNumber(1064, "near 'word: 1234 : more'"), 1064);
   t.is(errorText(1), 'error 1');
 });
 
@@ -42,7 +45,7 @@ test("no statement gets from a server's log into koi's", (t) => {
     ["[ERROR] mariadbd: unknown variable 'pasword=hush'", "unknown variable 'pasword'"],
     ["[ERROR] Can't open /replica/slave-bin.index", 'slave-bin.index'],
   ] as const) {
-    t.true(harmlessLogLine(line).endsWith(end), harmlessLogLine(line));
-    t.notRegex(harmlessLogLine(line), /hush/);
+    t.true(redactLogLine(line).endsWith(end), redactLogLine(line));
+    t.notRegex(redactLogLine(line), /hush/);
   }
 });

@@ -35,9 +35,9 @@ export interface LostTableFacts {
 }
 
 /** A pool's connection outlives its tables, which koi cannot see on the primary. So each wait has a limit. */
-const idleMax: Duration = 60_000;
-const firstWaitMax: Duration = 5 * 60_000;
-const laterWaitMax: Duration = 60 * 60_000;
+const IDLE_MAX: Duration = 60_000;
+const FIRST_WAIT_MAX: Duration = 5 * 60_000;
+const LATER_WAIT_MAX: Duration = 60 * 60_000;
 
 /**
  * Whether a standby's copy should keep waiting for the primary's session whose temporary table the standby has lost.
@@ -49,6 +49,6 @@ export function postponesCopy({
   waited,
   hasTriedCopy,
 }: LostTableFacts): boolean {
-  if (holder === undefined || holder.idleFor >= idleMax || hasStalledCommits) return false;
-  return waited < (hasTriedCopy ? laterWaitMax : firstWaitMax);
+  if (holder === undefined || holder.idleFor >= IDLE_MAX || hasStalledCommits) return false;
+  return waited < (hasTriedCopy ? LATER_WAIT_MAX : FIRST_WAIT_MAX);
 }

@@ -22,7 +22,7 @@ export function passwordFault({
 }
 
 /** The invisible characters that a password may have, each with its description. */
-const UNSEEN = [
+const INVISIBLE_CHARACTERS = [
   [/^\uFEFF/, 'a byte order mark'],
   [/\uFFFD/, 'bytes that are not UTF-8'],
   [/^\s|\s$/, 'a blank at its start or end'],
@@ -30,7 +30,7 @@ const UNSEEN = [
 
 /** Returns advice for a refused login. Password files that look alike may differ in invisible characters. */
 export function deniedRemedy(password: string, file: string): string {
-  const unseen = UNSEEN.find(([form]) => form.test(password))?.[1];
+  const unseen = INVISIBLE_CHARACTERS.find(([form]) => form.test(password))?.[1];
   const hint =
     unseen === undefined
       ? 'Blanks and a byte order mark are part of it'

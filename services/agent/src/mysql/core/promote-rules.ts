@@ -1,14 +1,14 @@
 // Decides whether the step that promotes a server goes ahead or refuses. The common rules have already found the host
 // eligible.
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
-import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
+import type { SynchronousStandbys } from '../../core/synchronous/facts/snapshot.ts';
 import type { Execution } from './relay-log-fate.ts';
 
 export interface PromotionFacts {
   /** MariaDB or MySQL. */
   readonly server: string;
   /** The hosts for which commits shall wait afterwards. */
-  readonly confirmers: Confirmers | undefined;
+  readonly synchronousStandbys: SynchronousStandbys | undefined;
   /** False if the leader names no position that the next primary needs, as with `synchronous: off`. */
   readonly needsPosition: boolean;
   /** Absent until the standby has stopped receiving, and has had time for its relay log. */
@@ -24,7 +24,11 @@ export type PromotionMove =
   | Refusal
   | { readonly kind: 'execute-relay-log' }
   /** Promotes, which deletes the relay log. `loss`: why that log still has unexecuted transactions. */
-  | { readonly kind: 'promote'; readonly confirmers: Confirmers; readonly loss?: string };
+  | {
+      readonly kind: 'promote';
+      readonly synchronousStandbys: SynchronousStandbys;
+      readonly loss?: string;
+    };
 
 function refuseIf(isSo: boolean, why: string): Refusal | undefined {
   return isSo ? { kind: 'refuse', why } : undefined;
@@ -34,9 +38,9 @@ export const PROMOTION_RULES: readonly NamedRule<PromotionFacts, PromotionMove>[
   {
     name: 'commits-cannot-wait',
     about: 'The server waits for one standby at most, so it refuses hosts in sync that need more.',
-    move: ({ confirmers, server }) =>
+    move: ({ synchronousStandbys, server }) =>
       refuseIf(
-        confirmers === undefined || confirmers.needed > 1,
+        synchronousStandbys === undefined || synchronousStandbys.needed > 1,
         `${server} cannot make commits wait for these hosts in sync`,
       ),
   },
@@ -65,15 +69,20 @@ export const PROMOTION_RULES: readonly NamedRule<PromotionFacts, PromotionMove>[
     name: 'lose-the-rest',
     about:
       'If no commit is guaranteed, such a standby deletes its relay log, and becomes the primary.',
-    move: ({ execution, confirmers }) =>
-      execution?.state === 'stuck' && confirmers !== undefined
-        ? { kind: 'promote', confirmers, loss: execution.error ?? 'its SQL thread has stopped' }
+    move: ({ execution, synchronousStandbys }) =>
+      execution?.state === 'stuck' && synchronousStandbys !== undefined
+        ? {
+            kind: 'promote',
+            synchronousStandbys,
+            loss: execution.error ?? 'its SQL thread has stopped',
+          }
         : undefined,
   },
   {
     name: 'become-the-primary',
     about: 'A standby that has executed its relay log becomes the primary.',
-    move: ({ confirmers }) => confirmers && { kind: 'promote', confirmers },
+    move: ({ synchronousStandbys }) =>
+      synchronousStandbys && { kind: 'promote', synchronousStandbys },
   },
 ];
 

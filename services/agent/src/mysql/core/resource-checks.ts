@@ -1,7 +1,7 @@
 // The checks of a MariaDB or MySQL that works, but lacks something for some queries.
 import type { Instant } from '@koi/lib/base/time';
 import type { Check } from '../../core/facts/check.ts';
-import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
+import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 
 export interface ResourceFacts {
   readonly isPrimary: boolean;
@@ -36,5 +36,5 @@ const CHECKS: readonly CheckRule<ResourceFacts>[] = [
  * primary their failures are only warnings.
  */
 export function resourceChecks(facts: ResourceFacts, triedAt: Instant): readonly Check[] {
-  return checksBy(CHECKS, facts, triedAt);
+  return evaluateChecks(CHECKS, facts, triedAt);
 }

@@ -17,7 +17,7 @@ import { whileUndecided } from '../../core/synchronous/rules/follow-rules.ts';
 export type MysqlStep =
   | CommonStep
   /** Makes the running primary a standby that follows nobody. Commits that wait for a standby end first. */
-  | { readonly kind: 'demote'; readonly patience: Duration }
+  | { readonly kind: 'demote'; readonly timeout: Duration }
   /** Fetches everything that the server of `host` has, and follows nobody afterwards. */
   | { readonly kind: 'catch-up'; readonly host: string };
 
@@ -71,7 +71,7 @@ export const DEMOTE_IN_PLACE: MysqlRule = {
     const { server, invocation } = situation;
     const hasTime = invocation.reason === 'planned' || invocation.reason === 'shutdown';
     if (!hasTime || server.kind === 'stopped') return undefined;
-    const step = { kind: 'demote', patience: Math.floor(invocation.timeLimit / 3) } as const;
+    const step = { kind: 'demote', timeout: Math.floor(invocation.timeLimit / 3) } as const;
     const outcome = outcomeOf(situation, step);
     const wasPrimary = server.kind === 'primary' || resumesChange(situation, 'standby');
     // The position of a standby whose promotion was cut short is not the end of the log.

@@ -33,7 +33,7 @@ const DONOR_ERROR = 3862;
 /**
  * Returns the number of the primary's error that a clone error wraps in its `text`. For other errors returns `number`.
  */
-export function innerNumber(number: number, text: string): number {
+export function unwrapCloneErrorNumber(number: number, text: string): number {
   const inner = number === DONOR_ERROR ? /: (\d{4,5}) :/.exec(text)?.[1] : undefined;
   return inner === undefined ? number : Number(inner);
 }
@@ -45,7 +45,7 @@ const ABOUT_A_STATEMENT = /\b(Slave|Replica)( SQL|:)|MY-000061|Bootstrap|Query:|
  * Redacts an `[ERROR]` line of the server's log: returns it without any SQL statement, and without the value of an
  * unknown option.
  */
-export function harmlessLogLine(line: string): string {
+export function redactLogLine(line: string): string {
   const option = /^.*?unknown variable '[\w.-]*(?==)/.exec(line)?.[0];
   if (option !== undefined) return `${option}'`;
   if (!ABOUT_A_STATEMENT.test(line)) return line;

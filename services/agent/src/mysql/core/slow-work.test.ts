@@ -1,6 +1,11 @@
 // Tables of what makes a takeover or a switchover slow.
 import test from 'ava';
-import { mayBeWriting, obstacleToDemotion, slowCommits, workOf } from './slow-work.ts';
+import {
+  estimateTakeoverWork,
+  mayBeWriting,
+  obstacleToDemotion,
+  slowCommits,
+} from './slow-work.ts';
 
 for (const [title, changes, durations] of [
   ['executes a long statement', {}, [9_000]],
@@ -9,7 +14,7 @@ for (const [title, changes, durations] of [
   ['has changed nothing yet', { isComplete: false }, []],
 ] as const) {
   test(`the work of a standby that ${title}`, (t) => {
-    const work = workOf({
+    const work = estimateTakeoverWork({
       lasted: 9_000,
       isComplete: true,
       rows: 0n,
@@ -32,7 +37,13 @@ for (const [info, rows, text] of [
 ] as const) {
   test(`the text for a standby that has found ${rows} rows of ${info}`, (t) => {
     const threads = [{ state: 'Update_rows_log_event::find_row()', info }];
-    const [work] = workOf({ lasted: 9_000, isComplete: true, rows, isBlocked: false, threads });
+    const [work] = estimateTakeoverWork({
+      lasted: 9_000,
+      isComplete: true,
+      rows,
+      isBlocked: false,
+      threads,
+    });
     t.regex(work?.text ?? '', text);
   });
 }

@@ -1,14 +1,14 @@
 // The work that slows down a takeover or a switchover of MariaDB or MySQL (T4).
 import type { Duration } from '@koi/lib/base/time';
 import { shortened } from '../../core/rules/differences.ts';
-import type { Work } from '../../core/synchronous/facts/snapshot.ts';
+import type { TakeoverWork } from '../../core/synchronous/facts/snapshot.ts';
 import { withoutLeadingComments } from './harmless-statements.ts';
 
 /** The assumed speed of a rollback. It is a cautious guess: a rollback is slower than the changes themselves. */
 const ROWS_PER_MS = 50;
 
 /** The longest rollback that a switchover accepts, since its clients wait for it. */
-const rollbackMax: Duration = 2_000;
+const ROLLBACK_MAX: Duration = 2_000;
 
 function rollbackOf(rows: bigint): Duration {
   return Math.ceil(Number(rows) / ROWS_PER_MS);
@@ -48,7 +48,7 @@ function searchText({ lasted, rows, threads }: Standstill): string | undefined {
  * Estimates how long a takeover would need to finish or roll back the transaction at which a standby's replay stands.
  * Returns one entry with the time and an explanation, or none if that costs no time.
  */
-export function workOf(standstill: Standstill): readonly Work[] {
+export function estimateTakeoverWork(standstill: Standstill): readonly TakeoverWork[] {
   const { lasted, isComplete, rows, isBlocked } = standstill;
   if (isBlocked || (!isComplete && rows === 0n)) return [];
   // Nothing tells how far a statement has got. On average, it is in its middle.
@@ -81,7 +81,7 @@ export function obstacleToDemotion(
 ): string | undefined {
   if (commitsWait)
     return 'commits on the primary wait for a standby: try again when they have ended';
-  const slow = writers.find(({ rows }) => rollbackOf(rows) > rollbackMax);
+  const slow = writers.find(({ rows }) => rollbackOf(rows) > ROLLBACK_MAX);
   return (
     slow &&
     `connection ${slow.id} has changed ${slow.rows} rows, and clients would wait for their rollback: ` +

@@ -1,7 +1,7 @@
 // Parses the configuration files of MariaDB and MySQL, and classifies their settings for a copy to another host.
 import {
+  commentLine,
   type Line,
-  remark,
   type Syntax,
   splitLines,
 } from '../../configuration/core/configuration-tree.ts';
@@ -58,7 +58,7 @@ function optionLine(text: string): Line {
     const name = `!${directive}`;
     return { text, name, value: path, shown: `${name} ${path}`, includes: [include] };
   }
-  if (/^\s*([#;[]|$)/.test(text)) return remark(text);
+  if (/^\s*([#;[]|$)/.test(text)) return commentLine(text);
   const [option = ''] = /^(?:"(?:\\.|[^"\\])*"|'(?:\\.|[^'\\])*'|[^#])*/s.exec(text) ?? [];
   const [written = '', ...rest] = option.split('=');
   const name = written

@@ -4,7 +4,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { hasLasted, type Lapse } from './confirmation-lapse.ts';
 
 /** The time for which a failed query counts as recent: longer than a query and the pause before it. */
-const askedWithin: Duration = 10_000;
+const ASKED_WITHIN: Duration = 10_000;
 
 /** Questions in a row that have all failed. That is normal for a moment when a server starts. */
 export interface Failures extends Lapse {
@@ -15,7 +15,7 @@ export interface Failures extends Lapse {
  * Whether the last failure is recent. Only a primary asks, so failures may be left from an earlier time in that role.
  */
 function areRecent(failures: Failures | undefined, now: Instant): failures is Failures {
-  return failures !== undefined && now - failures.lastAt < askedWithin;
+  return failures !== undefined && now - failures.lastAt < ASKED_WITHIN;
 }
 
 /** Adds a failed query of a standby to its series of failures, or starts a new series if the last failure is old. */
@@ -32,7 +32,7 @@ export interface AskedPeer {
 }
 
 /** A standby that the primary's agent cannot query, and the last error. */
-export interface Unseen {
+export interface UnseenStandby {
   readonly host: string;
   readonly why: string;
 }
@@ -43,11 +43,11 @@ export interface Unseen {
  * only counts them. If all of them have answered, the result is empty: the silent hosts do not follow, which koi
  * reports elsewhere.
  */
-export function unseenAmong(
+export function findUnseenStandbys(
   peers: readonly AskedPeer[],
   connected: number,
   now: Instant,
-): readonly Unseen[] {
+): readonly UnseenStandby[] {
   if (connected <= peers.filter(({ isReceiving }) => isReceiving).length) return [];
   return peers.flatMap(({ host, isReadReplica, failures }) => {
     if (isReadReplica || !areRecent(failures, now)) return [];

@@ -1,7 +1,7 @@
 // Tables for who can write to a server of MariaDB or MySQL.
 import test from 'ava';
 import { ON_A, ON_B } from '../../core/synchronous/snapshots.fixture.ts';
-import { staysPrimary, writesToStandbys } from './write-access.ts';
+import { hasReadOnlyAdmin, staysPrimary } from './write-access.ts';
 
 for (const [title, writableIn, invocation, stays] of [
   ['stays the primary if koi has made it writable', 7, ON_A, true],
@@ -18,5 +18,5 @@ for (const [title, rights, version, writes] of [
   ['with SUPER from before 10.11 writes', 1n << 15n, 100_611n, true],
   ['with all other rights does not write', 2n ** 39n - 1n - 2n ** 33n, 101_119n, false],
 ] as const) {
-  test(`a role ${title} to a standby`, (t) => t.is(writesToStandbys({ rights, version }), writes));
+  test(`a role ${title} to a standby`, (t) => t.is(hasReadOnlyAdmin({ rights, version }), writes));
 }

@@ -22,7 +22,7 @@ const SEPARATE_SINCE = 101_100n;
  * Whether a MariaDB role itself has READ_ONLY ADMIN, the right to write to a read-only server. A role that only
  * inherits the right loses it together with the role that has it.
  */
-export function writesToStandbys(role: {
+export function hasReadOnlyAdmin(role: {
   readonly rights: bigint;
   readonly version: bigint;
 }): boolean {

@@ -4,7 +4,7 @@ import { basename, dirname, resolve } from 'node:path';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { relayLogGap } from '../core/relay-log-fate.ts';
 import type { MysqlInstance } from './instance.ts';
-import type { LogPlace, Look } from './questions.ts';
+import type { LogPosition, ServerStatus } from './questions.ts';
 
 const SYSTEM = /^(koi\..*|#.*|\..*|mysql|sys|performance_schema|lost\+found)$/;
 
@@ -15,7 +15,7 @@ const OWN_RELAY_INDEX = 'koi-relay.index';
  * Returns the directory names of the databases that users have made. An empty one named `test` does not count, since
  * some installations create it.
  */
-export function ownDatabases(instance: Pick<MysqlInstance, 'data'>): readonly string[] {
+export function userDatabases(instance: Pick<MysqlInstance, 'data'>): readonly string[] {
   if (instance.data === '') return [];
   return namesIn(instance.data).filter((name) => {
     const path = resolve('/', instance.data, name);
@@ -38,7 +38,7 @@ export function filesInIndex(
  * Returns how many bytes of these log files come after a position. It does not examine the earlier files, of which
  * there may be thousands.
  */
-export function bytesAfter(logs: readonly string[], { file, offset }: LogPlace): bigint {
+export function bytesAfter(logs: readonly string[], { file, offset }: LogPosition): bigint {
   const later = logs.filter((path) => basename(path) >= file);
   const bytes = later.reduce(
     (sum, path) => sum + (statSync(path, { bigint: true, throwIfNoEntry: false })?.size ?? 0n),
@@ -51,7 +51,10 @@ export function bytesAfter(logs: readonly string[], { file, offset }: LogPlace):
  * Returns the paths of the server's binary logs from their index file. SHOW BINARY LOGS would have to wait as long as
  * the server's commits do.
  */
-export function binaryLogsOf(instance: MysqlInstance, { logIndex }: Look): readonly string[] {
+export function binaryLogsOf(
+  instance: MysqlInstance,
+  { logIndex }: ServerStatus,
+): readonly string[] {
   return filesInIndex(instance, instance.places.binaryIndex || logIndex);
 }
 
@@ -59,16 +62,22 @@ export function binaryLogsOf(instance: MysqlInstance, { logIndex }: Look): reado
  * Returns the path of the relay log's index: the configured one, else the one in the running server's status, else
  * koi's default. It may be relative to the data directory.
  */
-export function relayIndexOf({ places }: Pick<MysqlInstance, 'places'>, look?: Look): string {
-  return places.relayIndex || look?.relayIndex || OWN_RELAY_INDEX;
+export function relayIndexOf(
+  { places }: Pick<MysqlInstance, 'places'>,
+  serverStatus?: ServerStatus,
+): string {
+  return places.relayIndex || serverStatus?.relayIndex || OWN_RELAY_INDEX;
 }
 
 /**
  * Returns the paths of the relay logs, from the first one that exists. Somebody may have removed the oldest ones:
  * `relayLogGapOf` shows whether they were executed.
  */
-export function relayLogsOf(instance: MysqlInstance, look?: Look): readonly string[] {
-  const files = filesInIndex(instance, relayIndexOf(instance, look));
+export function relayLogsOf(
+  instance: MysqlInstance,
+  serverStatus?: ServerStatus,
+): readonly string[] {
+  const files = filesInIndex(instance, relayIndexOf(instance, serverStatus));
   const first = files.findIndex((file) => existsSync(file));
   return first < 0 ? [] : files.slice(first);
 }
@@ -77,13 +86,16 @@ export function relayLogsOf(instance: MysqlInstance, look?: Look): readonly stri
  * Returns why part of the server's unexecuted relay log is missing on disk, or undefined if none is. The replication
  * threads must be stopped.
  */
-export function relayLogGapOf(instance: MysqlInstance, look: Look): string | undefined {
-  const index = relayIndexOf(instance, look);
+export function relayLogGapOf(
+  instance: MysqlInstance,
+  serverStatus: ServerStatus,
+): string | undefined {
+  const index = relayIndexOf(instance, serverStatus);
   const files = filesInIndex(instance, index).map((path) => ({
     name: basename(path),
     bytes: statSync(path, { bigint: true, throwIfNoEntry: false })?.size,
   }));
-  return relayLogGap({ index, files, place: look.channel?.relayPlace });
+  return relayLogGap({ index, files, place: serverStatus.channel?.relayPlace });
 }
 
 /** Returns the names that the relay log's index may have with this configuration. */

@@ -1,5 +1,5 @@
 // The words in which MariaDB and MySQL differ. The steps that differ are in `steps/flavor.ts`.
-import { EARLIER_CONFIRMER } from '../../core/earlier/earlier-mysql.ts';
+import { EARLIER_STANDBY_ACCOUNT } from '../../core/earlier/earlier-mysql.ts';
 import type { GtidForm } from '../core/gtid-form.ts';
 import { MARIADB_GTIDS } from '../core/mariadb-gtids.ts';
 import { MYSQL_GTIDS } from '../core/mysql-gtids.ts';
@@ -36,15 +36,15 @@ export interface Dialect {
   readonly peerRights: string;
   /** The table with the password, the lock, the limits and the global rights of each account. */
   readonly accountTable: string;
-  /** The condition that an account has the right and the explicit options of `confirmerStatements`. */
-  readonly confirmerOptions: string;
+  /** The condition that an account has the right and the explicit options of `standbyAccountStatements`. */
+  readonly standbyAccountOptions: string;
   /**
    * Whether koi has to turn `super_read_only` off to change an account on a standby. Administrators can write
    * meanwhile, so koi does that only if it must.
    */
   readonly opensForAccounts: boolean;
   /** Makes a SELECT fail within a moment if a table is locked. */
-  impatient(query: string): string;
+  withoutLockWait(query: string): string;
   /** Returns the statements that create an account, or give it this password and these rights. */
   account(name: string, password: string, rights: string): readonly Statement[];
 }
@@ -114,12 +114,12 @@ export const MARIADB: Dialect = {
   peerRights: 'replication slave, slave monitor, binlog monitor, process',
   accountTable: 'mysql.global_priv',
   // Bit 19 is REPLICATION SLAVE. An option that nobody has set has no key.
-  confirmerOptions: `user in (select user from mysql.global_priv
+  standbyAccountOptions: `user in (select user from mysql.global_priv
     where host = '%' and user like 'koi-%' and json_value(priv, '$.access') & 1 << 19
     and (json_contains(priv, '{"password_lifetime":0,"ssl_type":0,"max_questions":0,"max_connections":0}')
-      and not json_exists(priv, '$.max_updates') or ${EARLIER_CONFIRMER}))`,
+      and not json_exists(priv, '$.max_updates') or ${EARLIER_STANDBY_ACCOUNT}))`,
   opensForAccounts: false,
-  impatient: (query) => `set statement lock_wait_timeout = 0 for ${query}`,
+  withoutLockWait: (query) => `set statement lock_wait_timeout = 0 for ${query}`,
   account: (name, password, rights) => [
     settingPassword(
       name,
@@ -150,11 +150,11 @@ export const MYSQL: Dialect = {
   // The last one shows the engines of all tables.
   peerRights: 'replication slave, replication client, process, backup_admin, references',
   accountTable: 'mysql.user',
-  confirmerOptions: `repl_slave_priv = 'Y' and password_lifetime = 0
+  standbyAccountOptions: `repl_slave_priv = 'Y' and password_lifetime = 0
     and password_reuse_history = 0 and password_reuse_time = 0`,
   opensForAccounts: true,
   // Its shortest lock_wait_timeout is a second.
-  impatient: (query) => query.replace('select', 'select /*+ max_execution_time(200) */'),
+  withoutLockWait: (query) => query.replace('select', 'select /*+ max_execution_time(200) */'),
   account: (name, password, rights) => {
     const account = `${name} identified with caching_sha2_password as ${literal(sha2Hash(password))}`;
     const lasting = 'password expire never password history 0 password reuse interval 0 day';

@@ -5,7 +5,6 @@ import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { type Role, roleIn, roleText } from '../../core/earlier/role-text.ts';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { Position } from '../../core/facts/position.ts';
 import { isReadReplica, wantedDelay } from '../../core/rules/read-replica.ts';
@@ -19,12 +18,13 @@ import { Refusal } from '../../io/repeated-probe.ts';
 import { processesNamed, processText } from '../../io/server-processes.ts';
 import { STANDBY_IDS } from '../core/mariadb-gtids.ts';
 import { deniedRemedy } from '../core/password-rules.ts';
+import { type Role, roleIn, roleText } from '../core/role-text.ts';
 import type { Dialect } from './dialect.ts';
 import { type Connect, connectDriver } from './driver.ts';
 import { askPlaces, findProgram, type MysqlPlaces, placesIn } from './places.ts';
-import { type Look, lookAt } from './questions.ts';
+import { queryServerStatus, type ServerStatus } from './questions.ts';
 import { ServerFlags } from './server-flags.ts';
-import { ERRORS, keptSession, MysqlSession, numberOf, type Statement } from './session.ts';
+import { ERRORS, errorNumberOf, keptSession, MysqlSession, type Statement } from './session.ts';
 import type { Settings } from './settings.ts';
 import { TableSurvey } from './table-survey.ts';
 
@@ -43,13 +43,13 @@ type RunFile =
   /** The messages of the last mariadb-backup that has failed. */
   | 'backup.log';
 
-const peerAnswerMax: Duration = 1_500;
+const PEER_ANSWER_MAX: Duration = 1_500;
 
 /**
  * The connect timeout to or from a read replica, which may be on another continent. A login with TLS takes five round
  * trips.
  */
-const farConnectMax: Duration = 3_000;
+const FAR_CONNECT_MAX: Duration = 3_000;
 
 const PROCESS_NAMES = ['mariadbd', 'mysqld'];
 
@@ -74,9 +74,9 @@ export class MysqlInstance {
   readonly sending: BackgroundJob;
   readonly crashes = new Crashes();
   /** The session for status queries. It is separate, so that they get an answer while a step waits. */
-  readonly looks = keptSession(() => this.openLocal());
+  readonly statusSession = keptSession(() => this.openLocal());
   /** The session for the statements of steps. */
-  readonly steps = keptSession(() => this.openLocal());
+  readonly stepSession = keptSession(() => this.openLocal());
   readonly tables = new TableSurvey(
     () => this.openLocal(),
     (text) => this.agent.log(text),
@@ -228,7 +228,7 @@ export class MysqlInstance {
     try {
       return await this.#logIn(host, user);
     } catch (error) {
-      if (!(error instanceof Refusal) || numberOf(error) !== ERRORS.denied) throw error;
+      if (!(error instanceof Refusal) || errorNumberOf(error) !== ERRORS.denied) throw error;
       const remedy = deniedRemedy(this.settings.password, this.settings.passwordFile);
       throw new Refusal(`${error.message}. ${remedy}`, { cause: error });
     }
@@ -247,7 +247,7 @@ export class MysqlInstance {
       port,
       user,
       password,
-      ...(mayBeFar && { connectTimeout: farConnectMax }),
+      ...(mayBeFar && { connectTimeout: FAR_CONNECT_MAX }),
     };
     const secure = { ...plain, ssl: { rejectUnauthorized: false } };
     const open = (options: typeof plain) =>
@@ -268,17 +268,17 @@ export class MysqlInstance {
   }
 
   /** Queries the status of another host's server, on a connection that stays open. */
-  async lookAtPeer(host: string): Promise<Look> {
+  async peerStatus(host: string): Promise<ServerStatus> {
     const kept = this.#peers.get(host) ?? keptSession(() => this.openPeer(host));
     this.#peers.set(host, kept);
-    const look = await this.#lookBy(kept, peerAnswerMax);
-    this.#hasTls.set(host, look.hasTls);
-    return look;
+    const serverStatus = await this.#queryStatusOn(kept, PEER_ANSWER_MAX);
+    this.#hasTls.set(host, serverStatus.hasTls);
+    return serverStatus;
   }
 
   /** Executes statements on this host's server, which it does not replicate. */
   async execute(statements: readonly Statement[], limit?: Duration): Promise<void> {
-    const session = await this.steps.get();
+    const session = await this.stepSession.get();
     for (const statement of statements) await session.run(statement, limit);
   }
 
@@ -287,50 +287,53 @@ export class MysqlInstance {
    * the agent ends if that is too long.
    */
   cancelStatement(): void {
-    const id = this.steps.latest?.id;
+    const id = this.stepSession.latest?.id;
     if (id === undefined) return;
-    this.looks
+    this.statusSession
       .get()
       .then((session) => session.kill(`query ${id}`))
       .catch(() => {});
   }
 
   /** Queries the status of this host's server. */
-  async look(limit?: Duration): Promise<Look> {
-    return await this.#lookBy(this.looks, limit);
+  async serverStatus(limit?: Duration): Promise<ServerStatus> {
+    return await this.#queryStatusOn(this.statusSession, limit);
   }
 
   /**
    * Queries a server's status, and closes the session if it lacks a right. A connection keeps the rights that its
    * account had at the login, so only a new one gets those that came later.
    */
-  async #lookBy(kept: KeptConnection<MysqlSession>, limit: Duration | undefined): Promise<Look> {
+  async #queryStatusOn(
+    kept: KeptConnection<MysqlSession>,
+    limit: Duration | undefined,
+  ): Promise<ServerStatus> {
     const session = await kept.get();
     try {
-      return await lookAt(session, this.dialect, limit);
+      return await queryServerStatus(session, this.dialect, limit);
     } catch (error) {
-      if (numberOf(error) === ERRORS.lacksRight) session.close();
+      if (errorNumberOf(error) === ERRORS.lacksRight) session.close();
       throw error;
     }
   }
 
   /** Closes the kept sessions to this host's server. Those to other hosts stay, since a copy may be using them. */
   disconnect(): void {
-    this.looks.close();
-    this.steps.close();
+    this.statusSession.close();
+    this.stepSession.close();
   }
 
   /** The name under which this host's server writes as a standby. MariaDB has another one as a primary. */
-  standbyWriter({ writer }: Look): string {
+  standbyWriter({ writer }: ServerStatus): string {
     return this.dialect.name === 'MariaDB' ? `${this.hostId}` : writer;
   }
 
   /** Returns the GTIDs that this host's server has executed and received, without its own writes as a standby. */
-  progressOf(look: Look): Progress {
-    const { isReadOnly, logged, applied, channel } = look;
+  progressOf(serverStatus: ServerStatus): Progress {
+    const { isReadOnly, logged, applied, channel } = serverStatus;
     const { gtids } = this.dialect;
     if (!isReadOnly) return { executed: gtids.merge([logged]), received: gtids.merge([logged]) };
-    const own = this.standbyWriter(look);
+    const own = this.standbyWriter(serverStatus);
     const local = { writer: own, after: this.role?.own ?? gtids.lastOf(logged, own) };
     return {
       executed: gtids.merge([logged, applied], local),
@@ -345,7 +348,10 @@ export class MysqlInstance {
    * Returns the GTIDs that another host's server has executed and received. `known`: this host's own list, which shows
    * what the other server has written as a primary. If it is given, that server's writes as a standby are left out.
    */
-  progressOfPeer({ isReadOnly, logged, applied, writer, channel }: Look, known?: string): Progress {
+  progressOfPeer(
+    { isReadOnly, logged, applied, writer, channel }: ServerStatus,
+    known?: string,
+  ): Progress {
     const { gtids } = this.dialect;
     const local = known === undefined ? undefined : { writer, after: gtids.lastOf(known, writer) };
     const lists = isReadOnly ? [logged, applied] : [logged];

@@ -7,13 +7,13 @@ import { highest } from '../core/gtid-form.ts';
 import { transactionsIn, Unreadable } from './binary-log.ts';
 import { binaryLogsOf } from './data-facts.ts';
 import type { MysqlInstance } from './instance.ts';
-import type { LogPlace, Look } from './questions.ts';
+import type { LogPosition, ServerStatus } from './questions.ts';
 
 /**
  * The margin for comparing a log's time with that of koi.role, which is written a moment after the observation that it
  * records.
  */
-const noteMax: Duration = 60_000;
+const NOTE_MAX: Duration = 60_000;
 
 /**
  * Whether a binary log file may have data changes that this standby has made itself. True if the file is unreadable.
@@ -36,9 +36,9 @@ export async function hasLocalWrites(
 export class LocalWrites {
   readonly #instance: MysqlInstance;
   /** The end of the log after the last observation. The next observation covers everything before it. */
-  #end: LogPlace | undefined;
+  #end: LogPosition | undefined;
   /** Nothing before this place has changed data. */
-  #clean: LogPlace | undefined;
+  #clean: LogPosition | undefined;
   #verdict: { readonly last: bigint; readonly areHarmless: boolean } | undefined;
 
   constructor(instance: MysqlInstance) {
@@ -49,15 +49,15 @@ export class LocalWrites {
    * Examines the standby's own transactions that koi.role does not record yet. Returns the number of the last one and
    * whether all are harmless, or undefined if there are none.
    */
-  async judge(look: Look) {
-    const { logged, writer } = look;
+  async judge(serverStatus: ServerStatus) {
+    const { logged, writer } = serverStatus;
     const { role, dialect, hostId } = this.#instance;
     const isMariadb = dialect.name === 'MariaDB';
     const last = dialect.gtids.lastOf(logged, isMariadb ? `${hostId}` : writer);
     // MySQL writes under one name in both roles.
     const own = role?.own ?? (isMariadb ? 0n : last);
     const known = role === undefined ? last : highest([own, role.harmless]);
-    const files = binaryLogsOf(this.#instance, look);
+    const files = binaryLogsOf(this.#instance, serverStatus);
     if (last <= known) this.#verdict = undefined;
     else if (this.#verdict?.last !== last)
       this.#verdict = { last, areHarmless: await this.#areHarmless(files, known, last) };
@@ -81,7 +81,7 @@ export class LocalWrites {
     const notedAt = writtenAt(instance.inData('koi.role'));
     const files = all
       .slice(Math.max(0, all.indexOf(file)))
-      .filter((one) => one === all.at(-1) || writtenAt(one) >= notedAt - noteMax);
+      .filter((one) => one === all.at(-1) || writtenAt(one) >= notedAt - NOTE_MAX);
     // The server may have been in the middle of an event there.
     for (const from of files[0] === file ? [Number(offset), undefined] : [undefined]) {
       let hasSeenLast = false;

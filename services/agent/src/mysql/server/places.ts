@@ -98,13 +98,13 @@ export function findProgram({ programs }: Settings, name: string): string | unde
  * Returns the argument `--defaults-file` for the setting `configuration`, or none if that is not set. It must be the
  * first argument of each program that reads the configuration.
  */
-export function configurationWords({ configuration }: Settings): readonly string[] {
+export function defaultsFileArguments({ configuration }: Settings): readonly string[] {
   return configuration === '' ? [] : [`--defaults-file=${configuration}`];
 }
 
 /** Runs one of the server's programs with its configuration, and returns the standard output even if it fails. */
 async function ask(settings: Settings, name: string, words: readonly string[]): Promise<string> {
-  const all = [...configurationWords(settings), ...words];
+  const all = [...defaultsFileArguments(settings), ...words];
   const options = { limit: 20_000, keepsAll: true };
   return (await runProgram(findProgram(settings, name) ?? name, all, options)).out;
 }

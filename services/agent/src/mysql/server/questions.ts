@@ -4,7 +4,7 @@ import * as v from 'valibot';
 import { validated } from '../../io/answer-form.ts';
 import { errorText } from '../core/server-errors.ts';
 import type { Dialect } from './dialect.ts';
-import { Count, isAnswer, type MysqlSession, Text } from './session.ts';
+import { Count, isServerError, type MysqlSession, Text } from './session.ts';
 
 const Flag = v.pipe(
   v.string(),
@@ -55,7 +55,7 @@ const ChannelRow = v.looseObject({
 });
 
 /** A position in a binary log or relay log. */
-export interface LogPlace {
+export interface LogPosition {
   readonly file: string;
   readonly offset: bigint;
 }
@@ -76,11 +76,11 @@ export interface Channel {
   /** The complete transactions that it has received. */
   readonly retrieved: string;
   /** How far it has received the source's binary log. */
-  readonly readTo: LogPlace;
+  readonly readTo: LogPosition;
   /** How far it has executed the source's binary log. */
-  readonly executedTo: LogPlace;
+  readonly executedTo: LogPosition;
   /** How far it has executed its own relay log. */
-  readonly relayPlace: LogPlace;
+  readonly relayPlace: LogPosition;
   readonly receiveError: { readonly number: number; readonly text: string } | undefined;
   /** The SQL thread's error, without the server's text, which has the statement. */
   readonly executeError: string | undefined;
@@ -88,7 +88,7 @@ export interface Channel {
 }
 
 /** A server's status at one moment: whether it is read-only, its GTIDs, and the state of its replication. */
-export type Look = v.InferOutput<typeof State> & {
+export type ServerStatus = v.InferOutput<typeof State> & {
   /** The default replication channel, or undefined if it has no source. */
   readonly channel: Channel | undefined;
   /** The addresses of sources that somebody else has given it, and from which it receives. */
@@ -134,11 +134,11 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
  * Queries a server's status: whether it is read-only, its GTIDs, and the state of its replication. `limit` is the
  * timeout of each query.
  */
-export async function lookAt(
+export async function queryServerStatus(
   session: MysqlSession,
   dialect: Dialect,
   limit?: Duration,
-): Promise<Look> {
+): Promise<ServerStatus> {
   const channels = await session.rows(
     dialect.showChannels,
     v.record(v.string(), v.unknown()),
@@ -157,7 +157,7 @@ export async function lookAt(
 }
 
 /** The settings in force with which a standby leaves out changes, as NAME=value. */
-export function filtersOf({ channel, marked }: Look): readonly string[] {
+export function filtersOf({ channel, marked }: ServerStatus): readonly string[] {
   const ofMarks = marked === 'REPLICATE' ? [] : [`replicate_events_marked_for_skip=${marked}`];
   return [...(channel?.filters ?? []), ...ofMarks];
 }
@@ -229,7 +229,7 @@ export function statementsOf(session: MysqlSession): Promise<readonly Connection
 }
 
 /** Whether the connection is one of the server's own replication threads. */
-export function isSystem({ user }: Connection): boolean {
+export function isReplicationThread({ user }: Connection): boolean {
   return user === 'system user';
 }
 
@@ -252,7 +252,8 @@ export function isReplica({ command }: Connection): boolean {
  * read the status. koi's local sessions count as clients.
  */
 export function isClient(one: Connection): boolean {
-  const isOfServer = one.command === 'Daemon' || isSystem(one) || one.user === 'event_scheduler';
+  const isOfServer =
+    one.command === 'Daemon' || isReplicationThread(one) || one.user === 'event_scheduler';
   return !isOfServer && !isReplica(one) && (one.user !== 'koi' || one.host.startsWith('localhost'));
 }
 
@@ -308,7 +309,9 @@ export async function replicationOf(session: MysqlSession, dialect: Dialect): Pr
     dialect.name === 'MariaDB' &&
     all.some((one) => isStalled(one) || (one.user === 'koi' && one.state === 'User sleep'));
   const listed = needsMore
-    ? await statementsOf(session).catch((error) => (isAnswer(error) ? all : Promise.reject(error)))
+    ? await statementsOf(session).catch((error) =>
+        isServerError(error) ? all : Promise.reject(error),
+      )
     : all;
   const connections = listed.filter(
     (one) => isReplica(one) || one.user.startsWith('koi') || waitsForStandby(one),

@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { removeDurably, replaceDurably } from '../../io/owned-files.ts';
 import type { MysqlInstance } from './instance.ts';
-import type { Look } from './questions.ts';
+import type { ServerStatus } from './questions.ts';
 
 const FILE = 'koi.paused';
 
@@ -16,7 +16,7 @@ export function isPauseNoted(instance: MysqlInstance): boolean {
  * Whether this is a read replica whose SQL thread an administrator has stopped. A thread that runs only up to a certain
  * transaction counts as paused, too.
  */
-export function isPaused(instance: MysqlInstance, { channel }: Look): boolean {
+export function isPaused(instance: MysqlInstance, { channel }: ServerStatus): boolean {
   const { isReplica, flags } = instance;
   if (!isReplica) return false;
   // koi itself has stopped the thread.

@@ -1,7 +1,8 @@
 // Reads and writes the flags of this host's server. Nothing is cached: the kill after a lost lease changes them, too.
-import { FLAG_FILES, type Flags } from '../../core/earlier/mysql-flags.ts';
+
 import { BootFiles } from '../../io/boot-files.ts';
 import { textOf } from '../../io/owned-files.ts';
+import { FLAG_FILES, type Flags } from '../core/mysql-flags.ts';
 
 export class ServerFlags {
   readonly #files: BootFiles<string>;

@@ -3,11 +3,11 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { type ConnectionOptions, escape as quoted } from 'mysql2/promise';
 import * as v from 'valibot';
-import { type Form, validated } from '../../io/answer-form.ts';
+import { type AnswerSchema, validated } from '../../io/answer-form.ts';
 import { KeptConnection } from '../../io/kept-connection.ts';
 import { Refusal, ServerFull } from '../../io/repeated-probe.ts';
 import { NoAnswer, within } from '../../io/waiting.ts';
-import { errorText, innerNumber } from '../core/server-errors.ts';
+import { errorText, unwrapCloneErrorNumber } from '../core/server-errors.ts';
 import { type Connect, connectDriver, type Driver } from './driver.ts';
 
 /** The servers' numbers for errors. */
@@ -65,20 +65,22 @@ const REFUSALS: readonly number[] = [
 ];
 
 /** The default timeout of a statement. */
-const answerMax: Duration = 5_000;
+const ANSWER_MAX: Duration = 5_000;
 
 /**
  * Returns the `errno` of an error or of its causes, or undefined if there is none. A server's errors have positive
  * numbers.
  */
-export function numberOf(error: unknown): number | undefined {
+export function errorNumberOf(error: unknown): number | undefined {
   if (!(error instanceof Error)) return undefined;
-  return 'errno' in error && typeof error.errno === 'number' ? error.errno : numberOf(error.cause);
+  return 'errno' in error && typeof error.errno === 'number'
+    ? error.errno
+    : errorNumberOf(error.cause);
 }
 
 /** Whether a server that continues to work has sent this error (T6). The system's errors have negative numbers. */
-export function isAnswer(error: unknown): boolean {
-  const number = numberOf(error) ?? 0;
+export function isServerError(error: unknown): boolean {
+  const number = errorNumberOf(error) ?? 0;
   return number > 0 && number !== ERRORS.shutsDown && number !== ERRORS.connectionKilled;
 }
 
@@ -162,7 +164,7 @@ export class MysqlSession {
    * Executes a statement and returns its unvalidated result. After `limit` it rejects and closes the connection, but
    * the server may still execute the statement.
    */
-  async run(statement: Statement, limit = answerMax): Promise<unknown> {
+  async run(statement: Statement, limit = ANSWER_MAX): Promise<unknown> {
     try {
       return await within(limit, this.#driver.query(textOfStatement(statement)));
     } catch (error) {
@@ -173,20 +175,24 @@ export class MysqlSession {
 
   async rows<Answer>(
     query: string,
-    form: Form<Answer>,
-    limit = answerMax,
+    form: AnswerSchema<Answer>,
+    limit = ANSWER_MAX,
   ): Promise<readonly Answer[]> {
     return validated(v.array(form), await this.run(query, limit));
   }
 
-  async row<Answer>(query: string, form: Form<Answer>, limit = answerMax): Promise<Answer> {
+  async row<Answer>(
+    query: string,
+    form: AnswerSchema<Answer>,
+    limit = ANSWER_MAX,
+  ): Promise<Answer> {
     return validated(form, (await this.rows(query, v.unknown(), limit))[0]);
   }
 
   /** Ends a connection or a query of somebody else, unless it has ended already. */
   async kill(target: string): Promise<void> {
     await this.run(`kill ${target}`).catch((error) => {
-      const number = numberOf(error);
+      const number = errorNumberOf(error);
       if (number !== ERRORS.noSuchConnection && number !== ERRORS.noSuchQuery) throw error;
     });
   }
@@ -215,7 +221,7 @@ export class MysqlSession {
 function withoutText(error: unknown, { purpose }: SecretStatement): Error {
   if (error instanceof NoAnswer) return error;
   // The system's errors have negative numbers.
-  const errno = innerNumber(numberOf(error) ?? 0, messageOf(error));
+  const errno = unwrapCloneErrorNumber(errorNumberOf(error) ?? 0, messageOf(error));
   const why = errno > 0 ? errorText(errno) : 'the connection has ended';
   return Object.assign(new Error(`cannot ${purpose}: ${why}`), { errno });
 }
@@ -223,9 +229,9 @@ function withoutText(error: unknown, { purpose }: SecretStatement): Error {
 /** Wraps a driver's error in `ServerFull`, `Refusal` or a plain error, by its number. */
 function classified(error: unknown): unknown {
   if (error instanceof NoAnswer) return error;
-  if (numberOf(error) === ERRORS.tooManyConnections)
+  if (errorNumberOf(error) === ERRORS.tooManyConnections)
     return new ServerFull(messageOf(error), { cause: error });
-  const Kind = REFUSALS.includes(numberOf(error) ?? 0) ? Refusal : Error;
+  const Kind = REFUSALS.includes(errorNumberOf(error) ?? 0) ? Refusal : Error;
   return new Kind(messageOf(error), { cause: error });
 }
 

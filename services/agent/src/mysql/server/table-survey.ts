@@ -4,10 +4,10 @@ import * as v from 'valibot';
 import { RepeatedProbe } from '../../io/repeated-probe.ts';
 import { literal, type MysqlSession, Text } from './session.ts';
 
-const surveyEvery: Duration = 600_000;
+const SURVEY_EVERY: Duration = 600_000;
 
 /** The interval of the survey while it finds such tables, and so causes a warning. */
-const retryEvery: Duration = 30_000;
+const RETRY_EVERY: Duration = 30_000;
 
 const OF_USERS = "table_schema not in ('mysql', 'sys', 'information_schema', 'performance_schema')";
 
@@ -28,7 +28,7 @@ async function someTables(session: MysqlSession, condition: string, limit?: Dura
 export async function unclonedTablesOf(session: MysqlSession): Promise<readonly string[]> {
   await session.run('set information_schema_stats_expiry = 0');
   const hasRows = `if(${IS_UNSAFE} and engine <> 'MEMORY', ifnull(table_rows, 1), 0) > 0`;
-  return await someTables(session, hasRows, surveyEvery);
+  return await someTables(session, hasRows, SURVEY_EVERY);
 }
 
 /** Returns the name of a non-transactional table that a statement is using now, or undefined if there is none. */
@@ -63,10 +63,10 @@ export class TableSurvey {
   }
 
   refresh(): void {
-    void this.#probe.refresh(this.unsafe.length > 0 ? retryEvery : surveyEvery);
+    void this.#probe.refresh(this.unsafe.length > 0 ? RETRY_EVERY : SURVEY_EVERY);
   }
 
   async #survey(session: MysqlSession): Promise<void> {
-    this.unsafe = await someTables(session, IS_UNSAFE, surveyEvery);
+    this.unsafe = await someTables(session, IS_UNSAFE, SURVEY_EVERY);
   }
 }

@@ -27,7 +27,7 @@ export function locksKoiOut({ user, host }: Pick<Account, 'user' | 'host'>): boo
 export const HOST_NAME_MAX = 28;
 
 /** Returns the user name, koi-HOST, with which a host replicates while it is a synchronous standby. */
-export function confirmerUser(host: string): string {
+export function synchronousStandbyUser(host: string): string {
   return `koi-${host}`;
 }
 
@@ -35,7 +35,7 @@ export function confirmerUser(host: string): string {
 export function reservedUsers({ host, members, inSync }: Invocation): readonly string[] {
   const inSet = inSync ? [...inSync.members, ...inSync.next] : [];
   const hosts = new Set([host, ...members.map(({ name }) => name), ...inSet]);
-  return [...hosts].toSorted().map(confirmerUser);
+  return [...hosts].toSorted().map(synchronousStandbyUser);
 }
 
 /**
@@ -43,8 +43,11 @@ export function reservedUsers({ host, members, inSync }: Invocation): readonly s
  * one that is not in `reserved`, as of a host that has left the cluster, counts only if it has the options that koi
  * sets.
  */
-export function confirmerCondition(dialect: Dialect, reserved: readonly string[]): string {
-  const signs = [...reserved.map((user) => `user = ${literal(user)}`), dialect.confirmerOptions];
+export function standbyAccountCondition(dialect: Dialect, reserved: readonly string[]): string {
+  const signs = [
+    ...reserved.map((user) => `user = ${literal(user)}`),
+    dialect.standbyAccountOptions,
+  ];
   return `user like 'koi-%' and host = '%' and (${signs.join(' or ')})`;
 }
 
@@ -52,12 +55,12 @@ export function confirmerCondition(dialect: Dialect, reserved: readonly string[]
  * Queries which of koi's accounts koi-HOST exist on the server, and returns their user names. `form` may rewrite the
  * query.
  */
-export async function presentConfirmers(
+export async function existingStandbyUsers(
   { dialect, invocation }: MysqlInstance,
   session: MysqlSession,
   form?: (query: string) => string,
 ): Promise<readonly string[]> {
-  const condition = confirmerCondition(dialect, reservedUsers(invocation));
+  const condition = standbyAccountCondition(dialect, reservedUsers(invocation));
   return (await accountsOf(session, condition, form)).map(({ user }) => user);
 }
 
@@ -84,10 +87,10 @@ export function dropStatement(account: Pick<Account, 'user' | 'host'>): string {
 }
 
 /**
- * Returns the statements that create or reset a synchronous standby's replication account. `Dialect.confirmerOptions`
- * recognises the result, so change both together.
+ * Returns the statements that create or reset a synchronous standby's replication account.
+ * `Dialect.standbyAccountOptions` recognises the result, so change both together.
  */
-export function confirmerStatements(
+export function standbyAccountStatements(
   { dialect, settings }: MysqlInstance,
   user: string,
 ): readonly Statement[] {
@@ -108,8 +111,10 @@ export function accountStatementsAtStart(instance: MysqlInstance): readonly Stat
     ({ name }) => name.length <= HOST_NAME_MAX && !invocation.readReplicas.includes(name),
   );
   const forPromotion = [
-    dropStatement({ user: confirmerUser(invocation.host), host: '%' }),
-    ...standbys.flatMap(({ name }) => confirmerStatements(instance, confirmerUser(name))),
+    dropStatement({ user: synchronousStandbyUser(invocation.host), host: '%' }),
+    ...standbys.flatMap(({ name }) =>
+      standbyAccountStatements(instance, synchronousStandbyUser(name)),
+    ),
   ];
   return [...ownAccountStatements(instance), ...(dialect.opensForAccounts ? forPromotion : [])];
 }
@@ -118,10 +123,13 @@ export function accountStatementsAtStart(instance: MysqlInstance): readonly Stat
  * Returns a fingerprint for each of koi's accounts and each account that locks koi out, by USER@HOST. It changes with
  * the password in its file, and with anything that somebody does to the account.
  */
-async function accountStates({ looks, dialect, settings, invocation }: MysqlInstance) {
+async function accountStates({ statusSession, dialect, settings, invocation }: MysqlInstance) {
   const query = `select * from ${dialect.accountTable}
-    where user = 'koi' or ${confirmerCondition(dialect, reservedUsers(invocation))} or ${LOCKS_OUT}`;
-  const rows = await (await looks.get()).rows(query, v.looseObject({ User: Text, Host: Text }));
+    where user = 'koi' or ${standbyAccountCondition(dialect, reservedUsers(invocation))} or ${LOCKS_OUT}`;
+  const rows = await (await statusSession.get()).rows(
+    query,
+    v.looseObject({ User: Text, Host: Text }),
+  );
   return new Map(
     rows.map((row) => [`${row.User}@${row.Host}`, JSON.stringify([settings.password, row])]),
   );
@@ -158,19 +166,19 @@ export async function areAccountsAsSet(instance: MysqlInstance): Promise<boolean
  */
 export async function setAccounts(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
-  const session = await instance.steps.get();
+  const session = await instance.stepSession.get();
   await server.withAccounts(async () => {
     for (const account of await accountsOf(session, LOCKS_OUT)) {
       task.say(`removes the anonymous account for ${account.host}, which would lock koi out`);
       await instance.execute([dropStatement(account)]);
     }
-    const confirmers = await presentConfirmers(instance, session);
+    const synchronousStandbys = await existingStandbyUsers(instance, session);
     const present = (await accountsOf(session, "user = 'koi'")).map(({ host }) => host);
     const missing = ['localhost', '%'].filter((host) => !present.includes(host));
     await instance.execute([
       ...missing.map((host) => dropStatement({ user: 'koi', host })),
       ...ownAccountStatements(instance),
-      ...confirmers.flatMap((user) => confirmerStatements(instance, user)),
+      ...synchronousStandbys.flatMap((user) => standbyAccountStatements(instance, user)),
     ]);
   });
   await noteAccounts(instance);

@@ -5,11 +5,11 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Findings } from '../../core/synchronous/facts/step.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
-import { tellRule } from '../../io/rule-log.ts';
+import { logRule } from '../../io/rule-log.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { decideStandbyFate } from '../core/standby-fate-rules.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import type { Look } from '../server/questions.ts';
+import type { ServerStatus } from '../server/questions.ts';
 import { isPaused } from '../server/replay-pause.ts';
 import type { MysqlServer } from './flavor.ts';
 import { needsRelayLog } from './follow-as-replica.ts';
@@ -23,18 +23,18 @@ import { hasExecutedAll } from './relay-log.ts';
  */
 export async function askPrimary(
   instance: MysqlInstance,
-  patience: Duration,
+  timeout: Duration,
   { signal }: Task,
-): Promise<Findings & { readonly primary?: Look }> {
+): Promise<Findings & { readonly primary?: ServerStatus }> {
   const { master } = instance.invocation;
   if (master === undefined) return { finding: 'silent', detail: 'no other host is master' };
-  let primary: Look | undefined;
+  let primary: ServerStatus | undefined;
   const takesWrites = async () => {
-    primary = await instance.lookAtPeer(master.name);
+    primary = await instance.peerStatus(master.name);
     return !primary.isReadOnly;
   };
   try {
-    const isPromoted = await becomesTrue(takesWrites, { limit: patience, signal, every: 10 });
+    const isPromoted = await becomesTrue(takesWrites, { limit: timeout, signal, every: 10 });
     return isPromoted && primary ? { finding: 'follows', primary } : { finding: 'early' };
   } catch (error) {
     signal.throwIfAborted();
@@ -43,43 +43,44 @@ export async function askPrimary(
 }
 
 /** Whether the standby's replay has failed again at a transaction that it has already fetched a second time. */
-export function isBeyondRepair(instance: MysqlInstance, look: Look): boolean {
-  const hasFailedBefore = instance.flags.get('refetchedAt') === instance.progressOf(look).executed;
-  return hasFailedBefore && look.channel?.executeError !== undefined;
+export function isBeyondRepair(instance: MysqlInstance, serverStatus: ServerStatus): boolean {
+  const hasFailedBefore =
+    instance.flags.get('refetchedAt') === instance.progressOf(serverStatus).executed;
+  return hasFailedBefore && serverStatus.channel?.executeError !== undefined;
 }
 
 /**
  * Compares this standby with the primary, and returns whether it can follow or needs a copy (`diverged`, `removed`). If
  * the primary takes no writes within the given time, returns the finding of `askPrimary`.
  */
-export async function compare(
+export async function compareWithPrimary(
   server: MysqlServer,
-  patience: Duration,
+  timeout: Duration,
   task: Task,
 ): Promise<Findings> {
   const { instance } = server;
   // Query this server before the primary, since both advance meanwhile.
-  const look = await instance.look();
-  const { primary, ...findings } = await askPrimary(instance, patience, task);
+  const serverStatus = await instance.serverStatus();
+  const { primary, ...findings } = await askPrimary(instance, timeout, task);
   if (primary === undefined) return findings;
-  const { channel } = look;
+  const { channel } = serverStatus;
   const { isReplica } = instance;
-  const { executed, received } = instance.progressOf(look);
+  const { executed, received } = instance.progressOf(serverStatus);
   // A read replica deletes its relay log.
   const counted = isReplica ? executed : received;
   const isContained = instance.contains(primary.logged, counted, primary.writer);
   const master = instance.invocation.master?.name ?? '';
   const { rule, move } = decideStandbyFate({
     isContained,
-    isPaused: isPaused(instance, look),
-    repeatedError: isBeyondRepair(instance, look) ? channel?.executeError : undefined,
-    needsRelayLog: isContained && isReplica && (await needsRelayLog(server, look, master)),
+    isPaused: isPaused(instance, serverStatus),
+    repeatedError: isBeyondRepair(instance, serverStatus) ? channel?.executeError : undefined,
+    needsRelayLog: isContained && isReplica && (await needsRelayLog(server, serverStatus, master)),
     receiveError: channel?.receiveError?.text,
     lacksLog: channel?.receiveError?.number === instance.dialect.lacksLog,
-    hasBacklog: !isReplica && !hasExecutedAll(instance, look),
+    hasBacklog: !isReplica && !hasExecutedAll(instance, serverStatus),
   });
   if (move.finding === 'follows') return move;
-  tellRule(task, rule, 'copy');
-  await noteLostTable(instance, look, master);
+  logRule(task, rule, 'copy');
+  await noteLostTable(instance, serverStatus, master);
   return move;
 }

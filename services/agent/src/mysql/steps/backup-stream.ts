@@ -4,7 +4,7 @@ import type { Readable, Writable } from 'node:stream';
 import type { Duration } from '@koi/lib/base/time';
 import { unlessAborted } from '../../io/waiting.ts';
 
-const askEvery: Duration = 100;
+const ASK_EVERY: Duration = 100;
 
 /** So much output may wait in memory. */
 const BUFFER_MAX = 128 * 2 ** 20;
@@ -35,7 +35,7 @@ function drains(link: Writable, limit: Duration): Promise<boolean> {
  * while clients wait for the backup's lock. Rejects if the link closes, or if the buffer fills up and `yieldsToClients`
  * is set.
  */
-export async function forward(
+export async function forwardBackup(
   output: Readable,
   link: Writable,
   { holdsUpClients, yieldsToClients, signal }: Forwarding,
@@ -48,11 +48,11 @@ export async function forward(
       if (link.destroyed) throw link.errored ?? new Error('it has closed the connection');
       if (link.writableNeedDrain && performance.now() >= askAt) {
         isUrgent = await holdsUpClients();
-        askAt = performance.now() + askEvery;
+        askAt = performance.now() + ASK_EVERY;
       }
       if (isUrgent && link.writableLength < BUFFER_MAX) break;
       if (isUrgent && yieldsToClients)
         throw new Error('clients wait for its lock. Convert large tables to InnoDB');
-    } while (link.writableNeedDrain && !(await unlessAborted(drains(link, askEvery), signal)));
+    } while (link.writableNeedDrain && !(await unlessAborted(drains(link, ASK_EVERY), signal)));
   }
 }

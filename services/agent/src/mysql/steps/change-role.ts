@@ -5,20 +5,25 @@ import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { newRole } from '../../core/earlier/role-text.ts';
-import { inSyncOf } from '../../core/earlier/stored-value.ts';
-import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
-import { confirmersOfSet } from '../../core/synchronous/rules/confirmers.ts';
+import { inSyncOf } from '../../core/stored/stored-value.ts';
+import type { SynchronousStandbys } from '../../core/synchronous/facts/snapshot.ts';
+import { synchronousStandbysFor } from '../../core/synchronous/rules/synchronous-standbys.ts';
 import { Declined, type Task } from '../../io/database.ts';
-import { tellRule } from '../../io/rule-log.ts';
+import { logRule } from '../../io/rule-log.ts';
 import { decideFirstPrimary, decidePromotion, type PromotionFacts } from '../core/promote-rules.ts';
+import { newRole } from '../core/role-text.ts';
 import { obstacleToDemotion } from '../core/slow-work.ts';
 import { wasReplica } from '../server/data-facts.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { connectionsOf, isStalled, writersOf } from '../server/questions.ts';
 import { checkHost } from './check-host.ts';
 import { endClients } from './clients.ts';
-import { admitMissing, admitsExactly, dismissOthers, setWaiting } from './confirming-accounts.ts';
+import {
+  createMissingStandbyAccounts,
+  dropOtherStandbyAccounts,
+  hasExactStandbyAccounts,
+  setSemiSyncWait,
+} from './confirming-accounts.ts';
 import type { MysqlServer } from './flavor.ts';
 import { awaitLogWriters, isLogDiskFull } from './log-writers.ts';
 import { revokeReadOnlyAdmin } from './read-only-admins.ts';
@@ -42,7 +47,7 @@ async function checkLease(task: Task): Promise<void> {
  * writable, and nothing that can block stands between the check and the statement (A5).
  */
 export async function allowWrites(instance: MysqlInstance, task: Task): Promise<void> {
-  const session = await instance.steps.get();
+  const session = await instance.stepSession.get();
   await checkLease(task);
   task.signal.throwIfAborted();
   await session.run('set global read_only = 0');
@@ -59,11 +64,11 @@ async function correctAccounts(
   task: Task,
 ): Promise<void> {
   const { instance } = server;
-  if (hosts.length === 0 || (await admitsExactly(instance, hosts))) return;
+  if (hosts.length === 0 || (await hasExactStandbyAccounts(instance, hosts))) return;
   // `super_read_only` stays off: an administrator's commit waits for a standby by now, and would block turning it on.
   if (instance.dialect.opensForAccounts) await instance.execute(['set global super_read_only = 0']);
-  await dismissOthers(instance, hosts);
-  await admitMissing(instance, hosts).catch((error) =>
+  await dropOtherStandbyAccounts(instance, hosts);
+  await createMissingStandbyAccounts(instance, hosts).catch((error) =>
     task.say(`creates the accounts of its standbys later: ${messageOf(error)}`),
   );
 }
@@ -72,7 +77,7 @@ async function correctAccounts(
  * Turns `super_read_only` back on after a failed promotion, since `correctAccounts` may have turned it off. Kills the
  * server if that fails: a commit that holds this up would be confirmed when the server follows another one.
  */
-async function closeAgain(instance: MysqlInstance, task: Task): Promise<void> {
+async function restoreSuperReadOnly(instance: MysqlInstance, task: Task): Promise<void> {
   if (!instance.dialect.opensForAccounts) return;
   // This changes nothing on a server that has become writable, or already has `super_read_only`.
   const closing = 'set global super_read_only = @@global.read_only';
@@ -88,7 +93,7 @@ async function closeAgain(instance: MysqlInstance, task: Task): Promise<void> {
  */
 async function becomePrimary(
   server: MysqlServer,
-  { hosts }: Confirmers,
+  { hosts }: SynchronousStandbys,
   isFirst: boolean,
   task: Task,
 ): Promise<void> {
@@ -98,22 +103,25 @@ async function becomePrimary(
     await endClients(instance);
     await server.forgetSource(task);
     await checkLease(task);
-    const look = await instance.look();
-    const harmless = instance.dialect.gtids.lastOf(look.logged, instance.standbyWriter(look));
+    const serverStatus = await instance.serverStatus();
+    const harmless = instance.dialect.gtids.lastOf(
+      serverStatus.logged,
+      instance.standbyWriter(serverStatus),
+    );
     await instance.changeRole({ source: '', own: undefined, harmless });
-    await setWaiting(instance, false);
+    await setSemiSyncWait(instance, false);
     instance.flags.set('roleChange', { to: 'primary', epoch: instance.invocation.epoch });
-    await server.beginHistory(instance.progressOf(look).executed, isFirst);
+    await server.beginHistory(instance.progressOf(serverStatus).executed, isFirst);
     // Old connections would write as a standby.
     await endClients(instance);
-    await setWaiting(instance, hosts.length > 0);
+    await setSemiSyncWait(instance, hosts.length > 0);
     await correctAccounts(server, hosts, task);
   };
   try {
     await withRightOfWay(instance, task, prepare);
     await allowWrites(instance, task);
   } catch (error) {
-    await closeAgain(instance, task);
+    await restoreSuperReadOnly(instance, task);
     throw error;
   }
   // As a standby it has trusted the accounts that it had.
@@ -125,7 +133,8 @@ async function executeRest(server: MysqlServer, task: Task) {
   const { instance } = server;
   await withRightOfWay(instance, task, () => stopReceiving(server, task));
   const state = await awaitExecution(instance, instance.invocation.timeLimit / 3, task);
-  const error = state === 'stuck' ? (await instance.look()).channel?.executeError : undefined;
+  const error =
+    state === 'stuck' ? (await instance.serverStatus()).channel?.executeError : undefined;
   return { state, error };
 }
 
@@ -135,13 +144,13 @@ async function executeRest(server: MysqlServer, task: Task) {
  */
 export async function promoteServer(
   server: MysqlServer,
-  confirmers: Confirmers | undefined,
+  synchronousStandbys: SynchronousStandbys | undefined,
   task: Task,
 ): Promise<void> {
   const { dialect, invocation } = server.instance;
   const facts: PromotionFacts = {
     server: dialect.name,
-    confirmers,
+    synchronousStandbys,
     needsPosition: invocation.needed !== undefined,
   };
   let choice = decidePromotion(facts);
@@ -149,15 +158,15 @@ export async function promoteServer(
     choice = decidePromotion({ ...facts, execution: await executeRest(server, task) });
   const { rule, move } = choice;
   if (move.kind === 'refuse') throw new Declined(move.why);
-  if (move.loss !== undefined) tellRule(task, rule, `delete the relay log (${move.loss})`);
-  await becomePrimary(server, move.confirmers, false, task);
+  if (move.loss !== undefined) logRule(task, rule, `delete the relay log (${move.loss})`);
+  await becomePrimary(server, move.synchronousStandbys, false, task);
 }
 
 /**
  * Starts this host's server with its present data, and makes it the cluster's first primary. A running server is
  * restarted under koi. Rejects with `Declined` if the host or its data are unsuitable.
  */
-export async function makeFirst(server: MysqlServer, task: Task): Promise<void> {
+export async function makeFirstPrimary(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   await checkHost(server, task).catch((error) => Promise.reject(new Declined(messageOf(error))));
   const { data, dialect, invocation } = instance;
@@ -171,7 +180,7 @@ export async function makeFirst(server: MysqlServer, task: Task): Promise<void> 
   await launchServer(server, false, task);
   await instance.writeRole(newRole(randomUUID(), 'primary'));
   instance.flags.set('isUnprepared', false);
-  await becomePrimary(server, confirmersOfSet(invocation, inSyncOf(invocation)), true, task);
+  await becomePrimary(server, synchronousStandbysFor(invocation, inSyncOf(invocation)), true, task);
 }
 
 /**
@@ -182,7 +191,7 @@ export async function checkDemotion(instance: MysqlInstance, task: Task): Promis
   // The demotion may have to kill the server, and the standbys need not have its last commits.
   if (instance.invocation.commits === 'off' && (await isLogDiskFull(instance)))
     throw new Declined("the disk of the primary's binary log is full: make room first");
-  const session = await instance.looks.get();
+  const session = await instance.statusSession.get();
   const commitsWait = (await connectionsOf(session)).some(isStalled);
   const obstacle = obstacleToDemotion(await writersOf(session), commitsWait);
   if (obstacle !== undefined) throw new Declined(obstacle);
@@ -195,23 +204,23 @@ export async function checkDemotion(instance: MysqlInstance, task: Task): Promis
  */
 export async function demoteServer(
   server: MysqlServer,
-  patience: Duration,
+  timeout: Duration,
   task: Task,
 ): Promise<void> {
   const { instance } = server;
   instance.flags.set('roleChange', { to: 'standby', epoch: instance.invocation.epoch });
   instance.flags.set('writableIn', undefined);
-  const { channel, feeds } = await instance.look();
+  const { channel, feeds } = await instance.serverStatus();
   if (feeds.length > 0)
     task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
   if (channel !== undefined || feeds.length > 0) await server.stopFeeds(task);
   const refuseWrites = async () => {
     // Somebody may have got READ_ONLY ADMIN since the last status.
     await revokeReadOnlyAdmin(instance, task);
-    await awaitLogWriters(instance, patience, task);
+    await awaitLogWriters(instance, timeout, task);
     // `read_only` waits for running writes. A kill is quicker, if they can be rolled back.
     if (await areWritesRevocable(instance, task)) await endClients(instance);
-    await server.refuseWrites(patience, task);
+    await server.refuseWrites(timeout, task);
   };
   // A client may have connected again, and taken a lock.
   await withRightOfWay(instance, task, refuseWrites, () => endAllButUnsafeWriters(instance));

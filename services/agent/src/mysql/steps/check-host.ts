@@ -7,7 +7,7 @@ import type { Task } from '../../io/database.ts';
 import { decideJoining, type JoiningMove } from '../core/joining-rules.ts';
 import { passwordFault } from '../core/password-rules.ts';
 import { filterIn, outsideOption } from '../core/server-options.ts';
-import { ownDatabases, wasReplica } from '../server/data-facts.ts';
+import { userDatabases, wasReplica } from '../server/data-facts.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { optionsOf, unreadableFiles } from '../server/places.ts';
 import type { MysqlServer } from './flavor.ts';
@@ -81,7 +81,7 @@ export function planJoining(instance: MysqlInstance): JoiningMove {
     role: role?.role,
     wasReplica: (isFirst || role === undefined) && wasReplica(instance),
     isHalfPlaced: isHalfPlaced(data),
-    databases: role === undefined ? ownDatabases(instance) : [],
+    databases: role === undefined ? userDatabases(instance) : [],
   });
   if (move.kind !== 'refuse') return move;
   const advice = adviceForOwnData(invocation);

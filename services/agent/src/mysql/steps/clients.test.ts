@@ -20,7 +20,7 @@ async function killedWith(state: string | Error): Promise<readonly string[]> {
     kill: async (id: string) => void killed.push(id),
   };
   const kept = { get: async () => session };
-  const instance = { steps: kept, looks: kept } as unknown as MysqlInstance;
+  const instance = { stepSession: kept, statusSession: kept } as unknown as MysqlInstance;
   await endBlockingClients(instance, { say: () => {} } as unknown as Task);
   return killed;
 }

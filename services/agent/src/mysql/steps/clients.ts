@@ -7,16 +7,16 @@ import {
   type Connection,
   connectionsOf,
   isClient,
-  isSystem,
+  isReplicationThread,
   waitsForLock,
   waitsForStandby,
   writersOf,
 } from '../server/questions.ts';
-import { isAnswer, type MysqlSession } from '../server/session.ts';
+import { isServerError, type MysqlSession } from '../server/session.ts';
 
 /** Returns the server's client connections, without this agent's two kept sessions. */
 export async function clientsOf(instance: MysqlInstance, session: MysqlSession) {
-  const own = [instance.steps.latest?.id, instance.looks.latest?.id];
+  const own = [instance.stepSession.latest?.id, instance.statusSession.latest?.id];
   return (await connectionsOf(session)).filter((one) => isClient(one) && !own.includes(one.id));
 }
 
@@ -28,7 +28,7 @@ export async function clientsOf(instance: MysqlInstance, session: MysqlSession) 
 export async function endClients(
   instance: MysqlInstance,
   stays?: (connection: Connection) => boolean,
-  kept = instance.steps,
+  kept = instance.stepSession,
 ): Promise<void> {
   const session = await kept.get();
   for (const one of await clientsOf(instance, session))
@@ -51,7 +51,7 @@ async function waitsForRow(
   try {
     return (await writersOf(session)).some(waits);
   } catch (error) {
-    if (!isAnswer(error)) throw error;
+    if (!isServerError(error)) throw error;
     task.say(`assumes that the replay waits for the lock of a row: ${messageOf(error)}`);
     return true;
   }
@@ -59,8 +59,8 @@ async function waitsForRow(
 
 /** Kills all client connections if the standby's replay waits for a lock, as during a dump. */
 export async function endBlockingClients(instance: MysqlInstance, task: Task): Promise<void> {
-  const session = await instance.steps.get();
-  const threads = (await connectionsOf(session)).filter(isSystem);
+  const session = await instance.stepSession.get();
+  const threads = (await connectionsOf(session)).filter(isReplicationThread);
   if (!threads.some(waitsForLock) && !(await waitsForRow(session, threads, task))) return;
   task.say('ends the clients for whose locks this standby waits');
   await endClients(instance);

@@ -1,10 +1,10 @@
 // Replaces this host's data by a copy of the primary's. The old data are removed only when the copy is complete.
 import { join } from 'node:path';
-import { newRole, roleText } from '../../core/earlier/role-text.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { checkCopyCount, countCopy } from '../../io/copy-count.ts';
 import { isHalfPlaced, newCopyIn, removeTree, syncFileSystems } from '../../io/data-directory.ts';
 import { writeSynced } from '../../io/owned-files.ts';
+import { newRole, roleText } from '../core/role-text.ts';
 import { askPrimary } from './ask-primary.ts';
 import type { MysqlServer } from './flavor.ts';
 import { checkEngines } from './mysql-clone.ts';

@@ -3,7 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { JobTask } from '../../io/background-job.ts';
 import type { Task } from '../../io/database.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import type { Connection, Look } from '../server/questions.ts';
+import type { Connection, ServerStatus } from '../server/questions.ts';
 import type { MysqlSession } from '../server/session.ts';
 
 /** How a standby logs in to its source. Only one with an account of its own confirms commits. */
@@ -28,10 +28,10 @@ export interface MysqlServer {
   /** Rejects if the host lacks a program, or has the wrong one. */
   checkPrograms(): Promise<void>;
   /**
-   * Returns this flavor's part of the command line. With `takesBack` the server rolls back unfinished commits at its
-   * start, if it can.
+   * Returns this flavor's part of the command line. With `rollsBackUnconfirmed` the server rolls back unfinished
+   * commits at its start, if it can.
    */
-  options(takesBack: boolean): readonly string[];
+  options(rollsBackUnconfirmed: boolean): readonly string[];
   /** Prepares the files for a start with these options. */
   beforeStart(options: readonly string[], task: Task): Promise<void>;
   /** Returns this flavor's part of the global variables that koi enforces. */
@@ -47,7 +47,7 @@ export interface MysqlServer {
   /** Makes sure that no later start of its threads deletes the relay log. It may stop them for that. */
   keepRelayLog(task: Task): Promise<void>;
   /** Starts to execute the relay log while nothing is received, and loses none of it. */
-  executeRelayLog(look: Look, task: Task): Promise<void>;
+  executeRelayLog(serverStatus: ServerStatus, task: Task): Promise<void>;
   /** Ends the replication delay, so that the server executes its relay log at once, and loses none of it. */
   endDelay(task: Task): Promise<void>;
   /** Receives nothing more from the sources that somebody else has given it. */
@@ -62,7 +62,7 @@ export interface MysqlServer {
   /** Makes a standby's next transactions those of this epoch. Nobody else can write yet. */
   beginHistory(executed: string, isFirst: boolean): Promise<void>;
   /** The statements that write an anchor. After a reset, `offset` is where the position has to continue. */
-  anchorStatements(look: Look, offset: bigint | undefined): readonly string[];
+  anchorStatements(serverStatus: ServerStatus, offset: bigint | undefined): readonly string[];
   /**
    * Makes the primary read-only. Resolves when the commits that have begun are confirmed, and nobody can begin another.
    */

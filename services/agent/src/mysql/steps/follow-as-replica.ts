@@ -5,15 +5,15 @@ import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
 import { fateAtReplicaChange } from '../core/relay-log-fate.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import type { Look } from '../server/questions.ts';
+import type { ServerStatus } from '../server/questions.ts';
 import { isPaused, notePause } from '../server/replay-pause.ts';
 import type { MysqlServer } from './flavor.ts';
-import { hasExecutedAll, stopMax } from './relay-log.ts';
+import { hasExecutedAll, STOP_MAX } from './relay-log.ts';
 
 async function stopReceiver(instance: MysqlInstance): Promise<void> {
-  const { channel } = await instance.look();
+  const { channel } = await instance.serverStatus();
   if (channel !== undefined && channel.receives !== 'no')
-    await instance.execute([`stop ${instance.dialect.replica} io_thread`], stopMax);
+    await instance.execute([`stop ${instance.dialect.replica} io_thread`], STOP_MAX);
 }
 
 /**
@@ -23,14 +23,14 @@ async function stopReceiver(instance: MysqlInstance): Promise<void> {
 export async function leaveSource(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   await stopReceiver(instance);
-  const look = await instance.look();
-  const pauses = isPaused(instance, look);
-  if ((pauses || instance.delay > 0) && !hasExecutedAll(instance, look)) {
+  const serverStatus = await instance.serverStatus();
+  const pauses = isPaused(instance, serverStatus);
+  if ((pauses || instance.delay > 0) && !hasExecutedAll(instance, serverStatus)) {
     await notePause(instance, pauses);
     instance.flags.set('isChangingSource', true);
     await server.keepRelayLog(task);
   }
-  if (instance.flags.get('isChangingSource') && !pauses && look.channel !== undefined)
+  if (instance.flags.get('isChangingSource') && !pauses && serverStatus.channel !== undefined)
     await instance.execute([`start ${instance.dialect.replica} sql_thread`]);
   instance.flags.set('source', undefined);
   instance.flags.set('isChangingSource', false);
@@ -42,12 +42,13 @@ export async function leaveSource(server: MysqlServer, task: Task): Promise<void
  */
 export async function needsRelayLog(
   server: MysqlServer,
-  look: Look,
+  serverStatus: ServerStatus,
   host: string,
 ): Promise<boolean> {
   const { instance } = server;
-  if (hasExecutedAll(instance, look) || look.channel?.executeError !== undefined) return false;
-  const { executed } = instance.progressOf(look);
+  if (hasExecutedAll(instance, serverStatus) || serverStatus.channel?.executeError !== undefined)
+    return false;
+  const { executed } = instance.progressOf(serverStatus);
   return !(await (await instance.openPeer(host)).use((peer) => server.hasLogAfter(peer, executed)));
 }
 
@@ -63,20 +64,20 @@ export async function connectAsReplica(
 ): Promise<void> {
   const { instance } = server;
   const { flags, dialect, delay } = instance;
-  const [look, primary] = [await instance.look(), await instance.lookAtPeer(host)];
-  const { executed } = instance.progressOf(look);
-  const isNeeded = await needsRelayLog(server, look, host);
+  const [serverStatus, primary] = [await instance.serverStatus(), await instance.peerStatus(host)];
+  const { executed } = instance.progressOf(serverStatus);
+  const isNeeded = await needsRelayLog(server, serverStatus, host);
   if (fateAtReplicaChange(dialect.gtids, { executed, primary, isNeeded }) === 'keep') return;
-  const failure = look.channel?.executeError;
+  const failure = serverStatus.channel?.executeError;
   if (failure !== undefined) {
     task.say(`cannot execute its relay log, and fetches it from ${host} again: ${failure}`);
     flags.set('refetchedAt', executed);
   }
-  const own = instance.role?.own ?? dialect.gtids.lastOf(executed, look.writer);
+  const own = instance.role?.own ?? dialect.gtids.lastOf(executed, serverStatus.writer);
   // No other host has to give it anything back after a power cut.
   await instance.changeRole({ own, source: '' });
   // The primary may be far away, and somebody may have paused this server meanwhile.
-  const staysPaused = isPaused(instance, await instance.look());
+  const staysPaused = isPaused(instance, await instance.serverStatus());
   await notePause(instance, staysPaused);
   flags.set('isChangingSource', true);
   flags.set('source', undefined);
@@ -88,7 +89,7 @@ export async function connectAsReplica(
   await server.startFollowing(
     { address, user, hasTls: primary.hasTls },
     // The replay has continued until a moment ago.
-    instance.progressOf(await instance.look()).executed,
+    instance.progressOf(await instance.serverStatus()).executed,
     { delay, isPaused: staysPaused },
   );
   flags.set('isChangingSource', false);

@@ -2,28 +2,28 @@
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
-import { confirmersOfSet } from '../../core/synchronous/rules/confirmers.ts';
+import { synchronousStandbysFor } from '../../core/synchronous/rules/synchronous-standbys.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { fateAtSourceChange } from '../core/relay-log-fate.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import type { Look } from '../server/questions.ts';
+import type { ServerStatus } from '../server/questions.ts';
 import { isPaused } from '../server/replay-pause.ts';
 import { ERRORS } from '../server/session.ts';
-import { confirmerUser } from './accounts.ts';
+import { synchronousStandbyUser } from './accounts.ts';
 import { askPrimary, isBeyondRepair } from './ask-primary.ts';
 import { AT_ONCE, type MysqlServer } from './flavor.ts';
 import { connectAsReplica, leaveSource } from './follow-as-replica.ts';
-import { awaitExecution, stopMax, stopReceiving } from './relay-log.ts';
+import { awaitExecution, STOP_MAX, stopReceiving } from './relay-log.ts';
 
 /**
  * The time for which a step waits for the relay log or the primary. Hosts that decline are elected again after 2 s. A
  * status has to fit in between, or this host would never seal.
  */
-const briefly: Duration = 500;
+const RELAY_LOG_WAIT: Duration = 500;
 
-const fetchMax: Duration = 5_000;
+const FETCH_MAX: Duration = 5_000;
 
 /**
  * Returns the host and epoch that koi has told the server to follow, or undefined if there is none. If the server
@@ -31,10 +31,10 @@ const fetchMax: Duration = 5_000;
  */
 export function sourceOf(
   { flags, isReplica }: MysqlInstance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
 ): Source | undefined {
   const source = flags.get('source');
-  const channel = look?.isReadOnly ? look.channel : undefined;
+  const channel = serverStatus?.isReadOnly ? serverStatus.channel : undefined;
   if (channel !== undefined && channel.receives !== 'no' && channel.address !== source?.address)
     return { host: channel.address, epoch: undefined };
   // A former read replica has not left its source as a standby does, which ends the delay.
@@ -49,8 +49,9 @@ export function sourceOf(
 export function wantedUser({ invocation }: MysqlInstance): string {
   const { inSync, master, host } = invocation;
   const confirms =
-    inSync !== undefined && confirmersOfSet(invocation, inSync, master?.name).hosts.includes(host);
-  return confirms ? confirmerUser(host) : 'koi';
+    inSync !== undefined &&
+    synchronousStandbysFor(invocation, inSync, master?.name).hosts.includes(host);
+  return confirms ? synchronousStandbyUser(host) : 'koi';
 }
 
 /**
@@ -66,11 +67,11 @@ async function connectTo(
   const { instance } = server;
   const { flags, dialect } = instance;
   await stopReceiving(server, task);
-  const execution = await awaitExecution(instance, briefly, task);
+  const execution = await awaitExecution(instance, RELAY_LOG_WAIT, task);
   // The source need not be asked yet.
   if (execution === 'busy') return false;
-  const [look, source] = [await instance.look(), await instance.lookAtPeer(host)];
-  const { executed, received } = instance.progressOf(look);
+  const [serverStatus, source] = [await instance.serverStatus(), await instance.peerStatus(host)];
+  const { executed, received } = instance.progressOf(serverStatus);
   const fate = fateAtSourceChange(dialect.gtids, {
     execution,
     received,
@@ -79,7 +80,7 @@ async function connectTo(
   if (fate === 'keep') return false;
   if (fate === 'refetch') {
     task.say(
-      `cannot execute its relay log, and fetches it from ${host} again: ${look.channel?.executeError}`,
+      `cannot execute its relay log, and fetches it from ${host} again: ${serverStatus.channel?.executeError}`,
     );
     flags.set('refetchedAt', executed);
     flags.set('isRelayLogComplete', false);
@@ -87,7 +88,7 @@ async function connectTo(
     flags.set('isRelayLogComplete', true);
   }
   flags.set('roleChange', undefined);
-  const own = instance.role?.own ?? dialect.gtids.lastOf(executed, look.writer);
+  const own = instance.role?.own ?? dialect.gtids.lastOf(executed, serverStatus.writer);
   // A standby confirms only the commits of a primary.
   await instance.changeRole({ own, ...(epoch !== undefined && { source: host }) });
   const address = instance.addressOf(host);
@@ -108,10 +109,10 @@ export async function completeRelayLog(
   { signal }: Task,
 ) {
   if (instance.isRelayLogComplete) return;
-  const { received } = instance.progressOf(await instance.look());
-  const wanted = instance.progressOfPeer(await instance.lookAtPeer(host), received);
+  const { received } = instance.progressOf(await instance.serverStatus());
+  const wanted = instance.progressOfPeer(await instance.peerStatus(host), received);
   const hasAll = async () =>
-    instance.contains(instance.progressOf(await instance.look()).received, wanted.received);
+    instance.contains(instance.progressOf(await instance.serverStatus()).received, wanted.received);
   if (await becomesTrue(hasAll, { limit, signal, every: 20 }))
     instance.flags.set('isRelayLogComplete', true);
 }
@@ -129,11 +130,12 @@ export async function follow(
   const { isReplica } = instance;
   if (source === undefined)
     return await (isReplica ? leaveSource(server, task) : stopReceiving(server, task));
-  const patience = instance.invocation.action === 'master-changed' ? 2 * briefly : briefly;
-  if ((await askPrimary(instance, patience, task)).primary === undefined) return;
+  const timeout =
+    instance.invocation.action === 'master-changed' ? 2 * RELAY_LOG_WAIT : RELAY_LOG_WAIT;
+  if ((await askPrimary(instance, timeout, task)).primary === undefined) return;
   if (isReplica) await connectAsReplica(server, source, wantedUser(instance), task);
   else if (await connectTo(server, source, wantedUser(instance), task))
-    await completeRelayLog(instance, source.host, briefly, task);
+    await completeRelayLog(instance, source.host, RELAY_LOG_WAIT, task);
 }
 
 /**
@@ -147,15 +149,15 @@ export async function followAgain(
 ): Promise<void> {
   const { replica } = instance.dialect;
   // Until the primary continues, an attempt to connect would wait for its timeout.
-  await askPrimary(instance, briefly, task);
-  const { channel } = await instance.look();
+  await askPrimary(instance, RELAY_LOG_WAIT, task);
+  const { channel } = await instance.serverStatus();
   const address = instance.addressOf(source.host);
   // Once both threads have stopped, MariaDB would delete the relay log when one of them starts.
   if (channel?.address !== address || (!channel.executes && channel.receives === 'no')) return;
   task.signal.throwIfAborted();
   instance.flags.set('source', { ...source, address });
   if (channel.executes)
-    await instance.execute([`stop ${replica} io_thread`, `start ${replica} io_thread`], stopMax);
+    await instance.execute([`stop ${replica} io_thread`, `start ${replica} io_thread`], STOP_MAX);
 }
 
 /**
@@ -165,10 +167,10 @@ export async function followAgain(
  */
 export async function fetchFrom(server: MysqlServer, host: string, task: Task): Promise<void> {
   const { instance } = server;
-  const { channel } = await instance.look();
+  const { channel } = await instance.serverStatus();
   if (channel?.receives === 'yes' && channel.address === instance.addressOf(host)) return;
   const connects = () => connectTo(server, { host, epoch: undefined }, 'koi', task);
-  if (!(await becomesTrue(connects, { limit: fetchMax, signal: task.signal, every: 100 })))
+  if (!(await becomesTrue(connects, { limit: FETCH_MAX, signal: task.signal, every: 100 })))
     throw new Error(
       'one of the two still executes its relay log, or has changes that the other lacks',
     );
@@ -185,7 +187,7 @@ export async function catchUp(
   task: Task,
 ): Promise<string | undefined> {
   const { instance } = server;
-  const trouble = await instance.lookAtPeer(host).then(() => undefined, messageOf);
+  const trouble = await instance.peerStatus(host).then(() => undefined, messageOf);
   if (trouble !== undefined) return trouble;
   await completeRelayLog(instance, host, 0, task);
   if (
@@ -193,8 +195,8 @@ export async function catchUp(
     !(await connectTo(server, { host, epoch: undefined }, 'koi', task))
   )
     return undefined;
-  await completeRelayLog(instance, host, fetchMax, task);
-  const error = (await instance.look()).channel?.receiveError;
+  await completeRelayLog(instance, host, FETCH_MAX, task);
+  const error = (await instance.serverStatus()).channel?.receiveError;
   await stopReceiving(server, task);
   return error?.text;
 }
@@ -203,14 +205,18 @@ export async function catchUp(
  * Whether a standby that should follow the master must connect again: its replication is missing or has stopped, or has
  * the wrong account or delay. False if it is paused or only a copy helps. `confirms`: semi-sync is enabled on it.
  */
-export function needsReconnection(instance: MysqlInstance, look: Look, confirms: boolean): boolean {
-  const { channel } = look;
+export function needsReconnection(
+  instance: MysqlInstance,
+  serverStatus: ServerStatus,
+  confirms: boolean,
+): boolean {
+  const { channel } = serverStatus;
   if (channel === undefined) return true;
   if (instance.isReplica && instance.flags.get('isChangingSource')) return true;
   // The administrator may be changing its delay, to get to a certain transaction.
-  if (isPaused(instance, look)) return false;
+  if (isPaused(instance, serverStatus)) return false;
   const error = channel.receiveError?.number;
-  if (error === instance.dialect.lacksLog || isBeyondRepair(instance, look)) return false;
+  if (error === instance.dialect.lacksLog || isBeyondRepair(instance, serverStatus)) return false;
   const hasStopped = channel.receives === 'no' || channel.executeError !== undefined;
   const hasWrongLogin =
     channel.user !== wantedUser(instance) || confirms !== (channel.user !== 'koi');
@@ -230,7 +236,10 @@ export interface Admission {
  * Tries to log in at `host` with this host's wanted replication user, and then as koi. Returns the first user that
  * works, and why koi-HOST was refused. The primary creates a new synchronous standby's account only a moment later.
  */
-export async function tryAccounts(instance: MysqlInstance, host: string): Promise<Admission> {
+export async function tryReplicationLogins(
+  instance: MysqlInstance,
+  host: string,
+): Promise<Admission> {
   let refusal: string | undefined;
   for (const user of new Set([wantedUser(instance), 'koi'])) {
     try {
@@ -258,8 +267,8 @@ export async function reconnect(
   const { instance } = server;
   if ((await askPrimary(instance, 0, task)).primary === undefined) return;
   if (instance.isReplica) return await connectAsReplica(server, source, user, task);
-  const look = await instance.look();
-  const { channel } = look;
+  const serverStatus = await instance.serverStatus();
+  const { channel } = serverStatus;
   const isSound =
     channel !== undefined && channel.executeError === undefined && channel.delay === 0;
   const keepsLogin = isSound && channel.user === user && channel.receiveError === undefined;
@@ -275,10 +284,11 @@ export async function reconnect(
   }
   if (isSound && channel.receives === 'yes') {
     // It would receive nothing while it executes the rest. So it waits for a better moment, as after a dump.
-    const { received } = instance.progressOf(look);
+    const { received } = instance.progressOf(serverStatus);
     const keepsUp = async () =>
-      instance.contains(instance.progressOf(await instance.look()).executed, received);
-    if (!(await becomesTrue(keepsUp, { limit: briefly, signal: task.signal, every: 20 }))) return;
+      instance.contains(instance.progressOf(await instance.serverStatus()).executed, received);
+    if (!(await becomesTrue(keepsUp, { limit: RELAY_LOG_WAIT, signal: task.signal, every: 20 })))
+      return;
   }
   await connectTo(server, source, user, task);
 }

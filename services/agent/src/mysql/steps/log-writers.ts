@@ -3,7 +3,7 @@
 // no such harm.
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
-import { fullAmong } from '../../io/disk-probe.ts';
+import { findFullDirectory } from '../../io/disk-probe.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { slowCommits } from '../core/slow-work.ts';
 import { logDirectoryOf } from '../server/data-facts.ts';
@@ -13,7 +13,7 @@ import { clientsOf } from './clients.ts';
 
 /** Whether the file system of the binary logs is full. */
 export async function isLogDiskFull(instance: MysqlInstance): Promise<boolean> {
-  return (await fullAmong([logDirectoryOf(instance)])) !== undefined;
+  return (await findFullDirectory([logDirectoryOf(instance)])) !== undefined;
 }
 
 /** Whether the connection waits for disk space. The wait lasts for up to a minute after somebody has made room. */
@@ -33,7 +33,7 @@ export async function awaitLogWriters(
   const isFull = await isLogDiskFull(instance);
   let slow: readonly bigint[] | undefined;
   const haveEnded = async () => {
-    const all = await clientsOf(instance, await instance.steps.get());
+    const all = await clientsOf(instance, await instance.stepSession.get());
     // On a full disk, any statement may begin to wait before it is killed.
     if (all.some((one) => waitsForRoom(one) || (isFull && one.info !== '')))
       throw new Error('a statement waits for room on its disk');

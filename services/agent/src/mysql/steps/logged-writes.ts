@@ -4,7 +4,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { NoAnswer, within } from '../../io/waiting.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 
-const waitMax: Duration = 300;
+const WAIT_MAX: Duration = 300;
 const DAY: Duration = 86_400_000;
 
 /**
@@ -44,7 +44,7 @@ export class LoggedWrites {
     });
     this.#running = running;
     try {
-      await within(waitMax, running);
+      await within(WAIT_MAX, running);
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
       running.catch((late) =>

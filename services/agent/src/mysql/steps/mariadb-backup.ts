@@ -12,7 +12,7 @@ import { connect, createServer, type TLSSocket } from 'node:tls';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
-import { earlierReceiverNeeds } from '../../core/earlier/earlier-mysql.ts';
+import { EARLIER_RECEIVER_WAIT } from '../../core/earlier/earlier-mysql.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
@@ -21,8 +21,8 @@ import { MARIADB_GTIDS } from '../core/mariadb-gtids.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { type Connection, connectionsOf, replicationOf } from '../server/questions.ts';
 import { literal, Text } from '../server/session.ts';
-import { forward } from './backup-stream.ts';
-import { waitsWithoutConfirmer, withoutWriters } from './waiting-commits.ts';
+import { forwardBackup } from './backup-stream.ts';
+import { waitsWithoutSynchronousStandby, withoutWriters } from './waiting-commits.ts';
 
 /** The last file of a copy. */
 const COMPLETE = 'koi.complete';
@@ -31,7 +31,7 @@ const COMPLETE = 'koi.complete';
 const CIPHERS = 'TLS_AES_128_GCM_SHA256';
 
 const DAY: Duration = 86_400_000;
-const silenceMax: Duration = 600_000;
+const SILENCE_MAX: Duration = 600_000;
 
 const REQUEST = /^do 'koi copy (\S+) (\d{1,5}) ([0-9a-f]{64})'/;
 
@@ -82,7 +82,7 @@ async function unpack(
     stdio: ['pipe', 'ignore', 'pipe'],
   });
   const end = endOf(unpacker);
-  socket.setTimeout(silenceMax, () => socket.destroy());
+  socket.setTimeout(SILENCE_MAX, () => socket.destroy());
   const timer = setInterval(() => {
     task.progress(`copies the data of ${host}`, { done: socket.bytesRead, total: undefined });
     // A sender need not close the connection.
@@ -153,20 +153,20 @@ export function isCopyRequest({ user, info }: Connection): boolean {
  * they have ended.
  */
 async function passWaitingCommits(instance: MysqlInstance, task: JobTask): Promise<void> {
-  const { connections } = await replicationOf(await instance.steps.get(), instance.dialect);
+  const { connections } = await replicationOf(await instance.stepSession.get(), instance.dialect);
   const isHeldUp = connections.some(
     ({ user, state }) => user === 'koi' && state.endsWith('backup lock'),
   );
   if (
     isHeldUp &&
     instance.invocation.commits === 'strict' &&
-    waitsWithoutConfirmer(instance, connections)
+    waitsWithoutSynchronousStandby(instance, connections)
   )
     await withoutWriters(instance, () => pause(100, task.signal), task);
 }
 
-async function holdsUpClients({ steps }: MysqlInstance): Promise<boolean> {
-  const connections = await connectionsOf(await steps.get());
+async function holdsUpClients({ stepSession }: MysqlInstance): Promise<boolean> {
+  const connections = await connectionsOf(await stepSession.get());
   return connections.some(({ user, state }) => user !== 'koi' && state.endsWith('backup lock'));
 }
 
@@ -196,7 +196,7 @@ async function sendBackup(
     2_000,
   );
   try {
-    await forward(backup.stdout, socket, {
+    await forwardBackup(backup.stdout, socket, {
       holdsUpClients: () => holdsUpClients(instance),
       yieldsToClients: instance.invocation.readReplicas.includes(name),
       signal: task.signal,
@@ -244,7 +244,7 @@ export async function sendCopy(
     });
     // Without a listener, an error would end the agent. It is read from `errored`.
     socket.on('error', () => {});
-    socket.setTimeout(silenceMax, () => socket?.destroy(new Error('it takes no more data')));
+    socket.setTimeout(SILENCE_MAX, () => socket?.destroy(new Error('it takes no more data')));
     await once(socket.setKeepAlive(true, 5_000), 'secureConnect', { signal: task.signal });
     const closed = new Promise((resolve) => socket?.once('close', resolve));
     await sendBackup(instance, name, socket.resume(), task);
@@ -252,12 +252,12 @@ export async function sendCopy(
     await unlessAborted(closed, task.signal);
     if (socket.errored)
       task.say(`cannot tell whether ${name} has the whole copy: ${messageOf(socket.errored)}`);
-    await pause(earlierReceiverNeeds, task.signal);
+    await pause(EARLIER_RECEIVER_WAIT, task.signal);
   } catch (error) {
     task.signal.throwIfAborted();
     task.say(`cannot send a copy to ${name}: ${messageOf(error)}`);
   } finally {
     socket?.destroySoon();
-    if (!task.signal.aborted) await (await instance.steps.get()).kill(`${id}`);
+    if (!task.signal.aborted) await (await instance.stepSession.get()).kill(`${id}`);
   }
 }

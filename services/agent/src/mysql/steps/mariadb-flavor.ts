@@ -31,14 +31,14 @@ import { relayLogGapOf, relayLogsOf } from '../server/data-facts.ts';
 import { sourceStatement } from '../server/dialect.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { findProgram } from '../server/places.ts';
-import { type Connection, type Look, waitsForStandby } from '../server/questions.ts';
+import { type Connection, type ServerStatus, waitsForStandby } from '../server/questions.ts';
 import { literal, type MysqlSession, Text } from '../server/session.ts';
 import { clientsOf, endClients } from './clients.ts';
-import { setWaiting } from './confirming-accounts.ts';
+import { setSemiSyncWait } from './confirming-accounts.ts';
 import type { Login, MysqlServer, Pace } from './flavor.ts';
 import { writeLogged } from './logged-writes.ts';
 import { isCopyRequest, positionFileIn, receiveCopy, sendCopy } from './mariadb-backup.ts';
-import { distrustRelayLog, relayLogBlocksFetch, stopMax } from './relay-log.ts';
+import { distrustRelayLog, relayLogBlocksFetch, STOP_MAX } from './relay-log.ts';
 
 /** A statement that changes nothing, but is logged. */
 const EMPTY_TRANSACTION = 'drop procedure if exists mysql.koi_none';
@@ -55,7 +55,7 @@ const REPLICA_LOG_BYTES = 32 * 2 ** 20;
  * The time for which a demotion waits for killed sessions to end. Clients wait meanwhile, and a session that ends later
  * costs at most a copy.
  */
-const sessionEndMax: Duration = 2_000;
+const SESSION_END_MAX: Duration = 2_000;
 
 export class MariadbFlavor implements MysqlServer {
   readonly instance: MysqlInstance;
@@ -79,13 +79,13 @@ export class MariadbFlavor implements MysqlServer {
   }
 
   /**
-   * Returns MariaDB's own options. For `takesBack`, early releases of 10.11 go by the second option, and later ones by
-   * the first (MDEV-33465).
+   * Returns MariaDB's own options. For `rollsBackUnconfirmed`, early releases of 10.11 go by the second option, and
+   * later ones by the first (MDEV-33465).
    */
-  options(takesBack: boolean): readonly string[] {
+  options(rollsBackUnconfirmed: boolean): readonly string[] {
     return [
-      `--init-rpl-role=${takesBack ? 'SLAVE' : 'MASTER'}`,
-      `--rpl-semi-sync-slave-enabled=${Number(takesBack)}`,
+      `--init-rpl-role=${rollsBackUnconfirmed ? 'SLAVE' : 'MASTER'}`,
+      `--rpl-semi-sync-slave-enabled=${Number(rollsBackUnconfirmed)}`,
       '--replicate-events-marked-for-skip=REPLICATE',
       // A7: only with this option does the primary itself report that its log is damaged.
       '--master-verify-checksum=1',
@@ -116,8 +116,8 @@ export class MariadbFlavor implements MysqlServer {
   async adoptData(from: 'copy' | 'replica'): Promise<void> {
     const { instance } = this;
     const file = positionFileIn(instance.data);
-    const look = await instance.look();
-    await this.#beginBinaryLog(logStartOfAdopted(from, textOf(file), look));
+    const serverStatus = await instance.serverStatus();
+    await this.#beginBinaryLog(logStartOfAdopted(from, textOf(file), serverStatus));
     if (from === 'copy') await rm(file, { force: true });
   }
 
@@ -135,14 +135,14 @@ export class MariadbFlavor implements MysqlServer {
    * Scans the relay log. `rest` is its first unexecuted transaction, with the GTIDs that can be executed from there on.
    * If the log has a gap, it is flagged as incomplete.
    */
-  async #readRelayLog(look: Look, task: Task) {
+  async #readRelayLog(serverStatus: ServerStatus, task: Task) {
     const { instance } = this;
-    const { executed, received } = instance.progressOf(look);
-    let gap = relayLogGapOf(instance, look);
+    const { executed, received } = instance.progressOf(serverStatus);
+    let gap = relayLogGapOf(instance, serverStatus);
     const isExecuted = hasPassed(executed);
     const last = new Map<string, string>();
     let first: LoggedTransaction | undefined;
-    const files = relayLogsOf(instance, look);
+    const files = relayLogsOf(instance, serverStatus);
     const transactions = isNamedReplica(instance.invocation)
       ? transactionsAtEnds(files, () => first !== undefined)
       : transactionsIn(files);
@@ -186,10 +186,10 @@ export class MariadbFlavor implements MysqlServer {
     ]);
   }
 
-  async executeRelayLog(look: Look, task: Task): Promise<void> {
+  async executeRelayLog(serverStatus: ServerStatus, task: Task): Promise<void> {
     const { instance } = this;
-    const { rest, isComplete } = await this.#readRelayLog(look, task);
-    const blocksFetch = relayLogBlocksFetch(instance, look);
+    const { rest, isComplete } = await this.#readRelayLog(serverStatus, task);
+    const blocksFetch = relayLogBlocksFetch(instance, serverStatus);
     if (relayLogFate({ hasRest: rest !== undefined, isComplete, blocksFetch }) === 'delete')
       await this.forgetSource();
     if (rest === undefined) return;
@@ -198,23 +198,23 @@ export class MariadbFlavor implements MysqlServer {
   }
 
   async keepRelayLog(task: Task): Promise<void> {
-    await this.instance.execute(['stop slave'], stopMax);
-    const { rest } = await this.#readRelayLog(await this.instance.look(), task);
+    await this.instance.execute(['stop slave'], STOP_MAX);
+    const { rest } = await this.#readRelayLog(await this.instance.serverStatus(), task);
     if (rest !== undefined) await this.#pointAt(rest);
   }
 
   async endDelay(task: Task): Promise<void> {
-    await this.instance.execute(['stop slave'], stopMax);
-    await this.executeRelayLog(await this.instance.look(), task);
+    await this.instance.execute(['stop slave'], STOP_MAX);
+    await this.executeRelayLog(await this.instance.serverStatus(), task);
   }
 
   async stopFeeds(): Promise<void> {
-    await this.instance.execute(['stop all slaves'], stopMax);
+    await this.instance.execute(['stop all slaves'], STOP_MAX);
     await this.forgetSource();
   }
 
   async forgetSource(): Promise<void> {
-    await this.instance.execute(['stop slave', 'reset slave all'], stopMax);
+    await this.instance.execute(['stop slave', 'reset slave all'], STOP_MAX);
     this.instance.flags.set('received', undefined);
   }
 
@@ -227,7 +227,7 @@ export class MariadbFlavor implements MysqlServer {
     const tls = { ssl: Number(hasTls), ssl_verify_server_cert: 0 };
     const options = { ...tls, connect_retry: 1, heartbeat_period: 1, delay };
     // After a promotion that has not ended, it would wait for confirmations of what it executes.
-    await setWaiting(this.instance, false);
+    await setSemiSyncWait(this.instance, false);
     await this.instance.execute([
       `set global rpl_semi_sync_slave_enabled = ${Number(user !== 'koi')}, global gtid_strict_mode = 0`,
       `set global gtid_slave_pos = '${positionList(executed)}'`,
@@ -246,20 +246,22 @@ export class MariadbFlavor implements MysqlServer {
 
   async beginHistory(executed: string, isFirst: boolean): Promise<void> {
     const { instance } = this;
-    const look = await instance.look();
-    if (resetsLogAtPromotion(look.logged, executed, isFirst)) await this.#beginBinaryLog(executed);
+    const serverStatus = await instance.serverStatus();
+    if (resetsLogAtPromotion(serverStatus.logged, executed, isFirst))
+      await this.#beginBinaryLog(executed);
     await instance.execute([`set global server_id = ${primaryId(instance.invocation.epoch)}`]);
     // Otherwise the last transaction would be one that this server leaves out as a standby.
     const hasOwnLast =
-      instance.positionOf(look.logged).offset > instance.positionOf(executed).offset;
+      instance.positionOf(serverStatus.logged).offset > instance.positionOf(executed).offset;
     if (isFirst || hasOwnLast) await writeLogged(instance, [EMPTY_TRANSACTION]);
     if (!MARIADB_GTIDS.hasAnchor(executed))
-      await writeLogged(instance, this.anchorStatements(look, undefined));
+      await writeLogged(instance, this.anchorStatements(serverStatus, undefined));
     await instance.execute([KEEP_POSITION, 'set global gtid_strict_mode = 1']);
   }
 
-  anchorStatements(look: Look, offset: bigint | undefined): readonly string[] {
-    const isReset = offset !== undefined && offset > this.instance.positionOf(look.logged).offset;
+  anchorStatements(serverStatus: ServerStatus, offset: bigint | undefined): readonly string[] {
+    const isReset =
+      offset !== undefined && offset > this.instance.positionOf(serverStatus.logged).offset;
     return [
       ...(isReset ? [`set gtid_seq_no = ${offset}`, EMPTY_TRANSACTION] : []),
       `set gtid_domain_id = ${ANCHOR_DOMAIN}, server_id = ${randomInt(1, 2 ** 30)}`,
@@ -277,11 +279,11 @@ export class MariadbFlavor implements MysqlServer {
     );
     // An open session keeps a revoked right, and logs the end of its temporary tables as a primary does.
     const clients = async () =>
-      (await clientsOf(instance, await instance.steps.get())).map(({ id }) => id);
+      (await clientsOf(instance, await instance.stepSession.get())).map(({ id }) => id);
     const open = new Set(await clients());
     await endClients(instance);
     const areGone = async () => !(await clients()).some((id) => open.has(id));
-    const wait = { limit: Math.min(limit, sessionEndMax), signal: task.signal };
+    const wait = { limit: Math.min(limit, SESSION_END_MAX), signal: task.signal };
     if (!(await becomesTrue(areGone, wait)))
       task.say('continues while sessions still roll back: what they log can cost this host a copy');
     await instance.execute([
@@ -294,7 +296,7 @@ export class MariadbFlavor implements MysqlServer {
   async releaseCommits(connections: readonly Connection[]): Promise<void> {
     const first = connections.find(waitsForStandby);
     if (first !== undefined)
-      await (await this.instance.steps.get()).kill(`query id ${first.query}`);
+      await (await this.instance.stepSession.get()).kill(`query id ${first.query}`);
   }
 
   awaitedCopy(connections: readonly Connection[]) {

@@ -16,9 +16,9 @@ import {
   variablesOf,
   waitsForStandby,
 } from '../server/questions.ts';
-import { Count, ERRORS, literal, MysqlSession, numberOf } from '../server/session.ts';
+import { Count, ERRORS, errorNumberOf, literal, MysqlSession } from '../server/session.ts';
 import { unclonedTablesOf } from '../server/table-survey.ts';
-import { hasConfirmer, withoutWriters } from './waiting-commits.ts';
+import { hasSynchronousStandby, withoutWriters } from './waiting-commits.ts';
 
 /** The variables that the helper server takes from the primary, since the plugin insists on equal values. */
 const MIRRORED = [
@@ -78,7 +78,7 @@ async function watchClone(
   const query = 'select sum(data) done, sum(estimate) total from performance_schema.clone_progress';
   for (let silences = 0; silences < SILENCES_MAX; ) {
     await pause(500, task.signal);
-    const takesWrites = await instance.lookAtPeer(host).then(
+    const takesWrites = await instance.peerStatus(host).then(
       ({ isReadOnly }) => !isReadOnly,
       () => false,
     );
@@ -109,7 +109,7 @@ async function clone(
     try {
       return void (await helper.run({ purpose: `copy ${host}`, secret }, WEEK));
     } catch (error) {
-      if (numberOf(error) !== ERRORS.sendsAnotherCopy) throw error;
+      if (errorNumberOf(error) !== ERRORS.sendsAnotherCopy) throw error;
       await removeTree(directory);
       await pause(1_000, task.signal);
     }
@@ -201,12 +201,12 @@ async function releaseCommits(instance: MysqlInstance, session: MysqlSession, ta
  * clone waits for commits only at its end, so new writers are held back until the clones have ended or a synchronous
  * standby connects.
  */
-export async function letClonesPass(instance: MysqlInstance, task: JobTask): Promise<void> {
+export async function unblockClones(instance: MysqlInstance, task: JobTask): Promise<void> {
   const meanwhile = async (session: MysqlSession) => {
     await releaseCommits(instance, session, task);
     const isOver = async () => {
       const connections = await connectionsOf(session);
-      return !connections.some(isClone) || hasConfirmer(instance, connections);
+      return !connections.some(isClone) || hasSynchronousStandby(instance, connections);
     };
     await becomesTrue(isOver, { limit: WEEK, signal: task.signal, every: 200 });
   };

@@ -16,20 +16,20 @@ import { findProgram } from '../server/places.ts';
 import {
   type Connection,
   connectionsOf,
-  isSystem,
-  type Look,
+  isReplicationThread,
+  type ServerStatus,
   variableOf,
 } from '../server/questions.ts';
-import { ERRORS, type MysqlSession, numberOf } from '../server/session.ts';
+import { ERRORS, errorNumberOf, type MysqlSession } from '../server/session.ts';
 import { HOST_NAME_MAX } from './accounts.ts';
 import { endClients } from './clients.ts';
-import { setWaiting } from './confirming-accounts.ts';
+import { setSemiSyncWait } from './confirming-accounts.ts';
 import type { Login, MysqlServer, Pace } from './flavor.ts';
 import { LoggedWrites } from './logged-writes.ts';
-import { cloneFrom, isClone, letClonesPass } from './mysql-clone.ts';
-import { distrustRelayLog, hasExecutedAll, relayLogBlocksFetch, stopMax } from './relay-log.ts';
+import { cloneFrom, isClone, unblockClones } from './mysql-clone.ts';
+import { distrustRelayLog, hasExecutedAll, relayLogBlocksFetch, STOP_MAX } from './relay-log.ts';
 import { whileUnlocked } from './unlocked-standby.ts';
-import { waitsWithoutConfirmer } from './waiting-commits.ts';
+import { waitsWithoutSynchronousStandby } from './waiting-commits.ts';
 
 /** The start of a statement that changes nothing, but is logged. Each use adds a suffix, and so locks another name. */
 const NUDGE = 'drop procedure if exists mysql.koi_none_';
@@ -145,8 +145,8 @@ export class MysqlFlavor implements MysqlServer {
 
   async withAccounts(work: () => Promise<void>): Promise<void> {
     const { instance } = this;
-    if (!(await instance.look()).isReadOnly) return await work();
-    await whileUnlocked(instance.steps, work);
+    if (!(await instance.serverStatus()).isReadOnly) return await work();
+    await whileUnlocked(instance.stepSession, work);
   }
 
   async adoptData(): Promise<void> {}
@@ -157,16 +157,16 @@ export class MysqlFlavor implements MysqlServer {
 
   async keepRelayLog(): Promise<void> {}
 
-  async executeRelayLog(look: Look, task: Task): Promise<void> {
+  async executeRelayLog(serverStatus: ServerStatus, task: Task): Promise<void> {
     const { instance } = this;
-    if (look.channel === undefined) return;
-    const gap = relayLogGapOf(instance, look);
+    if (serverStatus.channel === undefined) return;
+    const gap = relayLogGapOf(instance, serverStatus);
     if (gap !== undefined) distrustRelayLog(instance, gap, task);
     // The server has read its relay log itself. Without a gap it may as well look for more.
-    const hasRest = gap === undefined || !hasExecutedAll(instance, look);
-    const blocksFetch = relayLogBlocksFetch(instance, look);
+    const hasRest = gap === undefined || !hasExecutedAll(instance, serverStatus);
+    const blocksFetch = relayLogBlocksFetch(instance, serverStatus);
     const fate = relayLogFate({ hasRest, isComplete: gap === undefined, blocksFetch });
-    if (fate === 'execute') await instance.execute(['start replica sql_thread'], stopMax);
+    if (fate === 'execute') await instance.execute(['start replica sql_thread'], STOP_MAX);
     if (fate === 'delete') await this.forgetSource(task);
   }
 
@@ -190,17 +190,17 @@ export class MysqlFlavor implements MysqlServer {
   async forgetSource(task: Task): Promise<void> {
     const { signal } = task;
     const { instance } = this;
-    const session = await instance.steps.get();
+    const session = await instance.stepSession.get();
     const isIdle = async () => {
-      const { channel } = await instance.look();
+      const { channel } = await instance.serverStatus();
       if (!channel?.executes) return true;
       if ((await variableOf(session, 'gtid_owned')) === '')
         return /has read all relay log|until SOURCE_DELAY/.test(channel.state);
-      for (const { id } of (await connectionsOf(session)).filter(isSystem))
+      for (const { id } of (await connectionsOf(session)).filter(isReplicationThread))
         await session.kill(`${id}`);
       return false;
     };
-    await becomesTrue(isIdle, { limit: stopMax, signal });
+    await becomesTrue(isIdle, { limit: STOP_MAX, signal });
     await this.#despiteBackups(['stop replica', 'reset replica all'], task);
   }
 
@@ -210,12 +210,12 @@ export class MysqlFlavor implements MysqlServer {
    */
   async #despiteBackups(statements: readonly string[], task: Task): Promise<void> {
     const { instance } = this;
-    const deadline = now() + stopMax;
+    const deadline = now() + STOP_MAX;
     for (let isFirst = true; ; isFirst = false) {
       try {
-        return await instance.execute(statements, stopMax);
+        return await instance.execute(statements, STOP_MAX);
       } catch (error) {
-        if (numberOf(error) !== ERRORS.lockedForBackup || now() > deadline) throw error;
+        if (errorNumberOf(error) !== ERRORS.lockedForBackup || now() > deadline) throw error;
       }
       if (isFirst) task.say('ends the clients, since a backup has locked the instance');
       await endClients(instance);
@@ -240,7 +240,7 @@ export class MysqlFlavor implements MysqlServer {
       'start replica io_thread',
     ]);
     // An old primary would wait for confirmations of what it executes.
-    await setWaiting(instance, false);
+    await setSemiSyncWait(instance, false);
     if (!isPaused) await instance.execute(['start replica sql_thread']);
   }
 
@@ -257,10 +257,10 @@ export class MysqlFlavor implements MysqlServer {
       // Clients may have taken every free connection.
       await instance.execute(
         ['set sql_log_bin = 1', ...statements, 'set sql_log_bin = 0'],
-        stopMax,
+        STOP_MAX,
       );
     } catch (error) {
-      instance.steps.close();
+      instance.stepSession.close();
       throw error;
     }
   }
@@ -274,7 +274,7 @@ export class MysqlFlavor implements MysqlServer {
    * Returns the statements that write an anchor. If the GTIDs have no epoch, which only a reset causes, they also
    * restore the epoch and `offset`.
    */
-  anchorStatements({ logged }: Look, offset: bigint | undefined): readonly string[] {
+  anchorStatements({ logged }: ServerStatus, offset: bigint | undefined): readonly string[] {
     const anchor = newAnchor();
     if (offset === undefined || this.instance.positionOf(logged).history > 0)
       return emptyTransaction(`${anchor}:1`);
@@ -286,10 +286,10 @@ export class MysqlFlavor implements MysqlServer {
    * off would take a second.
    */
   async refuseWrites(limit: Duration): Promise<void> {
-    const patience = `set lock_wait_timeout = ${Math.ceil(limit / 1_000)}`;
+    const timeout = `set lock_wait_timeout = ${Math.ceil(limit / 1_000)}`;
     const session = await this.instance.openLocal();
     await session.use(async () => {
-      await session.run(patience);
+      await session.run(timeout);
       await session.run('set global super_read_only = 1', limit);
     });
   }
@@ -310,7 +310,7 @@ export class MysqlFlavor implements MysqlServer {
     const isHeldUp =
       instance.invocation.commits === 'strict' &&
       connections.some(isClone) &&
-      waitsWithoutConfirmer(instance, connections);
-    return isHeldUp ? (job: JobTask) => letClonesPass(instance, job) : undefined;
+      waitsWithoutSynchronousStandby(instance, connections);
+    return isHeldUp ? (job: JobTask) => unblockClones(instance, job) : undefined;
   }
 }

@@ -5,7 +5,7 @@ import { holderOfTable, postponesCopy } from '../core/lost-table.ts';
 import { errorText } from '../core/server-errors.ts';
 import { sessionStatementsIn, Unreadable } from '../server/binary-log.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import { connectionsOf, isClient, isStalled, type Look } from '../server/questions.ts';
+import { connectionsOf, isClient, isStalled, type ServerStatus } from '../server/questions.ts';
 
 const MISSING_TABLE = errorText(1146);
 
@@ -15,7 +15,7 @@ const MISSING_TABLE = errorText(1146);
  */
 export async function noteLostTable(
   { run, data }: MysqlInstance,
-  { channel }: Look,
+  { channel }: ServerStatus,
   master: string,
 ): Promise<void> {
   run.remove('lost-table');

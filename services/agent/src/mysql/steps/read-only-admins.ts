@@ -2,7 +2,7 @@
 // accounts and roles except its own.
 import * as v from 'valibot';
 import type { Task } from '../../io/database.ts';
-import { writesToStandbys } from '../core/write-access.ts';
+import { hasReadOnlyAdmin } from '../core/write-access.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { accountsOf } from '../server/questions.ts';
 import { Count, type MysqlSession, quotedName, Text } from '../server/session.ts';
@@ -27,12 +27,12 @@ async function privilegedAccounts(session: MysqlSession): Promise<readonly strin
 /** Returns MariaDB's accounts and roles with READ_ONLY ADMIN, except koi's, quoted for SQL. None for MySQL. */
 export async function readOnlyAdminsOf(
   instance: MysqlInstance,
-  kept = instance.looks,
+  kept = instance.statusSession,
 ): Promise<readonly string[]> {
   if (instance.dialect.name !== 'MariaDB') return [];
   const session = await kept.get();
   const roles = await session.rows(ROLES, v.object({ name: Text, rights: Count, version: Count }));
-  const names = roles.filter(writesToStandbys).map(({ name }) => quotedName(name));
+  const names = roles.filter(hasReadOnlyAdmin).map(({ name }) => quotedName(name));
   return [...(await privilegedAccounts(session)), ...names];
 }
 
@@ -41,11 +41,11 @@ export async function readOnlyAdminsOf(
  * also disconnects the clients.
  */
 export async function revokeReadOnlyAdmin(instance: MysqlInstance, task: Task): Promise<void> {
-  const names = await readOnlyAdminsOf(instance, instance.steps);
+  const names = await readOnlyAdminsOf(instance, instance.stepSession);
   for (const name of names) {
     task.say(`takes READ_ONLY ADMIN from ${name}: only koi may write to a standby`);
     await instance.execute([`revoke read_only admin on *.* from ${name}`]);
   }
   // A connection keeps its rights. Those of a primary end with its demotion.
-  if (names.length > 0 && (await instance.look()).isReadOnly) await endClients(instance);
+  if (names.length > 0 && (await instance.serverStatus()).isReadOnly) await endClients(instance);
 }

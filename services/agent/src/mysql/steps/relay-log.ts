@@ -5,19 +5,19 @@ import type { Task } from '../../io/database.ts';
 import { becomesTrue, now } from '../../io/waiting.ts';
 import type { Execution } from '../core/relay-log-fate.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import type { Look } from '../server/questions.ts';
+import type { ServerStatus } from '../server/questions.ts';
 import { endBlockingClients } from './clients.ts';
 import type { MysqlServer } from './flavor.ts';
 
 /** The timeout for stopping replication. MariaDB first contacts its source, which may be dead. */
-export const stopMax: Duration = 8_000;
+export const STOP_MAX: Duration = 8_000;
 
 /** The interval at which koi looks for clients that block the replay. A replay that is not blocked reacts sooner. */
-const unblockEvery: Duration = 200;
+const UNBLOCK_EVERY: Duration = 200;
 
 /** Whether the server has executed every transaction that it has received. */
-export function hasExecutedAll(instance: MysqlInstance, look: Look): boolean {
-  const { executed, received } = instance.progressOf(look);
+export function hasExecutedAll(instance: MysqlInstance, serverStatus: ServerStatus): boolean {
+  const { executed, received } = instance.progressOf(serverStatus);
   return instance.contains(executed, received);
 }
 
@@ -35,8 +35,12 @@ export function distrustRelayLog({ flags }: MysqlInstance, why: string, task: Ta
  * replica, a delayed server, or one with unexecuted transactions. With stopped threads a read replica would count as
  * paused, and a delay would never end.
  */
-export function relayLogBlocksFetch(instance: MysqlInstance, look: Look): boolean {
-  return instance.isReplica || Boolean(look.channel?.delay) || !hasExecutedAll(instance, look);
+export function relayLogBlocksFetch(instance: MysqlInstance, serverStatus: ServerStatus): boolean {
+  return (
+    instance.isReplica ||
+    Boolean(serverStatus.channel?.delay) ||
+    !hasExecutedAll(instance, serverStatus)
+  );
 }
 
 /**
@@ -46,20 +50,20 @@ export function relayLogBlocksFetch(instance: MysqlInstance, look: Look): boolea
 export async function stopReceiving(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
   const { replica } = instance.dialect;
-  if ((await instance.look()).channel?.delay) {
+  if ((await instance.serverStatus()).channel?.delay) {
     task.say('ends the delay of its replication: a standby has to be able to take over');
     await server.endDelay(task);
   }
-  const { channel } = await instance.look();
+  const { channel } = await instance.serverStatus();
   if (channel !== undefined && channel.receives !== 'no') {
     // Once both threads have stopped, MariaDB would delete the relay log when one of them starts.
     if (!channel.executes) await instance.execute([`start ${replica} sql_thread`]);
-    await instance.execute([`stop ${replica} io_thread`], stopMax);
+    await instance.execute([`stop ${replica} io_thread`], STOP_MAX);
   }
   instance.flags.set('source', undefined);
-  const look = await instance.look();
-  if (look.channel?.executes === false && !hasExecutedAll(instance, look))
-    await server.executeRelayLog(look, task);
+  const serverStatus = await instance.serverStatus();
+  if (serverStatus.channel?.executes === false && !hasExecutedAll(instance, serverStatus))
+    await server.executeRelayLog(serverStatus, task);
 }
 
 /**
@@ -72,14 +76,14 @@ export async function awaitExecution(
   task: Task,
 ): Promise<Execution> {
   let result: Execution = 'busy';
-  let unblockAt = now() + unblockEvery;
+  let unblockAt = now() + UNBLOCK_EVERY;
   const isOver = async () => {
-    const look = await instance.look();
-    if (hasExecutedAll(instance, look)) result = 'done';
-    else if (!look.channel?.executes) result = 'stuck';
+    const serverStatus = await instance.serverStatus();
+    if (hasExecutedAll(instance, serverStatus)) result = 'done';
+    else if (!serverStatus.channel?.executes) result = 'stuck';
     else if (now() > unblockAt) {
       await endBlockingClients(instance, task);
-      unblockAt = now() + unblockEvery;
+      unblockAt = now() + UNBLOCK_EVERY;
     }
     return result !== 'busy';
   };

@@ -8,18 +8,18 @@ import type { MysqlInstance } from '../server/instance.ts';
 import {
   type Connection,
   connectionsOf,
-  isSystem,
+  isReplicationThread,
   statementsOf,
   waitsForLock,
 } from '../server/questions.ts';
 import { endClients } from './clients.ts';
 
 /** The interval at which koi checks whether its statement is blocked. A statement that is not blocked ends sooner. */
-const lookEvery: Duration = 200;
+const LOCK_CHECK_INTERVAL: Duration = 200;
 
 /** Whether a running statement of koi waits for a lock, or may be waiting for a replication thread that does. */
-async function isHeldUp({ looks }: MysqlInstance): Promise<boolean> {
-  const session = await looks.get();
+async function isHeldUp({ statusSession }: MysqlInstance): Promise<boolean> {
+  const session = await statusSession.get();
   const all = await connectionsOf(session);
   const own = all.filter(
     (one) =>
@@ -28,7 +28,7 @@ async function isHeldUp({ looks }: MysqlInstance): Promise<boolean> {
       one.command === 'Query' &&
       one.id !== session.id,
   );
-  return own.length > 0 && [...own, ...all.filter(isSystem)].some(waitsForLock);
+  return own.length > 0 && [...own, ...all.filter(isReplicationThread)].some(waitsForLock);
 }
 
 /**
@@ -39,13 +39,13 @@ export async function withRightOfWay<Value>(
   instance: MysqlInstance,
   task: Task,
   work: () => Promise<Value>,
-  endOthers = () => endClients(instance, isOwn, instance.looks),
+  endOthers = () => endClients(instance, isOwn, instance.statusSession),
 ): Promise<Value> {
   const end = new AbortController();
   const signal = AbortSignal.any([end.signal, task.signal]);
   const watch = async () => {
     for (let hasSaid = false; ; ) {
-      await pause(lookEvery, signal);
+      await pause(LOCK_CHECK_INTERVAL, signal);
       if (!(await isHeldUp(instance)) || signal.aborted) continue;
       if (!hasSaid) task.say('ends the clients for whose locks koi waits');
       hasSaid = true;
@@ -73,9 +73,9 @@ function isOwn({ user }: Connection): boolean {
  * statements, which commit nothing.
  */
 export async function endBackups(instance: MysqlInstance): Promise<void> {
-  const { looks, dialect } = instance;
-  if (dialect.name === 'MySQL') return await endClients(instance, isOwn, looks);
-  const session = await looks.get();
+  const { statusSession, dialect } = instance;
+  if (dialect.name === 'MySQL') return await endClients(instance, isOwn, statusSession);
+  const session = await statusSession.get();
   for (const one of await statementsOf(session))
     if (!isOwn(one) && /^(flush|backup|lock) /i.test(one.info) && waitsForLock(one))
       await session.kill(`query id ${one.query}`);

@@ -3,9 +3,9 @@ import * as v from 'valibot';
 import { type EventPlan, planEvents, type ScheduledEvent } from '../core/event-plan.ts';
 import {
   ERRORS,
+  errorNumberOf,
   literal,
   type MysqlSession,
-  numberOf,
   quotedName,
   Text,
 } from '../server/session.ts';
@@ -23,7 +23,7 @@ const NAMES = { schema: Text, name: Text, altered: Text };
 
 /**
  * Reads the scheduled events and their states in mysql.koi_events, and returns which events to enable and which records
- * to change. `form` rewrites each query, as `Dialect.impatient` does.
+ * to change. `form` rewrites each query, as `Dialect.withoutLockWait` does.
  */
 export async function eventPlanOf(
   session: MysqlSession,
@@ -36,7 +36,7 @@ export async function eventPlanOf(
   if (events.length === 0) return planEvents([], []);
   const notes = await session
     .rows(form('select * from mysql.koi_events'), v.object({ ...NAMES, enabled: Text }))
-    .catch((error) => (numberOf(error) === ERRORS.noSuchTable ? [] : Promise.reject(error)));
+    .catch((error) => (errorNumberOf(error) === ERRORS.noSuchTable ? [] : Promise.reject(error)));
   const states = { ENABLED: 'enabled', DISABLED: 'disabled' } as const;
   return planEvents(
     events.map(({ status, ...event }) => ({

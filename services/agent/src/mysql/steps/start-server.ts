@@ -10,10 +10,10 @@ import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { isSettingLimits, limitedCommand, variablesOfUnit } from '../../io/server-unit.ts';
 import { becomesTrue } from '../../io/waiting.ts';
-import { harmlessLogLine } from '../core/server-errors.ts';
+import { redactLogLine } from '../core/server-errors.ts';
 import { defaultOptions, logWarning } from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
-import { configurationWords, optionsOf } from '../server/places.ts';
+import { defaultsFileArguments, optionsOf } from '../server/places.ts';
 import { textOfStatement } from '../server/session.ts';
 import {
   accountStatementsAtStart,
@@ -22,20 +22,20 @@ import {
   setAccounts,
 } from './accounts.ts';
 import type { MysqlServer } from './flavor.ts';
-import { endAllServers, waitPatiently } from './stop-server.ts';
+import { endAllServers, waitWithExtraTime } from './stop-server.ts';
 import { wantedVariables } from './variables.ts';
 
 /**
  * Whether koi replaces this configured bind address with all addresses: true if it is unset or 127.0.0.1, Debian's
  * default. Clients may use an address that moves with the primary.
  */
-export function isOpenedByKoi(bind: string): boolean {
+export function isDefaultBindAddress(bind: string): boolean {
   return bind === '' || bind === '127.0.0.1';
 }
 
 /** Returns the bind address for the start: all addresses, or the configured ones including this host's own. */
 function bindAddress({ places: { bind }, invocation: { members, host } }: MysqlInstance): string {
-  if (isOpenedByKoi(bind)) return '*';
+  if (isDefaultBindAddress(bind)) return '*';
   const own = members.find(({ name }) => name === host)?.address ?? '';
   const isReached =
     own === '' || bind.split(',').some((one) => ['*', '0.0.0.0', '::', own].includes(one));
@@ -43,7 +43,7 @@ function bindAddress({ places: { bind }, invocation: { members, host } }: MysqlI
 }
 
 /** Returns the options with which koi starts a read-only server. The command line overrides all configuration files. */
-function commandLineOf(server: MysqlServer, takesBack: boolean): readonly string[] {
+function commandLineOf(server: MysqlServer, rollsBackUnconfirmed: boolean): readonly string[] {
   const { instance } = server;
   const { places, settings, dialect, run } = instance;
   return [
@@ -60,7 +60,7 @@ function commandLineOf(server: MysqlServer, takesBack: boolean): readonly string
     `--skip-${dialect.replica}-start`,
     `--log-${dialect.replica}-updates=1`,
     ...(places.binaryLog === '' ? ['--log-bin=koi-bin'] : []),
-    ...server.options(takesBack),
+    ...server.options(rollsBackUnconfirmed),
     `--${dialect.semiSync}_enabled=0`,
     ...Object.entries(wantedVariables(server, false)).map(([name, value]) => `--${name}=${value}`),
   ];
@@ -91,12 +91,15 @@ async function writeInitFile(instance: MysqlInstance): Promise<void> {
  * Copies the last errors from the server's log to koi's, without their statements. Returns a sentence with the last
  * error, if any, and the log's path.
  */
-export async function tellErrors({ places: { log } }: MysqlInstance, task: Task): Promise<string> {
+export async function logServerErrors(
+  { places: { log } }: MysqlInstance,
+  task: Task,
+): Promise<string> {
   const { out } = await runProgram('tail', ['-c', '200000', log], { signal: task.signal });
   const errors = out
     .split('\n')
     .filter((line) => line.includes('[ERROR]') && !line.endsWith('Aborting'))
-    .map(harmlessLogLine);
+    .map(redactLogLine);
   for (const line of errors.slice(-5)) task.say(line);
   const last = errors.at(-1)?.replace(/^.*?\[ERROR\]\s*/, '');
   return last === undefined ? `${log} says why` : `${last}. ${log} says more`;
@@ -109,15 +112,15 @@ export async function tellErrors({ places: { log } }: MysqlInstance, task: Task)
 async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> {
   let trouble: unknown;
   const isOver = async () => {
-    trouble = await instance.steps.get().then(
+    trouble = await instance.stepSession.get().then(
       () => undefined,
       (error) => error,
     );
     return trouble === undefined || trouble instanceof Refusal || instance.process === undefined;
   };
-  await waitPatiently(instance, isOver, task);
+  await waitWithExtraTime(instance, isOver, task);
   if (trouble === undefined) return;
-  const cause = await tellErrors(instance, task);
+  const cause = await logServerErrors(instance, task);
   if (instance.process !== undefined)
     throw new Error(`the server does not answer: ${messageOf(trouble)}. ${cause}`);
   instance.flags.set('isStarted', false);
@@ -127,11 +130,11 @@ async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> 
 
 /**
  * Ends any server with these data, and starts one that is read-only and does not replicate. Resolves when it answers
- * and has koi's accounts. With `takesBack`, MariaDB rolls back unconfirmed commits.
+ * and has koi's accounts. With `rollsBackUnconfirmed`, MariaDB rolls back unconfirmed commits.
  */
 export async function launchServer(
   server: MysqlServer,
-  takesBack: boolean,
+  rollsBackUnconfirmed: boolean,
   task: Task,
 ): Promise<void> {
   const { instance } = server;
@@ -145,7 +148,7 @@ export async function launchServer(
     throw new Error(`${dirname(places.socket)} does not exist: create it for the user mysql`);
   // MySQL takes a killed server for a running one until its parent has collected it.
   await rm(`${places.socket}.lock`, { force: true });
-  const options = commandLineOf(server, takesBack);
+  const options = commandLineOf(server, rollsBackUnconfirmed);
   const [configured, hasLog] = [await optionsOf(settings, dialect), places.binaryLog !== ''];
   const warning = logWarning(configured, hasLog);
   if (warning !== undefined && instance.role === undefined) task.say(`warning: ${warning}`);
@@ -162,7 +165,7 @@ export async function launchServer(
   const { MYSQL_HOME, MARIADB_HOME, MYSQL_GROUP_SUFFIX, ...variables } = variablesOfUnit(run);
   const output = openSync(places.log, 'a', 0o660);
   const words = [
-    ...configurationWords(settings),
+    ...defaultsFileArguments(settings),
     ...defaultOptions(configured, hasLog),
     ...options,
   ];

@@ -1,24 +1,28 @@
 // Starts the server with the cluster's data, or with those of a replica that was made without koi.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
-import { newRole } from '../../core/earlier/role-text.ts';
 import { newCopyIn, removeTree } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
 import { NoAnswer, pause, within } from '../../io/waiting.ts';
-import { adoptionOf, mayTakeBack, type RelayLogContents } from '../core/binary-log-fate.ts';
+import {
+  decideAdoption,
+  mayRollBackAtStart,
+  type RelayLogContents,
+} from '../core/binary-log-fate.ts';
+import { newRole } from '../core/role-text.ts';
 import { gtidsIn, Unreadable } from '../server/binary-log.ts';
 import { earlierRelayLogsOf } from '../server/data-facts.ts';
 import type { MysqlInstance } from '../server/instance.ts';
-import type { Look } from '../server/questions.ts';
+import type { ServerStatus } from '../server/questions.ts';
 import { isPauseNoted } from '../server/replay-pause.ts';
 import { askPrimary } from './ask-primary.ts';
 import type { MysqlServer } from './flavor.ts';
 import { awaitExecution } from './relay-log.ts';
 import { launchServer } from './start-server.ts';
-import { stopServer, waitPatiently } from './stop-server.ts';
+import { stopServer, waitWithExtraTime } from './stop-server.ts';
 
 /** The time for which a start waits for the relay log. A longer one is executed while the server stands by. */
-const executionMax: Duration = 2_000;
+const EXECUTION_MAX: Duration = 2_000;
 
 const GTIDS_AT_ONCE = 1_000;
 
@@ -32,24 +36,24 @@ export async function startStandby(server: MysqlServer, task: Task): Promise<voi
   await removeTree(newCopyIn(instance.data));
   const role = instance.role?.role;
   const { master } = instance.invocation;
-  const takesBack =
-    mayTakeBack(instance.dialect.name, instance.role) &&
+  const rollsBackUnconfirmed =
+    mayRollBackAtStart(instance.dialect.name, instance.role) &&
     (await askPrimary(instance, 0, task)).primary !== undefined;
-  if (takesBack) {
+  if (rollsBackUnconfirmed) {
     // Its relay log is not complete until it has fetched the confirmed commits from that primary.
     instance.flags.set('isRelayLogComplete', false);
     await instance.changeRole({ source: master?.name ?? '' });
   }
-  await launchServer(server, takesBack, task);
+  await launchServer(server, rollsBackUnconfirmed, task);
   if (role === 'copied') await server.adoptData('copy');
   await instance.changeRole({ role: 'standby' });
   const { isReplica } = instance;
   if (isReplica && isPauseNoted(instance)) await server.keepRelayLog(task);
   // The standby may have confirmed transactions that it has not executed yet.
-  else await server.executeRelayLog(await instance.look(), task);
+  else await server.executeRelayLog(await instance.serverStatus(), task);
   instance.flags.set('isUnprepared', false);
   instance.flags.set('isChangingSource', false);
-  if (!isReplica) await awaitExecution(instance, executionMax, task);
+  if (!isReplica) await awaitExecution(instance, EXECUTION_MAX, task);
 }
 
 /**
@@ -58,7 +62,7 @@ export async function startStandby(server: MysqlServer, task: Task): Promise<voi
  */
 async function readRelayLog(
   instance: MysqlInstance,
-  { channel }: Look,
+  { channel }: ServerStatus,
   signal: AbortSignal,
 ): Promise<RelayLogContents> {
   const { gtids } = instance.dialect;
@@ -81,21 +85,21 @@ async function readRelayLog(
 async function objectionTo(server: MysqlServer, task: Task): Promise<string | undefined> {
   const { instance } = server;
   const { data, invocation, dialect } = instance;
-  const look = await instance.look();
-  const reading = readRelayLog(instance, look, task.signal);
+  const serverStatus = await instance.serverStatus();
+  const reading = readRelayLog(instance, serverStatus, task.signal);
   // A long relay log needs more time than a start has.
   const isRead = () =>
     within(10, reading).then(
       () => true,
       (error) => !(error instanceof NoAnswer),
     );
-  await waitPatiently(instance, isRead, task);
+  await waitWithExtraTime(instance, isRead, task);
   const relayLog = await reading;
   const { primary, detail } = await askPrimary(instance, 0, task);
   if (primary === undefined)
     return `koi cannot compare ${data} with the primary yet: ${detail ?? 'it is read-only'}`;
   const remedy = 'move its data away to get a copy';
-  const adoption = adoptionOf(dialect.gtids, look, relayLog, primary);
+  const adoption = decideAdoption(dialect.gtids, serverStatus, relayLog, primary);
   const [replica, master] = [`the replica in ${data}`, invocation.master?.name];
   const execute = 'Start it without koi, and let it execute its relay log';
   switch (adoption.kind) {

@@ -4,14 +4,14 @@ import { connect } from 'node:net';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { isSameFile } from '../../io/owned-files.ts';
-import { isDoomed, killMax, processText, signalQuietly } from '../../io/server-processes.ts';
+import { hasPendingKill, KILL_MAX, processText, signalQuietly } from '../../io/server-processes.ts';
 import { becomesTrue, now, within } from '../../io/waiting.ts';
 import type { MysqlInstance } from '../server/instance.ts';
 import { askPlaces, placesIn } from '../server/places.ts';
 import { hasTemporaryTables } from '../server/questions.ts';
 
 const HOUR: Duration = 3_600_000;
-const temporaryTablesMax: Duration = 10_000;
+const TEMPORARY_TABLES_MAX: Duration = 10_000;
 
 /** Whether a process is gone, or is a zombie without other threads. Those would keep its files and its port. */
 function hasEnded(id: number): boolean {
@@ -31,10 +31,10 @@ export async function killServer(instance: MysqlInstance, task: Task): Promise<v
   instance.disconnect();
   if (
     id === undefined ||
-    (await becomesTrue(() => hasEnded(id), { limit: killMax, signal: task.signal }))
+    (await becomesTrue(() => hasEnded(id), { limit: KILL_MAX, signal: task.signal }))
   )
     return;
-  if (!isDoomed(id)) throw new Error(`the server outlives SIGKILL: ${id}`);
+  if (!hasPendingKill(id)) throw new Error(`the server outlives SIGKILL: ${id}`);
   task.say(`the server hangs in the kernel, and ends when its disk answers: process ${id}`);
 }
 
@@ -44,7 +44,8 @@ async function outwaitTemporaryTables(
   limit: Duration,
   task: Task,
 ): Promise<void> {
-  const ask = async () => await hasTemporaryTables(await instance.looks.get(), instance.dialect);
+  const ask = async () =>
+    await hasTemporaryTables(await instance.statusSession.get(), instance.dialect);
   // A server that does not answer is stopped at once.
   const hasNone = async () => !(await within(1_000, ask()).catch(() => false));
   if (!(await becomesTrue(hasNone, { limit, signal: task.signal, every: 20 })))
@@ -57,19 +58,19 @@ async function outwaitTemporaryTables(
  */
 export async function stopServer(
   instance: MysqlInstance,
-  patience: Duration,
+  timeout: Duration,
   task: Task,
 ): Promise<void> {
   const id = instance.process;
   const isStandby = () =>
-    instance.look(1_000).then(
+    instance.serverStatus(1_000).then(
       ({ isReadOnly }) => isReadOnly,
       () => false,
     );
   if (id !== undefined && instance.invocation.reason !== 'failure' && (await isStandby())) {
-    const end = now() + patience;
+    const end = now() + timeout;
     if (instance.invocation.action === 'stop')
-      await outwaitTemporaryTables(instance, Math.min(patience / 3, temporaryTablesMax), task);
+      await outwaitTemporaryTables(instance, Math.min(timeout / 3, TEMPORARY_TABLES_MAX), task);
     instance.flags.set('isStarted', false);
     instance.disconnect();
     signalQuietly(id, 'SIGTERM');
@@ -78,7 +79,7 @@ export async function stopServer(
       signal: task.signal,
       every: 20,
     });
-    if (!hasStopped) task.say(`the server has not stopped within ${patience} ms: koi kills it`);
+    if (!hasStopped) task.say(`the server has not stopped within ${timeout} ms: koi kills it`);
   }
   await killServer(instance, task);
 }
@@ -87,7 +88,7 @@ export async function stopServer(
  * Polls a condition that takes as long as the data need, and asks koi for an hour more if that is necessary. Resolves
  * with whether it became true in time.
  */
-export async function waitPatiently(
+export async function waitWithExtraTime(
   instance: MysqlInstance,
   isSo: () => Promise<boolean>,
   task: Task,
@@ -125,7 +126,7 @@ export async function endAllServers(instance: MysqlInstance, task: Task): Promis
   const units = (await isDistributionServer(instance)) ? 'with-units' : 'alone';
   if (!(await task.asRoot('end-old-server', data, units)))
     throw new Error('koi cannot disable the unit that starts this server without koi');
-  if (!(await waitPatiently(instance, () => task.asRoot('has-no-old-server', data), task)))
+  if (!(await waitWithExtraTime(instance, () => task.asRoot('has-no-old-server', data), task)))
     throw new Error(`the old server in ${data} does not stop: end its process`);
   // koi would take its answers for those of its own server.
   if (await answersAt(places.socket)) {

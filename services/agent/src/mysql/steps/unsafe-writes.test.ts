@@ -5,8 +5,8 @@ import type { MysqlInstance } from '../server/instance.ts';
 import { areWritesRevocable } from './unsafe-writes.ts';
 
 test('if the search fails, koi says so, and lets the writes end', async (t) => {
-  const looks = { get: () => Promise.reject(new Error('no answer')) };
-  const instance = { tables: { unsafe: [] }, looks } as unknown as MysqlInstance;
+  const statusSession = { get: () => Promise.reject(new Error('no answer')) };
+  const instance = { tables: { unsafe: [] }, statusSession } as unknown as MysqlInstance;
   const said: string[] = [];
   const task = { say: (text: string) => void said.push(text) } as unknown as Task;
   t.false(await areWritesRevocable(instance, task));

@@ -13,14 +13,14 @@ import { clientsOf, endClients } from './clients.ts';
  * The time for which a switchover waits for such a write. Clients would wait for a longer statement twice: the next
  * primary has to execute it, too.
  */
-const statementMax: Duration = 500;
+const STATEMENT_MAX: Duration = 500;
 
 /**
  * Returns a non-transactional table that is in use and all clients that may be writing, or undefined if either is
  * absent. The server does not show which of the writers uses the table.
  */
 async function unsafeWrites(instance: MysqlInstance) {
-  const session = await instance.looks.get();
+  const session = await instance.statusSession.get();
   const writers = (await clientsOf(instance, session)).filter(
     (one) => one.user !== 'koi' && mayBeWriting(one),
   );
@@ -57,7 +57,7 @@ export async function declineDuringUnsafeWrite(
     );
     return writers.length === 0;
   };
-  if (await becomesTrue(haveEnded, { limit: statementMax, signal, every: 20 })) return;
+  if (await becomesTrue(haveEnded, { limit: STATEMENT_MAX, signal, every: 20 })) return;
   throw new Declined(
     `connection ${writers[0]?.id} may be changing ${table}, which has no rollback: ` +
       'try again when its statement has ended',
@@ -69,10 +69,10 @@ export async function declineDuringUnsafeWrite(
  * `read_only` waits, only a session that has locked its tables can begin a write.
  */
 export async function endAllButUnsafeWriters(instance: MysqlInstance): Promise<void> {
-  const isInUse = (await unsafeTableInUse(await instance.looks.get())) !== undefined;
+  const isInUse = (await unsafeTableInUse(await instance.statusSession.get())) !== undefined;
   await endClients(
     instance,
     (one) => one.user === 'koi' || (isInUse && mayBeWriting(one)),
-    instance.looks,
+    instance.statusSession,
   );
 }

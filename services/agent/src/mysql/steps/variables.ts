@@ -44,7 +44,7 @@ export async function setVariables(
 export async function restoreLogFormat(instance: MysqlInstance, task: Task): Promise<void> {
   const [format] = await askValues(instance.settings, instance.dialect, ['binlog-format']);
   if (!format) throw new Error('cannot read binlog_format: correct the configuration of MariaDB');
-  const session = await instance.steps.get();
+  const session = await instance.stepSession.get();
   if (format !== 'ROW' && (await variableOf(session, 'binlog_format')) === 'ROW') {
     task.say(`sets binlog_format back to ${format}: an earlier release of koi has chosen ROW`);
     await session.run(`set global binlog_format = ${literal(format)}`);

@@ -5,7 +5,7 @@ import { releaseReceived } from './waiting-commits.ts';
 async function isReleased(received: string, logged: string): Promise<boolean> {
   let hasReleased = false;
   const server = {
-    instance: { look: async () => ({ logged }) },
+    instance: { serverStatus: async () => ({ logged }) },
     releaseCommits: async () => {
       hasReleased = true;
     },

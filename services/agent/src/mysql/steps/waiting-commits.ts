@@ -9,18 +9,18 @@ import {
   type Connection,
   connectionsOf,
   isStalled,
-  type Look,
+  type ServerStatus,
   waitsForStandby,
 } from '../server/questions.ts';
 import type { MysqlSession } from '../server/session.ts';
 import { reservedUsers } from './accounts.ts';
 import { endClients } from './clients.ts';
 
-const closeMax: Duration = 2_000;
+const CLOSE_MAX: Duration = 2_000;
 const DAY: Duration = 86_400_000;
 
 /** Whether one of the connections is a synchronous standby's, which uses an account koi-HOST. */
-export function hasConfirmer(
+export function hasSynchronousStandby(
   { invocation }: MysqlInstance,
   connections: readonly Connection[],
 ): boolean {
@@ -29,15 +29,15 @@ export function hasConfirmer(
 }
 
 /** Whether commits are stalled while no synchronous standby is connected that could confirm them. */
-export function waitsWithoutConfirmer(
+export function waitsWithoutSynchronousStandby(
   instance: MysqlInstance,
   connections: readonly Connection[],
 ): boolean {
-  return !hasConfirmer(instance, connections) && connections.some(isStalled);
+  return !hasSynchronousStandby(instance, connections) && connections.some(isStalled);
 }
 
 interface WaitingServer {
-  readonly instance: { look(): Promise<Pick<Look, 'logged'>> };
+  readonly instance: { serverStatus(): Promise<Pick<ServerStatus, 'logged'>> };
   releaseCommits(connections: readonly Connection[]): Promise<void>;
 }
 
@@ -47,10 +47,10 @@ interface WaitingServer {
  */
 export async function releaseReceived(
   server: WaitingServer,
-  received: Pick<Look, 'logged'>,
+  received: Pick<ServerStatus, 'logged'>,
   connections: readonly Connection[],
 ): Promise<void> {
-  if (isReleaseStillSafe(received.logged, (await server.instance.look()).logged))
+  if (isReleaseStillSafe(received.logged, (await server.instance.serverStatus()).logged))
     await server.releaseCommits(connections);
 }
 
@@ -78,7 +78,7 @@ export async function withoutWriters(
         (await connections()).some(
           ({ id, state }) => id === gate.id && /^Waiting for .* lock$/.test(state),
         );
-      if (!(await becomesTrue(isClosed, { limit: closeMax, signal: task.signal, every: 10 })))
+      if (!(await becomesTrue(isClosed, { limit: CLOSE_MAX, signal: task.signal, every: 10 })))
         return;
       // In MariaDB, one commit waits on behalf of the others, which have to be killed first.
       await endClients(instance, ({ user }) => user === 'koi');

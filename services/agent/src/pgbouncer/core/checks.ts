@@ -1,15 +1,15 @@
 // Judges whether clients reach the primary through this pooler, and whether a switchover could hold them.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { type Check, checkOf } from '../../core/facts/check.ts';
-import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
+import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { listed } from '../../core/rules/differences.ts';
 import type { PoolerSnapshot } from './snapshot.ts';
 
 /** A primary that has just died is not the pooler's fault, and koi notices that within this time. */
-const unreachableMax: Duration = 1_500;
+const UNREACHABLE_MAX: Duration = 1_500;
 
 /** How long clients may wait without a server before a check warns. It is longer than a failover at default times. */
-const unservedMax: Duration = 5_000;
+const UNSERVED_MAX: Duration = 5_000;
 
 interface Facts extends PoolerSnapshot {
   readonly unservedFor: Duration;
@@ -43,7 +43,7 @@ const CHECKS: readonly CheckRule<Facts>[] = [
   {
     name: 'serves-clients',
     isWarning: true,
-    failure: (facts) => (facts.unservedFor < unservedMax ? undefined : whyUnserved(facts)),
+    failure: (facts) => (facts.unservedFor < UNSERVED_MAX ? undefined : whyUnserved(facts)),
   },
   {
     name: 'holds-clients',
@@ -66,7 +66,8 @@ export function poolerChecksOf(
   now: Instant,
 ): readonly Check[] {
   const { pooler, refusal } = seen;
-  if (pooler.kind === 'answering') return checksBy(CHECKS, { ...seen, unservedFor, now }, now);
+  if (pooler.kind === 'answering')
+    return evaluateChecks(CHECKS, { ...seen, unservedFor, now }, now);
   const failure =
     pooler.kind === 'silent'
       ? `PgBouncer does not answer: ${pooler.why}`
@@ -97,6 +98,6 @@ function whyUnreached(
     return `no master has promoted a service named ${service} yet: ${remedy}`;
   }
   const { why, since = now } = reach?.failure ?? {};
-  if (now - since < unreachableMax) return undefined;
+  if (now - since < UNREACHABLE_MAX) return undefined;
   return `the primary ${target} cannot be reached: ${why}: check the firewall, and "port=" in [databases]`;
 }

@@ -26,13 +26,13 @@ type PoolerMove = Move<PoolerStep>;
 
 type PoolerSituation = PoolerSnapshot & CallFacts<PoolerMemory>;
 
-const startEvery: Duration = 3_000;
+const START_EVERY: Duration = 3_000;
 
 /** PgBouncer has one thread: if it does not answer koi, it serves nobody. */
-const silenceMax: Duration = 10_000;
+const SILENCE_MAX: Duration = 10_000;
 
 /** The time between two statuses. The agent asks for one earlier if something changes. */
-const rest: Duration = 10_000;
+const IDLE_STATUS_INTERVAL: Duration = 10_000;
 
 /** The share of its time limit for which `before-switchover` waits. The rest is for reporting the open transactions. */
 const DRAIN_SHARE = 0.9;
@@ -52,7 +52,7 @@ const UPKEEP: readonly PoolerRule[] = [
     about: 'If PgBouncer has not answered for 10 s, koi kills it.',
     move: (situation) => {
       const { pooler, now } = situation;
-      if (pooler.kind !== 'silent' || now - pooler.since < silenceMax) return undefined;
+      if (pooler.kind !== 'silent' || now - pooler.since < SILENCE_MAX) return undefined;
       const why = `PgBouncer does not answer, so koi restarts it: ${pooler.why}`;
       return once(situation, { kind: 'kill-pooler' }, why);
     },
@@ -72,7 +72,7 @@ const UPKEEP: readonly PoolerRule[] = [
     move: (situation) => {
       const { pooler, isConfigured, now } = situation;
       if (pooler.kind !== 'stopped' || !isConfigured) return undefined;
-      const isDue = pooler.failedStart === undefined || now - pooler.failedStart.at >= startEvery;
+      const isDue = pooler.failedStart === undefined || now - pooler.failedStart.at >= START_EVERY;
       return isDue ? once(situation, { kind: 'start-pooler' }) : undefined;
     },
   },
@@ -139,11 +139,16 @@ const TABLES: Tables<PoolerSituation, PoolerStep> = {
 function report(situation: PoolerSituation): PoolerMove {
   const { pending, memory, now, invocation, isConfigured, ini, users, differs } = situation;
   const checks = poolerChecksOf(situation, now - (memory.unservedSince ?? now), now);
-  if (!isConfigured) return end('ok', undefined, { checks, pending, rest });
+  if (!isConfigured) return end('ok', undefined, { checks, pending, rest: IDLE_STATUS_INTERVAL });
   const { state, value } = invocation;
   if (state === 'master') {
     const keep = poolerValueOf(ini, users);
-    return end('ok', undefined, { checks, pending, rest, ...(keep !== value && { keep }) });
+    return end('ok', undefined, {
+      checks,
+      pending,
+      rest: IDLE_STATUS_INTERVAL,
+      ...(keep !== value && { keep }),
+    });
   }
   const comparison = {
     differences: poolerDifferences(ini, users, value),
@@ -152,7 +157,11 @@ function report(situation: PoolerSituation): PoolerMove {
   };
   const compared =
     value === '' ? [] : differenceChecks(comparison, { differs, isReadReplica: false }, now);
-  return end('ok', undefined, { checks: [...checks, ...compared], pending, rest });
+  return end('ok', undefined, {
+    checks: [...checks, ...compared],
+    pending,
+    rest: IDLE_STATUS_INTERVAL,
+  });
 }
 
 /** Ends the call with the first failure of its steps, or with success. */

@@ -4,8 +4,8 @@
 import {
   bothValues,
   COPY_CONFIG,
+  countNetworkAddresses,
   type Difference,
-  reachOf,
   shortened,
 } from '../../core/rules/differences.ts';
 import type { PoolerIni } from './ini.ts';
@@ -28,7 +28,7 @@ export function usersIn(text: string): readonly string[] {
 }
 
 function listensOn(ini: PoolerIni): 'all addresses' | 'single addresses' | 'loopback' {
-  const reach = reachOf((ini.settings.get('listen_addr') ?? '').split(/[\s,]+/));
+  const reach = countNetworkAddresses((ini.settings.get('listen_addr') ?? '').split(/[\s,]+/));
   if (reach === 0) return 'loopback';
   return Number.isFinite(reach) ? 'single addresses' : 'all addresses';
 }

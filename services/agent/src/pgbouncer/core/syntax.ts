@@ -1,8 +1,8 @@
 // PgBouncer's configuration files, as their copy to another host has to know them.
 import {
+  commentLine,
   type Include,
   type Line,
-  remark,
   type Syntax,
   splitLines,
 } from '../../configuration/core/configuration-tree.ts';
@@ -17,7 +17,7 @@ function kindOf(name: string): SettingKind {
 
 export const POOLER_RULES: SettingRules = { kindOf };
 
-function isRemark(text: string): boolean {
+function isCommentOrBlank(text: string): boolean {
   return /^\s*([#;]|$)/.test(text);
 }
 
@@ -25,7 +25,7 @@ function isRemark(text: string): boolean {
 export const USERS: Syntax = {
   linesIn: (all) =>
     splitLines(all).map((text) => {
-      if (isRemark(text)) return remark(text);
+      if (isCommentOrBlank(text)) return commentLine(text);
       const name = `user ${/^\s*"((?:[^"]|"")*)"\s+"/.exec(text)?.[1] ?? HIDDEN}`;
       return { text, name, value: text.trim(), shown: `${name} ${HIDDEN}` };
     }),
@@ -35,7 +35,7 @@ export const USERS: Syntax = {
 const RULES: Syntax = {
   linesIn: (all) =>
     splitLines(all).map((text) => {
-      if (isRemark(text)) return remark(text);
+      if (isCommentOrBlank(text)) return commentLine(text);
       const value = text.replace(/#.*/s, '').trim().replace(/\s+/g, ' ');
       return { text, name: 'access rule:', value, shown: value.replace(/=.*/, `=${HIDDEN}`) };
     }),
@@ -48,7 +48,7 @@ const NAMED: Readonly<Record<string, Syntax>> = {
 };
 
 function iniLine(text: string, heading: string | undefined): Line {
-  if (isRemark(text) || /^\s*\[[^\]]*\]\s*$/.test(text)) return remark(text);
+  if (isCommentOrBlank(text) || /^\s*\[[^\]]*\]\s*$/.test(text)) return commentLine(text);
   const included = /^\s*%include[ \t]+(.*\S)/s.exec(text)?.[1];
   if (included !== undefined) {
     const includes = [{ path: included, syntax: INI }];

@@ -1,7 +1,7 @@
 // How a standby's pg_hba.conf and pg_ident.conf differ from those that the primary has loaded (T5).
 import { COPY_CONFIG, type Difference, shortened } from '../../core/rules/differences.ts';
 import { keyOf, prefixLengthOf, type Refused, refusedRules } from './rule-matching.ts';
-import type { AccessRule, NameMapping, Pair } from './server-profile.ts';
+import type { AccessRule, NameMapping, ProfilePair } from './server-profile.ts';
 
 const LINE_MAX = 160;
 const RELOAD = 'SELECT pg_reload_conf()';
@@ -32,7 +32,7 @@ function isForOneAddress({ address, netmask }: AccessRule): boolean {
  * Exchanges this host's address and the primary's in a line for a single address. Each host may have a line for itself,
  * or one for each of the others.
  */
-function withHostsSwapped(rule: AccessRule, { here, primary }: Pair): AccessRule {
+function withHostsSwapped(rule: AccessRule, { here, primary }: ProfilePair): AccessRule {
   const addresses = [here.host.address, primary.host.address];
   const place = addresses.indexOf(rule.address ?? '');
   return place < 0 || !isForOneAddress(rule)
@@ -49,7 +49,7 @@ function areSame(one: readonly AccessRule[], other: readonly AccessRule[]): bool
  * if the files are too long to compare.
  */
 function firstRefusal(
-  pair: Pair,
+  pair: ProfilePair,
   wanted: readonly AccessRule[],
   own: readonly AccessRule[],
 ): Refused | 'unknown' | undefined {
@@ -67,7 +67,7 @@ function firstRefusal(
  * Describes a difference that admits more clients here, or the same ones in another way. Undefined if there is none.
  */
 function otherLines(
-  { here, primary }: Pair,
+  { here, primary }: ProfilePair,
   wanted: readonly AccessRule[],
   own: readonly AccessRule[],
 ): string | undefined {
@@ -88,7 +88,7 @@ function otherLines(
     : `the lines with reject have other places than on ${primary.host.name}`;
 }
 
-function ruleDifference(pair: Pair): Difference | undefined {
+function ruleDifference(pair: ProfilePair): Difference | undefined {
   const { here, primary } = pair;
   const name = 'pg_hba.conf';
   const wanted = withoutKoi(primary.access.loaded);
@@ -124,7 +124,7 @@ function ruleDifference(pair: Pair): Difference | undefined {
   return text === undefined ? undefined : { name, turnsAway: false, text, remedy: COPY_CONFIG };
 }
 
-function mappingDifference({ here, primary }: Pair): Difference | undefined {
+function mappingDifference({ here, primary }: ProfilePair): Difference | undefined {
   const lineIn = ({ map, systemUser, role }: NameMapping) => `${map} ${systemUser} ${role}`;
   const options = new Set(primary.access.loaded.flatMap((rule) => rule.options));
   const onlyIn = (one: readonly NameMapping[], other: readonly NameMapping[]) => {
@@ -147,6 +147,6 @@ function mappingDifference({ here, primary }: Pair): Difference | undefined {
 /**
  * Returns how this standby's pg_hba.conf and pg_ident.conf differ from the primary's: at most one difference for each.
  */
-export function accessDifferences(pair: Pair): readonly Difference[] {
+export function accessDifferences(pair: ProfilePair): readonly Difference[] {
   return [ruleDifference(pair), mappingDifference(pair)].filter((one) => one !== undefined);
 }

@@ -8,7 +8,7 @@ import {
   isInheritanceDue,
   notesAfterLogin,
   notesAfterPromotion,
-  type ToldBacklog,
+  type ReportedBacklog,
 } from './archive-backlog.ts';
 import { historyName, segmentName } from './wal-names.ts';
 
@@ -27,13 +27,13 @@ const FOLLOWING = { toldBy: 'a', unarchived: segment(1, 3), histories: [] };
 const FAILOVER = { isPlanned: false, wasPrimary: false };
 const OLD_PRIMARY = { isMaster: false, isStandby: true };
 
-function hearing(notes: BacklogNotes, told: Partial<ToldBacklog>, now = 0): BacklogNotes {
+function hearing(notes: BacklogNotes, told: Partial<ReportedBacklog>, now = 0): BacklogNotes {
   const usual = { host: 'a', isMaster: true, isStandby: false, unarchived: null, histories: [] };
   return { ...notes, ...notesAfterLogin(notes, { ...usual, ...told }, now) };
 }
 
 test('a standby keeps what its master has not archived, and everything until it knows that', (t) => {
-  const keptAfter = (told: Partial<ToldBacklog>) =>
+  const keptAfter = (told: Partial<ReportedBacklog>) =>
     archiveNeedsFrom(hearing(FOLLOWING, told), true, BYTES);
   t.is(archiveNeedsFrom({}, true, BYTES), 0n);
   t.is(archiveNeedsFrom({}, false, BYTES), undefined);
@@ -56,7 +56,7 @@ test('after a failover the backlog is inherited at once, and kept until then', (
 
 test('after a switchover it is inherited only if the old primary makes no progress', (t) => {
   const notes = notesAfterPromotion(FOLLOWING, { ...FAILOVER, isPlanned: true }, 0);
-  const isDueAfter = (told: Partial<ToldBacklog>) =>
+  const isDueAfter = (told: Partial<ReportedBacklog>) =>
     isInheritanceDue(hearing(notes, { ...OLD_PRIMARY, ...told }, 30_000), 61_000);
   t.false(isInheritanceDue(notes, 59_000));
   t.true(isDueAfter({ host: 'c' }));

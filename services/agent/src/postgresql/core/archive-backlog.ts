@@ -5,7 +5,7 @@ import type { Position } from '../../core/facts/position.ts';
 import { SEGMENT_NAME, segmentNumber, segmentsBefore, timelineOf } from './wal-names.ts';
 
 /** After a switchover the old primary archives its own rest, unless it makes no progress for so long. */
-const progressMax: Duration = 60_000;
+const PROGRESS_MAX: Duration = 60_000;
 
 /** What a host remembers of the other hosts' archiving. */
 export interface BacklogNotes {
@@ -22,7 +22,7 @@ export interface BacklogNotes {
 }
 
 /** The unarchived WAL that another host has reported at a login: its first such segment, and history files. */
-export interface ToldBacklog {
+export interface ReportedBacklog {
   readonly host: string;
   readonly isMaster: boolean;
   readonly isStandby: boolean;
@@ -30,7 +30,7 @@ export interface ToldBacklog {
   readonly histories: string[];
 }
 
-function notesAboutMaster(notes: BacklogNotes, told: ToldBacklog): BacklogNotes {
+function notesAboutMaster(notes: BacklogNotes, told: ReportedBacklog): BacklogNotes {
   const { host, unarchived, histories } = told;
   if (unarchived === null) return { toldBy: host, unarchived: undefined, histories };
   // A new primary archives its history first. Until then, it may not have taken over its predecessor's backlog.
@@ -42,7 +42,7 @@ function notesAboutMaster(notes: BacklogNotes, told: ToldBacklog): BacklogNotes 
   };
 }
 
-function notesAboutPredecessor(notes: BacklogNotes, told: ToldBacklog, now: WallTime) {
+function notesAboutPredecessor(notes: BacklogNotes, told: ReportedBacklog, now: WallTime) {
   const { host, isStandby, unarchived } = told;
   if (!isStandby || unarchived === null) return { inherited: undefined, awaited: undefined };
   if (unarchived === notes.inherited) return {};
@@ -55,7 +55,7 @@ function notesAboutPredecessor(notes: BacklogNotes, told: ToldBacklog, now: Wall
  */
 export function notesAfterLogin(
   notes: BacklogNotes,
-  told: ToldBacklog,
+  told: ReportedBacklog,
   now: WallTime,
 ): BacklogNotes {
   return {
@@ -97,7 +97,7 @@ export function notesAfterPromotion(
  */
 export function isInheritanceDue({ inherited, awaited }: BacklogNotes, now: WallTime): boolean {
   if (inherited === undefined) return false;
-  return awaited === undefined || Math.abs(now - awaited.since) > progressMax;
+  return awaited === undefined || Math.abs(now - awaited.since) > PROGRESS_MAX;
 }
 
 /**

@@ -3,8 +3,8 @@ import type { Duration } from '@koi/lib/base/time';
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
 
 /** How long a replay may make no progress before koi gives up. A restore_command may take longer for one file. */
-const stillMax: Duration = 30_000;
-const stillMaxWithCommand: Duration = 300_000;
+const STILL_MAX: Duration = 30_000;
+const STILL_MAX_WITH_COMMAND: Duration = 300_000;
 
 export interface BackupFacts {
   readonly hasEnded: boolean;
@@ -40,7 +40,7 @@ export const BACKUP_RULES: readonly NamedRule<BackupFacts, BackupMove>[] = [
     name: 'remove-a-backup-that-stands-still',
     about: 'A backup whose replay gets no further for 30 s, or 5 minutes in a command, is removed.',
     move: ({ stillFor, runsRestoreCommand }) =>
-      stillFor > (runsRestoreCommand ? stillMaxWithCommand : stillMax) ? 'remove' : undefined,
+      stillFor > (runsRestoreCommand ? STILL_MAX_WITH_COMMAND : STILL_MAX) ? 'remove' : undefined,
   },
   { name: 'replay-the-backup', about: 'Otherwise the replay continues.', move: () => 'wait' },
 ];

@@ -1,10 +1,10 @@
 // How a standby's TLS files differ from those of the primary (T5). Each host may have a certificate of its own.
 import { type Difference, shortened } from '../../core/rules/differences.ts';
-import type { Pair } from './server-profile.ts';
+import type { ProfilePair } from './server-profile.ts';
 
 const NAME_MAX = 120;
 
-function certificateDifference({ here, primary }: Pair): Difference | undefined {
+function certificateDifference({ here, primary }: ProfilePair): Difference | undefined {
   const [own, wanted] = [here.certificate, primary.certificate];
   if (own === null || wanted === null) return undefined;
   const { name: host, address } = primary.host;
@@ -38,7 +38,7 @@ function certificateDifference({ here, primary }: Pair): Difference | undefined 
   return difference(isShared, `lacks the name ${shortened(lacking)}, which that of ${host} has`);
 }
 
-function authorityDifference({ here, primary }: Pair): Difference | undefined {
+function authorityDifference({ here, primary }: ProfilePair): Difference | undefined {
   const lacking = primary.clientAuthorities.find(
     ({ key }) => !here.clientAuthorities.some((one) => one.key === key),
   );
@@ -59,7 +59,7 @@ function authorityDifference({ here, primary }: Pair): Difference | undefined {
  * Returns how this standby's TLS files fall short of the primary's: a certificate that has expired, has another CA or
  * lacks a name, and a missing CA for clients' certificates.
  */
-export function certificateDifferences(pair: Pair): readonly Difference[] {
+export function certificateDifferences(pair: ProfilePair): readonly Difference[] {
   return [certificateDifference(pair), authorityDifference(pair)].filter(
     (one) => one !== undefined,
   );

@@ -10,8 +10,8 @@ function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFact
     lines: [],
     settings: [],
     ruleError: null,
-    hasty: null,
-    hastySubscriptions: [],
+    asyncCommitRole: null,
+    asyncCommitSubscriptions: [],
     unarchived: null,
     gap: null,
     ...settings,
@@ -34,15 +34,21 @@ function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFact
 }
 
 test('a subscription that does not wait for the standbys fails a check, and a role gets a warning', (t) => {
-  const hastySubscriptions = ['orders in the database shop'];
+  const asyncCommitSubscriptions = ['orders in the database shop'];
   t.is(unpassed({}), '');
   t.regex(
-    unpassed({ hastySubscriptions }),
+    unpassed({ asyncCommitSubscriptions }),
     /^all-commits-wait failed: .*orders in the database shop.* SET \(synchronous_commit = on\)$/,
   );
-  t.regex(unpassed({ hastySubscriptions, hasty: 'the role batch' }), /orders.*the role batch/);
-  t.regex(unpassed({ hasty: 'the role batch' }), /^all-commits-wait warning: the role batch/);
-  t.is(unpassed({ hastySubscriptions }, { commits: 'off' }), '');
+  t.regex(
+    unpassed({ asyncCommitSubscriptions, asyncCommitRole: 'the role batch' }),
+    /orders.*the role batch/,
+  );
+  t.regex(
+    unpassed({ asyncCommitRole: 'the role batch' }),
+    /^all-commits-wait warning: the role batch/,
+  );
+  t.is(unpassed({ asyncCommitSubscriptions }, { commits: 'off' }), '');
 });
 
 test('unlogged tables get a warning, and so does a search for them that fails', (t) => {

@@ -2,7 +2,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import type { Check } from '../../core/facts/check.ts';
-import { type CheckRule, checksBy } from '../../core/rules/check-table.ts';
+import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { type Configuration, firstMistake, isOn, serverValue } from './configuration-facts.ts';
 import { waitsForDisks } from './server-settings.ts';
 
@@ -79,17 +79,17 @@ function firstOf([first, ...others]: readonly string[]): string | undefined {
   return others.length === 0 ? first : `${first} (and ${others.length} more)`;
 }
 
-function subscriptionFault({ hastySubscriptions }: Configuration): string | undefined {
-  const which = firstOf(hastySubscriptions);
+function subscriptionFault({ asyncCommitSubscriptions }: Configuration): string | undefined {
+  const which = firstOf(asyncCommitSubscriptions);
   if (which === undefined) return undefined;
   const remedy = 'Type ALTER SUBSCRIPTION with SET (synchronous_commit = on)';
   return `the subscription ${which} confirms rows that no standby has, so a failover may lose them. ${remedy}`;
 }
 
-function roleWarning({ hasty }: Configuration): string | undefined {
-  if (hasty === null) return undefined;
+function roleWarning({ asyncCommitRole }: Configuration): string | undefined {
+  if (asyncCommitRole === null) return undefined;
   const remedy = 'Reset that setting unless you want this';
-  const who = hasty || 'every role';
+  const who = asyncCommitRole || 'every role';
   return `${who} has a synchronous_commit with which a failover may lose confirmed commits. ${remedy}`;
 }
 
@@ -132,7 +132,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
   {
     name: 'all-commits-wait',
     // Somebody has chosen the setting of a role. A subscription loses rows by default.
-    isWarning: ({ configuration }) => configuration.hastySubscriptions.length === 0,
+    isWarning: ({ configuration }) => configuration.asyncCommitSubscriptions.length === 0,
     applies: ({ commits }) => commits !== 'off',
     failure: ({ configuration }) => {
       const texts = [subscriptionFault(configuration), roleWarning(configuration)];
@@ -208,5 +208,5 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
 
 /** Evaluates the checks that only PostgreSQL has, and returns the result of each that applies, dated `triedAt`. */
 export function postgresChecks(facts: CheckedFacts, triedAt: Instant): readonly Check[] {
-  return checksBy(POSTGRES_CHECKS, facts, triedAt);
+  return evaluateChecks(POSTGRES_CHECKS, facts, triedAt);
 }

@@ -1,7 +1,7 @@
 // Tests which chores are due: each row changes the facts of a healthy standby.
 import test from 'ava';
 import { ON_A, ON_B } from '../../core/synchronous/snapshots.fixture.ts';
-import { CHORE_RULES, type ChoreFacts, type ChoreOrders } from './chore-rules.ts';
+import { CHORE_RULES, type ChoreArguments, type ChoreFacts } from './chore-rules.ts';
 
 const value = '42 1 1 sync =';
 const invocation = { ...ON_B, value, master: { name: 'a', address: '192.0.2.1', epoch: 1 } };
@@ -40,7 +40,7 @@ const MASTER = {
 const REST = { unarchived: { own: true, inherited: false, refused: true } };
 const HEIR = { unarchived: { own: false, inherited: true, refused: true } };
 
-const ROWS: readonly (readonly [Partial<ChoreFacts>, Partial<ChoreOrders>])[] = [
+const ROWS: readonly (readonly [Partial<ChoreFacts>, Partial<ChoreArguments>])[] = [
   [{}, {}],
   [MASTER, {}],
   [{ lacksRules: true }, { 'admits-peers': true }],

@@ -1,12 +1,12 @@
 // PostgreSQL's small corrections. Each compares what should be with what the last observation has shown (A3).
 import type { Duration } from '@koi/lib/base/time';
-import { clusterIdentityIn } from '../../core/earlier/stored-value.ts';
 import type { Invocation, Master } from '../../core/facts/invocation.ts';
+import { clusterIdentityIn } from '../../core/stored/stored-value.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import { decideSlot, type Slot, type SlotMove } from './slot-rules.ts';
 
 /** A new copy that is not consistent after this time may need WAL that the primary has removed. */
-const startMax: Duration = 30_000;
+const START_MAX: Duration = 30_000;
 
 export interface ChoreFacts {
   readonly invocation: Invocation;
@@ -105,7 +105,7 @@ export const CHORE_RULES = {
   },
   'uses-the-archive': ({ server, invocation, source, usesArchive, upFor }) => {
     const { master, isSealing, isPromoted } = invocation;
-    if (isPromoted || usesArchive || upFor <= startMax) return false;
+    if (isPromoted || usesArchive || upFor <= START_MAX) return false;
     // Consistent data need more WAL only while they follow the master. Before that they have to seal, and a server
     // that asks the archive cannot.
     const follows = master !== undefined && !isSealing && source?.epoch === master.epoch;
@@ -138,6 +138,6 @@ export const HOUSEKEEPING: readonly ChoreName[] = [
 ];
 
 /** What the work of each chore gets. */
-export type ChoreOrders = {
+export type ChoreArguments = {
   [Name in ChoreName]: Exclude<ReturnType<(typeof CHORE_RULES)[Name]>, false | undefined>;
 };

@@ -48,9 +48,9 @@ export interface Configuration {
   /** The file and line of the first error in pg_hba.conf. The server's text about it may quote a password. */
   readonly ruleError: string | null;
   /** A role or database with a synchronous_commit of its own that does not wait for a standby's disk. */
-  readonly hasty: string | null;
+  readonly asyncCommitRole: string | null;
   /** The logical subscriptions with such a synchronous_commit, each with its database. Theirs is `off` by default. */
-  readonly hastySubscriptions: readonly string[];
+  readonly asyncCommitSubscriptions: readonly string[];
   /** The file that the archiver has last failed for, if it has not succeeded since. */
   readonly unarchived: string | null;
   /** The WAL that a new primary could not archive for its predecessor, until an administrator clears that note. */
@@ -58,7 +58,10 @@ export interface Configuration {
 }
 
 /** Returns a setting's value as pg_settings shows it in koi's session, or undefined if the agent has not fetched it. */
-export function runningValue({ settings }: Configuration, name: WatchedSetting): string | undefined {
+export function runningValue(
+  { settings }: Configuration,
+  name: WatchedSetting,
+): string | undefined {
   return settings.find((one) => one.name === name)?.setting;
 }
 
@@ -84,7 +87,10 @@ export function fileValue({ lines }: Configuration, name: WatchedSetting): strin
  * Returns a setting's server-wide value, or undefined if that is unknown. If the agent's own session overrides it, as
  * for the role postgres or its database, the value comes from the files.
  */
-export function serverValue(configuration: Configuration, name: WatchedSetting): string | undefined {
+export function serverValue(
+  configuration: Configuration,
+  name: WatchedSetting,
+): string | undefined {
   const running = configuration.settings.find((one) => one.name === name);
   const isOwn = running !== undefined && /user|database|client/.test(running.source);
   return isOwn ? fileValue(configuration, name) : running?.setting;

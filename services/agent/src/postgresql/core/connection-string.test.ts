@@ -1,6 +1,6 @@
 // Tests how koi reads a connection string, and that it shows no secret of it.
 import test from 'ava';
-import { connectionIn, handoverOf } from './connection-string.ts';
+import { clientParametersOf, parseConnectionString } from './connection-string.ts';
 
 test('a connection string is read as libpq reads it', (t) => {
   const rows: readonly (readonly [string, object])[] = [
@@ -19,7 +19,7 @@ test('a connection string is read as libpq reads it', (t) => {
     ],
   ];
   for (const [text, pairs] of rows)
-    t.deepEqual<object, object>(Object.fromEntries(connectionIn(text)), pairs, text);
+    t.deepEqual<object, object>(Object.fromEntries(parseConnectionString(text)), pairs, text);
 });
 
 test("a connection's secrets are in no argument", (t) => {
@@ -27,12 +27,12 @@ test("a connection's secrets are in no argument", (t) => {
     'host=a password=one sslpassword=two',
     'postgres://a?password=one&sslpassword=two',
   ])
-    t.deepEqual(handoverOf(connectionIn(text)), {
+    t.deepEqual(clientParametersOf(parseConnectionString(text)), {
       words: [],
       environment: { PGPASSWORD: 'one', PGSERVICE: 'koi' },
       serviceFile: '[koi]\nhost=a\nsslpassword=two\n',
     });
-  t.deepEqual(handoverOf(connectionIn("service=own password='one ' user=o\\'k")), {
+  t.deepEqual(clientParametersOf(parseConnectionString("service=own password='one ' user=o\\'k")), {
     words: ['-d', "service='own' user='o\\'k'"],
     environment: { PGPASSWORD: 'one ' },
   });
@@ -48,7 +48,9 @@ test('the refusal of a connection string quotes nothing of it', (t) => {
     "sslpassword='hidden '",
     'postgres://a?sslpassword=hidden%0Ahost%3Db',
   ]) {
-    const error = t.throws(() => handoverOf(connectionIn(text)), { message: /primary_conninfo/ });
+    const error = t.throws(() => clientParametersOf(parseConnectionString(text)), {
+      message: /primary_conninfo/,
+    });
     t.notRegex(error.message, /hidden/);
   }
 });

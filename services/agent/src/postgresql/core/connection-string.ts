@@ -53,7 +53,7 @@ function modern([name, value]: Pair): Pair {
 }
 
 /** Parses a libpq connection string, as keywords or as a URI, into its parameters. Throws if it is malformed. */
-export function connectionIn(text: string): Connection {
+export function parseConnectionString(text: string): Connection {
   const uri = URI.exec(text);
   return new Map((uri === null ? pairsInWords(text) : pairsInUri(uri)).map(modern));
 }
@@ -64,7 +64,7 @@ export function quotedValue(value: string): string {
 }
 
 /** The arguments, environment variables and service file that give a client program its connection parameters. */
-export interface Handover {
+export interface ClientParameters {
   readonly words: readonly string[];
   readonly environment: Readonly<Record<string, string>>;
   /** The text of the file that PGSERVICEFILE has to name. libpq has no variable for sslpassword. */
@@ -75,7 +75,7 @@ export interface Handover {
  * Returns the arguments, variables and service file that pass a connection to a client program, with no secret on its
  * command line. Throws if the parameters cannot be passed so.
  */
-export function handoverOf(connection: Connection): Handover {
+export function clientParametersOf(connection: Connection): ClientParameters {
   const password = connection.get('password');
   const environment = password === undefined ? {} : { PGPASSWORD: password };
   const pairs = [...connection].filter(([name]) => name !== 'password');

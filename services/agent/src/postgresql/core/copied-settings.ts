@@ -2,7 +2,7 @@
 import { type Tree, textOfLines } from '../../configuration/core/configuration-tree.ts';
 import { keepsOwn } from '../../configuration/core/kept-settings.ts';
 import { mergedLines } from '../../configuration/core/merged-lines.ts';
-import { CONFIRMERS } from './server-settings.ts';
+import { STANDBY_NAMES_SETTING } from './server-settings.ts';
 import { POSTGRES_RULES, SETTINGS } from './syntax.ts';
 
 export interface AutoFiles {
@@ -25,7 +25,7 @@ export function withOwnSettings({ copied, present, own, differs }: AutoFiles): s
   const merged = mergedLines(
     given,
     SETTINGS.linesIn(present),
-    ({ name }) => name !== CONFIRMERS && keepsOwn(name, hosts),
+    ({ name }) => name !== STANDBY_NAMES_SETTING && keepsOwn(name, hosts),
   );
   return textOfLines(SETTINGS, merged);
 }

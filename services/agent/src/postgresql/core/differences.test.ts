@@ -6,8 +6,8 @@ import { profileDifferences } from './differences.ts';
 import { needsUsage, type Usage } from './installed-differences.ts';
 import {
   type AccessRule,
-  type Pair,
   type Profile,
+  type ProfilePair,
   type ProfileSetting,
   ruleFileAfter,
 } from './server-profile.ts';
@@ -32,7 +32,7 @@ const PLAIN: Profile = {
   unboundAddresses: [],
 };
 
-function pairOf(primary: Changes, here: Changes): Pair {
+function pairOf(primary: Changes, here: Changes): ProfilePair {
   return {
     primary: { ...PLAIN, ...primary, host: { name: 'a', address: '192.0.2.1' } },
     here: { ...PLAIN, ...here, host: { name: 'b', address: '192.0.2.2' } },

@@ -3,7 +3,7 @@ import type { Difference } from '../../core/rules/differences.ts';
 import { accessDifferences } from './access-differences.ts';
 import { certificateDifferences } from './certificate-differences.ts';
 import { installedDifferences, type Usage } from './installed-differences.ts';
-import type { Pair } from './server-profile.ts';
+import type { ProfilePair } from './server-profile.ts';
 import { addressDifferences, settingDifferences } from './setting-differences.ts';
 
 /**
@@ -11,7 +11,10 @@ import { addressDifferences, settingDifferences } from './setting-differences.ts
  * certificates; none if their major versions differ. A check shows the first one in full, so a missing package comes
  * before the setting that would load it.
  */
-export function profileDifferences(pair: Pair, usages: readonly Usage[]): readonly Difference[] {
+export function profileDifferences(
+  pair: ProfilePair,
+  usages: readonly Usage[],
+): readonly Difference[] {
   // In a major upgrade the standbys get the new version a moment after the primary.
   if (pair.here.version !== pair.primary.version) return [];
   return [

@@ -6,15 +6,15 @@ import { hasHandedOver } from '../../core/synchronous/rules/start-rules.ts';
 import type { PostgresRule, PostgresStandby } from './situation.ts';
 
 /** How long the old primary delays its start. Clients wait for the next primary, not for the start of the last one. */
-const courtesy: Duration = 500;
+const OLD_PRIMARY_START_DELAY: Duration = 500;
 
 /** This rule comes before the inspection of the host, since even the inspection starts programs. */
 export const LET_THE_NEXT_PRIMARY_GO_FIRST: PostgresRule = {
   name: 'let-the-next-primary-go-first',
   about: 'After a switchover, the old primary waits half a second before it starts.',
   move: (situation) => {
-    if (!hasHandedOver(situation) || situation.elapsed >= courtesy) return undefined;
-    return { kind: 'wait', duration: Math.ceil(courtesy - situation.elapsed) };
+    if (!hasHandedOver(situation) || situation.elapsed >= OLD_PRIMARY_START_DELAY) return undefined;
+    return { kind: 'wait', duration: Math.ceil(OLD_PRIMARY_START_DELAY - situation.elapsed) };
   },
 };
 

@@ -9,10 +9,10 @@ import type { PostgresRule } from './situation.ts';
 /**
  * How long after the data were replaced a start fails. By then koi-runner has read the settings that name the new data.
  */
-const replacedMax: Duration = 30_000;
+const REPLACED_MAX: Duration = 30_000;
 
 /** The pause in each start until koi-runner has those settings. Meanwhile starts and status calls alternate. */
-const startEvery: Duration = 200;
+const START_EVERY: Duration = 200;
 
 export const HELD_AT_START: PostgresRule = {
   name: 'held',
@@ -21,9 +21,9 @@ export const HELD_AT_START: PostgresRule = {
     const { hold } = situation.data;
     if (hold === undefined) return undefined;
     if (hold.replacedFor === undefined) return end('ok', hold.text);
-    return hold.replacedFor > replacedMax
+    return hold.replacedFor > REPLACED_MAX
       ? end('failed', hold.text)
-      : (waitUpTo(situation, startEvery) ?? end('ok'));
+      : (waitUpTo(situation, START_EVERY) ?? end('ok'));
   },
 };
 

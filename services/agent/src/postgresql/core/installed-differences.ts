@@ -1,8 +1,8 @@
 // What the databases use, and a standby's host lacks: extensions, libraries and locales (T5).
 import { bothValues, type Difference, isOlder, shortened } from '../../core/rules/differences.ts';
-import { libraryName, type Pair, type Sorting } from './server-profile.ts';
+import { type CollationVersions, libraryName, type ProfilePair } from './server-profile.ts';
 
-export interface UsedCollation extends Sorting {
+export interface UsedCollation extends CollationVersions {
   readonly name: string;
   /** The collation's locale if the C library provides it, or else null. */
   readonly locale: string | null;
@@ -21,8 +21,8 @@ export interface Usage {
  * Whether koi has to search the databases for what they use: true if the primary has an extension, library, locale or
  * collation version that this host lacks.
  */
-export function needsUsage({ here, primary }: Pair): boolean {
-  const all = ({ extensions, libraries, locales, sorters }: Pair['here']) => [
+export function needsUsage({ here, primary }: ProfilePair): boolean {
+  const all = ({ extensions, libraries, locales, sorters }: ProfilePair['here']) => [
     ...extensions.map(({ name, version }) => `extension ${name} ${version}`),
     ...libraries.map((name) => `library ${name}`),
     ...locales.map((name) => `locale ${name}`),
@@ -32,7 +32,7 @@ export function needsUsage({ here, primary }: Pair): boolean {
   return all(primary).some((one) => !own.has(one));
 }
 
-function extensionDifferences({ here, primary }: Pair, usage: Usage): readonly Difference[] {
+function extensionDifferences({ here, primary }: ProfilePair, usage: Usage): readonly Difference[] {
   const { name: host } = primary.host;
   return usage.extensions.flatMap(({ name, version }): readonly Difference[] => {
     const [own, wanted] = [here, primary].map(
@@ -55,7 +55,7 @@ function extensionDifferences({ here, primary }: Pair, usage: Usage): readonly D
   });
 }
 
-function libraryDifferences({ here, primary }: Pair, usage: Usage): readonly Difference[] {
+function libraryDifferences({ here, primary }: ProfilePair, usage: Usage): readonly Difference[] {
   return usage.libraries
     .map(libraryName)
     .filter((name) => primary.libraries.includes(name) && !here.libraries.includes(name))
@@ -76,7 +76,11 @@ function lackingLocale(locale: string, database: string): Difference {
   };
 }
 
-function otherSorting(what: string, { recorded, actual }: Sorting, host: string): Difference {
+function otherSorting(
+  what: string,
+  { recorded, actual }: CollationVersions,
+  host: string,
+): Difference {
   return {
     name: 'collation-versions',
     turnsAway: true,
@@ -85,11 +89,11 @@ function otherSorting(what: string, { recorded, actual }: Sorting, host: string)
   };
 }
 
-function isOutdated({ recorded, actual }: Sorting): boolean {
+function isOutdated({ recorded, actual }: CollationVersions): boolean {
   return recorded !== null && actual !== null && recorded !== actual;
 }
 
-function databaseDifferences({ here, primary }: Pair): readonly Difference[] {
+function databaseDifferences({ here, primary }: ProfilePair): readonly Difference[] {
   const wanted = new Map(primary.databases.map((database) => [database.name, database]));
   return here.databases.flatMap((database) => {
     const there = wanted.get(database.name);
@@ -104,7 +108,7 @@ function databaseDifferences({ here, primary }: Pair): readonly Difference[] {
   });
 }
 
-function collationDifferences({ here, primary }: Pair, usage: Usage): readonly Difference[] {
+function collationDifferences({ here, primary }: ProfilePair, usage: Usage): readonly Difference[] {
   const { database, collations, unusableLocales } = usage;
   const outdated = here.sorters === primary.sorters ? [] : collations.filter(isOutdated);
   return [
@@ -119,7 +123,10 @@ function collationDifferences({ here, primary }: Pair, usage: Usage): readonly D
  * Returns a difference for each extension, library, locale or collation that a database uses, and that this host lacks
  * or has in another version than the primary.
  */
-export function installedDifferences(pair: Pair, usages: readonly Usage[]): readonly Difference[] {
+export function installedDifferences(
+  pair: ProfilePair,
+  usages: readonly Usage[],
+): readonly Difference[] {
   return [
     ...databaseDifferences(pair),
     ...usages.flatMap((usage) => [

@@ -51,12 +51,12 @@ export interface RuleFile<Line> {
 }
 
 /** The version of the library that sorts texts, as the catalog has recorded it and as this host has it. */
-export interface Sorting {
+export interface CollationVersions {
   readonly recorded: string | null;
   readonly actual: string | null;
 }
 
-export interface ProfileDatabase extends Sorting {
+export interface ProfileDatabase extends CollationVersions {
   readonly name: string;
   readonly locales: readonly string[];
 }
@@ -83,14 +83,14 @@ export interface Profile extends Certificates {
 }
 
 /** A profile with its host. */
-export interface Side extends Profile {
+export interface HostProfile extends Profile {
   readonly host: Member;
 }
 
 /** The two profiles that a standby compares. */
-export interface Pair {
-  readonly here: Side;
-  readonly primary: Side;
+export interface ProfilePair {
+  readonly here: HostProfile;
+  readonly primary: HostProfile;
 }
 
 /** One reading of a file of rules. The server refuses the whole file if it has a mistake. */

@@ -2,7 +2,7 @@
 // before it and koi's changing values after it. What never changes is on the command line, which overrides all files.
 import type { Duration } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
-import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
+import type { SynchronousStandbys } from '../../core/synchronous/facts/snapshot.ts';
 
 export type ServerSettings = ReadonlyMap<string, string>;
 
@@ -48,7 +48,7 @@ export const FIXED: ServerSettings = new Map([
   ['primary_slot_name', ''],
 ]);
 
-export const CONFIRMERS = 'synchronous_standby_names';
+export const STANDBY_NAMES_SETTING = 'synchronous_standby_names';
 
 export const DELAY = 'recovery_min_apply_delay';
 
@@ -122,7 +122,7 @@ export function withSetting(text: string, name: string, value: string): string {
 }
 
 /** Returns the value for synchronous_standby_names, such as `ANY 1 ("b", "c")`. It is empty if there are no hosts. */
-export function confirmersText({ needed, hosts }: Confirmers): string {
+export function standbyNamesText({ needed, hosts }: SynchronousStandbys): string {
   return hosts.length === 0 ? '' : `ANY ${needed} (${hosts.map((host) => `"${host}"`).join(', ')})`;
 }
 

@@ -109,7 +109,7 @@ const ROWS: readonly Row[] = [
   ],
   [
     'makes commits wait first (D1)',
-    closed({ confirmers: undefined }),
+    closed({ synchronousStandbys: undefined }),
     PROMOTE,
     step({ kind: 'set-confirmers' }),
   ],
@@ -136,7 +136,7 @@ const ROWS: readonly Row[] = [
   [
     'keeps changes by hand after an accepted loss (D7)',
     closed(
-      { confirmers: { needed: 0, hosts: [] } },
+      { synchronousStandbys: { needed: 0, hosts: [] } },
       { mark: { state: 'diverged', role: 'by-hand' } },
     ),
     { ...PROMOTE, ...inSync('b') },

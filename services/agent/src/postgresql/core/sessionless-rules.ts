@@ -4,16 +4,15 @@
 import type { Duration } from '@koi/lib/base/time';
 import { outcomeOf } from '../../core/facts/call-memory.ts';
 import { isMaster } from '../../core/facts/invocation.ts';
-import { isKeptFromRole, isReadReplica } from '../../core/rules/read-replica.ts';
+import { isBarredFromPromotion, isReadReplica } from '../../core/rules/read-replica.ts';
 import { end, once } from '../../core/rules/rule-moves.ts';
 import { type CommonMove, stopStep } from '../../core/synchronous/rules/agent-rule.ts';
-import { confirmersOfSet } from '../../core/synchronous/rules/confirmers.ts';
 import {
   compareStep,
-  condemn,
   FOLLOW_A_RESUMED_PRIMARY,
   FOLLOW_RULES,
   followStep,
+  markForRepair,
   undecidedMaster,
   waitForReplay,
 } from '../../core/synchronous/rules/follow-rules.ts';
@@ -23,12 +22,13 @@ import {
   REWIND_CHANGES_BY_HAND,
   reportsOf,
 } from '../../core/synchronous/rules/standby-rules.ts';
+import { synchronousStandbysFor } from '../../core/synchronous/rules/synchronous-standbys.ts';
 import { FOLLOW_AFTER_A_SHUTDOWN } from './handover-rules.ts';
 import type { PostgresRule, PostgresSilent, PostgresSituation, Sessionless } from './situation.ts';
 
 /** A standby that has got no log for so long has tried its source, and also the archive. */
-const stillMax: Duration = 3_000;
-const stillMaxWithArchive: Duration = 60_000;
+const STILL_MAX: Duration = 3_000;
+const STILL_MAX_WITH_ARCHIVE: Duration = 60_000;
 
 /**
  * Adapts rules for a standby to a server that gives koi no session: they apply to the standby that its files and
@@ -52,11 +52,11 @@ export function withoutSession(
 /**
  * For a standby that has long received no WAL: asks the master, and orders a copy if that has removed the needed WAL.
  */
-function mendLost(situation: PostgresSituation<Sessionless>): CommonMove | undefined {
+function copyIfWalRemoved(situation: PostgresSituation<Sessionless>): CommonMove | undefined {
   const { server, source, invocation } = situation;
   const { master } = invocation;
   if (master === undefined || source === undefined || server.isReceiving) return undefined;
-  const limit = server.archive === 'none' ? stillMax : stillMaxWithArchive;
+  const limit = server.archive === 'none' ? STILL_MAX : STILL_MAX_WITH_ARCHIVE;
   if (server.stillFor < limit || server.replayed < server.position.offset) return undefined;
   const step = compareStep(situation, server.position, server.position.offset);
   if (outcomeOf(situation, step)?.finding !== 'removed') return once(situation, step);
@@ -106,7 +106,7 @@ export const SESSIONLESS_RULES: readonly PostgresRule<Sessionless>[] = [
   {
     name: 'find-out-why-it-does-not-follow',
     about: 'If it gets no WAL, and the master has removed what it needs, it is marked for a copy.',
-    move: mendLost,
+    move: copyIfWalRemoved,
   },
   {
     // While there is a master, a switchover would gain nothing by a server that may serve no client either.
@@ -121,7 +121,7 @@ export const SESSIONLESS_RULES: readonly PostgresRule<Sessionless>[] = [
         server.hasReplayedAll &&
         diskHangsSince(situation) === undefined &&
         !isReadReplica(invocation) &&
-        !isKeptFromRole(invocation);
+        !isBarredFromPromotion(invocation);
       const say = 'the server gives koi no session, so koi reads its position from its files';
       return end(mayRise ? 'standby' : 'live', say, reportsOf(situation));
     },
@@ -149,9 +149,9 @@ export const CONTINUE_ALONE: PostgresRule<PostgresSilent> = {
   move: (situation) => {
     const { server, invocation, inSync } = situation;
     if (!isMaster(situation) || !server.alone?.doCommitsWait) return undefined;
-    const confirmers = confirmersOfSet(invocation, inSync);
-    return confirmers.needed === 0
-      ? once(situation, { kind: 'set-confirmers', confirmers, patience: 1_000 })
+    const synchronousStandbys = synchronousStandbysFor(invocation, inSync);
+    return synchronousStandbys.needed === 0
+      ? once(situation, { kind: 'set-confirmers', synchronousStandbys, timeout: 1_000 })
       : undefined;
   },
 };
@@ -170,7 +170,7 @@ export const FOLLOW_AFTER_A_REWIND: PostgresRule<PostgresSilent> = {
     const finding = outcomeOf(situation, step)?.finding;
     if (finding === 'follows' || finding === 'removed') return once(situation, followStep(master));
     if (finding !== 'diverged') return once(situation, step);
-    return condemn(situation, 'broken', `${master.name} lacks WAL that this server needs`);
+    return markForRepair(situation, 'broken', `${master.name} lacks WAL that this server needs`);
   },
 };
 
@@ -185,7 +185,7 @@ export const RESTART_A_DEAD_RECOVERY: PostgresRule = {
     const why = 'the server is in recovery, but its startup process has ended: koi restarts it';
     return (
       once(situation, { kind: 'tell-errors' }, why) ??
-      once(situation, { kind: 'stop-server', patience: 1_000, leavesRemains: false })
+      once(situation, { kind: 'stop-server', timeout: 1_000, leavesRemains: false })
     );
   },
 };

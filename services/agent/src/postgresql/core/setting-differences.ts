@@ -2,12 +2,17 @@
 import {
   bothValues,
   COPY_CONFIG,
+  countNetworkAddresses,
   type Difference,
-  reachOf,
   unboundAddress,
 } from '../../core/rules/differences.ts';
 import { isOn } from './configuration-facts.ts';
-import { libraryName, type Pair, type ProfileSetting, type Side } from './server-profile.ts';
+import {
+  type HostProfile,
+  libraryName,
+  type ProfilePair,
+  type ProfileSetting,
+} from './server-profile.ts';
 import { MIRRORED } from './server-settings.ts';
 
 /** These belong to one host or to its role, or koi decides them. */
@@ -61,7 +66,8 @@ function turnsAway(name: string, here: string, there: string): boolean {
   if (LIMITS.includes(name)) return Number(here) < Number(there);
   if (PRELOADING.test(name))
     return librariesIn(there).some((one) => !librariesIn(here).includes(one));
-  if (name === 'listen_addresses') return reachOf(listIn(here)) < reachOf(listIn(there));
+  if (name === 'listen_addresses')
+    return countNetworkAddresses(listIn(here)) < countNetworkAddresses(listIn(there));
   if (name === 'wal_level') return there === 'logical';
   if (name === 'ssl' || name === 'track_commit_timestamp') return isOn(there) && !isOn(here);
   if (name === 'default_transaction_read_only') return isOn(here) && !isOn(there);
@@ -71,7 +77,10 @@ function turnsAway(name: string, here: string, there: string): boolean {
 function areAlike(name: string, here: string, there: string): boolean {
   if (here === there) return true;
   if (PRELOADING.test(name)) return listIn(here).join() === listIn(there).join();
-  return name === 'listen_addresses' && reachOf(listIn(here)) === reachOf(listIn(there));
+  return (
+    name === 'listen_addresses' &&
+    countNetworkAddresses(listIn(here)) === countNetworkAddresses(listIn(there))
+  );
 }
 
 /** Whether this host's files have a mirrored setting lower than both the running primary and the primary's files. */
@@ -84,7 +93,7 @@ function isFiledLower({ name, filed }: ProfileSetting, wanted: ProfileSetting): 
  * Returns the names of the limits, such as max_connections, that this standby's files set lower than the primary has
  * them. No restart applies those values: a standby has to keep as much as its primary.
  */
-export function raisedLimits({ here, primary }: Pair): readonly string[] {
+export function raisedLimits({ here, primary }: ProfilePair): readonly string[] {
   const isRaised = (own: ProfileSetting) =>
     primary.settings.some((wanted) => wanted.name === own.name && isFiledLower(own, wanted));
   return here.settings.filter(isRaised).map(({ name }) => name);
@@ -111,7 +120,11 @@ function hiddenLimit(
   };
 }
 
-function remedyFor(own: ProfileSetting, wanted: ProfileSetting, { here, primary }: Pair): string {
+function remedyFor(
+  own: ProfileSetting,
+  wanted: ProfileSetting,
+  { here, primary }: ProfilePair,
+): string {
   const hasValue = own.filed === wanted.filed && own.isPending;
   // Without the library, the server would not start again.
   const lacked = (PRELOADING.test(own.name) ? listIn(wanted.value) : []).find(
@@ -131,7 +144,7 @@ function remedyFor(own: ProfileSetting, wanted: ProfileSetting, { here, primary 
 function differenceIn(
   own: ProfileSetting,
   wanted: ProfileSetting,
-  pair: Pair,
+  pair: ProfilePair,
 ): Difference | undefined {
   const primary = pair.primary.host.name;
   const { name } = own;
@@ -157,7 +170,7 @@ function differenceIn(
  * Returns the settings that differ between this standby and the primary, each with whether it would turn clients away
  * after a takeover, and a remedy.
  */
-export function settingDifferences(pair: Pair): readonly Difference[] {
+export function settingDifferences(pair: ProfilePair): readonly Difference[] {
   const { here, primary } = pair;
   const own = new Map(here.settings.map((setting) => [setting.name, setting]));
   const wanted = new Map(primary.settings.map((setting) => [setting.name, setting]));
@@ -174,9 +187,9 @@ export function settingDifferences(pair: Pair): readonly Difference[] {
  * Returns a difference for each address in listen_addresses that the primary has bound and this standby could not.
  * PostgreSQL only logs an address that its host lacks, such as a virtual one, and never tries it again.
  */
-export function addressDifferences({ here, primary }: Pair): readonly Difference[] {
+export function addressDifferences({ here, primary }: ProfilePair): readonly Difference[] {
   const name = 'listen_addresses';
-  const boundOnlyBy = (one: Side, other: Side) =>
+  const boundOnlyBy = (one: HostProfile, other: HostProfile) =>
     listIn(one.settings.find((setting) => setting.name === name)?.value ?? '').filter(
       (address) =>
         other.unboundAddresses.includes(address) && !one.unboundAddresses.includes(address),

@@ -2,13 +2,13 @@
 import test from 'ava';
 import {
   type CopyTarget,
+  classifyFiles,
   displacedFiles,
-  isOwnWork,
+  isOwnWorkDirectory,
   isTablespaceName,
   objectionToCopy,
   obstacleToRewind,
   type RewindTarget,
-  sortFiles,
   spareHistories,
   type WorkDirectory,
 } from './spare-files.ts';
@@ -23,7 +23,7 @@ function sorted(paths: readonly string[], used: readonly string[] = []) {
     const names = inside.map((path) => path.slice(start.length).replace(/\/.*/, ''));
     return names.length === 0 ? undefined : [...new Set(names)];
   };
-  return sortFiles({ namesIn, used });
+  return classifyFiles({ namesIn, used });
 }
 
 test("only PostgreSQL's and koi's own files in a data directory are spare", (t) => {
@@ -81,7 +81,7 @@ test("a directory is not koi's by its name alone", (t) => {
   ];
   for (const [name, changes, isOwn] of rows) {
     const usual = { name, names: [], sharesWal: false, hasData: true, state: 'good' } as const;
-    t.is(isOwnWork({ ...usual, ...changes }), isOwn, `${name} ${JSON.stringify(changes)}`);
+    t.is(isOwnWorkDirectory({ ...usual, ...changes }), isOwn, `${name} ${JSON.stringify(changes)}`);
   }
 });
 

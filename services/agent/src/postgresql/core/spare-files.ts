@@ -53,7 +53,7 @@ export interface DataListing {
   readonly used: readonly string[];
 }
 
-export interface SortedFiles {
+export interface ClassifiedFiles {
   /** The paths that a copy replaces. None of them contains a foreign file. */
   readonly spare: readonly string[];
   /** The files that koi does not recognise, and those that are used besides the data. */
@@ -65,7 +65,7 @@ export interface SortedFiles {
  * Classifies the files of a data directory: the database's own, which a copy may remove, foreign files, and the
  * configuration. koi's work directories and lost+found are left out.
  */
-export function sortFiles({ namesIn, used }: DataListing): SortedFiles {
+export function classifyFiles({ namesIn, used }: DataListing): ClassifiedFiles {
   const spare: string[] = [];
   const foreign: string[] = [];
   const sort = (path: string, isKnown: boolean): void => {
@@ -105,7 +105,13 @@ export interface WorkDirectory {
  * Whether a directory with one of koi's work names, such as koi.new, seems to be koi's own: its contents are as koi may
  * have left them.
  */
-export function isOwnWork({ name, names, sharesWal, hasData, state }: WorkDirectory): boolean {
+export function isOwnWorkDirectory({
+  name,
+  names,
+  sharesWal,
+  hasData,
+  state,
+}: WorkDirectory): boolean {
   if (names === undefined) return false;
   switch (name) {
     case 'koi.new':
@@ -128,7 +134,7 @@ export interface CopyTarget {
   /** What the cluster calls its database, and the one here; undefined if that is not known. */
   readonly clusterIdentity: string | undefined;
   readonly identity: string | undefined;
-  readonly files: SortedFiles;
+  readonly files: ClassifiedFiles;
   /** The foreign directories that have a cluster in them. */
   readonly clusters: readonly string[];
   /** The mount points below the data directory. */
@@ -171,7 +177,7 @@ export function displacedFiles(
  * Whether koi moves this entry of the data directory into the directory on which pg_rewind works. pg_wal and
  * pg_stat_tmp stay, since they may be mount points.
  */
-export function isRewound(name: string): boolean {
+export function isStagedForRewind(name: string): boolean {
   return isDataName(name) && name !== 'pg_wal' && name !== 'pg_stat_tmp';
 }
 
@@ -193,7 +199,7 @@ export interface Obstacle {
  */
 export function obstacleToRewind(target: RewindTarget): Obstacle | undefined {
   const { data, files, mounts, hasSpaces, linked } = target;
-  const mount = mounts.find(isRewound);
+  const mount = mounts.find(isStagedForRewind);
   if (mount !== undefined) return { text: mountText(data, mount), allowsCopy: false };
   const inner = files.foreign.filter((path) => path.includes('/') && !isWithin(path, 'pg_wal'));
   const paths = [...inner.map((path) => `${data}/${path}`), ...linked];

@@ -14,7 +14,7 @@ import {
   copyForRemovedLog,
   END_A_PAUSE,
   findOutWhyLost,
-  provedAfter,
+  PROVED_AFTER,
   REWIND_CHANGES_BY_HAND,
   SEALING_RULES,
   STAND_BY_RULES,
@@ -30,7 +30,7 @@ import type {
 } from './situation.ts';
 
 /** An archive that has sent nothing for so long does not have the WAL either. */
-const archiveMax: Duration = 30_000;
+const ARCHIVE_MAX: Duration = 30_000;
 
 /** The move if the master has removed WAL that this standby needs: use the archive, and copy if that does not help. */
 function tryTheArchive(
@@ -42,7 +42,7 @@ function tryTheArchive(
     const say = `gets WAL from the archive that ${master.name} has removed`;
     return once(situation, { kind: 'use-archive' }, say);
   }
-  if (archive === 'used' && stillFor(situation) < archiveMax) return undefined;
+  if (archive === 'used' && stillFor(situation) < ARCHIVE_MAX) return undefined;
   return copyForRemovedLog(situation, master);
 }
 
@@ -77,7 +77,7 @@ export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = 
     name: 'leave-the-archive',
     about: 'If it has to seal, or follows again, it stops using the archive.',
     move: (situation) => {
-      const isDue = situation.invocation.isSealing || isFollowing(situation, provedAfter);
+      const isDue = situation.invocation.isSealing || isFollowing(situation, PROVED_AFTER);
       return isDue && situation.server.archive === 'used'
         ? once(situation, { kind: 'leave-archive' })
         : undefined;

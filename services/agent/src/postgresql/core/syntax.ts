@@ -1,8 +1,8 @@
 // Parses and classifies the lines of PostgreSQL's configuration files, for their copy to another host.
 import {
+  commentLine,
   type Include,
   type Line,
-  remark,
   type Syntax,
   splitLines,
 } from '../../configuration/core/configuration-tree.ts';
@@ -72,7 +72,7 @@ function isRemark(text: string): boolean {
 }
 
 function settingLine(text: string): Line {
-  if (isRemark(text)) return remark(text);
+  if (isRemark(text)) return commentLine(text);
   const [parameter] = parametersIn(text);
   if (parameter === undefined) return { text, name: UNREADABLE, value: text, shown: HIDDEN };
   const { name, value } = parameter;
@@ -94,7 +94,7 @@ function shownRule(rule: string): string {
 function ruleLine(text: string): Line {
   const [written = ''] = /^(?:"[^"]*"|[^#])*/.exec(text.replace(/\\\r*\n/g, '')) ?? [];
   const words = written.match(/(?:"[^"]*"|[^ \t\r])+/g) ?? [];
-  if (words.length === 0) return remark(text);
+  if (words.length === 0) return commentLine(text);
   const value = words.join(' ');
   if (withOwnRules(text, []).trim() === '')
     return { text, name: KOI_RULES, value: '', shown: value, isFirst: true };

@@ -12,7 +12,7 @@ const NAME_MAX = 63;
 const STEP = 16n << 20n;
 
 /** How much WAL a slot may keep for a rewind, or without a warning. It is PostgreSQL's default for max_wal_size. */
-const UNREMARKABLE = 1n << 30n;
+const USUAL_WAL_BYTES = 1n << 30n;
 
 /** Returns the name of the slot with which other servers keep WAL for this host. No standby connects to that slot. */
 export function walSlotOf(host: string): string {
@@ -67,7 +67,7 @@ function least(...positions: readonly bigint[]): bigint {
  */
 function neededFrom(reached: bigint, { checkpoint, unarchived, end, freeBytes }: WalFacts): bigint {
   const shared = reached > checkpoint.record ? checkpoint.redo : 0n;
-  const forRewind = reached - least(reached - shared, UNREMARKABLE);
+  const forRewind = reached - least(reached - shared, USUAL_WAL_BYTES);
   const wanted = least(forRewind, unarchived ?? forRewind);
   return least(reached, end - least(end - wanted, freeBytes / 2n));
 }
@@ -109,7 +109,7 @@ export function planWalSlots(facts: WalFacts) {
       drop(slot, 'its WAL takes more room than the disk has left');
     else if (spare < 0) drop(slot, 'max_replication_slots is nearly used up');
     else if (to - start >= STEP) changes.push({ kind: 'advance', slot, to });
-    else if (flushedFor(slot) === undefined && end - start > UNREMARKABLE)
+    else if (flushedFor(slot) === undefined && end - start > USUAL_WAL_BYTES)
       warnings.push(
         `a slot keeps over ${(end - start) >> 30n} GB of WAL for an absent host. If that host is gone for good, ` +
           `type on each server: select pg_drop_replication_slot('${slot}')`,

@@ -5,7 +5,7 @@ import { namesIn, syncPath } from '../../io/owned-files.ts';
 import { signalQuietly } from '../../io/server-processes.ts';
 import { SEGMENT_NAME, segmentNumber } from '../core/wal-names.ts';
 import type { Instance } from './instance.ts';
-import { partOf } from './server-parts.ts';
+import { backgroundProcessOf } from './server-processes.ts';
 
 const MARKS = 'pg_wal/archive_status';
 
@@ -67,6 +67,6 @@ export async function unmarkFile(instance: Instance, name: string): Promise<void
 
 /** Signals the server's archiver, if it runs, to look for ready WAL files now. By itself it does so once a minute. */
 export function wakeArchiver({ postmaster }: Instance): void {
-  const archiver = postmaster && partOf(postmaster.id, 'archiver');
+  const archiver = postmaster && backgroundProcessOf(postmaster.id, 'archiver');
   if (archiver) signalQuietly(archiver.id, 'SIGUSR1');
 }

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type ProgramEnd, type ProgramOptions, runProgram } from '../../io/programs.ts';
-import { type Connection, handoverOf } from '../core/connection-string.ts';
+import { type Connection, clientParametersOf } from '../core/connection-string.ts';
 
 /**
  * Runs a client such as psql with the arguments `words`, and resolves with its outcome and output. Secrets in
@@ -15,7 +15,7 @@ export async function runClient(
   connection: Connection,
   options: Pick<ProgramOptions, 'limit' | 'input'> = {},
 ): Promise<ProgramEnd> {
-  const { words: more, environment, serviceFile } = handoverOf(connection);
+  const { words: more, environment, serviceFile } = clientParametersOf(connection);
   const run = (variables = {}) =>
     runProgram(program, [...words, ...more], {
       ...options,

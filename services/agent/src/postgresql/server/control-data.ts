@@ -28,7 +28,7 @@ export interface Control {
 }
 
 /** Parses the output of pg_controldata. Returns undefined if it lacks the system identifier or the last checkpoint. */
-export function controlIn(text: string): Control | undefined {
+export function parseControlData(text: string): Control | undefined {
   const fields = new Map(
     [...text.matchAll(/^([^:\n]+): *(.*)$/gm)].map(([, name, value]) => [name, value]),
   );
@@ -83,7 +83,7 @@ export async function readControl({
   if (last?.bytes === bytes) return last.control;
   const { out } = await runProgram(join(bin, 'pg_controldata'), ['-D', data]);
   // pg_controldata only warns of a wrong checksum, and then prints nonsense.
-  const control = out.startsWith('WARNING') ? undefined : controlIn(out);
+  const control = out.startsWith('WARNING') ? undefined : parseControlData(out);
   last = control && { bytes, control };
   return control;
 }

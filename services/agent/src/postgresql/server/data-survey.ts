@@ -2,23 +2,23 @@
 import { existsSync, lstatSync } from 'node:fs';
 import { endianness } from 'node:os';
 import { join, relative, resolve } from 'node:path';
-import { clusterIdentityIn } from '../../core/earlier/stored-value.ts';
+import { clusterIdentityIn } from '../../core/stored/stored-value.ts';
 import { mountPointsIn, realPathOf } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
 import { readMark } from '../../io/mark-file.ts';
 import { isSameFile, mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { isWalName } from '../core/own-names.ts';
 import {
+  type ClassifiedFiles,
+  classifyFiles,
   displacedFiles,
-  isOwnWork,
+  isOwnWorkDirectory,
   isTablespaceName,
   isWithin,
   type Obstacle,
   objectionToCopy,
   obstacleToRewind,
   pathsText,
-  type SortedFiles,
-  sortFiles,
   WORK_NAMES,
   type WorkDirectory,
 } from '../core/spare-files.ts';
@@ -28,7 +28,7 @@ import { identityOf } from './origin-file.ts';
 import { askSetting, hasData } from './places.ts';
 
 /** Logs that koi leaves these foreign files in the directory untouched. Logs nothing if there are none. */
-export function tellForeign(directory: string, foreign: readonly string[], task: Task): void {
+export function logForeignFiles(directory: string, foreign: readonly string[], task: Task): void {
   if (foreign.length > 0)
     task.say(`leaves these files in ${directory} as they are: ${pathsText(foreign)}`);
 }
@@ -60,7 +60,7 @@ export function linkedWalOf(data: string): string | undefined {
 /**
  * Returns the real directories of the tablespaces, from the links in pg_tblspc. The server has no other record of them.
  */
-export function linkedSpacesOf(data: string): readonly string[] {
+export function linkedTablespacesOf(data: string): readonly string[] {
   const links = join(data, 'pg_tblspc');
   return namesIn(links).flatMap(
     (name) => (/^\d+$/.test(name) && targetOf(join(links, name))) || [],
@@ -75,15 +75,15 @@ function below(data: string, paths: readonly string[]): readonly string[] {
 }
 
 function linkTargetsOf(data: string): readonly string[] {
-  return [...linkedSpacesOf(data), linkedWalOf(data) ?? ''];
+  return [...linkedTablespacesOf(data), linkedWalOf(data) ?? ''];
 }
 
 /**
  * Lists a data directory, and classifies its files as the database's own (`spare`), foreign, or configuration. `copy`:
  * the directory with the data's replacement, whose tablespaces and WAL are in their final places already.
  */
-export function surveyData(data: string, copy = data): SortedFiles {
-  return sortFiles({
+export function surveyData(data: string, copy = data): ClassifiedFiles {
+  return classifyFiles({
     namesIn: (path) => (path === '' ? namesIn(data) : namesInDirectory(join(data, path))),
     used: below(data, [data, copy].flatMap(linkTargetsOf)),
   });
@@ -123,16 +123,16 @@ export async function findDisplaced(instance: Instance, copy: string): Promise<r
   return displacedFiles(foreign, (path) => entryOf(join(copy, path)) !== undefined, pinned);
 }
 
-function strangersIn(directory: string, isOwn: (name: string) => boolean): readonly string[] {
+function foreignPathsIn(directory: string, isOwn: (name: string) => boolean): readonly string[] {
   const names = namesIn(directory).filter((name) => !isOwn(name) && name !== 'lost+found');
   return names.map((name) => join(directory, name));
 }
 
 /** Whether the data directory has an entry with this reserved name, such as koi.new, that koi has not made. */
-export function isForeignWork(data: string, name: WorkDirectory['name']): boolean {
+export function isForeignWorkDirectory(data: string, name: WorkDirectory['name']): boolean {
   const path = join(data, name);
   if (entryOf(path) === undefined) return false;
-  return !isOwnWork({
+  return !isOwnWorkDirectory({
     name,
     names: namesInDirectory(path),
     sharesWal: isSameFile(join(path, 'pg_wal'), join(data, 'pg_wal')),
@@ -143,7 +143,7 @@ export function isForeignWork(data: string, name: WorkDirectory['name']): boolea
 
 /** Throws if somebody else's file in the data directory has the name of one of koi's work directories. */
 export function checkWorkNames(data: string): void {
-  const name = WORK_NAMES.find((one) => isForeignWork(data, one));
+  const name = WORK_NAMES.find((one) => isForeignWorkDirectory(data, one));
   if (name !== undefined)
     throw new Error(
       `koi needs the name ${join(data, name)}, and has not made that file: move it away`,
@@ -192,7 +192,7 @@ export async function checkCopyTarget(instance: Instance): Promise<void> {
 
 /** Returns why pg_rewind must not run on this host's data (foreign files or a mount point), or undefined if it may. */
 export function findRewindObstacle({ data, places }: Instance): Obstacle | undefined {
-  const spaces = linkedSpacesOf(data);
+  const spaces = linkedTablespacesOf(data);
   const isOwn = (name: string) => isTablespaceName(name, places.version);
   return obstacleToRewind({
     data,
@@ -200,8 +200,8 @@ export function findRewindObstacle({ data, places }: Instance): Obstacle | undef
     mounts: mountsBelow(data),
     hasSpaces: spaces.length > 0,
     linked: [
-      ...strangersIn(realPathOf(join(data, 'pg_wal')), isWalName),
-      ...spaces.flatMap((space) => strangersIn(space, isOwn)),
+      ...foreignPathsIn(realPathOf(join(data, 'pg_wal')), isWalName),
+      ...spaces.flatMap((space) => foreignPathsIn(space, isOwn)),
     ],
   });
 }

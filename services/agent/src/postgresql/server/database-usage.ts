@@ -7,7 +7,7 @@ import { type LocalAddress, withLocal } from './local-session.ts';
 import { USED } from './profile-questions.ts';
 import { codeOf, type Session } from './session.ts';
 
-const answerMax: Duration = 10_000;
+const ANSWER_MAX: Duration = 10_000;
 
 const INVALID_VALUE = '22023';
 const NO_DATABASE = '3D000';
@@ -39,8 +39,8 @@ export async function withShortSession<Value>(
   address: LocalAddress,
   work: (session: Session) => Promise<Value>,
 ): Promise<Value> {
-  return await withLocal(address, answerMax, async (session) => {
-    await session.run(`set lock_timeout = ${answerMax / 2}`);
+  return await withLocal(address, ANSWER_MAX, async (session) => {
+    await session.run(`set lock_timeout = ${ANSWER_MAX / 2}`);
     return await work(session);
   });
 }

@@ -9,7 +9,6 @@ import { Crashes } from '../../io/crashes.ts';
 import type { Agent } from '../../io/database.ts';
 import { mayAccess, rareTextOf, writtenAt } from '../../io/owned-files.ts';
 import { within } from '../../io/waiting.ts';
-import { ConfirmersProof } from './confirmers-proof.ts';
 import {
   type LocalAddress,
   type LocalConnection,
@@ -20,10 +19,11 @@ import {
 import { openPeer } from './peer-connection.ts';
 import { findPlaces, type Places, placesText } from './places.ts';
 import { type Postmaster, postmasterOf } from './postmaster.ts';
-import { LOOK, type Look } from './questions.ts';
+import { SERVER_STATUS, type ServerStatus } from './questions.ts';
 import type { RunFiles } from './run-files.ts';
 import type { Session } from './session.ts';
 import { StandIn } from './stand-in-standby.ts';
+import { StandbyNamesProof } from './standby-names-proof.ts';
 
 /** The mode of the server's log file. Its output has statements and commands, and so may have secrets. */
 export const OUTPUT_MODE = 0o640;
@@ -45,7 +45,7 @@ export class Instance {
   readonly archiving: BackgroundJob;
   readonly standIn: StandIn;
   readonly crashes = new Crashes();
-  readonly confirmers: ConfirmersProof;
+  readonly standbyNames: StandbyNamesProof;
   /**
    * The last archive_command that koi has started. Resolves with the file's name if it succeeds. It may outlive its
    * job.
@@ -69,7 +69,7 @@ export class Instance {
     this.repair = new BackgroundJob(agent);
     this.archiving = new BackgroundJob(agent);
     this.standIn = new StandIn((text) => agent.log(text));
-    this.confirmers = new ConfirmersProof(this);
+    this.standbyNames = new StandbyNamesProof(this);
     this.local = new LocalSession(
       (onEnd) => connect(this.address, onEnd),
       () => agent.wake(),
@@ -154,8 +154,8 @@ export class Instance {
    * Queries the server's status, for work that no snapshot has preceded. Returns undefined if no server answers, which
    * a status call reports.
    */
-  async tryLook(): Promise<Look | undefined> {
-    return this.postmaster && (await this.local.ask(LOOK).catch(() => undefined));
+  async tryServerStatus(): Promise<ServerStatus | undefined> {
+    return this.postmaster && (await this.local.ask(SERVER_STATUS).catch(() => undefined));
   }
 
   /** Uses a connection of its own to this host's server, for a statement that may take long. */

@@ -19,7 +19,7 @@ const UNLOGGED = {
   'pg_stat_statements.track_utility': 'off',
 };
 
-const answerMax: Duration = 5_000;
+const ANSWER_MAX: Duration = 5_000;
 
 export interface LocalAddress {
   readonly sockets: string;
@@ -62,12 +62,12 @@ export class LocalSession extends KeptConnection<LocalConnection> {
   ask<Answer>(
     question: Question<Answer>,
     values?: readonly string[],
-    limit = answerMax,
+    limit = ANSWER_MAX,
   ): Promise<Answer> {
     return this.use(limit, (session) => session.ask(question, values));
   }
 
   run(text: string, values?: readonly string[]): Promise<void> {
-    return this.use(answerMax, (session) => session.run(text, values));
+    return this.use(ANSWER_MAX, (session) => session.run(text, values));
   }
 }

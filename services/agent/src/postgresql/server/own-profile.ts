@@ -7,7 +7,7 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { readTlsFiles } from '../../io/certificate-facts.ts';
-import { unboundAmong } from '../../io/listening-addresses.ts';
+import { findUnboundAddresses } from '../../io/listening-addresses.ts';
 import { now } from '../../io/waiting.ts';
 import { isOn } from '../core/configuration-facts.ts';
 import { libraryName, type Profile, ruleFileAfter } from '../core/server-profile.ts';
@@ -15,13 +15,13 @@ import { isComparedSetting, listIn } from '../core/setting-differences.ts';
 import { unusableAmong, withShortSession } from './database-usage.ts';
 import { listLocales } from './host-locales.ts';
 import type { Instance } from './instance.ts';
-import { DESCRIPTION, PROFILE_FILE, publishedIn } from './profile-questions.ts';
+import { DESCRIPTION, PROFILE_FILE, parsePublishedProfile } from './profile-questions.ts';
 
 /** The age at which the profile is renewed anyway, for changes that no watched file shows. */
-const profileAgeMax: Duration = 120_000;
+const PROFILE_AGE_MAX: Duration = 120_000;
 
 /** The pause before a changed server is described again. A takeover reloads too, and needs the processors first. */
-const afterReload: Duration = 500;
+const AFTER_RELOAD: Duration = 500;
 
 const LOCALES = ['/usr/lib/locale', '/usr/lib/locale/locale-archive'];
 
@@ -76,10 +76,10 @@ export class OwnProfile {
     const last = this.#last;
     const isCurrent =
       last !== undefined &&
-      now() - last.at < profileAgeMax &&
+      now() - last.at < PROFILE_AGE_MAX &&
       (await stampOf(this.#file)) === last.written;
     if (isCurrent && (await this.#stamp(loadedAt)) === last.stamp) return;
-    if (isCurrent) await sleep(afterReload);
+    if (isCurrent) await sleep(AFTER_RELOAD);
     const stamp = await this.#stamp(loadedAt);
     const described = await this.#describe();
     const hasChanged = JSON.stringify(described.profile) !== JSON.stringify(this.profile);
@@ -137,7 +137,7 @@ export class OwnProfile {
       mappings: ruleFileAfter(before?.profile.mappings, mappings, hasReloaded),
       libraries: libraries.map(libraryName),
       locales,
-      unboundAddresses: await unboundAmong(
+      unboundAddresses: await findUnboundAddresses(
         listIn(valueFor('listen_addresses') ?? ''),
         Number(valueFor('port')),
         instance.invocation.members,
@@ -148,7 +148,7 @@ export class OwnProfile {
 
   /** Reads the profile that an earlier agent process has written, if there is one. */
   async #published(): Promise<Described | undefined> {
-    return publishedIn(await readFile(this.#file, 'utf8').catch(() => ''));
+    return parsePublishedProfile(await readFile(this.#file, 'utf8').catch(() => ''));
   }
 
   async #publish(described: Described): Promise<void> {

@@ -2,7 +2,7 @@
 import test from 'ava';
 import { POSTGRESQL_SETTINGS } from '../../io/agent-settings.ts';
 import { settingsOf } from '../../io/call-settings.ts';
-import { connectionIn } from '../core/connection-string.ts';
+import { parseConnectionString } from '../core/connection-string.ts';
 import { conninfoOf } from './peer-connection.ts';
 
 function conninfoWith(path: string): string {
@@ -13,7 +13,7 @@ function conninfoWith(path: string): string {
 
 test('a path stays one value of the connection string', (t) => {
   for (const path of ['/my data/file', "/ann's data", '/a\\b']) {
-    const connection = Object.fromEntries(connectionIn(conninfoWith(path)));
+    const connection = Object.fromEntries(parseConnectionString(conninfoWith(path)));
     t.like(connection, { passfile: path, sslrootcert: path });
   }
 });

@@ -15,7 +15,7 @@ import { readPeerPassword } from './passfile.ts';
 import { codeOf, Session, sessionOptions, TOO_MANY_CONNECTIONS } from './session.ts';
 import { libpqHostOf } from './settings.ts';
 
-const connectMax: Duration = 2_000;
+const CONNECT_MAX: Duration = 2_000;
 
 /** The driver has no code for this. */
 const NO_TLS = 'The server does not support SSL connections';
@@ -40,7 +40,7 @@ export function conninfoOf(settings: PostgresqlSettings, hosts: readonly Member[
   return [
     tls === 'verify-full' ? `host=${names} hostaddr=${addresses}` : `host=${addresses}`,
     `port=${port} user=koi dbname=postgres passfile=${pathValue(passfile)}`,
-    `connect_timeout=${connectMax / 1000} sslmode=${tls} gssencmode=disable ${KEEPALIVES}`,
+    `connect_timeout=${CONNECT_MAX / 1000} sslmode=${tls} gssencmode=disable ${KEEPALIVES}`,
     ...(tlsCa === '' ? [] : [`sslrootcert=${pathValue(tlsCa)}`]),
   ].join(' ');
 }
@@ -91,7 +91,7 @@ export async function openPeer(
     user: 'koi',
     password,
     options: sessionOptions(version),
-    connectionTimeoutMillis: connectMax,
+    connectionTimeoutMillis: CONNECT_MAX,
     enableChannelBinding: true,
   };
   const openWith = (ssl: ConnectionOptions | false) =>

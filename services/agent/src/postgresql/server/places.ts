@@ -40,7 +40,7 @@ export function placesText({ data, rules, configuration, bin, version, unit }: P
 }
 
 /** Parses the server's paths as `placesText` has written them. Returns undefined if the text is empty or incomplete. */
-export function placesIn(text: string): Places | undefined {
+export function parsePlaces(text: string): Places | undefined {
   const [data = '', rules = '', configuration = '', bin = '', version, unit] = text.split('\n');
   return unit === undefined
     ? undefined
@@ -83,7 +83,7 @@ export function isDebian(): boolean {
 }
 
 /** Whether this directory has the program `postgres`. */
-export function hasServer(bin: string): boolean {
+export function hasServerProgram(bin: string): boolean {
   return existsSync(join(bin, 'postgres'));
 }
 
@@ -98,7 +98,7 @@ function programsIn(top: string, prefix: string): readonly string[] {
   return names
     .toSorted()
     .map((name) => join(top, name, 'bin'))
-    .filter(hasServer);
+    .filter(hasServerProgram);
 }
 
 /**

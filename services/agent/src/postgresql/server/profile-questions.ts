@@ -97,7 +97,7 @@ function readingOf(setting: string, lines: string, mistakes: string): string {
 }
 
 /** Returns SQL for this host's collation version of a provider: `c` for the C library, `i` for ICU. */
-function sorterOf(provider: string): string {
+function collationVersionSql(provider: string): string {
   return `(select pg_collation_actual_version(oid) from (select oid from pg_collation
     where collprovider = '${provider}' and collversion is not null order by oid limit 1) as first)`;
 }
@@ -132,7 +132,7 @@ export const DESCRIPTION: Question<v.InferOutput<typeof Description>> = {
         from pg_available_extensions() order by name`)},
       'libraryDirectory', (select setting from pg_config where name = 'PKGLIBDIR'),
       'extensionDirectory', (select setting || '/extension' from pg_config where name = 'SHAREDIR'),
-      'sorters', concat(${sorterOf('c')}, ' ', ${sorterOf('i')}),
+      'sorters', concat(${collationVersionSql('c')}, ' ', ${collationVersionSql('i')}),
       'databases', ${rows(`select datname as name, array[datcollate, datctype] as locales,
         datcollversion as recorded, pg_database_collation_actual_version(oid) as actual
         from pg_database where datallowconn and datconnlimit <> -2 order by datname`)})`,
@@ -194,7 +194,7 @@ const Published = v.pipe(
  * Parses the file in which an agent publishes its server's profile. Returns undefined for a file that a power cut has
  * emptied, or that another release has written in another form.
  */
-export function publishedIn(text: string): v.InferOutput<typeof Published> | undefined {
+export function parsePublishedProfile(text: string): v.InferOutput<typeof Published> | undefined {
   const { success, output } = v.safeParse(Published, text);
   return success ? output : undefined;
 }

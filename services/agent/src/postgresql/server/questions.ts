@@ -32,7 +32,7 @@ const Sender = v.object({
   replayed: v.nullable(Offset),
 });
 
-const Look = v.object({
+const ServerStatus = v.object({
   // It is a signed number in SQL, and an unsigned one everywhere else.
   identity: v.pipe(
     v.string(),
@@ -63,7 +63,7 @@ const Look = v.object({
 });
 
 /** The server's answer to the status query: its role, its WAL positions and its replication connections. */
-export type Look = v.InferOutput<typeof Look>;
+export type ServerStatus = v.InferOutput<typeof ServerStatus>;
 
 /** New sessions and new statements read these, so a lock on one must block koi's prepared statement, too. */
 const CATALOGS = ['pg_class', 'pg_attribute', 'pg_namespace', 'pg_type', 'pg_proc', 'pg_operator'];
@@ -72,9 +72,9 @@ const READS_CATALOGS = CATALOGS.map((name) => `not exists (select from ${name} l
 );
 
 /** The status query, which the agent sends to its own server each second. */
-export const LOOK: Question<Look> = {
+export const SERVER_STATUS: Question<ServerStatus> = {
   name: 'look',
-  answer: Look,
+  answer: ServerStatus,
   text: `with receiver as (select pid as id, status = 'streaming' as "isStreaming" from pg_stat_wal_receiver)
     select json_build_object(
       'identity', (select system_identifier::text from pg_control_system()),
@@ -164,8 +164,8 @@ const State = v.object({
   ),
   unarchived: Text,
   gap: Text,
-  hasty: Text,
-  hastySubscriptions: list(v.string()),
+  asyncCommitRole: Text,
+  asyncCommitSubscriptions: list(v.string()),
   role: v.nullable(v.object({ verifier: Text, hasRights: v.boolean() })),
   slots: list(Slot),
 });
@@ -180,7 +180,7 @@ export interface Details extends Pick<State, 'role' | 'slots'> {
 /** The answers behind a snapshot. A step gets them with the decision that rests on them. */
 export interface ServerFacts {
   /** Undefined if the server has not answered. It may still have details from before. */
-  readonly look: Look | undefined;
+  readonly serverStatus: ServerStatus | undefined;
   readonly details: Details | undefined;
 }
 
@@ -210,10 +210,11 @@ export const STATE: Question<State> = {
       'unarchived', (${UNARCHIVED}),
       'gap', (select min(split_part(line, '=', 2)) from pg_roles, unnest(rolconfig) as line
         where rolname = 'koi' and starts_with(line, '${GAP_SETTING}=')),
-      'hasty', (select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole, 'the database ' || datname)
+      'asyncCommitRole', (select concat_ws(' in ', 'the role ' || nullif(setrole, 0)::regrole,
+          'the database ' || datname)
         from pg_db_role_setting left join pg_database on pg_database.oid = setdatabase, unnest(setconfig) as line
         where line ~* '^synchronous_commit=(?!${WAITING}$)' limit 1),
-      'hastySubscriptions', (select json_agg(format('%I in the database %I', subname, datname) order by subname)
+      'asyncCommitSubscriptions', (select json_agg(format('%I in the database %I', subname, datname) order by subname)
         from pg_subscription join pg_database on pg_database.oid = subdbid
         where subenabled and subsynccommit !~* '^${WAITING}$'),
       'role', (select json_build_object('verifier', rolpassword,
@@ -345,7 +346,7 @@ export const PRIMARY_LOG: Question<PrimaryLog | null> = {
 };
 
 /** Builds a query for whether an SQL condition is true. NULL counts as false. */
-export function whether(condition: string): Question<boolean> {
+export function booleanFrom(condition: string): Question<boolean> {
   return { text: `select to_json((${condition}) is true)`, answer: v.boolean() };
 }
 

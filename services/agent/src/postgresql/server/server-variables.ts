@@ -42,7 +42,7 @@ function entriesIn(file: string, outer: readonly string[] = []): (readonly [stri
  * Returns the variables in Debian's file `environment` in this configuration directory, or else in the host-wide one.
  * There are none on other distributions.
  */
-export function filedVariables(configuration: string): Variables {
+export function environmentFileVariables(configuration: string): Variables {
   if (!isDebian()) return {};
   const own = join(configuration, 'environment');
   return Object.fromEntries(
@@ -62,7 +62,7 @@ export function serverVariables({ run, places: { data, configuration } }: Server
   return {
     ...(language && { LANG: language }),
     ...(run && variablesOfUnit(run)),
-    ...filedVariables(configuration),
+    ...environmentFileVariables(configuration),
     PGDATA: data,
   };
 }

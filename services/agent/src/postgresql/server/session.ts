@@ -3,7 +3,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { Client, type ClientConfig, DatabaseError } from 'pg';
 import * as v from 'valibot';
-import { type Form, validated } from '../../io/answer-form.ts';
+import { type AnswerSchema, validated } from '../../io/answer-form.ts';
 import { Refusal, ServerFull } from '../../io/repeated-probe.ts';
 import { within } from '../../io/waiting.ts';
 
@@ -75,7 +75,7 @@ export const Offset = v.pipe(
 export interface Question<Answer> {
   readonly name?: string;
   readonly text: string;
-  readonly answer: Form<Answer>;
+  readonly answer: AnswerSchema<Answer>;
 }
 
 export class Session {

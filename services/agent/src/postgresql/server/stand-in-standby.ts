@@ -11,14 +11,14 @@ import { Offset, type Session } from './session.ts';
 /** The stand-in's application_name. No host has a space in its name. */
 export const STAND_IN = 'koi alone';
 
-const connectMax: Duration = 2_000;
-const retryEvery: Duration = 500;
+const CONNECT_MAX: Duration = 2_000;
+const RETRY_EVERY: Duration = 500;
 
 /**
  * How often the stand-in repeats its report. The server ignores one that comes before it has read the stand-in's name,
  * or has sent all WAL.
  */
-const reportEvery: Duration = 20;
+const REPORT_EVERY: Duration = 20;
 
 const FLUSHED = {
   text: `select to_json((pg_current_wal_flush_lsn() - '0/0')::text)`,
@@ -64,7 +64,7 @@ export class StandIn {
       await mend().catch(() => {});
       if (this.#watch === watch) watch.refresh();
       else if (this.#watch === undefined) this.end();
-    }, retryEvery).unref();
+    }, RETRY_EVERY).unref();
     this.#watch = watch;
   }
 
@@ -74,20 +74,20 @@ export class StandIn {
       application_name: STAND_IN,
       replication: 'database',
     });
-    const session = await within(connectMax, opening).catch((error) => {
+    const session = await within(CONNECT_MAX, opening).catch((error) => {
       // The caller gets the first error.
       opening.then((late) => late.close()).catch(() => {});
       throw error;
     });
     // The server would never again wait for a position that was once confirmed. So this is never more than it has.
-    let received = await within(connectMax, session.ask(FLUSHED)).catch((error) => {
+    let received = await within(CONNECT_MAX, session.ask(FLUSHED)).catch((error) => {
       session.close();
       throw error;
     });
     this.#session?.close();
     this.#session = session;
     const report = () => session.send(reportOf(received));
-    const timer = setInterval(report, reportEvery);
+    const timer = setInterval(report, REPORT_EVERY);
     session
       .stream(`START_REPLICATION PHYSICAL ${lsnOf(received)}`, (message) => {
         if (message[0] === WAL_KIND && message.length >= WAL_HEADER_BYTES)

@@ -9,7 +9,7 @@ import { namesIn } from '../../io/owned-files.ts';
 const INIT_FORK = /^\d+_init$/;
 
 /** A file system may count in whole seconds, so a later change within this time can leave the same date. */
-const dateStepMax: Duration = 2_000;
+const DATE_STEP_MAX: Duration = 2_000;
 
 /** By directory: its date of change when it last had no such fork. Each new file changes that date. */
 let withoutFork: ReadonlyMap<string, number> = new Map();
@@ -26,7 +26,7 @@ async function hasInitFork(directory: string, cleared: Map<string, number>): Pro
       for await (const { name } of await opendir(directory, { bufferSize: 1_024 }))
         if (INIT_FORK.test(name)) return true;
     }
-    if (start - ctimeMs > dateStepMax) cleared.set(directory, ctimeMs);
+    if (start - ctimeMs > DATE_STEP_MAX) cleared.set(directory, ctimeMs);
   } catch (error) {
     // The database has just been dropped.
     if (!hasCode(error, 'ENOENT')) throw error;

@@ -18,13 +18,13 @@ import { valueAfterReload } from './configure.ts';
  * The timeouts of archive_command. A kill may cut a file short, so it is only for a command that hangs. The second is
  * shorter, since a host under repair is no standby meanwhile.
  */
-const commandMax: Duration = 600_000;
-const commandMaxInRepair: Duration = 60_000;
+const COMMAND_MAX: Duration = 600_000;
+const COMMAND_MAX_IN_REPAIR: Duration = 60_000;
 
 /** A promotion waits no longer for an archive that hangs. */
-const timelineSearchMax: Duration = 1_000;
+const TIMELINE_SEARCH_MAX: Duration = 1_000;
 
-const comparisonMax: Duration = 20_000;
+const COMPARISON_MAX: Duration = 20_000;
 
 /**
  * Returns the archive_command for koi to run, which may be empty. Undefined if archive_mode is `off`, or `always`, with
@@ -53,7 +53,7 @@ export async function archiveFile(
   await unlessAborted(instance.lastArchiving, signal);
   signal.throwIfAborted();
   const words = ['-c', commandFor(command, name, `pg_wal/${name}`)];
-  const limit = instance.repair.state === undefined ? commandMax : commandMaxInRepair;
+  const limit = instance.repair.state === undefined ? COMMAND_MAX : COMMAND_MAX_IN_REPAIR;
   const running = runProgram('/bin/sh', words, {
     directory: instance.data,
     environment: serverVariables(instance),
@@ -91,7 +91,7 @@ async function withFetched<Value>(
 export async function isRestorable(instance: Instance, name: string, task: Task): Promise<boolean> {
   const command = await valueAfterReload(instance, 'restore_command');
   if (!command) return false;
-  const fetch = { command, name, limit: comparisonMax };
+  const fetch = { command, name, limit: COMPARISON_MAX };
   return (await withFetched(instance, fetch, task, () => true)) ?? false;
 }
 
@@ -117,7 +117,7 @@ export async function equalsArchived(
   if (!command) return undefined;
   const compare = async (path: string) =>
     (await digestOf(path)) === (await digestOf(instance.inData('pg_wal', name)));
-  const fetch = { command, name, limit: comparisonMax };
+  const fetch = { command, name, limit: COMPARISON_MAX };
   return (await withFetched(instance, fetch, task, compare)) ?? false;
 }
 
@@ -147,7 +147,7 @@ export async function archivedTimelines(
   task: Task,
 ): Promise<ReadonlyMap<number, string>> {
   const found = new Map<number, string>();
-  const deadline = now() + timelineSearchMax;
+  const deadline = now() + TIMELINE_SEARCH_MAX;
   for (let timeline = after + 1; command && now() < deadline; timeline += 1) {
     const fetch = { command, name: historyName(timeline), limit: deadline - now() };
     const history = await withFetched(instance, fetch, task, textOf);

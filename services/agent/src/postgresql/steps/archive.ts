@@ -13,10 +13,10 @@ import { signalServer } from '../server/postmaster.ts';
 import { archiveCommand, archiveFile, equalsArchived } from './archive-commands.ts';
 import { walMax } from './configure.ts';
 
-const retryAfter: Duration = 5_000;
+const RETRY_AFTER: Duration = 5_000;
 
 /** When the service stops, koi starts to archive no further file after this time. */
-const stopWaitMax: Duration = 10_000;
+const STOP_WAIT_MAX: Duration = 10_000;
 
 /**
  * Runs archive_command for the WAL files that this host has left unarchived as the primary. Stops at the first failure,
@@ -62,7 +62,7 @@ export async function archiveAtStop(
   task: Task,
 ): Promise<void> {
   const deadline = now() + timeLeft;
-  const limit = AbortSignal.timeout(Math.max(0, Math.floor(Math.min(timeLeft / 2, stopWaitMax))));
+  const limit = AbortSignal.timeout(Math.max(0, Math.floor(Math.min(timeLeft / 2, STOP_WAIT_MAX))));
   const signal = AbortSignal.any([task.signal, limit]);
   await archiveRest(instance, { signal, say: (text) => task.say(text) }).catch((error) => {
     task.signal.throwIfAborted();
@@ -121,7 +121,7 @@ export async function archiveAsStandby(instance: Instance, task: Task): Promise<
         );
       told = failed;
     }
-    await pause(retryAfter, task.signal);
+    await pause(RETRY_AFTER, task.signal);
   }
 }
 

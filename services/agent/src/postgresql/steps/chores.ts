@@ -6,9 +6,9 @@ import { createDurably, writtenAt } from '../../io/owned-files.ts';
 import { isInheritanceDue } from '../core/archive-backlog.ts';
 import {
   CHORE_RULES,
+  type ChoreArguments,
   type ChoreFacts,
   type ChoreName,
-  type ChoreOrders,
 } from '../core/chore-rules.ts';
 import { runningValue, segmentBytesOf } from '../core/configuration-facts.ts';
 import { timelineOf } from '../core/wal-names.ts';
@@ -21,7 +21,7 @@ import { archiveAsStandby, keepUnarchivedWal } from './archive.ts';
 import { correctConfiguration, dueCorrection, sourceOf } from './configure.ts';
 import { inheritWal, skipDuplicates } from './inherit-wal.ts';
 import { disconnect, makeRole, roleCorrection, sendersOfOtherRoles } from './koi-role.ts';
-import { isStandInSpare, setConfirmers } from './set-confirmers.ts';
+import { isStandInSpare, setSynchronousStandbys } from './set-synchronous-standbys.ts';
 import {
   claimSlot,
   dropFormerSlot,
@@ -32,21 +32,24 @@ import {
   STANDING_SLOTS,
 } from './slots.ts';
 
-const reloadMax: Duration = 1_000;
+const RELOAD_MAX: Duration = 1_000;
 
-interface Seen extends ServerFacts, Pick<ChoreFacts, 'reachesMaster'> {
+interface ObservedFacts extends ServerFacts, Pick<ChoreFacts, 'reachesMaster'> {
   readonly isConsistent: boolean;
 }
 
-function unarchivedOf(instance: Instance, { look, details }: Seen): ChoreFacts['unarchived'] {
-  if (look === undefined || details === undefined) return undefined;
+function unarchivedOf(
+  instance: Instance,
+  { serverStatus, details }: ObservedFacts,
+): ChoreFacts['unarchived'] {
+  if (serverStatus === undefined || details === undefined) return undefined;
   const isOn = runningValue(details.configuration, 'archive_mode') === 'on';
   const hasCommand = isOn && runningValue(details.configuration, 'archive_command') !== '';
   const failing = details.configuration.unarchived;
   return {
-    own: look.isStandby && hasCommand && unarchivedFiles(instance).length > 0,
+    own: serverStatus.isStandby && hasCommand && unarchivedFiles(instance).length > 0,
     inherited: isInheritanceDue(instance.run.flags, Date.now()),
-    refused: hasCommand && failing !== null && timelineOf(failing) < look.timeline,
+    refused: hasCommand && failing !== null && timelineOf(failing) < serverStatus.timeline,
   };
 }
 
@@ -56,11 +59,11 @@ function unarchivedOf(instance: Instance, { look, details }: Seen): ChoreFacts['
  */
 async function readFacts(
   instance: Instance,
-  seen: Seen,
+  seen: ObservedFacts,
   failed: Map<string, Chore>,
 ): Promise<ChoreFacts> {
   const { invocation, run } = instance;
-  const { look, details, reachesMaster } = seen;
+  const { serverStatus, details, reachesMaster } = seen;
   const readFor = async <Fact>(name: ChoreName, read: () => Fact) => {
     try {
       return await read();
@@ -68,26 +71,26 @@ async function readFacts(
       return void failed.set(name, () => Promise.reject(error));
     }
   };
-  const answered = look && details && { look, details, reachesMaster };
-  const role = look && (look.isStandby ? 'standby' : 'primary');
+  const answered = serverStatus && details && { serverStatus, details, reachesMaster };
+  const role = serverStatus && (serverStatus.isStandby ? 'standby' : 'primary');
   return {
     invocation,
     server: role ?? (seen.isConsistent ? 'consistent' : 'silent'),
     upFor: Date.now() - writtenAt(run.pathOf('up')),
     source: sourceOf(instance),
-    receiver: look?.receiver ?? undefined,
+    receiver: serverStatus?.receiver ?? undefined,
     reachesMaster,
     lacksRules: Boolean(await readFor('admits-peers', () => dueRewrite(instance))),
     lacksSettings: Boolean(
       answered && (await readFor('own-settings', () => dueCorrection(instance, answered))),
     ),
     isStandInSpare: Boolean(
-      look && (await readFor('ends-the-stand-in', () => isStandInSpare(instance))),
+      serverStatus && (await readFor('ends-the-stand-in', () => isStandInSpare(instance))),
     ),
     roleCorrection: await readFor('role-koi', () =>
       details && role === 'primary' ? roleCorrection(instance, details) : undefined,
     ),
-    orphans: details?.role ? sendersOfOtherRoles(instance, look, 'dropped') : [],
+    orphans: details?.role ? sendersOfOtherRoles(instance, serverStatus, 'dropped') : [],
     hasStandbySignal: existsSync(instance.inData('standby.signal')),
     slots: details?.slots ?? [],
     standing: await readFor('lists-slots', () => readStandingSlots(instance)),
@@ -100,16 +103,23 @@ async function readFacts(
   };
 }
 
-type Rules = { [Name in ChoreName]: (facts: ChoreFacts) => ChoreOrders[Name] | false | undefined };
-type Work = { [Name in ChoreName]: (task: Task, order: ChoreOrders[Name]) => Promise<void> };
+type Rules = {
+  [Name in ChoreName]: (facts: ChoreFacts) => ChoreArguments[Name] | false | undefined;
+};
+type ChoreHandlers = {
+  [Name in ChoreName]: (task: Task, order: ChoreArguments[Name]) => Promise<void>;
+};
 
 /** Returns the function that performs each chore. */
-function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Work {
-  const nobody = { confirmers: { needed: 0, hosts: [] }, patience: reloadMax };
+function choreHandlersOf(
+  instance: Instance,
+  { serverStatus, details, reachesMaster }: ObservedFacts,
+): ChoreHandlers {
+  const nobody = { synchronousStandbys: { needed: 0, hosts: [] }, timeout: RELOAD_MAX };
   const heir = {
-    timeline: look?.timeline ?? 0,
+    timeline: serverStatus?.timeline ?? 0,
     segmentBytes: segmentBytesOf(details?.configuration),
-    isStandby: look?.isStandby === true,
+    isStandby: serverStatus?.isStandby === true,
     isModeOn: details !== undefined && runningValue(details.configuration, 'archive_mode') === 'on',
   };
   const archiving = {
@@ -118,15 +128,17 @@ function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Wor
     refused: (job: Task) => skipDuplicates(instance, heir, job),
   };
   return {
-    'admits-peers': (task) => admitPeers(instance, task, look?.isStandby === false),
+    'admits-peers': (task) => admitPeers(instance, task, serverStatus?.isStandby === false),
     'own-settings': async (task) =>
-      look && details && correctConfiguration(instance, { look, details, reachesMaster }, task),
-    'ends-the-stand-in': (task) => setConfirmers(instance, look, nobody, task),
+      serverStatus &&
+      details &&
+      correctConfiguration(instance, { serverStatus, details, reachesMaster }, task),
+    'ends-the-stand-in': (task) => setSynchronousStandbys(instance, serverStatus, nobody, task),
     'role-koi': async (task, correction) => {
       await makeRole(instance);
       task.say(correction);
       if (details?.role === null)
-        await disconnect(instance, sendersOfOtherRoles(instance, look, 'any'));
+        await disconnect(instance, sendersOfOtherRoles(instance, serverStatus, 'any'));
     },
     'reconnects-standbys': (_, senders) => disconnect(instance, senders),
     'stays-a-standby': () => createDurably(instance.inData('standby.signal')),
@@ -145,12 +157,12 @@ function workOf(instance: Instance, { look, details, reachesMaster }: Seen): Wor
 /** Returns the chores (small corrections) that are due now, as functions by name. It runs none of them. */
 export async function dueChores(
   instance: Instance,
-  seen: Seen,
+  seen: ObservedFacts,
 ): Promise<ReadonlyMap<string, Chore>> {
   const due = new Map<string, Chore>();
   const facts = await readFacts(instance, seen, due);
   const rules: Rules = CHORE_RULES;
-  const work = workOf(instance, seen);
+  const work = choreHandlersOf(instance, seen);
   const judge = <Name extends ChoreName>(name: Name) => {
     const order = rules[name](facts);
     if (order && !due.has(name)) due.set(name, (task) => work[name](task, order));

@@ -8,11 +8,16 @@ import { Refusal } from '../../io/repeated-probe.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
 import { endOfTimeline, forksIn, otherFork, segmentName } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
-import { type Look, numberFrom, PRIMARY_LOG, type PrimaryLog } from '../server/questions.ts';
+import {
+  numberFrom,
+  PRIMARY_LOG,
+  type PrimaryLog,
+  type ServerStatus,
+} from '../server/questions.ts';
 import { forkOf } from '../server/wal-end.ts';
 import { follow } from './configure.ts';
 
-const answerMax: Duration = 2_000;
+const ANSWER_MAX: Duration = 2_000;
 
 export type MasterAnswer = Pick<Findings, 'detail'> & {
   readonly finding: Finding;
@@ -25,13 +30,13 @@ export type MasterAnswer = Pick<Findings, 'detail'> & {
  */
 export async function askMaster(
   instance: Instance,
-  patience: Duration,
+  timeout: Duration,
   { signal }: Task,
 ): Promise<MasterAnswer> {
   const { master } = instance.invocation;
   if (master === undefined) return { finding: 'silent', detail: 'no other host is master' };
-  const deadline = now() + patience;
-  const asking = instance.withPeer(master.name, patience + answerMax, async (session) => {
+  const deadline = now() + timeout;
+  const asking = instance.withPeer(master.name, timeout + ANSWER_MAX, async (session) => {
     for (;;) {
       const log = await session.ask(PRIMARY_LOG);
       if (log !== null || now() >= deadline) return log;
@@ -79,10 +84,10 @@ export function otherForkOf(
  */
 export async function compare(
   instance: Instance,
-  { position, next, patience }: { position: Position; next: bigint; patience: Duration },
+  { position, next, timeout }: { position: Position; next: bigint; timeout: Duration },
   task: Task,
 ): Promise<MasterAnswer> {
-  const { log, ...answer } = await askMaster(instance, patience, task);
+  const { log, ...answer } = await askMaster(instance, timeout, task);
   if (log === undefined) return answer;
   const { version } = instance.places;
   if (log.version !== version) {
@@ -110,13 +115,13 @@ const NEWEST_TIMELINE = numberFrom(`select ('x' || left(max(name), 8))::bit(32):
  */
 export async function fetchFrom(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   { host, position }: { host: string; position: Position },
   task: Task,
 ): Promise<void> {
-  const asking = instance.withPeer(host, answerMax, (session) => session.ask(NEWEST_TIMELINE));
+  const asking = instance.withPeer(host, ANSWER_MAX, (session) => session.ask(NEWEST_TIMELINE));
   if ((await unlessAborted(asking, task.signal)) > position.history) {
     throw new Error('it has begun a timeline of its own after them');
   }
-  await follow(instance, look, { host, epoch: undefined }, task);
+  await follow(instance, serverStatus, { host, epoch: undefined }, task);
 }

@@ -27,8 +27,8 @@ import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { askSetting, type Places } from '../server/places.ts';
 import { signalServer } from '../server/postmaster.ts';
-import { type Details, type Look, whether } from '../server/questions.ts';
-import { partOf } from '../server/server-parts.ts';
+import { booleanFrom, type Details, type ServerStatus } from '../server/questions.ts';
+import { backgroundProcessOf } from '../server/server-processes.ts';
 import { codeOf } from '../server/session.ts';
 import { claimSlot, ownSlot } from './slots.ts';
 
@@ -143,10 +143,14 @@ export function wantedConninfo({ run }: Instance): string {
 }
 
 /** Makes the server read its files. If it has answered before, waits for a moment until it has done so. */
-async function reload(instance: Instance, look: Look | undefined, { signal }: Task): Promise<void> {
-  if (!signalServer(instance.data, 'SIGHUP') || look === undefined) return;
-  const hasReloaded = whether(`extract(epoch from pg_conf_load_time())::text <> $1`);
-  await becomesTrue(() => instance.local.ask(hasReloaded, [look.loadedAt]), {
+async function reload(
+  instance: Instance,
+  serverStatus: ServerStatus | undefined,
+  { signal }: Task,
+): Promise<void> {
+  if (!signalServer(instance.data, 'SIGHUP') || serverStatus === undefined) return;
+  const hasReloaded = booleanFrom(`extract(epoch from pg_conf_load_time())::text <> $1`);
+  await becomesTrue(() => instance.local.ask(hasReloaded, [serverStatus.loadedAt]), {
     limit: 200,
     signal,
     every: 2,
@@ -159,14 +163,14 @@ async function reload(instance: Instance, look: Look | undefined, { signal }: Ta
  */
 export async function follow(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   source: Source | undefined,
   task: Task,
 ): Promise<void> {
   if (source !== undefined) await claimSlot(instance, source.host, task);
   task.signal.throwIfAborted();
   instance.run.write('follow.conf', followLine(instance, source));
-  await reload(instance, look, task);
+  await reload(instance, serverStatus, task);
 }
 
 /**
@@ -175,25 +179,35 @@ export async function follow(
  */
 export async function followAgain(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   source: Source,
   task: Task,
 ): Promise<void> {
-  await follow(instance, look, source, task);
-  if (look === undefined || look.isReplayBlocked || look.isPaused || look.isDelaying) return;
-  const receiver = instance.postmaster && partOf(instance.postmaster.id, 'walreceiver');
-  if (receiver && receiver.id === look.receiver?.id) signalQuietly(receiver.id, 'SIGTERM');
+  await follow(instance, serverStatus, source, task);
+  if (
+    serverStatus === undefined ||
+    serverStatus.isReplayBlocked ||
+    serverStatus.isPaused ||
+    serverStatus.isDelaying
+  )
+    return;
+  const receiver =
+    instance.postmaster && backgroundProcessOf(instance.postmaster.id, 'walreceiver');
+  if (receiver && receiver.id === serverStatus.receiver?.id) signalQuietly(receiver.id, 'SIGTERM');
 }
 
 interface CorrectionFacts {
-  readonly look: Look;
+  readonly serverStatus: ServerStatus;
   readonly details: Details;
   /** A new connection to the master would succeed. */
   readonly reachesMaster: boolean;
 }
 
 /** Settings of koi that change while the server runs. */
-function changingSettings(instance: Instance, { look, details }: CorrectionFacts): ServerSettings {
+function changingSettings(
+  instance: Instance,
+  { serverStatus, details }: CorrectionFacts,
+): ServerSettings {
   const { invocation, run } = instance;
   const settings = new Map<string, string>();
   // A server that was started with `synchronous: off` has no value on its command line.
@@ -202,7 +216,7 @@ function changingSettings(instance: Instance, { look, details }: CorrectionFacts
   if (invocation.commits !== 'off' && (isUnsafe || isOverridden))
     settings.set('synchronous_commit', 'on');
   // The clients of logical slots get only what all hosts in sync have: the next primary must not lack it.
-  if (!look.isStandby && ownSlot(instance) !== undefined) {
+  if (!serverStatus.isStandby && ownSlot(instance) !== undefined) {
     const others = invocation.inSync?.members.filter((host) => host !== invocation.host) ?? [];
     settings.set('synchronized_standby_slots', others.map(slotOf).join(','));
   }
@@ -222,8 +236,8 @@ interface Correction {
  */
 export function dueCorrection(instance: Instance, facts: CorrectionFacts): Correction | undefined {
   const { run, places, invocation } = instance;
-  const { look, details, reachesMaster } = facts;
-  if (look.file !== run.pathOf('postgresql.conf')) return undefined;
+  const { serverStatus, details, reachesMaster } = facts;
+  if (serverStatus.file !== run.pathOf('postgresql.conf')) return undefined;
   const present = run.read('postgresql.conf');
   const changing = changingSettings(instance, facts);
   const slotMax = settingIn(present, 'max_slot_wal_keep_size') ?? walMax(places.data);
@@ -249,7 +263,7 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
   const isMoved = essence(line) !== essence(written);
   const slots = changing.get('synchronized_standby_slots');
   const isLoaded =
-    look.conninfo === wantedConninfo(instance) &&
+    serverStatus.conninfo === wantedConninfo(instance) &&
     (hasFixedDelay(run.commandLine) ||
       runningValue(details.configuration, DELAY) === `${wantedDelay(invocation)}`) &&
     (slots === undefined ||
@@ -276,5 +290,5 @@ export async function correctConfiguration(
   run.write('follow.conf', correction.followLine);
   run.write('postgresql.conf', correction.text);
   for (const name of correction.overridden) await alterSystem(instance, name);
-  await reload(instance, facts.look, task);
+  await reload(instance, facts.serverStatus, task);
 }

@@ -22,7 +22,7 @@ import {
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import { createDurably, namesIn, replaceLines, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
-import { tellRule } from '../../io/rule-log.ts';
+import { logRule } from '../../io/rule-log.ts';
 import { NoAnswer, unlessAborted } from '../../io/waiting.ts';
 import { withOwnSettings } from '../core/copied-settings.ts';
 import { decideOldData, type OldDataMove } from '../core/old-data-rules.ts';
@@ -34,10 +34,10 @@ import { AUTO_FILE } from '../server/auto-settings.ts';
 import {
   checkCopyTarget,
   findDisplaced,
-  linkedSpacesOf,
+  linkedTablespacesOf,
   linkedWalOf,
+  logForeignFiles,
   surveyData,
-  tellForeign,
 } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
@@ -111,7 +111,7 @@ async function removeOldWal({ old, next }: WalDisk, task: JobTask): Promise<void
   for (const name of namesIn(old).filter(isWalName)) await removeTree(join(old, name));
   if (old !== disk && namesIn(old).length === 0) await rmdir(old);
   const others = namesIn(disk).filter((name) => name !== 'lost+found' && join(disk, name) !== next);
-  tellForeign(disk, others, task);
+  logForeignFiles(disk, others, task);
 }
 
 /** Tries to make the copy from a backup. If the backup is of no use, removes what was restored, and returns false. */
@@ -221,7 +221,7 @@ async function trimCopy(data: string, copy: string, task: JobTask): Promise<read
   for (const path of [...foreign, ...configuration, ...WORK_NAMES])
     await removeTree(join(copy, path));
   if (spare.length > 0) task.say(`a complete copy is there: removes the old data in ${data}`);
-  tellForeign(data, foreign, task);
+  logForeignFiles(data, foreign, task);
   return spare;
 }
 
@@ -254,7 +254,9 @@ export async function copyData(
   await removeUnfinishedCopy(data);
   const spaces = await checkCopy(instance, master.name, task);
   // Somebody has emptied their tablespaces for this copy, so the old data are incomplete.
-  const sharesSpaces = spaces.some((space) => linkedSpacesOf(data).includes(realPathOf(space)));
+  const sharesSpaces = spaces.some((space) =>
+    linkedTablespacesOf(data).includes(realPathOf(space)),
+  );
   if (sharesSpaces && readMark(data, false).state !== 'none')
     await writeMark(data, { state: 'broken' }, task);
   const wal = findWalDisk(data);
@@ -270,7 +272,7 @@ export async function copyData(
     state: readMark(data, false).state,
     hasOwnConfiguration: existsSync(join(instance.places.configuration, 'postgresql.conf')),
   });
-  tellRule(task, rule, move);
+  logRule(task, rule, move);
   if (move === 'keep-all') await keepOwnSettings(instance);
   await moveAside(data, await pathsToKeep(instance, move), task);
   await placeData(instance, task);

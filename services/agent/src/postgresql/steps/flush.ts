@@ -3,10 +3,10 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { becomesTrue, unlessAborted } from '../../io/waiting.ts';
 import type { Instance } from '../server/instance.ts';
-import { whether } from '../server/questions.ts';
+import { booleanFrom } from '../server/questions.ts';
 
 /** Whether the checkpointer sleeps: between two checkpoints, or within one that is spread over time. */
-const CHECKPOINTER_RESTS = whether(`exists (select from pg_stat_activity
+const CHECKPOINTER_RESTS = booleanFrom(`exists (select from pg_stat_activity
   where backend_type = 'checkpointer' and wait_event ~* '^(CheckpointerMain|CheckpointWriteDelay)')`);
 
 /** Runs CHECKPOINT while clients still work, so that a shutdown has little left to write. Rejects after `limit`. */
@@ -25,7 +25,7 @@ export async function flush(instance: Instance, limit: Duration, { signal }: Tas
  * Waits until no fast checkpoint runs, then runs CHECKPOINT and resolves with undefined. Returns `early` instead if one
  * still runs after `limit`: the next would queue up, and seem twice as slow.
  */
-export async function flushInTurn(
+export async function flushWhenIdle(
   instance: Instance,
   limit: Duration,
   task: Task,

@@ -12,19 +12,19 @@ import type { Instance } from '../server/instance.ts';
 import { textsFrom } from '../server/questions.ts';
 import { archiveCommand, archiveFile, equalsArchived, isRestorable } from './archive-commands.ts';
 
-const retryAfter: Duration = 15_000;
+const RETRY_AFTER: Duration = 15_000;
 
 /**
  * How long koi retries a refused file. Barman refuses a second copy until its cron job has filed the first, which it
  * does each minute.
  */
-const refusalMax: Duration = 90_000;
+const REFUSAL_MAX: Duration = 90_000;
 
 const FAILING_FILE = textsFrom(`select last_failed_wal from pg_stat_archiver
   where last_failed_time > coalesce(last_archived_time, '-infinity')`);
 
 /** The server that inherits its predecessor's unarchived WAL. */
-export interface Heir {
+export interface InheritingServer {
   readonly timeline: number;
   readonly segmentBytes: number;
   readonly isStandby: boolean;
@@ -46,7 +46,11 @@ async function noteGap(instance: Instance, names: readonly string[], task: Task)
  * Marks the WAL that the old primary has not archived as ready for this server's archiver. Records a gap in the archive
  * if some of it is neither here nor restorable.
  */
-export async function inheritWal(instance: Instance, heir: Heir, task: Task): Promise<void> {
+export async function inheritWal(
+  instance: Instance,
+  heir: InheritingServer,
+  task: Task,
+): Promise<void> {
   const { run } = instance;
   if (heir.isModeOn) {
     const { present, missing } = inheritedFiles(run.flags, namesIn(instance.inData('pg_wal')), {
@@ -112,7 +116,7 @@ async function skipUnseen(
       if (await archiveFile(instance, command, name, task)) left.delete(name);
     return left.size === 0;
   };
-  const waiting = { limit: refusalMax, every: retryAfter, signal: task.signal };
+  const waiting = { limit: REFUSAL_MAX, every: RETRY_AFTER, signal: task.signal };
   if (!(await becomesTrue(areAccepted, waiting))) await noteGap(instance, [...left], task);
   await markFiles(instance, refused, 'done');
 }
@@ -124,7 +128,7 @@ async function skipUnseen(
  */
 export async function skipDuplicates(
   instance: Instance,
-  { timeline }: Heir,
+  { timeline }: InheritingServer,
   task: Task,
 ): Promise<void> {
   const command = await archiveCommand(instance);
@@ -147,5 +151,5 @@ export async function skipDuplicates(
     }
     wakeArchiver(instance);
   }
-  await pause(retryAfter, task.signal);
+  await pause(RETRY_AFTER, task.signal);
 }

@@ -1,21 +1,21 @@
 // Moves the slots as wal-slots.ts plans. It is no chore: a takeover must not wait for it, and in maintenance a slot
 // that stood still would keep all WAL.
 import type { Duration } from '@koi/lib/base/time';
-import { inSyncOf } from '../../core/earlier/stored-value.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
+import { inSyncOf } from '../../core/stored/stored-value.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
 import { archiveNeedsFrom } from '../core/archive-backlog.ts';
 import { slotWarnings } from '../core/slot-rules.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
 import type { Instance } from '../server/instance.ts';
-import { type Look, type Receivers, SLOTS } from '../server/questions.ts';
+import { type Receivers, type ServerStatus, SLOTS } from '../server/questions.ts';
 import { ownSlot } from './slots.ts';
 
 /** The number of slots that stay free for backups, copies and subscribers. */
 const SLOTS_OF_OTHERS = 2;
 
-const changeMax: Duration = 30_000;
+const CHANGE_MAX: Duration = 30_000;
 
 const STATEMENTS: Readonly<Record<SlotChange['kind'], string>> = {
   create: 'select pg_create_physical_replication_slot($1, true)',
@@ -29,7 +29,7 @@ const STATEMENTS: Readonly<Record<SlotChange['kind'], string>> = {
  */
 export async function keepWal(
   instance: Instance,
-  look: Look,
+  serverStatus: ServerStatus,
   heard: Receivers,
   segmentBytes: number,
 ): Promise<readonly string[]> {
@@ -37,12 +37,13 @@ export async function keepWal(
   // koi-runner has not heard of the hosts, or there has been no primary yet.
   if (invocation.members.length === 0 || invocation.value === '') return [];
   const { slots, most, checkpoint } = await instance.local.ask(SLOTS);
-  const end = (look.isStandby ? look.replayed : look.flushed) ?? 0n;
-  const receivers = look.isStandby
+  const end = (serverStatus.isStandby ? serverStatus.replayed : serverStatus.flushed) ?? 0n;
+  const receivers = serverStatus.isStandby
     ? [...heard, { name: invocation.master?.name, flushed: end }]
-    : look.senders.filter(({ role }) => role === 'koi');
+    : serverStatus.senders.filter(({ role }) => role === 'koi');
   // If the server was started without koi, nobody would advance the slots.
-  const keepsWal = look.file === run.pathOf('postgresql.conf') && !isReadReplica(invocation);
+  const keepsWal =
+    serverStatus.file === run.pathOf('postgresql.conf') && !isReadReplica(invocation);
   const others = invocation.members.filter(({ name }) => keepsWal && name !== invocation.host);
   const hosts = others.map(({ name }) => {
     const own = receivers.filter((one) => one.name === name || one.name === walSlotOf(name));
@@ -50,7 +51,7 @@ export async function keepWal(
     return { name, flushed, isInSync: inSyncOf(invocation).members.includes(name) };
   });
   // With sync_replication_slots, each standby needs a further slot here after a promotion.
-  const promised = look.isStandby && ownSlot(instance) !== undefined ? hosts.length : 0;
+  const promised = serverStatus.isStandby && ownSlot(instance) !== undefined ? hosts.length : 0;
   const spareSlots = most - slots.length - promised - SLOTS_OF_OTHERS;
   const freeBytes = BigInt(freeBytesIn(instance.inData('pg_wal')));
   const { changes, warnings } = planWalSlots({
@@ -60,14 +61,15 @@ export async function keepWal(
     slots,
     end,
     checkpoint,
-    unarchived: archiveNeedsFrom(run.flags, look.isStandby, BigInt(segmentBytes)),
+    unarchived: archiveNeedsFrom(run.flags, serverStatus.isStandby, BigInt(segmentBytes)),
     freeBytes,
     spareSlots,
   });
-  if (!look.isStandby) warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
+  if (!serverStatus.isStandby)
+    warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
   if (changes.length === 0) return warnings;
   // These statements wait for the disk, and the status queries must not wait behind them.
-  await instance.withServer(changeMax, async (session) => {
+  await instance.withServer(CHANGE_MAX, async (session) => {
     for (const change of changes) {
       const { kind, slot } = change;
       await session.run(STATEMENTS[kind], kind === 'advance' ? [slot, lsnOf(change.to)] : [slot]);

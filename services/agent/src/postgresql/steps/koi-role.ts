@@ -4,11 +4,11 @@ import type { Instance } from '../server/instance.ts';
 import { isVerifierOf, readRolePassword, verifierOf } from '../server/passfile.ts';
 import { LACKED_RIGHTS } from '../server/public-rights.ts';
 import {
+  booleanFrom,
   type Details,
   FILE_FUNCTIONS,
-  type Look,
+  type ServerStatus,
   textsFrom,
-  whether,
 } from '../server/questions.ts';
 import { codeOf } from '../server/session.ts';
 
@@ -36,7 +36,7 @@ export async function makeRole(instance: Instance): Promise<void> {
   if (password === undefined) throw new Error(fault);
   await instance.withServer(5_000, async (session) => {
     const exists = await session.ask(
-      whether(`exists (select from pg_roles where rolname = 'koi')`),
+      booleanFrom(`exists (select from pg_roles where rolname = 'koi')`),
     );
     await session.run('begin; set local synchronous_commit = local');
     const statement = `${exists ? 'alter' : 'create'} role koi login replication connection limit -1
@@ -65,12 +65,13 @@ export async function makeRole(instance: Instance): Promise<void> {
  */
 export function sendersOfOtherRoles(
   { invocation }: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   which: 'dropped' | 'any',
 ): readonly number[] {
   const named =
-    look?.senders.filter(({ name }) => invocation.members.some((member) => member.name === name)) ??
-    [];
+    serverStatus?.senders.filter(({ name }) =>
+      invocation.members.some((member) => member.name === name),
+    ) ?? [];
   return named
     .filter(({ role }) => (which === 'any' ? role !== 'koi' : role === null))
     .map(({ id }) => id);

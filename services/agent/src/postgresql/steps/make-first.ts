@@ -14,16 +14,16 @@ import { outputOf } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
-import type { Look } from '../server/questions.ts';
+import type { ServerStatus } from '../server/questions.ts';
 import { flush } from './flush.ts';
 import { makeRole } from './koi-role.ts';
 import { launch, prepareStart } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
-import { objectionToTakeover, takeFromDebian, whySilent } from './take-over.ts';
+import { disableDebianStart, objectionToTakeover, whySilent } from './take-over.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
 /** The time for the checkpoints before the restart. A large server writes for minutes before it can stop quickly. */
-const flushMax: Duration = 1_800_000;
+const FLUSH_MAX: Duration = 1_800_000;
 
 /** Creates an empty database, completely or not at all. */
 export async function createData(instance: Instance, task: Task): Promise<void> {
@@ -56,12 +56,15 @@ export async function createData(instance: Instance, task: Task): Promise<void> 
  */
 async function hostOfForgottenCluster(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
 ): Promise<string | undefined> {
   const { invocation } = instance;
   // Its own standbys have the role, too, if an earlier attempt has created it.
   const others = invocation.members.filter(({ name, address }) => {
-    return name !== invocation.host && !look?.senders.some((sender) => sender.address === address);
+    return (
+      name !== invocation.host &&
+      !serverStatus?.senders.some((sender) => sender.address === address)
+    );
   });
   const logins = await Promise.allSettled(
     others.map(({ name }) => instance.withPeer(name, 2_000, async () => {})),
@@ -72,10 +75,10 @@ async function hostOfForgottenCluster(
 /** Makes two checkpoints, so that during the restart clients wait only for what the server writes after them. */
 async function flushBeforeRestart(instance: Instance, task: Task): Promise<void> {
   const { timeLimit } = instance.invocation;
-  const hasTime = await task.needTime(flushMax);
+  const hasTime = await task.needTime(FLUSH_MAX);
   try {
     // The second one writes what has come during the first.
-    for (const _ of [1, 2]) await flush(instance, hasTime ? flushMax * 0.45 : timeLimit / 4, task);
+    for (const _ of [1, 2]) await flush(instance, hasTime ? FLUSH_MAX * 0.45 : timeLimit / 4, task);
   } catch (error) {
     task.signal.throwIfAborted();
     task.say(`the server has not made a checkpoint before its restart: ${messageOf(error)}`);
@@ -88,40 +91,40 @@ async function flushBeforeRestart(instance: Instance, task: Task): Promise<void>
  */
 async function startUnderKoi(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   task: Task,
 ): Promise<void> {
   const { timeLimit } = instance.invocation;
   // An interrupted call has begun to stop it, so it can no longer be asked.
   if (instance.postmaster?.status === 'stopping' && instance.run.has('postgresql.conf'))
-    await stopServer(instance, { patience: timeLimit / 2, look }, task);
+    await stopServer(instance, { timeout: timeLimit / 2, serverStatus }, task);
   const objection = await objectionToTakeover(instance);
   if (objection !== undefined) throw new Declined(objection);
-  const other = await hostOfForgottenCluster(instance, look);
+  const other = await hostOfForgottenCluster(instance, serverStatus);
   if (other !== undefined)
     throw new Declined(`${other} has data of a cluster that koi's electors have forgotten`);
-  await takeFromDebian(instance, task);
-  const settings = await prepareStart(instance, task, look?.isStandby === false);
+  await disableDebianStart(instance, task);
+  const settings = await prepareStart(instance, task, serverStatus?.isStandby === false);
   if (instance.postmaster !== undefined) {
     task.say(`restarts the server in ${instance.data} under koi`);
     await flushBeforeRestart(instance, task);
   }
-  await stopServer(instance, { patience: timeLimit / 2, look }, task);
+  await stopServer(instance, { timeout: timeLimit / 2, serverStatus }, task);
   if (!(await task.hasLease()))
     throw new Error('the lease has ended before the start of the first primary');
   await launch(instance, settings, task);
 }
 
 /** Makes this host's server the first primary, with its present data. A running server is restarted under koi. */
-export async function makeFirst(
+export async function makeFirstPrimary(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   task: Task,
 ): Promise<void> {
   const { timeLimit } = instance.invocation;
   // Only this step starts the first data, so an interrupted call has got that far (A11).
   const isStarted = instance.run.has('up') && instance.postmaster !== undefined;
-  if (!isStarted) await startUnderKoi(instance, look, task);
+  if (!isStarted) await startUnderKoi(instance, serverStatus, task);
   const isOver = () => !['', 'starting'].includes(instance.postmaster?.status ?? 'gone');
   await becomesTrue(isOver, { limit: timeLimit * 0.7, signal: task.signal });
   const silence = await whySilent(instance);

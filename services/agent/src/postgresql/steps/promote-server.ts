@@ -16,21 +16,21 @@ import { type ServerSettings, settingsBelow } from '../core/server-settings.ts';
 import { freeTimeline, historyName, newestTimeline, SKIPPED_HISTORY } from '../core/wal-names.ts';
 import { markStraySegments } from '../server/archive-marks.ts';
 import type { Instance } from '../server/instance.ts';
-import type { Details, Look, ServerFacts } from '../server/questions.ts';
+import type { Details, ServerFacts, ServerStatus } from '../server/questions.ts';
 import type { Flags } from '../server/run-files.ts';
-import { partOf } from '../server/server-parts.ts';
+import { backgroundProcessOf } from '../server/server-processes.ts';
 import { admitPeers } from './admit.ts';
 import { archivedTimelines, archiveSettingsOf } from './archive-commands.ts';
 import { valueAfterReload } from './configure.ts';
-import { listStandingSlots, STANDING_SLOTS } from './slots.ts';
+import { recordStandingSlots, STANDING_SLOTS } from './slots.ts';
 import { launch } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
 /** The delay of the first checkpoint after a promotion. The standbys come first, because clients wait for them. */
-const checkpointAfter: Duration = 1_000;
-const checkpointMax: Duration = 600_000;
+const CHECKPOINT_AFTER: Duration = 1_000;
+const CHECKPOINT_MAX: Duration = 600_000;
 
-const receiverEndMax: Duration = 1_000;
+const RECEIVER_END_MAX: Duration = 1_000;
 
 /** The note about the promotion of the present main process. */
 function promotionOf(instance: Instance): Flags['promotion'] {
@@ -62,7 +62,7 @@ export function hasPromotionBegun(instance: Instance): boolean {
  */
 async function lowerSettings(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   task: Task,
 ): Promise<void> {
   const { run, invocation } = instance;
@@ -80,7 +80,7 @@ async function lowerSettings(
   if (lowered.size === 0 && before === undefined) return;
   task.say('restarts the server with lower settings than the last primary had');
   run.setFlags({ lowering: { epoch: invocation.epoch, before: Object.fromEntries(running) } });
-  await stopServer(instance, { patience: invocation.timeLimit / 3, look }, task);
+  await stopServer(instance, { timeout: invocation.timeLimit / 3, serverStatus }, task);
 
   await launch(instance, new Map([...running, ...lowered, ['hot_standby', 'off']]), task);
   const hasStarted = () =>
@@ -97,10 +97,14 @@ async function lowerSettings(
  * configuration, and until then it may fetch history files.
  */
 async function endReceiver({ postmaster, data }: Instance, { signal }: Task): Promise<void> {
-  const receiver = postmaster && partOf(postmaster.id, 'walreceiver');
+  const receiver = postmaster && backgroundProcessOf(postmaster.id, 'walreceiver');
   if (receiver === undefined) return;
   signalQuietly(receiver.id, 'SIGTERM');
-  await becomesTrue(() => !worksIn(receiver.id, data), { limit: receiverEndMax, signal, every: 2 });
+  await becomesTrue(() => !worksIn(receiver.id, data), {
+    limit: RECEIVER_END_MAX,
+    signal,
+    every: 2,
+  });
 }
 
 /**
@@ -147,9 +151,9 @@ async function skipTimelines(
  */
 async function checkpointSoon(instance: Instance): Promise<void> {
   const server = instance.postmaster?.id;
-  await delay(checkpointAfter);
+  await delay(CHECKPOINT_AFTER);
   try {
-    await instance.withServer(checkpointMax, (session) => session.run('checkpoint'));
+    await instance.withServer(CHECKPOINT_MAX, (session) => session.run('checkpoint'));
   } catch (error) {
     const { id, status } = instance.postmaster ?? {};
     if (id === server && status === 'ready')
@@ -161,9 +165,9 @@ async function checkpointSoon(instance: Instance): Promise<void> {
  * Records this standby's slots and the WAL that it inherits. T2: no commit depends on these notes, so a failure is only
  * logged.
  */
-async function keepBooks(
+async function recordSlotsAndBacklog(
   instance: Instance,
-  { look, details }: ServerFacts,
+  { serverStatus, details }: ServerFacts,
   task: Task,
 ): Promise<void> {
   const { run, invocation } = instance;
@@ -171,16 +175,16 @@ async function keepBooks(
     isPlanned: invocation.needed?.isLast === true,
     wasPrimary: existsSync(instance.inData(STANDING_SLOTS)),
   };
-  await listStandingSlots(instance).catch((error) =>
+  await recordStandingSlots(instance).catch((error) =>
     task.say(`cannot note the slots of this standby, and may drop them later: ${messageOf(error)}`),
   );
   try {
     run.setFlags(notesAfterPromotion(run.flags, promotion, Date.now()));
     const isModeOn = details && runningValue(details.configuration, 'archive_mode') === 'on';
-    if (isModeOn && look?.replayed && !promotion.wasPrimary)
+    if (isModeOn && serverStatus?.replayed && !promotion.wasPrimary)
       await markStraySegments(
         instance,
-        look.replayed,
+        serverStatus.replayed,
         BigInt(segmentBytesOf(details.configuration)),
       );
   } catch (error) {
@@ -190,13 +194,13 @@ async function keepBooks(
 
 async function prepare(
   instance: Instance,
-  { look, details }: ServerFacts,
+  { serverStatus, details }: ServerFacts,
   timeline: number | undefined,
   task: Task,
 ): Promise<void> {
-  await lowerSettings(instance, look, task);
+  await lowerSettings(instance, serverStatus, task);
   try {
-    const present = look?.timeline ?? newestTimeline(namesIn(instance.inData('pg_wal')));
+    const present = serverStatus?.timeline ?? newestTimeline(namesIn(instance.inData('pg_wal')));
     if (timeline !== undefined && present !== undefined)
       await skipTimelines(instance, details, present, timeline, task);
     // Data that were changed by hand admit no standby until they are chosen.
@@ -209,9 +213,10 @@ async function prepare(
     if (error instanceof Declined) throw error;
     throw new Declined(`it cannot write to its data directory: ${messageOf(error)}`);
   }
-  await keepBooks(instance, { look, details }, task);
+  await recordSlotsAndBacklog(instance, { serverStatus, details }, task);
   // The promotion waits until this process has ended, and that may wait for the dead primary.
-  const slotCopier = instance.postmaster && partOf(instance.postmaster.id, 'slotsync worker');
+  const slotCopier =
+    instance.postmaster && backgroundProcessOf(instance.postmaster.id, 'slotsync worker');
   if (slotCopier) signalQuietly(slotCopier.id, 'SIGTERM');
 }
 

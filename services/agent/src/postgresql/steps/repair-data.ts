@@ -7,7 +7,7 @@ import type { JobTask } from '../../io/background-job.ts';
 import { isHalfPlaced, requireMounted } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import { namesIn } from '../../io/owned-files.ts';
-import { tellRule } from '../../io/rule-log.ts';
+import { logRule } from '../../io/rule-log.ts';
 import { now, pause } from '../../io/waiting.ts';
 import { filesOnHistory } from '../core/archive-backlog.ts';
 import { decideRepair, type RepairFacts } from '../core/repair-rules.ts';
@@ -25,9 +25,9 @@ import { findTimelineFacts, rewind, tryRewind } from './rewind.ts';
 import { unstageData } from './rewind-stage.ts';
 import { saveWal } from './saved-wal.ts';
 import { stopForRepair } from './stop-server.ts';
-import { takeFromDebian } from './take-over.ts';
+import { disableDebianStart } from './take-over.ts';
 
-const masterWaitMax: Duration = 10_000;
+const MASTER_WAIT_MAX: Duration = 10_000;
 
 interface WritableMaster {
   readonly master: Master;
@@ -36,7 +36,7 @@ interface WritableMaster {
 
 /** Waits until the master accepts writes, and returns it with the state of its WAL. Rejects after 10 s. */
 async function writableMaster(instance: Instance, task: JobTask): Promise<WritableMaster> {
-  for (const deadline = now() + masterWaitMax; ; await pause(200, task.signal)) {
+  for (const deadline = now() + MASTER_WAIT_MAX; ; await pause(200, task.signal)) {
     const { master } = instance.invocation;
     const { finding, detail, log } = await askMaster(instance, 0, task);
     if (master !== undefined && log !== undefined) return { master, log };
@@ -57,7 +57,7 @@ async function rewindOrCopy(
 ): Promise<void> {
   for (let facts = first; ; ) {
     const { rule, move } = decideRepair(facts);
-    tellRule(task, rule, move.kind);
+    logRule(task, rule, move.kind);
     switch (move.kind) {
       case 'try-rewind':
         // pg_rewind first runs crash recovery, whose checkpoint would remove the WAL that it reads next.
@@ -122,7 +122,7 @@ export async function repairData(instance: Instance, task: JobTask): Promise<voi
       `${master.name} has PostgreSQL ${log.version}, and this host ${places.version}: install the same version`,
     );
   }
-  await takeFromDebian(instance, task);
+  await disableDebianStart(instance, task);
   const { state } = readMark(data, false);
   if (state !== 'none') {
     await instance.archiving.end();

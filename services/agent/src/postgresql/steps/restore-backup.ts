@@ -8,7 +8,7 @@ import type { JobTask } from '../../io/background-job.ts';
 import { makeDirectory, syncFileSystems } from '../../io/data-directory.ts';
 import { namesIn, replaceDurably, textOf, writtenAt } from '../../io/owned-files.ts';
 import { outputOf, runProgram } from '../../io/programs.ts';
-import { tellRule } from '../../io/rule-log.ts';
+import { logRule } from '../../io/rule-log.ts';
 import { childrenOf, killAllIn } from '../../io/server-processes.ts';
 import { limitedCommand } from '../../io/server-unit.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
@@ -21,7 +21,7 @@ import { withLocal } from '../server/local-session.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import type { Places } from '../server/places.ts';
 import { PROCESS_NAMES, postmasterOf, signalServer } from '../server/postmaster.ts';
-import { LOOK, type PrimaryLog, textsFrom } from '../server/questions.ts';
+import { type PrimaryLog, SERVER_STATUS, textsFrom } from '../server/questions.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import {
   conninfoPrefix,
@@ -100,20 +100,23 @@ async function watchReplay(
   for (let receiver: number | undefined; ; await pause(1_000, task.signal)) {
     // The server answers only once its data are consistent.
     const address = { ...instance.address, sockets: copy };
-    const look = await withLocal(address, 5_000, (one) => one.ask(LOOK)).catch(() => undefined);
-    const present = traceOf(copy, look?.replayed);
+    const serverStatus = await withLocal(address, 5_000, (one) => one.ask(SERVER_STATUS)).catch(
+      () => undefined,
+    );
+    const present = traceOf(copy, serverStatus?.replayed);
     if (present !== trace) [trace, changedAt] = [present, now()];
     const server = postmasterOf(copy);
     const { rule, move } = decideBackup({
       ...ending(),
-      isStreaming: look?.receiver?.isStreaming === true && look.receiver.id === receiver,
+      isStreaming:
+        serverStatus?.receiver?.isStreaming === true && serverStatus.receiver.id === receiver,
       stillFor: now() - changedAt,
       runsRestoreCommand:
         server !== undefined && childrenOf(server.id).some((child) => childrenOf(child).length > 0),
     });
-    receiver = look?.receiver?.id;
+    receiver = serverStatus?.receiver?.id;
     if (move === 'wait') continue;
-    tellRule(task, rule, move);
+    logRule(task, rule, move);
     return move === 'keep';
   }
 }

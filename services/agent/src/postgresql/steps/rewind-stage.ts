@@ -5,7 +5,7 @@ import { mkdir, rename, rm, rmdir, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
 import { realPathOf, removeTree } from '../../io/data-directory.ts';
 import { namesIn, syncPath } from '../../io/owned-files.ts';
-import { isRewound, WORK_NAMES } from '../core/spare-files.ts';
+import { isStagedForRewind, WORK_NAMES } from '../core/spare-files.ts';
 
 function stageIn(data: string): string {
   return join(data, 'koi.rewind');
@@ -17,7 +17,7 @@ async function stageData(data: string): Promise<void> {
   await mkdir(stage, { mode: statSync(data).mode & 0o750 });
   // pg_rewind follows this link. The WAL may be on another disk.
   await symlink(realPathOf(join(data, 'pg_wal')), join(stage, 'pg_wal'));
-  for (const name of namesIn(data).filter(isRewound))
+  for (const name of namesIn(data).filter(isStagedForRewind))
     await rename(join(data, name), join(stage, name));
 }
 

@@ -13,23 +13,23 @@ import type { RepairFacts, RewindTrial } from '../core/repair-rules.ts';
 import { newestTimeline } from '../core/wal-names.ts';
 import { unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
 import { readControl } from '../server/control-data.ts';
-import { findRewindObstacle, surveyData, tellForeign } from '../server/data-survey.ts';
+import { findRewindObstacle, logForeignFiles, surveyData } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
-import { numberFrom, type PrimaryLog, whether } from '../server/questions.ts';
+import { booleanFrom, numberFrom, type PrimaryLog } from '../server/questions.ts';
 import { askMaster, masterEndOf, otherForkOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';
 import { STANDING_SLOTS } from './slots.ts';
 import { runWithProgress } from './tool-progress.ts';
 
-const checkpointMax: Duration = 600_000;
+const CHECKPOINT_MAX: Duration = 600_000;
 
 /**
  * Whether the source needs a checkpoint before a rewind. pg_rewind reads its source's timeline from the last
  * checkpoint. And the rewound server has to replay up to the source's next position: if that lies behind the header of
  * an empty page, an idle source never sends it.
  */
-const NEEDS_CHECKPOINT = whether(`(select timeline_id from pg_control_checkpoint()) <> $1
+const NEEDS_CHECKPOINT = booleanFrom(`(select timeline_id from pg_control_checkpoint()) <> $1
   or (pg_current_wal_insert_lsn() - '0/0') % current_setting('wal_block_size')::int in (24, 40)`);
 
 /**
@@ -63,7 +63,7 @@ export async function findTimelineFacts(
   };
 }
 
-function rewindWords({ run, settings }: Instance, master: Master, directory: string): string[] {
+function rewindArguments({ run, settings }: Instance, master: Master, directory: string): string[] {
   return [
     '-D',
     directory,
@@ -77,7 +77,7 @@ function rewindWords({ run, settings }: Instance, master: Master, directory: str
  * it.
  */
 async function runDry(instance: Instance, master: Master, task: JobTask): Promise<ProgramEnd> {
-  const words = [...rewindWords(instance, master, instance.data), '--dry-run'];
+  const words = [...rewindArguments(instance, master, instance.data), '--dry-run'];
   const planned = new AbortController();
   const untilPlanned: JobTask = {
     ...task,
@@ -103,7 +103,7 @@ export async function tryRewind(
   task: JobTask,
 ): Promise<RewindTrial> {
   task.progress(`waits for a checkpoint of ${master.name}`);
-  const checkpoint = instance.withPeer(master.name, checkpointMax, async (session) => {
+  const checkpoint = instance.withPeer(master.name, CHECKPOINT_MAX, async (session) => {
     await session.ask(READS_ITS_FILES);
     if (await session.ask(NEEDS_CHECKPOINT, [`${log.timeline}`])) await session.run('checkpoint');
   });
@@ -134,12 +134,12 @@ export async function rewind(
 ): Promise<NonNullable<RepairFacts['rewind']>> {
   const { data } = instance;
   task.say(`pg_rewind removes from ${data} the changes that ${master.name} does not have`);
-  tellForeign(data, surveyData(data).foreign, task);
+  logForeignFiles(data, surveyData(data).foreign, task);
   // An interrupted pg_rewind leaves mixed data, with which the server would start.
   await writeMark(data, { state: 'broken' }, task);
   const activity = `removes the changes that ${master.name} does not have`;
   const { succeeded, errors } = await withStagedData(data, (stage) => {
-    const words = rewindWords(instance, master, stage);
+    const words = rewindArguments(instance, master, stage);
     return runWithProgress(instance, { program: 'pg_rewind', words, activity }, task);
   });
   // pg_rewind copies these, too, but the primary archives its own WAL.

@@ -5,7 +5,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { namesIn, rareTextOf, removeDurably, replaceDurably } from '../../io/owned-files.ts';
-import { tellRule } from '../../io/rule-log.ts';
+import { logRule } from '../../io/rule-log.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { quoted } from '../core/server-settings.ts';
 import { isWalSlot } from '../core/wal-slots.ts';
@@ -14,9 +14,9 @@ import type { Instance } from '../server/instance.ts';
 /** A primary lists in this file the slots that it had as a standby. */
 export const STANDING_SLOTS = 'koi.slots';
 
-const answerMax: Duration = 2_000;
+const ANSWER_MAX: Duration = 2_000;
 
-function dropping(condition: string): string {
+function dropSlotsSql(condition: string): string {
   return `select pg_drop_replication_slot(slot_name) from pg_replication_slots where not active and ${condition}`;
 }
 
@@ -36,8 +36,8 @@ export async function claimSlot(instance: Instance, host: string, task: Task): P
   const slot = ownSlot(instance);
   if (slot === undefined) return;
   const name = quoted(slot);
-  const claim = instance.withPeer(host, answerMax, async (session) => {
-    await session.run(dropping(`slot_name = ${name} and wal_status = 'lost'`));
+  const claim = instance.withPeer(host, ANSWER_MAX, async (session) => {
+    await session.run(dropSlotsSql(`slot_name = ${name} and wal_status = 'lost'`));
     await session.run(`select pg_create_physical_replication_slot(${name})
       where not exists (select from pg_replication_slots where slot_name = ${name})`);
   });
@@ -51,7 +51,7 @@ export async function claimSlot(instance: Instance, host: string, task: Task): P
  * Writes the names of this standby's slots to koi.slots before a promotion: they must survive its time as the primary.
  * Clients wait meanwhile, so an empty list is left to the chore lists-slots.
  */
-export async function listStandingSlots(instance: Instance): Promise<void> {
+export async function recordStandingSlots(instance: Instance): Promise<void> {
   const file = instance.inData(STANDING_SLOTS);
   const slots = namesIn(instance.inData('pg_replslot')).filter((name) => !isWalSlot(name));
   if (slots.length > 0 && !existsSync(file)) await replaceDurably(file, slots.join('\n'));
@@ -77,8 +77,8 @@ export async function dropSlot(
   { name, rule }: SpareSlot,
   task: Task,
 ): Promise<void> {
-  tellRule(task, rule, `drop ${name}`);
-  await instance.local.run(dropping('slot_name = $1'), [name]);
+  logRule(task, rule, `drop ${name}`);
+  await instance.local.run(dropSlotsSql('slot_name = $1'), [name]);
 }
 
 /**
@@ -110,8 +110,8 @@ export async function dropFormerSlot(
   slot: string,
   task: Task,
 ): Promise<void> {
-  const statement = dropping(`slot_type = 'physical' and slot_name = ${quoted(slot)}`);
-  await instance.withPeer(master, answerMax, (session) => session.run(statement));
+  const statement = dropSlotsSql(`slot_type = 'physical' and slot_name = ${quoted(slot)}`);
+  await instance.withPeer(master, ANSWER_MAX, (session) => session.run(statement));
   task.say(
     `drops the replication slot ${slot} on ${master} that this standby had before koi, unless it is in use`,
   );

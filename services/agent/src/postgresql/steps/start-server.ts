@@ -9,20 +9,20 @@ import type { Variables } from '@koi/lib/services/unit-variables';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
-import { fullAmong } from '../../io/disk-probe.ts';
+import { findFullDirectory } from '../../io/disk-probe.ts';
 import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { limitedCommand } from '../../io/server-unit.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
 import { fatalMessagesIn } from '../core/harmless-text.ts';
 import {
-  CONFIRMERS,
   DELAY,
   FIXED,
   HOST_SETTINGS,
   MIRRORED,
   overridesOf,
   type ServerSettings,
+  STANDBY_NAMES_SETTING,
   settingsBelow,
   storedCommand,
 } from '../core/server-settings.ts';
@@ -43,7 +43,7 @@ import { killServer, removePidFile } from './stop-server.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
 /** How long a start waits for the pid file. The main process writes it before it reads any data. */
-const appearMax: Duration = 25_000;
+const APPEAR_MAX: Duration = 25_000;
 
 /** So many bytes at the end of the server's log are searched for errors. */
 const LOG_TAIL = 100_000;
@@ -129,7 +129,7 @@ export function argumentsOf(data: string, settings: ServerSettings): readonly st
  * Copies the server's last fatal errors to koi's log, except answers to clients that connected during its start or
  * stop. Resolves with a sentence about the likely cause of its end: the last error, and any full disk.
  */
-export async function tellErrors(instance: Instance, task: Task): Promise<string> {
+export async function logServerErrors(instance: Instance, task: Task): Promise<string> {
   const { out } = await runProgram('tail', ['-c', `${LOG_TAIL}`, instance.log], {
     signal: task.signal,
   });
@@ -141,7 +141,9 @@ export async function tellErrors(instance: Instance, task: Task): Promise<string
   const said =
     last === undefined ? `${instance.log} says why` : `${last}. ${instance.log} says more`;
   // The server's words for a full disk may be "wrote only 4096 of 8192 bytes".
-  const full = await fullAmong([instance.data, instance.inData('pg_wal')].filter(existsSync));
+  const full = await findFullDirectory(
+    [instance.data, instance.inData('pg_wal')].filter(existsSync),
+  );
   if (full === undefined) return said;
   const cause = `the disk of ${full} is full`;
   task.say(cause);
@@ -246,7 +248,7 @@ export async function launch(
   await removeLeftovers(instance);
   task.signal.throwIfAborted();
   run.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
-  const names = autoSetting(data, CONFIRMERS);
+  const names = autoSetting(data, STANDBY_NAMES_SETTING);
   const command = limitedCommand(
     run,
     [instance.program('postgres'), ...argumentsOf(data, settings)],
@@ -260,7 +262,7 @@ export async function launch(
     stdio: ['ignore', output, output],
   });
   closeSync(output);
-  instance.confirmers.noteWaiting(
+  instance.standbyNames.noteWaiting(
     names && server.pid ? { server: server.pid, names, isSeen: false } : undefined,
   );
   // The file is created anew, since its age counts as the server's uptime.
@@ -273,12 +275,12 @@ export async function launch(
   };
   server.once('exit', onEnd).once('error', onEnd);
   await becomesTrue(() => hasEnded || instance.postmaster !== undefined, {
-    limit: appearMax,
+    limit: APPEAR_MAX,
     signal: task.signal,
   });
   if (instance.postmaster !== undefined) return;
   run.remove('up');
-  const cause = await tellErrors(instance, task);
+  const cause = await logServerErrors(instance, task);
   instance.crashes.note(cause);
   throw new Error(`the server does not start: ${cause}`);
 }

@@ -4,30 +4,30 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import type { Task } from '../../io/database.ts';
-import { isDoomed, killAllIn, signalQuietly, worksIn } from '../../io/server-processes.ts';
+import { hasPendingKill, killAllIn, signalQuietly, worksIn } from '../../io/server-processes.ts';
 import { becomesTrue, now } from '../../io/waiting.ts';
 import { readControl } from '../server/control-data.ts';
 import type { Instance } from '../server/instance.ts';
 import { onlyArchives, type Postmaster, PROCESS_NAMES, pidFileOf } from '../server/postmaster.ts';
-import type { Look } from '../server/questions.ts';
+import type { ServerStatus } from '../server/questions.ts';
 import type { Flags } from '../server/run-files.ts';
-import { partOf } from '../server/server-parts.ts';
+import { backgroundProcessOf } from '../server/server-processes.ts';
 import { valueAfterReload } from './configure.ts';
 
 /**
  * How long other replication clients may delay a shutdown. The server would wait for each to confirm the last record,
  * and some take minutes.
  */
-const foreignClientsMax: Duration = 1_000;
+const FOREIGN_CLIENTS_MAX: Duration = 1_000;
 
 /** How long a shutdown waits for the archiver. After this time koi archives the rest itself. */
-const backlogMax: Duration = 10_000;
+const BACKLOG_MAX: Duration = 10_000;
 
-const repairStopMax: Duration = 60_000;
+const REPAIR_STOP_MAX: Duration = 60_000;
 
 function isOfReadReplica(
   { invocation }: Instance,
-  { name, role }: Look['senders'][number],
+  { name, role }: ServerStatus['senders'][number],
 ): boolean {
   return role === 'koi' && isReadReplica({ ...invocation, host: name, isPromoted: false });
 }
@@ -39,12 +39,12 @@ function isOfReadReplica(
 function sendersToEnd(
   instance: Instance,
   server: number,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   task: Task,
 ): NonNullable<Flags['shutdown']> {
   const noted = instance.run.flags.shutdown;
-  if (look === undefined && noted?.server === server) return noted;
-  const senders = look?.senders ?? [];
+  if (serverStatus === undefined && noted?.server === server) return noted;
+  const senders = serverStatus?.senders ?? [];
   const foreign = senders
     .filter(({ role }) => role !== 'koi')
     .map(({ id, name }) => ({ id, name }));
@@ -59,7 +59,10 @@ function sendersToEnd(
 }
 
 /** Whether a primary has shut down in order, and only its archiver continues. */
-export async function hasOnlyRemains(instance: Instance, postmaster: Postmaster): Promise<boolean> {
+export async function hasOnlyArchiverLeft(
+  instance: Instance,
+  postmaster: Postmaster,
+): Promise<boolean> {
   return onlyArchives(postmaster) && (await readControl(instance.places))?.isShutDown === true;
 }
 
@@ -72,7 +75,8 @@ export async function killServer(instance: Instance, task: Task): Promise<void> 
   instance.local.close();
   const left = await killAllIn(instance.data, PROCESS_NAMES, task.signal);
   if (left.length === 0) return;
-  if (!left.every(isDoomed)) throw new Error(`the server outlives SIGKILL: ${left.join(' ')}`);
+  if (!left.every(hasPendingKill))
+    throw new Error(`the server outlives SIGKILL: ${left.join(' ')}`);
   task.say(
     `processes of the server hang in the kernel, and end when their disk answers: ${left.join(' ')}`,
   );
@@ -80,9 +84,9 @@ export async function killServer(instance: Instance, task: Task): Promise<void> 
 
 interface Stop {
   /** The server is killed after this time. */
-  readonly patience: Duration;
+  readonly timeout: Duration;
   /** Its last answer, which names the clients of its replication. */
-  readonly look: Look | undefined;
+  readonly serverStatus: ServerStatus | undefined;
   /** The archiver may continue until the next start: the next primary need not wait for it. */
   readonly leavesRemains?: boolean;
 }
@@ -91,7 +95,7 @@ interface Stop {
 async function shutDown(
   instance: Instance,
   postmaster: Postmaster,
-  { patience, look, leavesRemains = false }: Stop,
+  { timeout, serverStatus, leavesRemains = false }: Stop,
   task: Task,
 ): Promise<boolean> {
   const { data } = instance;
@@ -99,16 +103,16 @@ async function shutDown(
   // The server removes postmaster.pid before it ends.
   const isDown = async () =>
     !worksIn(postmaster.id, data) ||
-    (leavesRemains && (await hasOnlyRemains(instance, postmaster)));
+    (leavesRemains && (await hasOnlyArchiverLeft(instance, postmaster)));
   const isDownAfter = (time: Duration, every = 10) =>
     becomesTrue(isDown, { limit: start + time - now(), signal: task.signal, every });
 
-  const { foreign, replicas } = sendersToEnd(instance, postmaster.id, look, task);
+  const { foreign, replicas } = sendersToEnd(instance, postmaster.id, serverStatus, task);
   signalQuietly(postmaster.id, 'SIGINT');
   // The server would wait until they have its last record, and they may be far away. The next primary sends it.
   for (const id of replicas) if (worksIn(id, data)) signalQuietly(id, 'SIGTERM');
   instance.local.close();
-  if (await isDownAfter(Math.min(patience, foreignClientsMax), 3)) return true;
+  if (await isDownAfter(Math.min(timeout, FOREIGN_CLIENTS_MAX), 3)) return true;
 
   for (const { id, name } of foreign.filter(({ id }) => worksIn(id, data))) {
     task.say(`disconnects a client of the replication that delays the shutdown: ${name || id}`);
@@ -116,16 +120,16 @@ async function shutDown(
   }
   // Commits on the new primary may wait until this server has started as its standby.
   const isAwaited = instance.invocation.action === 'start';
-  if (await isDownAfter(isAwaited ? 0 : Math.min(patience / 2, backlogMax))) return true;
+  if (await isDownAfter(isAwaited ? 0 : Math.min(timeout / 2, BACKLOG_MAX))) return true;
 
   // A kill would cut a file short in the archive. After SIGTERM the archiver completes its file, and begins no other.
-  const archiver = partOf(postmaster.id, 'archiver');
+  const archiver = backgroundProcessOf(postmaster.id, 'archiver');
   if (archiver !== undefined) {
     if (await valueAfterReload(instance, 'archive_library'))
       task.say('waits for the archiver, since koi cannot archive the rest for an archive_library');
     else signalQuietly(archiver.id, 'SIGTERM');
   }
-  return await isDownAfter(patience);
+  return await isDownAfter(timeout);
 }
 
 /**
@@ -141,7 +145,7 @@ export async function stopServer(instance: Instance, stop: Stop, task: Task): Pr
   if (postmaster !== undefined) {
     const isDown = await shutDown(instance, postmaster, stop, task);
     if (isDown && worksIn(postmaster.id, data)) return;
-    if (!isDown) task.say(`the server has not stopped within ${stop.patience} ms: koi kills it`);
+    if (!isDown) task.say(`the server has not stopped within ${stop.timeout} ms: koi kills it`);
   }
   await killServer(instance, task);
   // The script takes the file for a running server, and would start the agent for each status.
@@ -151,7 +155,11 @@ export async function stopServer(instance: Instance, stop: Stop, task: Task): Pr
 /** Stops the server, if it runs, before a rewind or a copy. It is killed after a minute. */
 export async function stopForRepair(instance: Instance, task: Task): Promise<void> {
   if (instance.postmaster === undefined) return;
-  await stopServer(instance, { patience: repairStopMax, look: await instance.tryLook() }, task);
+  await stopServer(
+    instance,
+    { timeout: REPAIR_STOP_MAX, serverStatus: await instance.tryServerStatus() },
+    task,
+  );
 }
 
 /** Removes postmaster.pid. A killed server leaves that file, and another process may have its process id by now. */

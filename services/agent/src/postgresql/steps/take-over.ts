@@ -11,7 +11,7 @@ import { ruleAgainstPostgres } from '../core/access-rules.ts';
 import type { Instance } from '../server/instance.ts';
 import { readRolePassword } from '../server/passfile.ts';
 import { askSetting } from '../server/places.ts';
-import { textsFrom, whether } from '../server/questions.ts';
+import { booleanFrom, textsFrom } from '../server/questions.ts';
 import { codeOf, NOT_ADMITTED, WRONG_PASSWORD } from '../server/session.ts';
 import { socketOf } from '../server/settings.ts';
 
@@ -22,7 +22,7 @@ const FOREIGN_SETTINGS = textsFrom(`select concat_ws(' ', name, vartype, setting
       || 'listen_addresses|hot_standby|(recovery|primary|promote)_.*|synchronous_standby_names|wal_log_hints)$')`);
 
 /** Whether there has been no primary yet, and this host gets the first one. */
-export function isFirst({ invocation }: Instance): boolean {
+export function getsFirstPrimary({ invocation }: Instance): boolean {
   return invocation.value === '' && invocation.host === invocation.firstHost;
 }
 
@@ -91,7 +91,7 @@ export async function formerSetting({ places }: Instance, name: string): Promise
 /** Why the server does not answer koi, with the line of pg_hba.conf that may be the reason; undefined if it does. */
 export async function whySilent(instance: Instance): Promise<string | undefined> {
   try {
-    await instance.withServer(5_000, (session) => session.ask(whether('true')));
+    await instance.withServer(5_000, (session) => session.ask(booleanFrom('true')));
     return undefined;
   } catch (error) {
     const { rules } = instance.places;
@@ -125,7 +125,7 @@ export async function objectionToTakeover(instance: Instance): Promise<string | 
     return `another server has port ${settings.port}, with its data in ${itsData}: stop it, or add data: ${itsData}`;
   }
   // Without that file, it would become a second primary with the same timeline.
-  if (isFirst(instance)) {
+  if (getsFirstPrimary(instance)) {
     return has('standby.signal')
       ? `the server in ${data} is a standby: first-host has to be the host of its primary`
       : undefined;
@@ -143,7 +143,7 @@ export async function objectionToTakeover(instance: Instance): Promise<string | 
  * Logs each setting that the running server would lose when koi restarts it. Another manager may have passed settings
  * on the command line, or has files of its own.
  */
-export async function tellLostSettings(instance: Instance, task: Task): Promise<void> {
+export async function logLostSettings(instance: Instance, task: Task): Promise<void> {
   if (instance.postmaster === undefined) return;
   const { configuration } = instance.places;
   const lines = await instance.withServer(5_000, (session) =>
@@ -166,8 +166,8 @@ export async function tellLostSettings(instance: Instance, task: Task): Promise<
 export async function checkTakeover(instance: Instance, task: Task): Promise<void> {
   const objection = await objectionToTakeover(instance);
   if (objection !== undefined) throw new Error(objection);
-  await tellLostSettings(instance, task);
-  const slot = isFirst(instance) ? '' : await formerSetting(instance, 'primary_slot_name');
+  await logLostSettings(instance, task);
+  const slot = getsFirstPrimary(instance) ? '' : await formerSetting(instance, 'primary_slot_name');
   if (slot !== '') instance.run.setFlags({ formerSlot: slot });
 }
 
@@ -184,7 +184,10 @@ async function disableCluster(directory: string, task: Task): Promise<void> {
  * Writes `disabled` to Debian's start.conf for these data, so that only koi starts their server. Debian starts its
  * servers at boot in their last role: that could be a second primary.
  */
-export async function takeFromDebian({ places, settings }: Instance, task: Task): Promise<void> {
+export async function disableDebianStart(
+  { places, settings }: Instance,
+  task: Task,
+): Promise<void> {
   await disableCluster(places.configuration, task);
   // Debian's own configuration may name the same data.
   const debian = `/etc/postgresql/${settings.cluster}`;

@@ -3,8 +3,13 @@
 import type { Task } from '../../io/database.ts';
 import { signalQuietly, sleepsAfterHangup } from '../../io/server-processes.ts';
 import type { Instance } from '../server/instance.ts';
-import { type Look, numberFrom } from '../server/questions.ts';
-import { awaitsQuery, connectionsOf, openSegmentOf, partOf } from '../server/server-parts.ts';
+import { numberFrom, type ServerStatus } from '../server/questions.ts';
+import {
+  awaitsQuery,
+  backgroundProcessOf,
+  connectionsOf,
+  openSegmentOf,
+} from '../server/server-processes.ts';
 
 const END_BLOCKING_QUERIES =
   numberFrom(`select count(pg_terminate_backend(pid)) from pg_stat_activity
@@ -17,10 +22,11 @@ const END_BLOCKING_QUERIES =
  * sleeps within a segment waits for a query.
  */
 function endWithoutSession(server: number): number {
-  const startup = partOf(server, 'startup');
+  const startup = backgroundProcessOf(server, 'startup');
   if (startup === undefined) return 0;
   const sleepsInSegment = sleepsAfterHangup(startup.id) && openSegmentOf(startup.id) !== undefined;
-  const isBlocked = awaitsQuery(startup) || (sleepsInSegment && !partOf(server, 'walreceiver'));
+  const isBlocked =
+    awaitsQuery(startup) || (sleepsInSegment && !backgroundProcessOf(server, 'walreceiver'));
   const clients = isBlocked ? connectionsOf(server, 'client') : [];
   const busy = clients.filter(({ title }) => !title.endsWith(' idle'));
   for (const { id } of busy) signalQuietly(id, 'SIGTERM');
@@ -33,12 +39,12 @@ function endWithoutSession(server: number): number {
  */
 export async function endBlockingQueries(
   instance: Instance,
-  look: Look | undefined,
+  serverStatus: ServerStatus | undefined,
   task: Task,
 ): Promise<void> {
   const { local, postmaster } = instance;
   const ended =
-    look === undefined && postmaster !== undefined
+    serverStatus === undefined && postmaster !== undefined
       ? endWithoutSession(postmaster.id)
       : await local.ask(END_BLOCKING_QUERIES);
   if (ended > 0) task.say('ends queries on this standby that hold up a takeover');

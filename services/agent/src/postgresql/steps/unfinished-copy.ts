@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { newCopyIn, realPathOf, removeTree } from '../../io/data-directory.ts';
 import { isWithin } from '../core/spare-files.ts';
-import { isForeignWork, linkedWalOf } from '../server/data-survey.ts';
+import { isForeignWorkDirectory, linkedWalOf } from '../server/data-survey.ts';
 
 /** If pg_wal is a link to another disk, each copy has such a directory there. */
 export const WAL_OF_A_COPY = /\/koi\.\d+$/;
@@ -13,7 +13,7 @@ export const WAL_OF_A_COPY = /\/koi\.\d+$/;
  * the entry with that name.
  */
 export async function removeUnfinishedCopy(data: string): Promise<void> {
-  if (isForeignWork(data, 'koi.new')) return;
+  if (isForeignWorkDirectory(data, 'koi.new')) return;
   const copy = newCopyIn(data);
   const wal = linkedWalOf(copy);
   // The name alone proves nothing: other data may have their WAL on that disk, too.

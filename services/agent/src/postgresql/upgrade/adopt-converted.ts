@@ -11,8 +11,8 @@ import { readHold, removeHold } from '../server/hold-file.ts';
 import { writeOrigin } from '../server/origin-file.ts';
 import { FIRST_USER_OBJECT, hasData, hasDatabases } from '../server/places.ts';
 import { copyConfiguration, dropUnknownSettings } from './next-configuration.ts';
-import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
-import { foundIn } from './version-files.ts';
+import { controlOf, STANDALONE_TASK, shutDown, type UpgradedHost } from './upgraded-host.ts';
+import { identifyData } from './version-files.ts';
 
 /** Whether a data directory has a user's databases or tables. A package may have created an empty database there. */
 function hasUserObjects(data: string): boolean {
@@ -40,7 +40,7 @@ export function userDataIn(host: UpgradedHost): UpgradeAnswer['found'] {
   if (!hasUserObjects(next.data)) return undefined;
   // After a way back the hold remains, and the data may have writes that somebody wants to save.
   const isManaged = host.isOpen && readHold(next.data) === undefined;
-  return { system: foundIn(next).system ?? '', isManaged };
+  return { system: identifyData(next).system ?? '', isManaged };
 }
 
 /**
@@ -67,7 +67,11 @@ export async function adoptConverted(
   }
   await syncFileSystems([next.data, next.configuration]);
   // The agent takes unmarked data of the cluster's database from the distribution, and then marks them.
-  await writeMark(next.data, { state: identity === undefined ? 'broken' : 'none' }, ALONE);
+  await writeMark(
+    next.data,
+    { state: identity === undefined ? 'broken' : 'none' },
+    STANDALONE_TASK,
+  );
   await removeHold(next.data);
   run.remove('places');
   run.forgetData();

@@ -28,14 +28,14 @@ export function bytesOf(path: string): Buffer {
  * Decodes a byte path (one character for each byte) as UTF-8, for messages and for functions that take ordinary
  * strings.
  */
-export function shown(path: string): string {
+export function decodePath(path: string): string {
   return bytesOf(path).toString();
 }
 
 /** Returns the result of a file operation, or undefined if the path is missing or inaccessible. */
-function ifReachable<Value>(look: () => Value): Value | undefined {
+function ifReachable<Value>(operation: () => Value): Value | undefined {
   try {
-    return look();
+    return operation();
   } catch (error) {
     if (OUT_OF_REACH.some((code) => hasCode(error, code))) return undefined;
     throw error;
@@ -65,7 +65,7 @@ export function targetOf(link: string): string {
  * postgres may read.
  */
 export function contentOf(path: string): string {
-  if (!statusOf(resolved(path))?.isFile()) return '';
+  if (!statusOf(resolveLinks(path))?.isFile()) return '';
   return ifReachable(() => readFileSync(bytesOf(path), 'latin1')) ?? '';
 }
 
@@ -83,7 +83,7 @@ export function permits(path: string, rights: number = constants.R_OK): boolean 
  * Returns each symbolic link that the kernel follows for this absolute path, and last the resolved path. The path need
  * not exist.
  */
-export function trailOf(path: string): readonly string[] {
+export function traceLinks(path: string): readonly string[] {
   const links: string[] = [];
   const left = path.split('/');
   let at = '/';
@@ -99,6 +99,6 @@ export function trailOf(path: string): readonly string[] {
 }
 
 /** Returns an absolute path with all its symbolic links resolved. Unlike for realpath(3), it need not exist. */
-export function resolved(path: string): string {
-  return trailOf(path).at(-1) ?? path;
+export function resolveLinks(path: string): string {
+  return traceLinks(path).at(-1) ?? path;
 }

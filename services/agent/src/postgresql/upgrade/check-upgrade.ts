@@ -8,8 +8,8 @@ import { freeBytesIn } from '../../io/data-directory.ts';
 import { outputOf } from '../../io/programs.ts';
 import { now } from '../../io/waiting.ts';
 import { type LocalAddress, withLocal } from '../server/local-session.ts';
-import { textsFrom, whether } from '../server/questions.ts';
-import { shown } from './byte-paths.ts';
+import { booleanFrom, textsFrom } from '../server/questions.ts';
+import { decodePath } from './byte-paths.ts';
 import { claimNext, createNext, emptyNext, removeNext } from './next-data.ts';
 import { previewRemoval } from './old-files.ts';
 import { runPgUpgrade } from './pg-upgrade.ts';
@@ -19,11 +19,11 @@ import { dropInNotes } from './unit-drop-ins.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 import { tablespacesOf } from './version-files.ts';
 
-const answerMax: Duration = 30_000;
+const ANSWER_MAX: Duration = 30_000;
 const MEGABYTE = 2 ** 20;
 
 /** The free disk space that an empty database needs, with its WAL. */
-const ROOM_LEAST = 200 * MEGABYTE;
+const FREE_BYTES_MIN = 200 * MEGABYTE;
 
 /**
  * Lists the permanent replication slots of a type, without koi's own: koi__wal_HOST, and koi_HOST for the same hosts.
@@ -37,7 +37,7 @@ const SUBSCRIPTIONS = textsFrom('select subname from pg_subscription');
 const PREPARED = textsFrom(`select format('%L in %I', gid, database) from pg_prepared_xacts`);
 const EXTENSIONS = textsFrom('select extname from pg_extension');
 const AVAILABLE = textsFrom('select name from pg_available_extensions');
-const HAS_UNLOGGED = whether(
+const HAS_UNLOGGED = booleanFrom(
   `exists (select from pg_class where relpersistence = 'u' and relkind = 'r')`,
 );
 
@@ -46,7 +46,7 @@ const HAS_UNLOGGED = whether(
  * afterwards. It may still have what the primary has dropped, and its replay holds the locks of a change until the
  * commit is due.
  */
-const IS_HELD_BACK = whether(
+const IS_HELD_BACK = booleanFrom(
   `case when pg_is_in_recovery()
     then pg_is_wal_replay_paused() or current_setting('recovery_min_apply_delay') <> '0' else false end`,
 );
@@ -70,7 +70,7 @@ async function bytesIn(...paths: readonly string[]): Promise<number> {
  * extension that has no library.
  */
 async function requireExtensions(host: UpgradedHost, address: LocalAddress): Promise<void> {
-  const available = await withLocal(address, answerMax, (one) => one.ask(AVAILABLE));
+  const available = await withLocal(address, ANSWER_MAX, (one) => one.ask(AVAILABLE));
   for (const [database, names] of await host.askDatabases(host.old, EXTENSIONS)) {
     const missing = names.filter((name) => !available.includes(name)).join(', ');
     if (missing === '') continue;
@@ -85,7 +85,7 @@ async function requireExtensions(host: UpgradedHost, address: LocalAddress): Pro
  * Rejects with the names of the prepared transactions, if there are any. pg_upgrade refuses them without naming them.
  */
 async function requireNoPrepared(host: UpgradedHost): Promise<void> {
-  const names = await host.withServer(host.old, answerMax, (one) => one.ask(PREPARED));
+  const names = await host.withServer(host.old, ANSWER_MAX, (one) => one.ask(PREPARED));
   if (names.length === 0) return;
   throw new Error(
     `prepared transactions cannot be upgraded: ${names.join(', ')}. ` +
@@ -98,7 +98,7 @@ async function requireNoPrepared(host: UpgradedHost): Promise<void> {
  */
 async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
   const { old } = host;
-  const [physical, logical, subscriptions] = await host.withServer(old, answerMax, async (one) => [
+  const [physical, logical, subscriptions] = await host.withServer(old, ANSWER_MAX, async (one) => [
     await one.ask(SLOTS, ['physical']),
     await one.ask(SLOTS, ['logical']),
     await one.ask(SUBSCRIPTIONS),
@@ -137,13 +137,13 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
   if (isPrimary) await requireNoPrepared(host);
   const copied = await claimNext(host);
   try {
-    requireRoom(host, ROOM_LEAST);
+    requireRoom(host, FREE_BYTES_MIN);
     const notes = [
       ...copied,
       ...(await createNext(host)),
       ...dropInNotes(host.run, host.next.version),
     ];
-    const isHeldBack = await host.withServer(old, answerMax, (one) => one.ask(IS_HELD_BACK));
+    const isHeldBack = await host.withServer(old, ANSWER_MAX, (one) => one.ask(IS_HELD_BACK));
     await withPrivateServer(
       host,
       async (address) => isHeldBack || (await requireExtensions(host, address)),
@@ -162,8 +162,8 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
     );
     const removal = previewRemoval(host, undefined);
     await emptyNext(host);
-    requireRoom(host, ROOM_LEAST + 2 * bytes);
-    const spaces = [...tablespacesOf(old).values()].map(shown).join(' and ');
+    requireRoom(host, FREE_BYTES_MIN + 2 * bytes);
+    const spaces = [...tablespacesOf(old).values()].map(decodePath).join(' and ');
     const early = `unless it is the way back, it removes the old version's files in ${spaces} when the new one starts`;
     const losses = isPrimary ? await lossesOf(host) : [];
     return {

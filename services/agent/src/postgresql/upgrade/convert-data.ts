@@ -12,7 +12,7 @@ import { pidFileOf } from '../server/postmaster.ts';
 import { textsFrom } from '../server/questions.ts';
 import { STANDING_SLOTS } from '../steps/slots.ts';
 import { writePatch } from './data-patch.ts';
-import { endOf } from './freeze-data.ts';
+import { shutdownCheckpointOf } from './freeze-data.ts';
 import { moveWal, syncHost } from './next-data.ts';
 import { runPgUpgrade } from './pg-upgrade.ts';
 import { withPrivateServer } from './private-server.ts';
@@ -54,7 +54,7 @@ async function continueTimeline(host: UpgradedHost, timeline: number): Promise<v
  */
 export async function convertData(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
-  if (end === undefined || (await endOf(host)) !== end)
+  if (end === undefined || (await shutdownCheckpointOf(host)) !== end)
     throw new Error(`${old.data} has changed since the shutdown`);
   const { identity, checkpoint } = await controlOf(old);
   await createDurably(host.inWork('converting'));

@@ -10,8 +10,8 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Upgrade } from '@koi/lib/services/major-upgrade';
 import { createDurably, isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { outputOf } from '../../io/programs.ts';
-import { shown } from './byte-paths.ts';
-import { endOf } from './freeze-data.ts';
+import { decodePath } from './byte-paths.ts';
+import { shutdownCheckpointOf } from './freeze-data.ts';
 import { fillNext } from './next-claim.ts';
 import { copyHostFiles, dropUnknownSettings, hostFilesIn } from './next-configuration.ts';
 import { emptyNext, moveWal, syncHost } from './next-data.ts';
@@ -25,7 +25,7 @@ const LINKS = 'koi.links';
  * How long the patch's stream may be silent. A connection may break without closing, and no other step could then
  * follow on this host.
  */
-const silenceMax: Duration = 20_000;
+const SILENCE_MAX: Duration = 20_000;
 
 /** A relation's file: its number, its fork and its segment. */
 const RELATION_FILE = /^(\d+)(_fsm|_vm)?(\.\d+)?$/;
@@ -47,7 +47,7 @@ function oldPathOf(path: string, { old }: UpgradedHost): string {
 function entriesIn(host: UpgradedHost, directory: string): readonly string[] {
   const { data, version } = host.next;
   const isTablespace = /^pg_tblspc\/\d+$/.test(directory);
-  const skipped = directory === '' ? [...hostFilesIn(data).map(shown), 'postmaster.opts'] : [];
+  const skipped = directory === '' ? [...hostFilesIn(data).map(decodePath), 'postmaster.opts'] : [];
   return readdirSync(join(data, directory)).flatMap((name) => {
     if (skipped.includes(name) || (isTablespace && !name.startsWith(`PG_${version}_`))) return [];
     const path = join(directory, name);
@@ -89,7 +89,7 @@ async function unpack(data: string): Promise<void> {
   const tar = spawn('tar', ['--extract', '--touch', '--directory', data], {
     stdio: ['pipe', 'inherit', 'inherit'],
   });
-  const timer = setTimeout(() => tar.kill(), silenceMax);
+  const timer = setTimeout(() => tar.kill(), SILENCE_MAX);
   // The exit code of tar says what a broken pipe means.
   process.stdin
     .on('data', () => tar.exitCode ?? timer.refresh())
@@ -107,7 +107,7 @@ async function unpack(data: string): Promise<void> {
 /** Moves the unpacked tablespace directories into this host's tablespaces, and links them in pg_tblspc. */
 async function placeTablespaces({ old, next }: UpgradedHost): Promise<void> {
   for (const [name, path] of tablespacesOf(old)) {
-    const [link, space] = [join(next.data, 'pg_tblspc', name), shown(path)];
+    const [link, space] = [join(next.data, 'pg_tblspc', name), decodePath(path)];
     for (const part of namesIn(link)) await outputOf('mv', ['-t', space, join(link, part)]);
     await rmdir(link);
     await symlink(space, link);
@@ -135,7 +135,7 @@ function linkRelations(host: UpgradedHost, relations: readonly string[]): void {
  */
 export async function applyPatch(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
-  if (end === undefined || (await endOf(host)) !== end)
+  if (end === undefined || (await shutdownCheckpointOf(host)) !== end)
     throw new Error(`${old.data} is not identical to the old primary's data`);
   await emptyNext(host);
   await fillNext(host, () => unpack(next.data));

@@ -9,17 +9,17 @@ import { lsnOf } from '../core/wal-names.ts';
 import { readControl } from '../server/control-data.ts';
 import { writeHold } from '../server/hold-file.ts';
 import { PROCESS_NAMES, postmasterOf } from '../server/postmaster.ts';
-import { whether } from '../server/questions.ts';
-import { partOf } from '../server/server-parts.ts';
-import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
+import { booleanFrom } from '../server/questions.ts';
+import { backgroundProcessOf } from '../server/server-processes.ts';
+import { controlOf, STANDALONE_TASK, shutDown, type UpgradedHost } from './upgraded-host.ts';
 
 /**
  * How long the archiver may continue after the shutdown. This limit and the next two are short, because clients wait
  * meanwhile.
  */
-const archiveMax: Duration = 3_000;
-const lastFileMax: Duration = 10_000;
-const replayMax: Duration = 5_000;
+const ARCHIVE_MAX: Duration = 3_000;
+const LAST_FILE_MAX: Duration = 10_000;
+const REPLAY_MAX: Duration = 5_000;
 
 /** Ends all client sessions. The server stops next anyway, and a query could hold up its replay. */
 const END_QUERIES = `select pg_terminate_backend(pid) from pg_stat_activity
@@ -36,7 +36,7 @@ export async function holdOld({ old }: UpgradedHost, { version }: Upgrade): Prom
  * checksums. Two servers with the same text have the same tables, since the last record of each is the same shutdown of
  * the same primary. Undefined if the server has not shut down cleanly at that checkpoint, or its data are not koi's.
  */
-export async function endOf({ old }: UpgradedHost): Promise<string | undefined> {
+export async function shutdownCheckpointOf({ old }: UpgradedHost): Promise<string | undefined> {
   const control = await readControl(old);
   const { state, role } = readMark(old.data, false);
   const isDown = control?.isShutDown || control?.isStandbyShutDown;
@@ -58,18 +58,18 @@ export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> 
   if (!(await controlOf(old)).isShutDown)
     throw new Error(`the primary has not shut down in order: koi-runner's log says why`);
   const isGone = () => postmasterOf(old.data) === undefined;
-  await becomesTrue(isGone, { limit: archiveMax, signal: ALONE.signal });
+  await becomesTrue(isGone, { limit: ARCHIVE_MAX, signal: STANDALONE_TASK.signal });
   // A kill would cut a file short in the archive. After SIGTERM the archiver begins no other.
   const server = postmasterOf(old.data);
-  const archiver = server && partOf(server.id, 'archiver');
+  const archiver = server && backgroundProcessOf(server.id, 'archiver');
   if (archiver !== undefined) signalQuietly(archiver.id, 'SIGTERM');
-  await becomesTrue(isGone, { limit: lastFileMax, signal: ALONE.signal });
-  await killAllIn(old.data, PROCESS_NAMES, ALONE.signal);
+  await becomesTrue(isGone, { limit: LAST_FILE_MAX, signal: STANDALONE_TASK.signal });
+  await killAllIn(old.data, PROCESS_NAMES, STANDALONE_TASK.signal);
   const left = namesIn(`${old.data}/pg_wal/archive_status`).filter((one) => one.endsWith('.ready'));
   const gap =
     `the archive lacks the last ${left.length} WAL files of PostgreSQL ${old.version}. ` +
     `They stay in ${old.data}/pg_wal, also after --finish`;
-  return { end: await endOf(host), notes: left.length === 0 ? [] : [gap] };
+  return { end: await shutdownCheckpointOf(host), notes: left.length === 0 ? [] : [gap] };
 }
 
 /**
@@ -81,21 +81,21 @@ export async function freezeStandby(host: UpgradedHost, upgrade: Upgrade): Promi
   const { old, run } = host;
   if (host.isOpen) return { notes: [] };
   if (postmasterOf(old.data)?.status === 'ready') {
-    await host.withServer(old, 2 * replayMax, async (session) => {
-      if (!(await session.ask(whether('pg_is_in_recovery()'))))
+    await host.withServer(old, 2 * REPLAY_MAX, async (session) => {
+      if (!(await session.ask(booleanFrom('pg_is_in_recovery()'))))
         throw new Error('its server has become a primary meanwhile');
       await session.run(END_QUERIES);
-      const hasReplayed = whether('pg_last_wal_replay_lsn() > $1::pg_lsn');
+      const hasReplayed = booleanFrom('pg_last_wal_replay_lsn() > $1::pg_lsn');
       const last = upgrade.end?.split(' ')[0] ?? '0/0';
       // A standby that is too slow reports another `end` than the primary.
       await becomesTrue(() => session.ask(hasReplayed, [last]), {
-        limit: replayMax,
-        signal: ALONE.signal,
+        limit: REPLAY_MAX,
+        signal: STANDALONE_TASK.signal,
       });
     });
   }
   await holdOld(host, upgrade);
   run.remove('up');
   await shutDown(old);
-  return { end: await endOf(host), notes: [] };
+  return { end: await shutdownCheckpointOf(host), notes: [] };
 }

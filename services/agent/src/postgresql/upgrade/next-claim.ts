@@ -6,7 +6,7 @@ import { dirname } from 'node:path';
 import { namesIn, replaceDurably, syncPath, textOf } from '../../io/owned-files.ts';
 import { type Claim, type NextEvidence, whyNextStays } from '../core/upgrade-removal.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
-import { foundIn } from './version-files.ts';
+import { identifyData } from './version-files.ts';
 
 const FILLING = 'filling';
 
@@ -33,7 +33,7 @@ function evidenceOf(host: UpgradedHost): NextEvidence {
     data: next.data,
     isOpen,
     isEmpty: namesIn(next.data).length === 0,
-    system: foundIn(next).system,
+    system: identifyData(next).system,
     claim: readClaim(host) ?? (existsSync(work) ? 'unnoted' : undefined),
   };
 }
@@ -65,6 +65,6 @@ export async function fillNext(host: UpgradedHost, fill: () => Promise<unknown>)
   try {
     await fill();
   } finally {
-    await writeClaim(host, [systems, foundIn(host.next).system ?? []].flat());
+    await writeClaim(host, [systems, identifyData(host.next).system ?? []].flat());
   }
 }

@@ -19,10 +19,10 @@ import { askSetting } from '../server/places.ts';
 import {
   bytesOf,
   contentOf,
+  decodePath,
   pathsBelow,
   permits,
-  resolved,
-  shown,
+  resolveLinks,
   statusOf,
   targetOf,
 } from './byte-paths.ts';
@@ -59,13 +59,15 @@ async function copyEntries(
   target: string,
 ): Promise<readonly string[]> {
   const { files } = configurationOf(old);
-  const read = new Set(files.map(resolved));
-  const rules = new Set(allRuleFilesOf(old).map(resolved));
+  const read = new Set(files.map(resolveLinks));
+  const rules = new Set(allRuleFilesOf(old).map(resolveLinks));
   const notes: string[] = [];
   const pin = (file: string) => {
     const own = contentOf(file);
-    if (rules.has(resolved(file))) return withAbsoluteIncludes(own, file);
-    return read.has(resolved(file)) ? withAbsolutePaths(own, file, resolved(old.data)) : own;
+    if (rules.has(resolveLinks(file))) return withAbsoluteIncludes(own, file);
+    return read.has(resolveLinks(file))
+      ? withAbsolutePaths(own, file, resolveLinks(old.data))
+      : own;
   };
   const adapt = (file: string) => {
     const moved = withNewPaths(pin(file), old, next, settings.cluster.split('/')[1] ?? 'main');
@@ -80,23 +82,25 @@ async function copyEntries(
     if (status.isSymbolicLink()) {
       const written = targetOf(from);
       const leaves = !isAbsolute(written) && written.split('/').includes('..');
-      const absolute = join(resolved(dirname(from)), written);
+      const absolute = join(resolveLinks(dirname(from)), written);
       await symlink(bytesOf(leaves ? absolute : written), bytesOf(to));
     } else if (!permits(from)) {
       await symlink(bytesOf(from), bytesOf(to));
-      notes.push(shown(`postgres cannot read ${from}, so ${to} is a link to it`));
+      notes.push(decodePath(`postgres cannot read ${from}, so ${to} is a link to it`));
     } else if (status.isDirectory()) {
       await mkdir(bytesOf(to), 0o700);
       for (const path of pathsBelow(from)) await copy(path, join(to, basename(path)));
       await chmod(bytesOf(to), mode | 0o700);
     } else if (status.isFile()) {
-      if (from.endsWith('.conf') || read.has(resolved(from)) || rules.has(resolved(from)))
+      if (from.endsWith('.conf') || read.has(resolveLinks(from)) || rules.has(resolveLinks(from)))
         await writeFile(bytesOf(to), bytesOf(adapt(from)), { flag: 'wx', mode: 0o600 });
       else await copyFile(bytesOf(from), bytesOf(to), constants.COPYFILE_EXCL);
       await chmod(bytesOf(to), mode);
       if (!isOwn(status) && (mode & 0o077) === 0)
         notes.push(
-          shown(`${to} belongs to postgres, unlike its original, and has no rights for the group`),
+          decodePath(
+            `${to} belongs to postgres, unlike its original, and has no rights for the group`,
+          ),
         );
     }
   };
@@ -111,13 +115,16 @@ async function copyEntries(
 function requireMovableRules({ old, next }: UpgradedHost): void {
   for (const file of allRuleFilesOf(old)) {
     const root = [old.configuration, old.data].find((one) => isWithin(file, one));
-    if (root === undefined || resolved(file) === resolved(root) + file.slice(root.length)) continue;
+    if (root === undefined || resolveLinks(file) === resolveLinks(root) + file.slice(root.length))
+      continue;
     for (const path of includesInRules(contentOf(file)).filter(leadsUp)) {
       const target = resolvePath(dirname(file), path);
       const later = resolvePath(dirname(movedPath(file, old, next)), path);
       if (later === target || later === movedPath(target, old, next)) continue;
       const cause = `${file} names ${path}, which leads elsewhere from the new version's directory`;
-      throw new Error(shown(`${cause}. koi changes no file behind a link: write ${target} there`));
+      throw new Error(
+        decodePath(`${cause}. koi changes no file behind a link: write ${target} there`),
+      );
     }
   }
 }
@@ -132,7 +139,7 @@ export async function copyConfiguration(host: UpgradedHost): Promise<readonly st
   requireMovableRules(host);
   if (old.configuration === old.data) return [];
   // The permissions of the directory may be all that protects a password in it.
-  const status = statusOf(resolved(old.configuration));
+  const status = statusOf(resolveLinks(old.configuration));
   const mode = status === undefined ? 0 : modeOfCopy(Number(status.mode), isOwn(status));
   await mkdir(dirname(next.configuration), { recursive: true });
   await mkdir(next.configuration, { recursive: true, mode: mode | 0o700 });

@@ -13,10 +13,10 @@ import { whyNotUpgradable } from '../core/upgrade-paths.ts';
 import { removeHold } from '../server/hold-file.ts';
 import { PROCESS_NAMES } from '../server/postmaster.ts';
 import type { Question } from '../server/session.ts';
-import { resolved, shown } from './byte-paths.ts';
+import { decodePath, resolveLinks } from './byte-paths.ts';
 import { fillNext, isClaimed, requireOwnNext, writeClaim } from './next-claim.ts';
 import { copyConfiguration, copyHostFiles, dropUnknownSettings } from './next-configuration.ts';
-import { ALONE, controlOf, type UpgradedHost } from './upgraded-host.ts';
+import { controlOf, STANDALONE_TASK, type UpgradedHost } from './upgraded-host.ts';
 import { linkedWal, partsInTablespaces, tablespacesOf } from './version-files.ts';
 
 const Locale = v.object({
@@ -45,12 +45,12 @@ const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
  */
 function nextWal({ old, next }: UpgradedHost): string | undefined {
   const wal = linkedWal(old);
-  return wal && shown(wal).replace(/(\/koi\.\d+)?$/, `/koi.${next.version}`);
+  return wal && decodePath(wal).replace(/(\/koi\.\d+)?$/, `/koi.${next.version}`);
 }
 
 /** The directories of the new version on other disks. */
 function partsOfNext(host: UpgradedHost): readonly string[] {
-  const parts = partsInTablespaces(tablespacesOf(host.old).values(), host.next).map(shown);
+  const parts = partsInTablespaces(tablespacesOf(host.old).values(), host.next).map(decodePath);
   return [...parts, nextWal(host) ?? []].flat();
 }
 
@@ -70,7 +70,7 @@ export async function moveWal(host: UpgradedHost): Promise<void> {
 export async function syncHost({ old, next }: UpgradedHost): Promise<void> {
   const own = [old, next].flatMap(({ data, configuration }) => [data, configuration]);
   const linked = [linkedWal(old) ?? old.data, ...tablespacesOf(old).values()];
-  await syncFileSystems([...own, ...linked.map(shown)]);
+  await syncFileSystems([...own, ...linked.map(decodePath)]);
 }
 
 async function empty(directory: string): Promise<void> {
@@ -117,7 +117,7 @@ async function removeMarks({ data }: Layout): Promise<void> {
 export async function emptyNext(host: UpgradedHost): Promise<void> {
   const { next } = host;
   requireOwnNext(host);
-  await killAllIn(next.data, PROCESS_NAMES, ALONE.signal);
+  await killAllIn(next.data, PROCESS_NAMES, STANDALONE_TASK.signal);
   await removeDurably(host.inWork('complete'));
   for (const part of existsSync(host.work) ? partsOfNext(host) : []) await removeTree(part);
   await empty(next.data);
@@ -140,8 +140,8 @@ export async function removeNext(host: UpgradedHost): Promise<void> {
 
 function requireUpgradable({ old, next }: UpgradedHost): void {
   const directoriesOf = ({ data, configuration }: Layout) => ({
-    data: resolved(data),
-    configuration: resolved(configuration),
+    data: resolveLinks(data),
+    configuration: resolveLinks(configuration),
   });
   const refusal = whyNotUpgradable({
     old: directoriesOf(old),
@@ -149,7 +149,7 @@ function requireUpgradable({ old, next }: UpgradedHost): void {
     tablespaces: [...tablespacesOf(old).values()],
     wal: linkedWal(old),
   });
-  if (refusal !== undefined) throw new Error(shown(refusal));
+  if (refusal !== undefined) throw new Error(decodePath(refusal));
 }
 
 /**

@@ -94,7 +94,9 @@ function layoutOf({ data, configuration, rules, bin, version }: Places): Layout 
 }
 
 /** Returns the layout settings that are not empty. */
-function given(settings: Pick<PostgresqlSettings, keyof LayoutSettings>): LayoutSettings {
+function nonEmptySettings(
+  settings: Pick<PostgresqlSettings, keyof LayoutSettings>,
+): LayoutSettings {
   const { cluster, programs, data, configuration } = settings;
   const entries = Object.entries({ cluster, programs, data, configuration });
   return Object.fromEntries(entries.filter(([, value]) => value !== ''));
@@ -112,7 +114,7 @@ export async function planMove(
 ): Promise<VersionChange> {
   const places = await findPlaces(settings);
   if (places.doubt !== undefined) throw new Error(places.doubt);
-  const [old, oldSettings] = [layoutOf(places), given(settings)];
+  const [old, oldSettings] = [layoutOf(places), nonEmptySettings(settings)];
   if (old.version === version) return { old, next: old, oldSettings, nextSettings: oldSettings };
   if (old.version > version)
     throw new Error(`it has PostgreSQL ${old.version}, and no upgrade leads to ${version}`);
@@ -133,6 +135,6 @@ export async function planMove(
     old,
     next: { ...next, rules: movedPath(old.rules, old, next) },
     oldSettings,
-    nextSettings: given({ ...withData, configuration: isImplied ? '' : configuration }),
+    nextSettings: nonEmptySettings({ ...withData, configuration: isImplied ? '' : configuration }),
   };
 }

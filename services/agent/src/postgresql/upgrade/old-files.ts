@@ -21,17 +21,17 @@ import { WAL_OF_A_COPY } from '../steps/unfinished-copy.ts';
 import {
   bytesOf,
   contentOf,
+  decodePath,
   pathsBelow,
   permits,
-  resolved,
-  shown,
+  resolveLinks,
   statusOf,
 } from './byte-paths.ts';
 import { removeEmptyDirectories, removeIfEmpty } from './next-data.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 import {
   configurationOf,
-  foundIn,
+  identifyData,
   linkedWal,
   partsInTablespaces,
   pathsUsedBy,
@@ -69,12 +69,12 @@ interface Finding {
 function rootsOf(old: Layout): readonly Root[] {
   const [wal, data, configuration] = [
     linkedWal(old),
-    resolved(old.data),
-    resolved(old.configuration),
+    resolveLinks(old.data),
+    resolveLinks(old.configuration),
   ];
   const parts = partsInTablespaces(tablespacesOf(old).values(), old);
   return [
-    ...parts.map((path) => ({ kind: 'tablespace', path: resolved(path) }) as const),
+    ...parts.map((path) => ({ kind: 'tablespace', path: resolveLinks(path) }) as const),
     ...(wal === undefined ? [] : [{ kind: 'wal', path: wal } as const]),
     { kind: 'data', path: data },
     ...(configuration === data ? [] : [{ kind: 'configuration', path: configuration } as const]),
@@ -106,7 +106,7 @@ function evidenceOf({ old, next }: UpgradedHost, end: string | undefined): Remov
   ];
   const used = pathsUsedBy(next);
   return {
-    configuration: new Set(files.map((file) => join(resolved(dirname(file)), basename(file)))),
+    configuration: new Set(files.map((file) => join(resolveLinks(dirname(file)), basename(file)))),
     used,
     usedIds: new Set([...used].map(idOf)),
     unarchived: new Set(unarchivedIn(old, end)),
@@ -150,7 +150,7 @@ function examine(
 function findSpare(host: UpgradedHost, end: string | undefined): readonly Finding[] {
   const { old } = host;
   const roots = rootsOf(old);
-  if (isAnotherDatabase(foundIn(old), old.version, end)) {
+  if (isAnotherDatabase(identifyData(old), old.version, end)) {
     return roots.map((root) => ({
       root,
       spare: [],
@@ -165,7 +165,7 @@ function findSpare(host: UpgradedHost, end: string | undefined): readonly Findin
 
 /** Summarises the findings for the user. Leaves out kept paths that are expected, such as koi's marks. */
 function removalOf({ old, next }: UpgradedHost, findings: readonly Finding[]): Removal {
-  const marks = [old, next].map(({ data }) => `${resolved(data)}.koi`);
+  const marks = [old, next].map(({ data }) => `${resolveLinks(data)}.koi`);
   const isNews = (path: string) =>
     !path.endsWith('/lost+found') &&
     path !== linkedWal(next) &&
@@ -173,11 +173,11 @@ function removalOf({ old, next }: UpgradedHost, findings: readonly Finding[]): R
   return {
     removed: findings
       .filter(({ spare }) => spare.length > 0)
-      .map(({ root, bytes }) => ({ path: shown(root.path), bytes })),
+      .map(({ root, bytes }) => ({ path: decodePath(root.path), bytes })),
     kept: findings
       .flatMap(({ kept }) => kept)
       .filter(({ path }) => isNews(path))
-      .map(({ path, reason }) => ({ path: shown(path), reason: REASONS[reason] })),
+      .map(({ path, reason }) => ({ path: decodePath(path), reason: REASONS[reason] })),
   };
 }
 
@@ -229,6 +229,6 @@ export async function removeOld(host: UpgradedHost, end: string | undefined): Pr
     await removeHold(old.data);
     await removeEmptyDirectories(old);
   }
-  await syncFileSystems([old.data, ...findings.map(({ root }) => shown(root.path))]);
+  await syncFileSystems([old.data, ...findings.map(({ root }) => decodePath(root.path))]);
   return removalOf(host, findings);
 }

@@ -7,7 +7,12 @@ import { namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { restoreErrorsIn } from '../core/upgrade-messages.ts';
 import { toolVariables } from '../server/server-variables.ts';
-import { PRIVATE_PORT, privateSettings, privateSockets, UNLIMITED } from './private-server.ts';
+import {
+  NO_TIMEOUTS_ENVIRONMENT,
+  PRIVATE_PORT,
+  privateSettings,
+  privateSocketDirectory,
+} from './private-server.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 
 const LINES_MAX = 12;
@@ -54,11 +59,11 @@ export async function runPgUpgrade(host: UpgradedHost, mode: 'check' | 'convert'
     `--old-options=${await optionsOf(host, old)}`,
     `--new-options=${await optionsOf(host, next)}`,
     // Without this option, it finds the socket of a running server by itself.
-    ...(mode === 'check' ? [] : [`--socketdir=${privateSockets(host)}`]),
+    ...(mode === 'check' ? [] : [`--socketdir=${privateSocketDirectory(host)}`]),
   ];
   const { succeeded, out, errors } = await runProgram(join(next.bin, 'pg_upgrade'), words, {
-    directory: privateSockets(host),
-    environment: { ...toolVariables({ run: host.run, places: next }), ...UNLIMITED },
+    directory: privateSocketDirectory(host),
+    environment: { ...toolVariables({ run: host.run, places: next }), ...NO_TIMEOUTS_ENVIRONMENT },
   });
   if (succeeded) return;
   const said = `${out}\n${errors}`.split('\n').filter((line) => !/^(|-+|.*\sok\s*)$/.test(line));

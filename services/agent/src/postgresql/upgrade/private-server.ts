@@ -13,18 +13,18 @@ import type { LocalAddress } from '../server/local-session.ts';
 import { postmasterOf } from '../server/postmaster.ts';
 import { untranslatedVariables } from '../server/server-variables.ts';
 import { argumentsOf } from '../steps/start-server.ts';
-import { ALONE, controlOf, shutDown, type UpgradedHost } from './upgraded-host.ts';
+import { controlOf, STANDALONE_TASK, shutDown, type UpgradedHost } from './upgraded-host.ts';
 
 /** The port of the private servers. It only names their socket, in a directory that only postgres can enter. */
 export const PRIVATE_PORT = 50_432;
 
-const startMax: Duration = 120_000;
+const START_MAX: Duration = 120_000;
 
 /**
  * The environment for PostgreSQL's client programs, so that no default of a role or a database can end or refuse their
  * statements.
  */
-export const UNLIMITED = {
+export const NO_TIMEOUTS_ENVIRONMENT = {
   PGOPTIONS:
     '-c statement_timeout=0 -c lock_timeout=0 -c idle_session_timeout=0 -c default_transaction_read_only=off',
 };
@@ -33,7 +33,7 @@ export const UNLIMITED = {
  * Returns the directory for the sockets of the upgrade's temporary servers, and creates it if needed. Only postgres can
  * enter it.
  */
-export function privateSockets({ run }: UpgradedHost): string {
+export function privateSocketDirectory({ run }: UpgradedHost): string {
   const directory = run.pathOf('upgrade');
   mkdirSync(directory, { recursive: true, mode: 0o700 });
   return directory;
@@ -44,7 +44,7 @@ export function privateSockets({ run }: UpgradedHost): string {
  * pg_hba.conf. Standbys may replay what these servers write, so the settings that concern the WAL stay as they were.
  */
 export async function privateSettings(host: UpgradedHost, layout: Layout): Promise<ServerSettings> {
-  const rules = join(privateSockets(host), 'pg_hba.conf');
+  const rules = join(privateSocketDirectory(host), 'pg_hba.conf');
   replaceText(rules, 'local all postgres peer\n');
   const running = host.run.commandLine;
   const level = running.get('wal_level');
@@ -52,7 +52,7 @@ export async function privateSettings(host: UpgradedHost, layout: Layout): Promi
     ['config_file', join(layout.configuration, 'postgresql.conf')],
     ['data_directory', layout.data],
     ['hba_file', rules],
-    ['external_pid_file', join(privateSockets(host), 'pid')],
+    ['external_pid_file', join(privateSocketDirectory(host), 'pid')],
     ...FIXED,
     ...host.run.hostSettings,
     ...(level === undefined ? [] : [['wal_level', level] as const]),
@@ -92,7 +92,11 @@ export async function withPrivateServer<Value>(
   work: (address: LocalAddress) => Promise<Value>,
 ): Promise<Value> {
   const { next } = host;
-  const address = { sockets: privateSockets(host), port: PRIVATE_PORT, version: next.version };
+  const address = {
+    sockets: privateSocketDirectory(host),
+    port: PRIVATE_PORT,
+    version: next.version,
+  };
   const settings = new Map([
     ...(await privateSettings(host, next)),
     ['listen_addresses', ''],
@@ -108,7 +112,10 @@ export async function withPrivateServer<Value>(
     hasEnded = true;
   });
   const isReady = () => postmasterOf(next.data)?.status === 'ready';
-  await becomesTrue(() => hasEnded || isReady(), { limit: startMax, signal: ALONE.signal });
+  await becomesTrue(() => hasEnded || isReady(), {
+    limit: START_MAX,
+    signal: STANDALONE_TASK.signal,
+  });
   if (!isReady()) {
     await shutDown(next);
     const lines = fatalMessagesIn((await running).errors).join('; ');

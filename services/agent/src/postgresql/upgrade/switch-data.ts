@@ -13,19 +13,19 @@ import { isAnotherDatabase, whyNoWayBack } from '../core/upgrade-removal.ts';
 import { newestTimeline } from '../core/wal-names.ts';
 import { readControl } from '../server/control-data.ts';
 import { readHold, removeHold, writeHold } from '../server/hold-file.ts';
-import { hasData, placesIn } from '../server/places.ts';
+import { hasData, parsePlaces } from '../server/places.ts';
 import { PROCESS_NAMES } from '../server/postmaster.ts';
-import { shown } from './byte-paths.ts';
+import { decodePath } from './byte-paths.ts';
 import { requireOwnNext } from './next-claim.ts';
 import { copyHostFiles, dropUnknownSettings } from './next-configuration.ts';
 import { emptyNext, moveWal, removeNext, syncHost } from './next-data.ts';
 import { removeFromTablespaces, removeOld } from './old-files.ts';
-import { privateSockets } from './private-server.ts';
-import { ALONE, shutDown, type UpgradedHost } from './upgraded-host.ts';
-import { foundIn, partsInTablespaces, tablespacesOf } from './version-files.ts';
+import { privateSocketDirectory } from './private-server.ts';
+import { STANDALONE_TASK, shutDown, type UpgradedHost } from './upgraded-host.ts';
+import { identifyData, partsInTablespaces, tablespacesOf } from './version-files.ts';
 
 /** How long to wait until the agent uses the new data. koi-runner reads its services every ten seconds. */
-const switchMax: Duration = 30_000;
+const SWITCH_MAX: Duration = 30_000;
 
 /**
  * pg_upgrade gives this name to the control file of data that share their tables with newer ones. No server starts
@@ -43,12 +43,12 @@ async function renameControl({ data }: Layout, from: string, to: string): Promis
 /**
  * Marks the data `from` as replaced by `to`, so that the agent reports them as stopped and does not start them again.
  */
-async function replace({ run }: UpgradedHost, from: Layout, to: Layout): Promise<void> {
+async function markReplaced({ run }: UpgradedHost, from: Layout, to: Layout): Promise<void> {
   const text =
     `${to.data} replaces ${from.data}, but the service still names PostgreSQL ${from.version}: ` +
     `give it the settings for ${to.version}, or type koi-setup upgrade-postgresql again`;
   await writeHold(from.data, 'replaced', text);
-  if (placesIn(run.read('places'))?.data !== from.data) return;
+  if (parsePlaces(run.read('places'))?.data !== from.data) return;
   run.remove('up');
   run.forgetData();
 }
@@ -63,7 +63,7 @@ export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<vo
   if (host.isOpen && !hasData(old.data)) return;
   if (!host.isOpen && host.has('complete')) {
     await renameControl(old, CONTROL, DISABLED);
-    await writeMark(next.data, { state: 'good', role: 'standby' }, ALONE);
+    await writeMark(next.data, { state: 'good', role: 'standby' }, STANDALONE_TASK);
   } else if (!host.isOpen) {
     await emptyNext(host);
     // The later copy of the primary keeps these files.
@@ -71,15 +71,15 @@ export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<vo
     await dropUnknownSettings(host);
     await moveWal(host);
     await syncHost(host);
-    await writeMark(next.data, { state: 'broken' }, ALONE);
+    await writeMark(next.data, { state: 'broken' }, STANDALONE_TASK);
   }
   // A copy needs empty tablespaces, and a rewind those of one version. These old data are not the way back.
   if (tablespacesOf(old).size > 0) {
-    await writeMark(old.data, { state: 'broken' }, ALONE);
+    await writeMark(old.data, { state: 'broken' }, STANDALONE_TASK);
     await removeFromTablespaces(host, end);
     await syncHost(host);
   }
-  await replace(host, old, next);
+  await markReplaced(host, old, next);
 }
 
 /**
@@ -101,12 +101,12 @@ export async function checkWayBack({ old }: UpgradedHost, end: string | undefine
   const spaces = [...tablespacesOf(old).values()];
   const wal = join(old.data, 'pg_wal');
   const refusal = whyNoWayBack({
-    isAnother: isAnotherDatabase(foundIn(old), old.version, end),
+    isAnother: isAnotherDatabase(identifyData(old), old.version, end),
     isUsable:
       (await readControl(old)) !== undefined && readMark(old.data, false).state !== 'broken',
     emptied: [
       ...(newestTimeline(namesIn(wal)) === undefined ? [wal] : []),
-      ...spaces.filter((space) => partsInTablespaces([space], old).length === 0).map(shown),
+      ...spaces.filter((space) => partsInTablespaces([space], old).length === 0).map(decodePath),
     ],
   });
   if (refusal === undefined) return;
@@ -131,8 +131,12 @@ export async function releaseOld(host: UpgradedHost): Promise<void> {
     requireOwnNext(host);
     if (host.has('converting')) {
       // Only pg_upgrade's servers have run here since, and it may have outlived its command.
-      await killAllIn(privateSockets(host), ['pg_upgrade', 'pg_ctl'], ALONE.signal);
-      await killAllIn(old.data, PROCESS_NAMES, ALONE.signal);
+      await killAllIn(
+        privateSocketDirectory(host),
+        ['pg_upgrade', 'pg_ctl'],
+        STANDALONE_TASK.signal,
+      );
+      await killAllIn(old.data, PROCESS_NAMES, STANDALONE_TASK.signal);
       await removeDurably(host.inWork('converting'));
     }
     await emptyNext(host);
@@ -147,10 +151,11 @@ export async function releaseOld(host: UpgradedHost): Promise<void> {
  */
 async function abandonNext(host: UpgradedHost): Promise<void> {
   const { old, next } = host;
-  await replace(host, next, old);
+  await markReplaced(host, next, old);
   await shutDown(next);
   if (existsSync(next.data)) await createDurably(join(next.data, 'standby.signal'));
-  if (existsSync(join(old.data, DISABLED))) await writeMark(old.data, { state: 'broken' }, ALONE);
+  if (existsSync(join(old.data, DISABLED)))
+    await writeMark(old.data, { state: 'broken' }, STANDALONE_TASK);
   await removeTree(host.work);
 }
 
@@ -170,7 +175,7 @@ export async function undoUpgrade(host: UpgradedHost): Promise<UpgradeAnswer> {
   const kept =
     `${next.data} keeps the data of PostgreSQL ${next.version}. ` +
     `Remove it and ${next.configuration} before the next attempt`;
-  const spaces = [...tablespacesOf(old).values()].map(shown).join(' and ');
+  const spaces = [...tablespacesOf(old).values()].map(decodePath).join(' and ');
   const blocked = `koi copies only into empty tablespaces: when you have saved what you need, empty ${spaces}`;
   return { notes: [kept, ...(spaces === '' ? [] : [blocked])] };
 }
@@ -181,8 +186,11 @@ export async function undoUpgrade(host: UpgradedHost): Promise<UpgradeAnswer> {
  */
 export async function cleanOld(host: UpgradedHost, { end }: Upgrade): Promise<UpgradeAnswer> {
   const { next, run } = host;
-  const hasSwitched = () => placesIn(run.read('places'))?.data === next.data;
-  if (!host.isOpen || !(await becomesTrue(hasSwitched, { limit: switchMax, signal: ALONE.signal })))
+  const hasSwitched = () => parsePlaces(run.read('places'))?.data === next.data;
+  if (
+    !host.isOpen ||
+    !(await becomesTrue(hasSwitched, { limit: SWITCH_MAX, signal: STANDALONE_TASK.signal }))
+  )
     throw new Error(`koi does not use ${next.data} yet, so the old data stay`);
   const removal = await removeOld(host, end);
   await rm(run.pathOf('upgrade'), { recursive: true, force: true });

@@ -4,12 +4,12 @@ import type { Duration } from '@koi/lib/base/time';
 import type { UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { outputOf } from '../../io/programs.ts';
 import { becomesTrue } from '../../io/waiting.ts';
-import { textsFrom, whether } from '../server/questions.ts';
+import { booleanFrom, textsFrom } from '../server/questions.ts';
 import type { Session } from '../server/session.ts';
-import { UNLIMITED } from './private-server.ts';
-import { ALONE, type UpgradedHost } from './upgraded-host.ts';
+import { NO_TIMEOUTS_ENVIRONMENT } from './private-server.ts';
+import { STANDALONE_TASK, type UpgradedHost } from './upgraded-host.ts';
 
-const archiveMax: Duration = 15_000;
+const ARCHIVE_MAX: Duration = 15_000;
 
 const OUTDATED = textsFrom(`select format('alter extension %I update;', name)
   from pg_available_extensions where installed_version <> default_version`);
@@ -17,7 +17,7 @@ const ARCHIVING = textsFrom(`select current_setting('archive_command')
   where current_setting('archive_mode') <> 'off'`);
 const SWITCH = textsFrom('select pg_walfile_name(pg_switch_wal() - 1)');
 const IS_ARCHIVED =
-  whether(`not exists (select from pg_ls_archive_statusdir() where name = $1 || '.ready')
+  booleanFrom(`not exists (select from pg_ls_archive_statusdir() where name = $1 || '.ready')
   and (select last_archived_time > pg_postmaster_start_time() from pg_stat_archiver)`);
 
 async function makeStatistics(host: UpgradedHost): Promise<void> {
@@ -29,7 +29,7 @@ async function makeStatistics(host: UpgradedHost): Promise<void> {
       : [['--analyze-in-stages']];
   for (const words of runs) {
     await outputOf(join(bin, 'vacuumdb'), [...host.connection, '--all', '--jobs=2', ...words], {
-      environment: UNLIMITED,
+      environment: NO_TIMEOUTS_ENVIRONMENT,
     });
   }
 }
@@ -43,8 +43,8 @@ async function archiveNotes({ old, next }: UpgradedHost, session: Session) {
   if (command === undefined) return [backup];
   const [segment = ''] = await session.ask(SWITCH);
   const works = await becomesTrue(() => session.ask(IS_ARCHIVED, [segment]), {
-    limit: archiveMax,
-    signal: ALONE.signal,
+    limit: ARCHIVE_MAX,
+    signal: STANDALONE_TASK.signal,
     every: 200,
   });
   const remedy = command.includes('pgbackrest')
@@ -65,6 +65,6 @@ export async function tendUpgraded(host: UpgradedHost): Promise<UpgradeAnswer> {
   const updates = [...(await host.askDatabases(next, OUTDATED))].flatMap(([database, lines]) =>
     lines.length === 0 ? [] : `in the database ${database}, type: ${lines.join(' ')}`,
   );
-  const archive = await host.withServer(next, 2 * archiveMax, (one) => archiveNotes(host, one));
+  const archive = await host.withServer(next, 2 * ARCHIVE_MAX, (one) => archiveNotes(host, one));
   return { notes: [...updates, ...archive] };
 }

@@ -8,14 +8,14 @@ import { harmlessPart } from '../core/harmless-text.ts';
 import { restoreErrorsIn } from '../core/upgrade-messages.ts';
 import { type LocalAddress, withLocal } from '../server/local-session.ts';
 import { textsFrom } from '../server/questions.ts';
-import { UNLIMITED } from './private-server.ts';
+import { NO_TIMEOUTS_ENVIRONMENT } from './private-server.ts';
 import type { UpgradedHost } from './upgraded-host.ts';
 
 /**
  * The options of every dump. They limit the wait for locks, so that a migration with a lock cannot make the command
  * hang silently.
  */
-const SCHEMA = ['--binary-upgrade', '--no-tablespaces', '--lock-wait-timeout=30s'];
+const DUMP_OPTIONS = ['--binary-upgrade', '--no-tablespaces', '--lock-wait-timeout=30s'];
 
 /** initdb has made these, so their dumps drop them first. */
 const BUILT_IN = ['postgres', 'template1'];
@@ -33,8 +33,13 @@ async function restorePart(
 ): Promise<void> {
   const { bin, version } = host.next;
   // As an argument, a name with `=` would be read as a connection string.
-  const env = { ...process.env, ...UNLIMITED, LC_MESSAGES: 'C', PGDATABASE: database };
-  const dump = spawn(join(bin, program), [...host.connection, ...SCHEMA, ...words], { env });
+  const env = {
+    ...process.env,
+    ...NO_TIMEOUTS_ENVIRONMENT,
+    LC_MESSAGES: 'C',
+    PGDATABASE: database,
+  };
+  const dump = spawn(join(bin, program), [...host.connection, ...DUMP_OPTIONS, ...words], { env });
   const target = ['--host', sockets, '--port', `${port}`, '--username=postgres', '--no-password'];
   const other = database === 'template1' ? 'postgres' : 'template1';
   const quiet = ['-Xq', '--output=/dev/null', '--set=ON_ERROR_STOP=1', `--dbname=${other}`];

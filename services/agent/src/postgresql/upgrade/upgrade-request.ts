@@ -32,7 +32,7 @@ import {
 import { tendUpgraded } from './tend-upgraded.ts';
 import { CHECKPOINT_MAX, UpgradedHost } from './upgraded-host.ts';
 
-type Work = (
+type StepHandler = (
   host: UpgradedHost,
   upgrade: Upgrade,
   isPrimary: boolean,
@@ -50,7 +50,7 @@ async function prepare(host: UpgradedHost, _: Upgrade, isPrimary: boolean): Prom
   await syncHost(host);
 }
 
-const STEPS: Readonly<Record<UpgradeStep, Work>> = {
+const STEPS: Readonly<Record<UpgradeStep, StepHandler>> = {
   note: async () => {},
   prepare,
   hold: holdOld,

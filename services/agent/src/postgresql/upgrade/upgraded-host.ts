@@ -18,7 +18,7 @@ import type { Question, Session } from '../server/session.ts';
 /** The time limit for a checkpoint or a shutdown. On a large server these take minutes. */
 export const CHECKPOINT_MAX: Duration = 1_800_000;
 
-const answerMax: Duration = 30_000;
+const ANSWER_MAX: Duration = 30_000;
 
 /**
  * Lists the databases that accept connections. A database that was dropped only in part has the connection limit -2.
@@ -31,7 +31,7 @@ const DATABASES = textsFrom(
  * The `Task` of an upgrade step, which runs outside the resident agent. Only the end of its process interrupts it, and
  * it has neither a lease nor root's steps.
  */
-export const ALONE: Task = {
+export const STANDALONE_TASK: Task = {
   signal: new AbortController().signal,
   say: () => {},
   hasLease: async () => false,
@@ -99,7 +99,7 @@ export class UpgradedHost {
   }
 
   databases(layout: Layout): Promise<readonly string[]> {
-    return this.withServer(layout, answerMax, (one) => one.ask(DATABASES));
+    return this.withServer(layout, ANSWER_MAX, (one) => one.ask(DATABASES));
   }
 
   /** Runs a query in each database. Resolves with the answers by the database's name. */
@@ -109,7 +109,10 @@ export class UpgradedHost {
   ): Promise<ReadonlyMap<string, Answer>> {
     const answers = new Map<string, Answer>();
     for (const name of await this.databases(layout))
-      answers.set(name, await this.withServer(layout, answerMax, (one) => one.ask(question), name));
+      answers.set(
+        name,
+        await this.withServer(layout, ANSWER_MAX, (one) => one.ask(question), name),
+      );
     return answers;
   }
 
@@ -136,6 +139,6 @@ export async function shutDown({ data }: Layout): Promise<void> {
   if (postmaster === undefined) return;
   signalQuietly(postmaster.id, 'SIGINT');
   const isGone = () => !worksIn(postmaster.id, data);
-  if (!(await becomesTrue(isGone, { limit: CHECKPOINT_MAX, signal: ALONE.signal })))
+  if (!(await becomesTrue(isGone, { limit: CHECKPOINT_MAX, signal: STANDALONE_TASK.signal })))
     throw new Error(`the server in ${data} does not stop`);
 }

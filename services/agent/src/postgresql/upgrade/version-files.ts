@@ -6,7 +6,14 @@ import { includesInRules } from '../core/rule-includes.ts';
 import { INCLUDES, type Parameter, parametersIn, pathsIn } from '../core/upgrade-configuration.ts';
 import { resolvePath } from '../core/upgrade-paths.ts';
 import type { FoundData } from '../core/upgrade-removal.ts';
-import { bytesOf, contentOf, pathsBelow, resolved, statusOf, trailOf } from './byte-paths.ts';
+import {
+  bytesOf,
+  contentOf,
+  pathsBelow,
+  resolveLinks,
+  statusOf,
+  traceLinks,
+} from './byte-paths.ts';
 
 /** PostgreSQL refuses deeper includes. */
 const DEPTH_MAX = 10;
@@ -17,7 +24,7 @@ const INCLUDED = /\/[^./][^/]*\.conf$/;
 /** The directories of the tablespaces, by their object identifiers. */
 export function tablespacesOf({ data }: Layout): ReadonlyMap<string, string> {
   const links = pathsBelow(join(data, 'pg_tblspc'));
-  return new Map(links.map((link) => [basename(link), resolved(link)]));
+  return new Map(links.map((link) => [basename(link), resolveLinks(link)]));
 }
 
 /**
@@ -34,14 +41,14 @@ export function partsInTablespaces(
 /** Returns the directory to which pg_wal leads if it is a symbolic link, otherwise undefined. */
 export function linkedWal({ data }: Layout): string | undefined {
   const link = join(data, 'pg_wal');
-  return statusOf(link)?.isSymbolicLink() ? resolved(link) : undefined;
+  return statusOf(link)?.isSymbolicLink() ? resolveLinks(link) : undefined;
 }
 
 /**
  * Returns the major version and the system identifier of the data in a layout, each undefined if it cannot be read.
  * Reads the control file directly, since pg_controldata cannot read it under the name that pg_upgrade gives it.
  */
-export function foundIn({ data }: Layout): FoundData {
+export function identifyData({ data }: Layout): FoundData {
   const control = join(data, 'global/pg_control');
   const bytes = bytesOf(contentOf(control) || contentOf(`${control}.old`));
   // The identifier is the first field. A power cut may leave zeros in a new file.
@@ -53,7 +60,7 @@ export function foundIn({ data }: Layout): FoundData {
 }
 
 /** A server's configuration, as read from its files. */
-export interface Configured {
+export interface ParsedConfiguration {
   /** The files that the server reads, and the directories that they include. */
   readonly files: readonly string[];
   /** All parameters in these files, also those that a later line overrides. */
@@ -63,7 +70,7 @@ export interface Configured {
 /**
  * Reads a version's postgresql.conf and postgresql.auto.conf with their includes. Returns the paths and all parameters.
  */
-export function configurationOf({ configuration, data }: Layout): Configured {
+export function configurationOf({ configuration, data }: Layout): ParsedConfiguration {
   const files = new Set<string>();
   const parameters: Parameter[] = [];
   const read = (file: string, depth: number) => {
@@ -84,7 +91,10 @@ export function configurationOf({ configuration, data }: Layout): Configured {
 }
 
 /** Returns the paths of pg_hba.conf and pg_ident.conf: their usual ones, and those that the configuration names. */
-export function ruleFilesOf(layout: Layout, { parameters }: Configured): readonly string[] {
+export function ruleFilesOf(
+  layout: Layout,
+  { parameters }: ParsedConfiguration,
+): readonly string[] {
   const named = parameters.filter(({ name }) => name === 'hba_file' || name === 'ident_file');
   return [
     layout.rules,
@@ -139,5 +149,5 @@ export function pathsUsedBy(layout: Layout): ReadonlySet<string> {
     ...values.flatMap(({ value }) => pathsIn(value, data)),
     ...rules.flatMap((file) => pathsIn(contentOf(file).replace(/#[^\n]*/g, ''), dirname(file))),
   ];
-  return new Set([...new Set(paths)].flatMap(trailOf).filter(statusOf));
+  return new Set([...new Set(paths)].flatMap(traceLinks).filter(statusOf));
 }

@@ -4,11 +4,11 @@ import { type Check, checkOf } from '../../core/facts/check.ts';
 import { isMaster } from '../../core/facts/invocation.ts';
 import {
   type CheckRule,
-  checksBy,
   clientResult,
+  evaluateChecks,
   isFull,
   loginResult,
-  resultOf,
+  probeResultOf,
 } from '../../core/rules/check-table.ts';
 import { differenceChecks } from '../../core/rules/differences.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
@@ -23,7 +23,7 @@ import type { Answering } from './snapshot.ts';
  * How long a replica may leave received writes unapplied. A short pause is harmless, but Redis drops such writes when
  * its master ends.
  */
-const stuckMax: Duration = 1_900;
+const STUCK_MAX: Duration = 1_900;
 
 export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
   { name: 'answers', failure: () => undefined },
@@ -38,7 +38,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
     name: 'has-rights',
     result: ({ probes, now }) =>
       probes.rights &&
-      resultOf(
+      probeResultOf(
         probes.rights,
         now,
         (why) => `${why}. Give koi's user all rights, and rename none of its commands`,
@@ -97,7 +97,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       const text =
         "the server receives the master's writes, but does not apply them. If somebody has paused it, " +
         'type CLIENT UNPAUSE there';
-      const isStuck = stuckOffset !== undefined && now - stuckOffset.since >= stuckMax;
+      const isStuck = stuckOffset !== undefined && now - stuckOffset.since >= STUCK_MAX;
       return { failure: isStuck ? text : undefined };
     },
   },
@@ -190,7 +190,7 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
     return [
       checkOf('answers', 'failed', `the server does not answer koi: ${server.why}`, now, 'serving'),
     ];
-  const own = checksBy(REDIS_CHECKS, { ...situation, server }, now);
+  const own = evaluateChecks(REDIS_CHECKS, { ...situation, server }, now);
   const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
   return probes.comparison
     ? [...own, ...differenceChecks(probes.comparison, intentions, now)]

@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { once } from '../../core/rules/rule-moves.ts';
 import { loginSettings, roleSettings, SURVIVE_FULL_DISK } from './decided-settings.ts';
-import { isSetBack } from './restarted-data.ts';
+import { hasRestartedWithOlderData } from './restarted-data.ts';
 import {
   masterToFollow,
   type RedisMove,
@@ -13,14 +13,14 @@ import {
 import { type Answering, NOBODY } from './snapshot.ts';
 
 /** The shortest interval between koi's trial saves. Each one forks the server. */
-const saveEvery: Duration = 5_000;
+const SAVE_EVERY: Duration = 5_000;
 
 /**
  * Returns a move that sets the first of the `wanted` settings that has another value on the server, or undefined if
  * none is left. It skips settings that the server does not know, or that this call has tried. `explain` gives the log
  * message.
  */
-export function correct(
+export function correctSetting(
   situation: RedisSituation<Answering>,
   wanted: Iterable<readonly [string, string]>,
   explain?: (name: string) => string,
@@ -31,7 +31,7 @@ export function correct(
     .find(Boolean);
 }
 
-function putsBack(name: string): string {
+function restoredSettingText(name: string): string {
   return `somebody has changed ${name}, which koi decides: koi puts it back`;
 }
 
@@ -67,7 +67,11 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     name: 'put-settings-back',
     about: 'If somebody has changed a setting that koi decides, koi puts it back.',
     move: (situation) =>
-      correct(situation, [...roleSettings(situation.settings), SURVIVE_FULL_DISK], putsBack),
+      correctSetting(
+        situation,
+        [...roleSettings(situation.settings), SURVIVE_FULL_DISK],
+        restoredSettingText,
+      ),
   },
   {
     // If this server refuses koi's password, somebody may have changed it on all of them, and the replicas' with it.
@@ -77,7 +81,9 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
       const { password, probes, settings } = situation;
       const isAccepted =
         password !== 'new' && probes.client !== undefined && probes.client.failure === undefined;
-      return isAccepted ? correct(situation, loginSettings(settings), putsBack) : undefined;
+      return isAccepted
+        ? correctSetting(situation, loginSettings(settings), restoredSettingText)
+        : undefined;
     },
   },
   {
@@ -86,9 +92,10 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     about: 'If the configuration has appendonly yes now, koi turns the log on.',
     move: (situation) => {
       const { server, wantsAof, settings } = situation;
-      if (!wantsAof || server.loading !== undefined || isSetBack(situation)) return undefined;
+      if (!wantsAof || server.loading !== undefined || hasRestartedWithOlderData(situation))
+        return undefined;
       const why = `${settings.configuration} has appendonly yes now, so koi turns the log on`;
-      return correct(situation, [['appendonly', 'yes']], () => why);
+      return correctSetting(situation, [['appendonly', 'yes']], () => why);
     },
   },
   {
@@ -137,11 +144,12 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
       // An empty server must not replace its dump.
       const maySave =
         savesDumps(server) && server.hasKeys && !server.isSaving && server.loading === undefined;
-      const isDue = memory.savedAt === undefined || now - memory.savedAt >= saveEvery;
+      const isDue = memory.savedAt === undefined || now - memory.savedAt >= SAVE_EVERY;
       const seemsWrong = server.hasRoom === server.hasSaveFailed;
       // An election would wait for the fork.
       const mayWait = !situation.invocation.isSealing;
-      const isWanted = maySave && isDue && seemsWrong && mayWait && !isSetBack(situation);
+      const isWanted =
+        maySave && isDue && seemsWrong && mayWait && !hasRestartedWithOlderData(situation);
       return isWanted ? once(situation, { kind: 'save' }) : undefined;
     },
   },

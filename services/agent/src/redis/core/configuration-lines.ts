@@ -99,7 +99,7 @@ function pathsOf(pattern: string, files: ConfigurationFiles): readonly string[] 
   for (const part of pattern.split('/').slice(1)) {
     paths = paths.flatMap((path) => {
       if (!/[*?[\\]/.test(part)) return [`${path}/${part}`];
-      const names = files.namesIn(`${path}/`).filter((name) => matches(name, part));
+      const names = files.namesIn(`${path}/`).filter((name) => matchesGlob(name, part));
       return names.map((name) => `${path}/${name}`);
     });
   }
@@ -107,7 +107,7 @@ function pathsOf(pattern: string, files: ConfigurationFiles): readonly string[] 
 }
 
 /** Whether a file name matches a glob(3) pattern with `*`, `?` and `[…]`. A wildcard does not match a leading dot. */
-export function matches(name: string, pattern: string): boolean {
+export function matchesGlob(name: string, pattern: string): boolean {
   if (name.startsWith('.') && !pattern.startsWith('.')) return false;
   const literal = (character: string) =>
     `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;

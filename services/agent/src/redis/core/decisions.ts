@@ -2,20 +2,20 @@
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Decision, Decisions } from '../../core/decisions.ts';
 import { withoutSetSince } from '../../core/earlier/earlier-leader.ts';
-import { inSyncOf } from '../../core/earlier/stored-value.ts';
 import { callFactsOf, withOutcome } from '../../core/facts/call-memory.ts';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { End } from '../../core/facts/move.ts';
 import { replicaChecks } from '../../core/rules/replica-checks.ts';
 import { end } from '../../core/rules/rule-moves.ts';
 import { firstRule, type Tables } from '../../core/rules/rule-table.ts';
+import { inSyncOf } from '../../core/stored/stored-value.ts';
 import { redisChecksOf } from './checks.ts';
 import { REDIS_PROMOTE_RULES } from './promote-rules.ts';
 import { redisReplicaStateOf } from './read-replica-rules.ts';
 import { failedBeforeLinkOf, keyDifferenceOf } from './replica-differences.ts';
 import { hasUnreportedStandby, samplesOf } from './replica-lag.ts';
 import { REDIS_MASTER_CHANGED_RULES } from './replica-rules.ts';
-import { dataAndPositionOf, progressOf, takeoverOf } from './reports.ts';
+import { dataAndPositionOf, estimateTakeover, progressOf } from './reports.ts';
 import type { RedisMemory, RedisSituation, SteadyValue } from './situation.ts';
 import type { RedisSnapshot } from './snapshot.ts';
 import { REDIS_START_RULES } from './start-rules.ts';
@@ -37,7 +37,7 @@ const TABLES: Tables<RedisSituation, RedisStep> = {
 };
 
 /** The time between two statuses of a settled server. The agent asks for one as soon as something changes. */
-const rest: Duration = 10_000;
+const IDLE_STATUS_INTERVAL: Duration = 10_000;
 
 /** The changes that need a restart, for each state of the password. */
 const PENDING = {
@@ -110,8 +110,8 @@ function endOfStatus(situation: RedisSituation, { ending, say, reports }: End): 
     ...progressOf(answered),
     data: dataAndPositionOf(answered).data,
     pending: PENDING[password],
-    ...(ending === 'standby' && { takeover: takeoverOf(server) }),
-    ...(isSettled && { rest }),
+    ...(ending === 'standby' && { takeover: estimateTakeover(server) }),
+    ...(isSettled && { rest: IDLE_STATUS_INTERVAL }),
   });
 }
 

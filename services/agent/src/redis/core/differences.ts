@@ -2,8 +2,8 @@
 import {
   bothValues,
   COPY_AND_RESTART,
+  countNetworkAddresses,
   type Difference,
-  reachOf,
   shortened,
   unboundAddress,
 } from '../../core/rules/differences.ts';
@@ -65,7 +65,7 @@ export function addressesIn(bind = ''): readonly string[] {
 }
 
 function reachOfBind(bind: string): number {
-  return reachOf(addressesIn(bind));
+  return countNetworkAddresses(addressesIn(bind));
 }
 
 /** Whether a setting's value `own`, in place of the master's `wanted`, would turn clients away. */

@@ -19,8 +19,8 @@ import {
 } from './situation.ts';
 import type { Answering, Unanswered } from './snapshot.ts';
 
-const answerMax: Duration = 2_000;
-const promotionMax: Duration = 5_000;
+const ANSWER_MAX: Duration = 2_000;
+const PROMOTION_MAX: Duration = 5_000;
 
 /**
  * Returns a move that kills the Lua script that blocks the server, and then moves that wait for its end. Undefined if
@@ -31,7 +31,7 @@ export function endScriptForTakeover(situation: RedisSituation<Unanswered>): Red
   if (situation.server.silence !== 'busy') return undefined;
   if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
   const why = 'a script blocks the server, and would delay a takeover: koi ends the script';
-  return once(situation, { kind: 'end-script' }, why) ?? waitUpTo(situation, answerMax);
+  return once(situation, { kind: 'end-script' }, why) ?? waitUpTo(situation, ANSWER_MAX);
 }
 
 /**
@@ -166,7 +166,7 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
           end('ok', lastOutcome(situation, 'drop-clients')?.failure, masterReports(promoted))
         );
       }
-      const wait = server.kind === 'silent' ? waitUpTo(situation, promotionMax) : undefined;
+      const wait = server.kind === 'silent' ? waitUpTo(situation, PROMOTION_MAX) : undefined;
       return wait ?? end('failed', 'the server takes no writes after its promotion');
     },
   },
@@ -198,7 +198,7 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
       const { server } = situation;
       const wait =
         server.kind === 'silent' && server.silence === 'mute'
-          ? waitWhileSilent(situation, answerMax)
+          ? waitWhileSilent(situation, ANSWER_MAX)
           : undefined;
       return wait ?? end('declined', 'its server does not answer');
     },

@@ -6,7 +6,7 @@ import { followersOf, type RedisSituation, replicaOf, type Sample } from './situ
 import type { Answering, RedisSnapshot } from './snapshot.ts';
 
 /** The lag at which the check fails. A replica reports its offset once a second, and the agent observes as often. */
-const lagMax: Duration = 5_000;
+const LAG_MAX: Duration = 5_000;
 
 /**
  * Returns the master's history of offsets with the present one added. It keeps the samples of the last 5 s and one
@@ -22,7 +22,7 @@ export function samplesOf(
   const recent = all.slice(
     Math.max(
       0,
-      all.findLastIndex(({ at }) => now - at >= lagMax),
+      all.findLastIndex(({ at }) => now - at >= LAG_MAX),
     ),
   );
   return recent.at(-1)?.offset === server.offset
@@ -54,10 +54,10 @@ export function lagResult(situation: RedisSituation<Answering>) {
   const [best] = followersOf(situation)
     .map((member) => ({ name: member.name, offset: replicaOf(situation, member)?.offset ?? 0n }))
     .toSorted((one, other) => Number(other.offset - one.offset));
-  const due = memory.samples.findLast(({ at }) => now - at >= lagMax)?.offset ?? 0n;
-  const awaitsReport = best?.offset === 0n && now - (memory.unreportedSince ?? now) < lagMax;
+  const due = memory.samples.findLast(({ at }) => now - at >= LAG_MAX)?.offset ?? 0n;
+  const awaitsReport = best?.offset === 0n && now - (memory.unreportedSince ?? now) < LAG_MAX;
   if (best === undefined || awaitsReport || best.offset >= due) return { failure: undefined };
   const lag = amountText({ unit: 'bytes', count: server.offset - best.offset });
-  const loss = `a failover would lose the writes of more than ${lagMax / 1_000} s, since ${best.name} lacks ${lag}`;
+  const loss = `a failover would lose the writes of more than ${LAG_MAX / 1_000} s, since ${best.name} lacks ${lag}`;
   return { failure: `${loss}. Write less, or give the replicas a faster link` };
 }

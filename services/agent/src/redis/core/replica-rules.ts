@@ -21,16 +21,16 @@ import type { RedisStep } from './step.ts';
 import { hasHadData } from './value.ts';
 
 /** Before its promotion a master refuses replicas, which would try again only after a second. So koi waits for it. */
-const promotionWait: Duration = 200;
+const PROMOTION_WAIT: Duration = 200;
 
 /** After so many seconds of silence, koi tries to connect to the master. An idle one sends a PING every ten. */
 const UNHEARD_MAX = { linked: 12, unlinked: 5 };
 
 /** When the network returns, koi-runner has so long to hear what has happened meanwhile. */
-const newsWithin: Duration = 10_000;
+const NEWS_WITHIN: Duration = 10_000;
 
 function askStep({ address }: Master): RedisStep {
-  return { kind: 'ask-peer', address, patience: promotionWait };
+  return { kind: 'ask-peer', address, timeout: PROMOTION_WAIT };
 }
 
 /** Records a master's silence, and then ends the call with the reason why this server cannot follow it. */
@@ -81,7 +81,7 @@ function continuesStream(master: Info, { replicationId, offset }: Info): boolean
  */
 function mayLackNews(situation: RedisSituation<Answering>, master: Master, peer: Info): boolean {
   const { server, unreachedMaster } = situation;
-  const wasCutOff = unreachedMaster?.epoch === master.epoch && unreachedMaster.age < newsWithin;
+  const wasCutOff = unreachedMaster?.epoch === master.epoch && unreachedMaster.age < NEWS_WITHIN;
   return wasCutOff && !continuesStream(peer, server);
 }
 

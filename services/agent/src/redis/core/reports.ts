@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Reports, Takeover } from '../../core/facts/move.ts';
 import { aloneAtOf } from './lone-master.ts';
-import { othersStartWithin, unstoredPassedOver, whyOutdated } from './restarted-data.ts';
+import { OTHERS_START_WITHIN, unstoredPassedOver, whyOutdated } from './restarted-data.ts';
 import {
   followersOf,
   hasLostData,
@@ -17,22 +17,22 @@ import { hasHadData, type PassedOver, redisValueText } from './value.ts';
 const OFFSET_OF_AOF = 1n << 60n;
 
 /** The estimated time of a promotion. REPLICAOF NO ONE returns at once, so this is for the scripts around it. */
-const promotionTime: Duration = 100;
+const PROMOTION_TIME: Duration = 100;
 
 /** A cautious speed of a replica that applies writes. */
 const BYTES_PER_MILLISECOND = 20_000;
 
-const largeBacklog: Duration = 1_000;
+const LARGE_BACKLOG: Duration = 1_000;
 
 /**
  * Estimates how long this replica would need to take over: for its unapplied writes, and for the promotion (T4). It
  * applies writes as they arrive, so it has a backlog only during a pause.
  */
-export function takeoverOf({ unapplied }: Answering): Takeover {
+export function estimateTakeover({ unapplied }: Answering): Takeover {
   const backlog = Number(unapplied) / BYTES_PER_MILLISECOND;
   const remedy = 'wait for a large transaction, or end a CLIENT PAUSE on this replica';
   const text = `${unapplied / 1_000_000n} MB of writes are not applied yet: ${remedy}`;
-  return { backlog, promotion: promotionTime, ...(backlog >= largeBacklog && { text }) };
+  return { backlog, promotion: PROMOTION_TIME, ...(backlog >= LARGE_BACKLOG && { text }) };
 }
 
 /**
@@ -56,7 +56,7 @@ export function dataAndPositionOf(situation: RedisSituation<Answering>): {
   // A server that has had a master since its start comes before those that have not.
   const offset = loaded.isFromAof ? OFFSET_OF_AOF : server.offset;
   const data = `0.${server.hasKeys ? offset : 0}.${mine}`;
-  return { data, position: loaded.age > othersStartWithin ? position : data };
+  return { data, position: loaded.age > OTHERS_START_WITHIN ? position : data };
 }
 
 /**

@@ -11,10 +11,10 @@ import type { Peer } from './step.ts';
 import { hasHadData, type PassedOver } from './value.ts';
 
 /** The time that other hosts get to start after an outage, since they may have much more data. */
-export const othersStartWithin: Duration = 60_000;
+export const OTHERS_START_WITHIN: Duration = 60_000;
 
 /** A replica that is cut off needs so long to stop following its master. Until then Redis could reconnect, and copy. */
-const replicasNoticeWithin: Duration = 20_000;
+const REPLICAS_NOTICE_WITHIN: Duration = 20_000;
 
 /**
  * - no-more: it has nothing that this server lacks, as far as anything can show that.
@@ -35,7 +35,7 @@ function hasCaughtUp({ loaded, clusterValue, invocation }: RedisSituation): bool
  * Whether the last master has restarted with older data than it had when its last standby fell behind. Such a server
  * must not write its old data into new files, which would look up to date at the next start.
  */
-export function isSetBack(situation: RedisSituation): boolean {
+export function hasRestartedWithOlderData(situation: RedisSituation): boolean {
   return hasCaughtUp(situation) === false;
 }
 
@@ -79,7 +79,9 @@ function hasMore(situation: RedisSituation<Answering>, peer: Info, isCovered: bo
   if (isCovered) return false;
   // Offsets continue through failovers.
   const [own, other] = [ownOffsetOf(situation), server.hasKeys ? offsetOf(peer) : peer.offset];
-  return own === undefined || other === undefined ? isSetBack(situation) : other > own;
+  return own === undefined || other === undefined
+    ? hasRestartedWithOlderData(situation)
+    : other > own;
 }
 
 function verdictOn(situation: RedisSituation<Answering>, host: string): Verdict {
@@ -93,8 +95,8 @@ function verdictOn(situation: RedisSituation<Answering>, host: string): Verdict 
   if (isCovered) return 'no-more';
   // Data that are only in memory end with their server.
   const mayReturn =
-    clusterValue?.isOnDisk || (mayRun(peer) && (loaded?.age ?? 0) <= othersStartWithin);
-  if (isSetBack(situation) && mayReturn && !isReadReplica) return 'awaited';
+    clusterValue?.isOnDisk || (mayRun(peer) && (loaded?.age ?? 0) <= OTHERS_START_WITHIN);
+  if (hasRestartedWithOlderData(situation) && mayReturn && !isReadReplica) return 'awaited';
   return ownOffsetOf(situation) === undefined ? 'no-more' : 'unasked';
 }
 
@@ -155,11 +157,11 @@ export function whyOutdated(situation: RedisSituation<Answering>): string | unde
  * that have not answered `askDataHolders` and may have more data.
  */
 export function whyTooEarly(situation: RedisSituation<Answering>): string | undefined {
-  if ((situation.loaded?.age ?? 0) > replicasNoticeWithin) return undefined;
+  if ((situation.loaded?.age ?? 0) > REPLICAS_NOTICE_WITHIN) return undefined;
   const host = dataHoldersThatAre(situation, 'unasked').find((name) =>
     mayRun(peerOf(situation, name)),
   );
-  const time = `${replicasNoticeWithin / 1_000} s`;
+  const time = `${REPLICAS_NOTICE_WITHIN / 1_000} s`;
   return (
     host && `its server has restarted, and waits up to ${time} for ${host}, which may have more`
   );

@@ -140,7 +140,7 @@ export interface Row {
 }
 
 function nameOf(step: RedisStep): string {
-  if (step.kind === 'stop-server') return step.patience === 0 ? 'kill' : 'stop';
+  if (step.kind === 'stop-server') return step.timeout === 0 ? 'kill' : 'stop';
   return step.kind === 'correct' ? `set ${step.name}` : step.kind;
 }
 
@@ -162,7 +162,7 @@ export function play({ given, seen, known, effects }: Row) {
       invocation.action === 'before-demote' &&
       found.awaited?.behind.length
     )
-      now += move.step.patience;
+      now += move.step.timeout;
     if (move.step.kind === 'promote' && !found.isHarmless)
       snapshot = { ...snapshot, promotion: move.step.promotion };
     snapshot = { ...snapshot, ...changes };

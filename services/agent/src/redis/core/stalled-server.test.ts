@@ -1,6 +1,6 @@
 // Tests how long a look waits for a Redis server whose process stands still (T6).
 import test from 'ava';
-import { patienceInStall } from './stalled-server.ts';
+import { timeoutDuringStall } from './stalled-server.ts';
 
 const ROWS = [
   ['a short stall gets a whole look', 'status', '', 2_000, 1_000],
@@ -12,8 +12,8 @@ const ROWS = [
   ['a planned stop waits', 'stop', 'planned', 4_100, 1_000],
 ] as const;
 
-for (const [title, action, reason, stalledFor, patience] of ROWS) {
+for (const [title, action, reason, stalledFor, timeout] of ROWS) {
   test(`Redis, T6, a stalled server: ${title}`, (t) => {
-    t.is(patienceInStall({ action, reason }, stalledFor, 1_000), patience);
+    t.is(timeoutDuringStall({ action, reason }, stalledFor, 1_000), timeout);
   });
 }

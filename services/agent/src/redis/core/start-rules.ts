@@ -1,7 +1,7 @@
 // `start`: the server starts with its newest data, as a replica without a master. `status` makes it follow.
 import { lastOutcome, outcomeOf } from '../../core/facts/call-memory.ts';
 import { end, once, stepFailed, waitUpTo } from '../../core/rules/rule-moves.ts';
-import { correct } from './chore-rules.ts';
+import { correctSetting } from './chore-rules.ts';
 import { SURVIVE_FULL_DISK, typedPasswordOf } from './decided-settings.ts';
 import { loadsAof } from './disk-data.ts';
 import {
@@ -90,7 +90,7 @@ const ANSWERING_RULES: readonly RedisRule<Answering>[] = [
   {
     name: 'survive-a-full-disk',
     about: 'koi sets the server to survive a full disk.',
-    move: (situation) => correct(situation, [SURVIVE_FULL_DISK]),
+    move: (situation) => correctSetting(situation, [SURVIVE_FULL_DISK]),
   },
   {
     // Without the command CONFIG, the log cannot be turned on in a running server.
@@ -102,7 +102,7 @@ const ANSWERING_RULES: readonly RedisRule<Answering>[] = [
       if (!wantsAof || server.config !== undefined || outcomeOf(situation, START_WITH_AOF))
         return undefined;
       if (server.loading === undefined)
-        return once(situation, { kind: 'write-log', patience: timeOf(situation) });
+        return once(situation, { kind: 'write-log', timeout: timeOf(situation) });
       return (
         waitUpTo(situation, timeOf(situation)) ?? giveUp(situation, 'it is still loading its data')
       );

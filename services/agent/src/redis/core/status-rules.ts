@@ -20,20 +20,20 @@ import {
   waitWhileSilent,
 } from './situation.ts';
 import type { Answering, Unanswered } from './snapshot.ts';
-import { stallMax } from './stalled-server.ts';
+import { STALL_MAX } from './stalled-server.ts';
 
 /** A server that runs a long command answers nobody until that is done, but has not failed. */
-const commandMax: Duration = 30_000;
+const COMMAND_MAX: Duration = 30_000;
 
 /** The time for a script to end after koi has told it to. */
-const scriptEndMax: Duration = 5_000;
+const SCRIPT_END_MAX: Duration = 5_000;
 
 /**
  * How long a master may admit no new client while it serves no reads or writes. A full one gets longer, since it may
  * soon have room again.
  */
-const unreachableMax: Duration = 10_000;
-const fullMax: Duration = 30_000;
+const UNREACHABLE_MAX: Duration = 10_000;
+const FULL_MAX: Duration = 30_000;
 
 const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
   {
@@ -50,7 +50,7 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
     about: 'A server whose port is closed, or whose process stands still, has failed.',
     move: (situation) => {
       const { server } = situation;
-      const hangs = server.isStalled && silentFor(situation) >= stallMax;
+      const hangs = server.isStalled && silentFor(situation) >= STALL_MAX;
       return hangs || server.silence === 'closed'
         ? end('failed', `the server does not answer: ${server.why}`)
         : undefined;
@@ -70,14 +70,14 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
     about: 'A replica may run a script for 30 s, and cannot take over meanwhile.',
     move: (situation) => {
       const { server, invocation } = situation;
-      const mayContinue = server.silence === 'busy' && silentFor(situation) < commandMax;
+      const mayContinue = server.silence === 'busy' && silentFor(situation) < COMMAND_MAX;
       return mayContinue && !invocation.isPromoted ? end('live') : undefined;
     },
   },
   {
     name: 'wait-for-a-long-command',
     about: 'koi waits up to 30 s for a long command.',
-    move: (situation) => waitWhileSilent(situation, commandMax),
+    move: (situation) => waitWhileSilent(situation, COMMAND_MAX),
   },
   {
     // If the script has written nothing, the server continues.
@@ -86,11 +86,11 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
     move: (situation) => {
       if (situation.server.silence !== 'busy') return undefined;
       if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
-      const why = `a script has blocked the server for ${commandMax / 1_000} s: koi ends the script`;
+      const why = `a script has blocked the server for ${COMMAND_MAX / 1_000} s: koi ends the script`;
       return (
         once(situation, { kind: 'end-script' }, why) ??
-        waitWhileSilent(situation, commandMax + scriptEndMax) ??
-        waitUpTo(situation, scriptEndMax)
+        waitWhileSilent(situation, COMMAND_MAX + SCRIPT_END_MAX) ??
+        waitUpTo(situation, SCRIPT_END_MAX)
       );
     },
   },
@@ -108,7 +108,7 @@ function giveWay(
 ): RedisMove | undefined {
   if (situation.server.source !== undefined || !isMaster(situation)) return undefined;
   for (const { name, address } of followersOf(situation)) {
-    const step = { kind: 'ask-peer', address, patience: 0 } as const;
+    const step = { kind: 'ask-peer', address, timeout: 0 } as const;
     const outcome = outcomeOf(situation, step);
     if (outcome === undefined) return once(situation, step);
     if (outcome.peer?.kind === 'answering' && outcome.peer.refusal === undefined)
@@ -130,7 +130,7 @@ function whyNobodyIsServed({
   const failure = probes.client?.failure;
   const isFull = server.freeConnections <= 0;
   if (failure === undefined || (failure.kind === 'refused' && !isFull)) return undefined;
-  const limit = isFull ? fullMax : unreachableMax;
+  const limit = isFull ? FULL_MAX : UNREACHABLE_MAX;
   if (now - Math.max(failure.since, memory.keyAccesses?.since ?? now) < limit) return undefined;
   return `the server has admitted no new client and has served nobody for ${limit / 1_000} s (${failure.why})`;
 }

@@ -13,10 +13,10 @@ export type RedisStep =
   /** Fails if a server that is not koi's has the port or the data. Finds what is on the disk. */
   | { readonly kind: 'inspect-disk' }
   | { readonly kind: 'start-server'; readonly writesAof: boolean }
-  /** The server saves its data, and is killed after `patience`. If that is 0, it saves nothing. */
-  | { readonly kind: 'stop-server'; readonly patience: Duration }
+  /** The server saves its data, and is killed after `timeout`. If that is 0, it saves nothing. */
+  | { readonly kind: 'stop-server'; readonly timeout: Duration }
   /** Has the server write all its data into a new log, and waits for that. */
-  | { readonly kind: 'write-log'; readonly patience: Duration }
+  | { readonly kind: 'write-log'; readonly timeout: Duration }
   /** Changes a setting by CONFIG SET. */
   | { readonly kind: 'correct'; readonly name: string; readonly value: string }
   /** Adds the password in the file to those that the server accepts. */
@@ -28,8 +28,8 @@ export type RedisStep =
   /** Ends a CLIENT PAUSE. */
   | { readonly kind: 'unpause' }
   | { readonly kind: 'drop-clients' }
-  /** Asks another host's server. If that takes no writes, it is asked again for as long as `patience`. */
-  | { readonly kind: 'ask-peer'; readonly address: string; readonly patience: Duration }
+  /** Asks another host's server. If that takes no writes, it is asked again for as long as `timeout`. */
+  | { readonly kind: 'ask-peer'; readonly address: string; readonly timeout: Duration }
   /** Asks these hosts' servers, all at once. */
   | { readonly kind: 'ask-peers'; readonly members: readonly Member[] }
   /** Finds whether a server accepts a connection. */
@@ -50,12 +50,12 @@ export type RedisStep =
       readonly kind: 'wait-for-replicas';
       readonly replicas: readonly Member[];
       readonly pausesWrites: boolean;
-      readonly patience: Duration;
+      readonly timeout: Duration;
     }
   /** Closes the connections of the replicas at these addresses. */
   | { readonly kind: 'drop-replicas'; readonly addresses: readonly string[] }
   /** Makes the server a replica without a master, and closes its clients' connections. */
-  | { readonly kind: 'demote'; readonly patience: Duration }
+  | { readonly kind: 'demote'; readonly timeout: Duration }
   /** Copies the server's last warnings to koi's log. */
   | { readonly kind: 'tell-errors' };
 

@@ -4,7 +4,7 @@ import { lastOutcome } from '../../core/facts/call-memory.ts';
 import type { End } from '../../core/facts/move.ts';
 import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { DROP_READ_REPLICAS } from './read-replica-rules.ts';
-import { isSetBack } from './restarted-data.ts';
+import { hasRestartedWithOlderData } from './restarted-data.ts';
 import {
   hasOtherInSync,
   ofAnswering,
@@ -18,13 +18,13 @@ import type { Answering } from './snapshot.ts';
 import type { RedisStep } from './step.ts';
 import { quickFollowersOf } from './switchover-rules.ts';
 
-const answerMax: Duration = 2_000;
+const ANSWER_MAX: Duration = 2_000;
 
 /** The time for a demotion after a failure, which may be that of the server itself. */
-const timeAfterFailure: Duration = 4_000;
+const TIME_AFTER_FAILURE: Duration = 4_000;
 
 function demotionTime({ invocation }: RedisSituation): Duration {
-  return invocation.reason === 'failure' ? timeAfterFailure : invocation.timeLimit;
+  return invocation.reason === 'failure' ? TIME_AFTER_FAILURE : invocation.timeLimit;
 }
 
 /**
@@ -44,7 +44,7 @@ function pauseForReplicas(situation: RedisSituation<Answering>): RedisMove | und
     kind: 'wait-for-replicas',
     replicas: quickFollowersOf(situation),
     pausesWrites: true,
-    patience: Math.floor(demotionTime(situation) / 6),
+    timeout: Math.floor(demotionTime(situation) / 6),
   });
 }
 
@@ -53,12 +53,12 @@ function shortfallOf(situation: RedisSituation): string | undefined {
   const outcome = lastOutcome(situation, 'wait-for-replicas');
   const [host] = outcome?.awaited?.behind ?? [];
   if (host === undefined || outcome?.step.kind !== 'wait-for-replicas') return outcome?.failure;
-  return `${host} does not have all writes after ${outcome.step.patience} ms`;
+  return `${host} does not have all writes after ${outcome.step.timeout} ms`;
 }
 
 /** Returns the step that stops the server: with time to save its data, or by an immediate kill. */
 function stopping({ invocation }: RedisSituation, saves: boolean): RedisStep {
-  return { kind: 'stop-server', patience: saves ? Math.floor(invocation.timeLimit / 2) : 0 };
+  return { kind: 'stop-server', timeout: saves ? Math.floor(invocation.timeLimit / 2) : 0 };
 }
 
 /**
@@ -68,7 +68,7 @@ function stopping({ invocation }: RedisSituation, saves: boolean): RedisStep {
  */
 export function stopStepOf(situation: RedisSituation): RedisStep {
   const { server, loaded, invocation } = situation;
-  if (isSetBack(situation)) return stopping(situation, false);
+  if (hasRestartedWithOlderData(situation)) return stopping(situation, false);
   if (server.kind === 'answering') {
     const isEmpty = loaded !== undefined && !server.hasKeys;
     return stopping(
@@ -120,7 +120,7 @@ export const REDIS_DEMOTE_RULES: readonly RedisRule[] = [
       name: 'demote',
       about: 'The server becomes a replica without a master.',
       move: (situation) =>
-        once(situation, { kind: 'demote', patience: Math.floor(demotionTime(situation) / 2) }),
+        once(situation, { kind: 'demote', timeout: Math.floor(demotionTime(situation) / 2) }),
     },
     {
       name: 'demoted',
@@ -160,7 +160,7 @@ export const REDIS_STOP_RULES: readonly RedisRule[] = [
   {
     name: 'wait-for-an-answer',
     about: 'koi waits for a server that does not answer.',
-    move: (situation) => waitForAnswer(situation, answerMax),
+    move: (situation) => waitForAnswer(situation, ANSWER_MAX),
   },
   ...ofAnswering([DROP_READ_REPLICAS]),
   {

@@ -16,18 +16,18 @@ import {
 import type { Answering } from './snapshot.ts';
 
 /** The time in which a replica must catch up. Clients would be paused for as long. */
-const quickMax: Duration = 1_000;
+const CATCH_UP_MAX: Duration = 1_000;
 
 /** The share of the call's time limit within which the last attempt must end. */
 const TIME_SHARE = 0.8;
 
-const answerMax: Duration = 2_000;
+const ANSWER_MAX: Duration = 2_000;
 
 /**
  * How long the list of slow replicas stays valid. Other services and the proxies prepare between `before-demote` and
  * `demote`.
  */
-const laggardsAgeMax: Duration = 60_000;
+const LAGGARDS_AGE_MAX: Duration = 60_000;
 
 /**
  * Returns the slow replicas to remember for the demotion: in `before-demote`, those that were still behind after the
@@ -51,7 +51,7 @@ export function quickFollowersOf(situation: RedisSituation<Answering>): readonly
   const { hosts = [], at = now } = memory.laggards ?? {};
   const followers = followersOf(situation);
   const quick = followers.filter(({ name }) => !hosts.includes(name));
-  return quick.length === 0 || now - at > laggardsAgeMax ? followers : quick;
+  return quick.length === 0 || now - at > LAGGARDS_AGE_MAX ? followers : quick;
 }
 
 function awaitedReplicas(situation: RedisSituation<Answering>): readonly Member[] {
@@ -79,12 +79,12 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
       move: (situation) => {
         const { elapsed, invocation } = situation;
         const isFirst = lastOutcome(situation, 'wait-for-replicas') === undefined;
-        const hasTime = elapsed + quickMax <= TIME_SHARE * invocation.timeLimit;
+        const hasTime = elapsed + CATCH_UP_MAX <= TIME_SHARE * invocation.timeLimit;
         if (!isFirst && !(hasTime && slowHostOf(situation) !== undefined)) return undefined;
         const replicas = awaitedReplicas(situation);
         return {
           kind: 'step',
-          step: { kind: 'wait-for-replicas', replicas, pausesWrites: false, patience: quickMax },
+          step: { kind: 'wait-for-replicas', replicas, pausesWrites: false, timeout: CATCH_UP_MAX },
         };
       },
     },
@@ -97,7 +97,7 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
       if (host === undefined) return undefined;
       const remedy =
         'End a CLIENT PAUSE or a long command there, or wait for fewer writes, and try again';
-      const fault = `${host} needs more than ${quickMax / 1_000} s to get the newest writes`;
+      const fault = `${host} needs more than ${CATCH_UP_MAX / 1_000} s to get the newest writes`;
       return end('declined', `${fault}, and clients would wait for that. ${remedy}`);
     },
   },
@@ -111,7 +111,7 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
         const why = `the server does not answer: ${situation.server.why}`;
         if (refusesKoi(situation)) return end('failed', why);
         return (
-          waitUpTo(situation, answerMax) ??
+          waitUpTo(situation, ANSWER_MAX) ??
           end('declined', `${why}. Try again when its command or script has ended`)
         );
       },

@@ -1,15 +1,15 @@
 // The configuration files of Redis, as their copy to another host has to know them.
 import {
+  commentLine,
   directoryOf,
   type Include,
   type Line,
-  remark,
   type Syntax,
   splitLines,
 } from '../../configuration/core/configuration-tree.ts';
 import type { SettingKind, SettingRules } from '../../configuration/core/kept-settings.ts';
 import { HIDDEN, shownValue } from '../../configuration/core/line-difference.ts';
-import { matches, wordsOf } from './configuration-lines.ts';
+import { matchesGlob, wordsOf } from './configuration-lines.ts';
 
 const OF_ONE_HOST = [
   'dir|(pid|log)file|(db|append)filename|appenddirname|unixsocket|daemonize|supervised|.*cpulist',
@@ -54,12 +54,12 @@ function includeOf(name: string, path: string): Include | undefined {
   if (name !== 'include') return undefined;
   const pattern = path.slice(path.lastIndexOf('/') + 1);
   if (!/[*?[]/.test(pattern)) return { path, syntax: DIRECTIVES };
-  const takes = (entry: string) => matches(entry, pattern);
+  const takes = (entry: string) => matchesGlob(entry, pattern);
   return { path: directoryOf(path), syntax: DIRECTIVES, takes, isOptional: true };
 }
 
 function directiveLine(text: string): Line {
-  if (/^[ \t\r]*(#|$)/.test(text)) return remark(text);
+  if (/^[ \t\r]*(#|$)/.test(text)) return commentLine(text);
   const [first = '', ...words] = wordsOf(text);
   const name = first.toLowerCase();
   if (name === 'user') {
@@ -82,7 +82,7 @@ export const DIRECTIVES: Syntax = {
  * Normalises a setting's value, so that a file can be compared with CONFIG GET. Sizes such as `1kb` become bytes. A
  * word is lower-cased and its letters are sorted, since Redis has its own order for a set of flags.
  */
-export function plainDirective(value: string): string {
+export function normaliseDirective(value: string): string {
   const [, digits, unit = ''] = /^(\d+)([kmg]b?)?$/.exec(value.toLowerCase()) ?? [];
   if (digits !== undefined) return `${Number(digits) * (UNITS[unit] ?? 1)}`;
   return /^[a-z$]+$/i.test(value) ? [...value.toLowerCase()].toSorted().join('') : value;

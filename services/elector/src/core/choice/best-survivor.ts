@@ -63,7 +63,7 @@ export function chooseSurvivor(input: LossInput): LossChoice {
   if (awaited?.rule === 'data-awaited') return notYet(awaited.text);
   if (awaited === undefined && known.charter.inSync.every((set) => hasSuccessor(set, input)))
     return withoutLoss(known);
-  return returningHost(input) ?? untoldHost(known) ?? bestOf(known);
+  return awaitRestartingHost(input) ?? awaitUnreportedData(known) ?? bestOf(known);
 }
 
 /** Returns the answer while the charter still names a master. */
@@ -106,7 +106,12 @@ function withoutLoss(input: LossInput): LossChoice {
  * Returns `not-yet` if a silent runner may only be restarting, otherwise undefined. A new leader counts the silence
  * from its own start: the runners may not have found it yet.
  */
-function returningHost({ charter, roster, startedAt, now }: LossInput): LossChoice | undefined {
+function awaitRestartingHost({
+  charter,
+  roster,
+  startedAt,
+  now,
+}: LossInput): LossChoice | undefined {
   for (const name of charter.runners) {
     const entry = roster.get(name);
     const silence = now - Math.max(startedAt, entry?.heardAt ?? startedAt);
@@ -121,7 +126,7 @@ function returningHost({ charter, roster, startedAt, now }: LossInput): LossChoi
  * Returns `not-yet` or `refused` if a host may have more data than it has reported, otherwise undefined. If that host
  * is in sync, its seal may even end the wait.
  */
-function untoldHost(input: LossInput): LossChoice | undefined {
+function awaitUnreportedData(input: LossInput): LossChoice | undefined {
   const { charter } = input;
   for (const { service, members } of charter.inSync) {
     for (const { name, report } of survivors(input)) {

@@ -11,12 +11,12 @@ export function describeChoice(why: string, name: string, epoch: number, reason:
 }
 
 /** Appends the administrator who gave the order, if known, to the text of a decision. */
-export function signed(text: string, orderedBy: string | undefined): string {
+export function withAuthor(text: string, orderedBy: string | undefined): string {
   return orderedBy === undefined ? text : `${text} (${orderedBy})`;
 }
 
 /** Returns the error message for an unknown runner name, with a list of the known runners. */
-export function describeUnknown(runner: string, known: readonly string[]): string {
+export function describeUnknownRunner(runner: string, known: readonly string[]): string {
   const names = known.join(', ') || 'none has reported yet';
   return `there is no runner named ${runner}; known runners: ${names}`;
 }

@@ -32,11 +32,11 @@ export class DataQuestion {
    * Asks a new question when an election becomes near, and again when the answers are too old. `near`: a master must be
    * chosen soon, or as soon as possible.
    */
-  look(near: boolean, now: Instant): void {
+  update(near: boolean, now: Instant): void {
     const begins = near && !this.#near;
     this.#near = near;
     if (!near || (!begins && now < this.#askedAt + DATA_AGE_MAX)) return;
-    if (!this.#roster.all().some(tells)) return;
+    if (!this.#roster.all().some(reportsData)) return;
     this.#asked += 1;
     this.#askedAt = now;
   }
@@ -46,7 +46,7 @@ export class DataQuestion {
     const until = this.#askedAt + DATA_WAIT;
     if (now >= until || candidates.length < 2) return undefined;
     const late = candidates.find(
-      (entry) => tells(entry) && entry.report?.dataRound !== this.number,
+      (entry) => reportsData(entry) && entry.report?.dataRound !== this.number,
     );
     if (late === undefined) return undefined;
     return {
@@ -62,6 +62,6 @@ export class DataQuestion {
 }
 
 /** Whether any service of the runner reports how much data it has. */
-function tells({ report }: RosterEntry): boolean {
+function reportsData({ report }: RosterEntry): boolean {
   return report?.services.some(({ data }) => data !== undefined) === true;
 }

@@ -7,7 +7,7 @@ import { lackOfData, type Rejection } from '../facts/charter.ts';
 import { isLeasable } from '../facts/lease-lengths.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
 import { explainingCheck } from './failed-checks.ts';
-import { describeReplica, onlyFollows } from './read-replicas.ts';
+import { describeReplica, isRejectedAsReplica } from './read-replicas.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 
@@ -72,7 +72,9 @@ const ELECTABLE: readonly ElectableRule[] = [
   {
     name: 'read-replica',
     against: (entry, report, { charter }) =>
-      onlyFollows(entry.name, report, charter) ? 'a read replica by configuration' : undefined,
+      isRejectedAsReplica(entry.name, report, charter)
+        ? 'a read replica by configuration'
+        : undefined,
   },
   {
     // D4, D6: a promoted runner must be a member of every in-sync set.
@@ -126,7 +128,7 @@ export function describeState(report: Report, readings: readonly Readings[] = []
 /** Returns why a runner cannot be master, by the first rule that rejects it, or undefined if it can be elected. */
 export function rejection(entry: RosterEntry, input: RuleInput): Rejection | undefined {
   const { report } = entry;
-  if (report === undefined) return unheard(entry.name);
+  if (report === undefined) return unheardRejection(entry.name);
   for (const rule of ELECTABLE) {
     const reason = rule.against(entry, report, input);
     if (reason !== undefined) return { runner: entry.name, rule: rule.name, reason };
@@ -135,7 +137,7 @@ export function rejection(entry: RosterEntry, input: RuleInput): Rejection | und
 }
 
 /** Returns the reason against electing a runner that has never reported to this elector. */
-export function unheard(runner: string): Rejection {
+export function unheardRejection(runner: string): Rejection {
   return { runner, rule: 'not-heard', reason: 'has not reported yet' };
 }
 
@@ -144,5 +146,5 @@ export function unheard(runner: string): Rejection {
  */
 export function rejectionOf(name: string, input: RuleInput): Rejection | undefined {
   const entry = input.roster.get(name);
-  return entry === undefined ? unheard(name) : rejection(entry, input);
+  return entry === undefined ? unheardRejection(name) : rejection(entry, input);
 }

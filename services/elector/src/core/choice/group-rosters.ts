@@ -30,7 +30,7 @@ export class GroupRosters {
   }
 
   /** The group's data. For an unknown group this returns an empty group, and does not store it. */
-  #look(group: string): Group {
+  #peek(group: string): Group {
     const known = this.#groups.get(group);
     if (known !== undefined) return known;
     const roster = new Roster(this.#times);
@@ -39,14 +39,14 @@ export class GroupRosters {
 
   /** Returns the group's data, and creates the group if it is unknown. */
   #get(group: string): Group {
-    const found = this.#look(group);
+    const found = this.#peek(group);
     this.#groups.set(group, found);
     return found;
   }
 
   /** Returns a group's roster for reading. An unknown group is not created. */
   seen(group: string): Roster {
-    return this.#look(group).roster;
+    return this.#peek(group).roster;
   }
 
   /** Returns a group's roster, and creates the group if it is unknown. */
@@ -56,7 +56,7 @@ export class GroupRosters {
 
   /** M12: which host is called master, for one group. */
   publicRoles(group: string): PublicRoles {
-    return this.#look(group).publicRoles;
+    return this.#peek(group).publicRoles;
   }
 
   /** Returns the groups of which `host` reports being master, or without a host, all groups that have a master. */

@@ -76,7 +76,7 @@ function awaitedData(input: ObstacleInput): Waiting | undefined {
   const unsure = electable.find((entry) => mayReplicate(entry, input));
   if (unsure !== undefined) {
     const text = `${unsure.name} has not reported yet whether it replicates its data`;
-    return { rule: 'data-awaited', text, until: charter.epoch > 0 ? seal.patientUntil : NEVER };
+    return { rule: 'data-awaited', text, until: charter.epoch > 0 ? seal.answersDueAt : NEVER };
   }
   if (charter.target !== undefined || question.number === 0) return undefined;
   return question.awaited(electable, now);

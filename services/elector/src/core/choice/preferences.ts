@@ -8,7 +8,10 @@ import { failedChecks, hasFailedCheck, namesOf } from './failed-checks.ts';
 import type { ReportedEntry } from './roster.ts';
 
 /** Returns how long ago a runner failed, if that is less than `promotionHold`, otherwise undefined. */
-export function holdOf(report: Report | undefined, promotionHold: Duration): Duration | undefined {
+export function recentFailureAge(
+  report: Report | undefined,
+  promotionHold: Duration,
+): Duration | undefined {
   const ago = report?.sinceFailure;
   return ago !== undefined && ago < promotionHold ? ago : undefined;
 }
@@ -17,8 +20,8 @@ export function holdOf(report: Report | undefined, promotionHold: Duration): Dur
  * Returns "failed … ago, held for …" if the runner has failed within `promotionHold`, otherwise undefined. Such a
  * runner is chosen only if there is no other.
  */
-export function heldBack(report: Report, promotionHold: Duration): string | undefined {
-  const ago = holdOf(report, promotionHold);
+export function describePromotionHold(report: Report, promotionHold: Duration): string | undefined {
+  const ago = recentFailureAge(report, promotionHold);
   if (ago === undefined) return undefined;
   return `failed ${describeDuration(ago)} ago, held for ${describeDuration(promotionHold)}`;
 }

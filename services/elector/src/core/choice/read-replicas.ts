@@ -12,7 +12,11 @@ export function isOnlyMember(runner: string, { inSync }: Charter): boolean {
  * Whether a runner may not be master because it is a read replica. False if it is the only host in sync, since no other
  * host could be chosen then.
  */
-export function onlyFollows(runner: string, report: Report | undefined, charter: Charter): boolean {
+export function isRejectedAsReplica(
+  runner: string,
+  report: Report | undefined,
+  charter: Charter,
+): boolean {
   return isReadReplica(report) && !isOnlyMember(runner, charter);
 }
 

@@ -15,10 +15,10 @@ const DECLINES_BEFORE_REST = 3;
 const DECLINE_REST: Duration = 6_000;
 
 /** A decline after this time starts a new streak. */
-const ROW_GAP: Duration = 60_000;
+const STREAK_GAP: Duration = 60_000;
 
 /** The consecutive declines of one host, with the time and reason of the last. */
-interface Row {
+interface DeclineStreak {
   readonly count: number;
   readonly at: Instant;
   readonly reason: string;
@@ -28,7 +28,7 @@ interface Row {
 
 /** Counts each host's declines during one term. The next leader starts from zero, which only makes it ask sooner. */
 export class RepeatedDeclines {
-  readonly #rows = new Map<string, Row>();
+  readonly #streaks = new Map<string, DeclineStreak>();
   /** The last election, until its host declines. */
   #asked: { readonly name: string; readonly circumstances: string } | undefined;
 
@@ -37,20 +37,21 @@ export class RepeatedDeclines {
   }
 
   /** Counts a decline if the master's last report has one, at most once for each election. */
-  look(holder: RosterEntry | undefined, now: Instant): void {
+  update(holder: RosterEntry | undefined, now: Instant): void {
     const reason = holder?.report?.declined;
     if (reason === undefined || this.#asked === undefined) return;
     const { name, circumstances } = this.#asked;
     this.#asked = undefined;
-    for (const [host, { at }] of this.#rows) if (now >= at + ROW_GAP) this.#rows.delete(host);
-    const count = (this.#rows.get(name)?.count ?? 0) + 1;
-    this.#rows.set(name, { count, at: now, reason, circumstances });
+    for (const [host, { at }] of this.#streaks)
+      if (now >= at + STREAK_GAP) this.#streaks.delete(host);
+    const count = (this.#streaks.get(name)?.count ?? 0) + 1;
+    this.#streaks.set(name, { count, at: now, reason, circumstances });
   }
 
   /** The hosts that are not asked now, with their reasons to decline. */
   resting({ roster, charter, now }: RuleInput): ReadonlyMap<string, string> {
     const resting = new Map<string, string>();
-    for (const [name, row] of this.#rows) {
+    for (const [name, row] of this.#streaks) {
       const entry = roster.get(name);
       if (now >= restEndOf(row) || entry === undefined || name === charter.target) continue;
       if (circumstancesOf(entry, charter) === row.circumstances) resting.set(name, row.reason);
@@ -59,11 +60,11 @@ export class RepeatedDeclines {
   }
 
   deadlines(): readonly Instant[] {
-    return [...this.#rows.values()].map(restEndOf);
+    return [...this.#streaks.values()].map(restEndOf);
   }
 }
 
-function restEndOf({ count, at }: Row): Instant {
+function restEndOf({ count, at }: DeclineStreak): Instant {
   return count < DECLINES_BEFORE_REST ? at : at + DECLINE_REST;
 }
 

@@ -35,7 +35,7 @@ export function heardReport(
 }
 
 /** Returns "group NAME: " for the start of a message, or '' for the services in no group. */
-export function prefixOf({ charter: { seenBy = '' } }: RuleInput): string {
+export function groupPrefixOf({ charter: { seenBy = '' } }: RuleInput): string {
   return seenBy === '' ? '' : `group ${seenBy}: `;
 }
 
@@ -61,7 +61,7 @@ export function objectionToRestart(hosts: readonly string[], scope: Scope): stri
   for (const input of scope) {
     const { master } = input.charter;
     if (master === undefined || heardReport(master, input)?.state !== 'master')
-      return `${prefixOf(input)}nobody is master now`;
+      return `${groupPrefixOf(input)}nobody is master now`;
     const objection = hosts.map((host) => harmOfRestart(host, input)).find(Boolean);
     if (objection !== undefined) return objection;
     if (hosts.includes(master) && successorOf(input, []) === undefined)
@@ -107,7 +107,7 @@ function describeLastHost(master: string, input: RuleInput): string {
   const [stop, start] = ['stop', 'start'].map((order) => commandFor(charter, `${order} ${master}`));
   const why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
   const remedy = `${stop} and ${start} restart it without one`;
-  return `${prefixOf(input)}no other host could take over from ${master}${why}: ${remedy}`;
+  return `${groupPrefixOf(input)}no other host could take over from ${master}${why}: ${remedy}`;
 }
 
 /**
@@ -194,7 +194,7 @@ export function failureOf(host: string, input: RuleInput): string | undefined {
 /**
  * Returns the names of the replicating services for which this host is in sync, and whose master already relies on it.
  */
-export function syncedAt(host: string, scope: Scope): readonly string[] {
+export function servicesInSyncOn(host: string, scope: Scope): readonly string[] {
   return scope.flatMap((input) => {
     // A host that has become a read replica is about to leave the set, and will not return.
     if (isReadReplica(heardReport(host, input))) return [];
@@ -212,7 +212,7 @@ export function syncedAt(host: string, scope: Scope): readonly string[] {
 }
 
 /** Whether a host has a service with a pending restart, and is master of no group in the scope. */
-export function waitsAsStandby(host: string, scope: Scope): boolean {
+export function isStandbyPendingRestart(host: string, scope: Scope): boolean {
   const waits = (input: RuleInput) =>
     heardReport(host, input)?.services.some(({ pendingRestart }) => pendingRestart);
   return scope.some(waits) && scope.every(({ charter }) => charter.master !== host);

@@ -9,11 +9,11 @@ import { type ObstacleInput, stillPromoted } from './obstacle.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { type Chosen, candidateOf } from './rules.ts';
-import { nextNumber } from './sealed-data.ts';
+import { nextSetNumber } from './sealed-data.ts';
 import { mayLackMaster } from './vacant-role.ts';
 
 /** The reasons against a suspended master that pass by themselves when the network is back. */
-const PASSING: readonly string[] = [
+const TRANSIENT_REJECTIONS: readonly string[] = [
   'not-heard',
   'not-connected',
   'late-reports',
@@ -42,7 +42,7 @@ export function resumableFrom(entry: RosterEntry, input: RuleInput): number | un
         name === service && (suspended || (commits === 'off' && state === 'started')),
     );
   const rule = rejection(entry, input)?.rule;
-  const mayReturn = rule === undefined || PASSING.includes(rule);
+  const mayReturn = rule === undefined || TRANSIENT_REJECTIONS.includes(rule);
   return mayReturn && charter.inSync.every(isKept) ? promotionEpoch(charter) : undefined;
 }
 
@@ -79,6 +79,6 @@ export function setsAfterResumption(charter: Charter): readonly InSyncSet[] {
   return charter.inSync.map((set) => {
     const needed = set.commits === 'off' ? undefined : set.needed;
     if (set.next.length === 0 && needed === set.needed) return set;
-    return { ...set, next: [], needed, number: nextNumber(charter) };
+    return { ...set, next: [], needed, number: nextSetNumber(charter) };
   });
 }

@@ -3,8 +3,8 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Rejection } from '../facts/charter.ts';
 import type { ChoiceRule } from '../facts/rule-names.ts';
-import { rejection, unheard } from './eligibility.ts';
-import { type Candidate, heldBack, PREFERENCES } from './preferences.ts';
+import { rejection, unheardRejection } from './eligibility.ts';
+import { type Candidate, describePromotionHold, PREFERENCES } from './preferences.ts';
 import { type ReportedEntry, uptimeNow } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { lastMasterOf, missedServices } from './service-differences.ts';
@@ -49,7 +49,7 @@ export function candidateOf(entry: ReportedEntry, input: RuleInput): Candidate {
 export function choose(input: RuleInput): Choice {
   const { charter, roster } = input;
   const rejections = [
-    ...charter.runners.filter((name) => roster.get(name) === undefined).map(unheard),
+    ...charter.runners.filter((name) => roster.get(name) === undefined).map(unheardRejection),
     ...roster.all().flatMap((entry) => rejection(entry, input) ?? []),
   ];
   const candidates = electable(input);
@@ -86,7 +86,7 @@ export function likelySuccessor(input: RuleInput): string | undefined {
  * recently.
  */
 export function drawbacksOf({ name: runner, lacks, report }: Candidate, promotionHold: Duration) {
-  const held = heldBack(report, promotionHold);
+  const held = describePromotionHold(report, promotionHold);
   return [
     ...(lacks.length === 0
       ? []

@@ -23,12 +23,12 @@ export class SealRequest {
   }
 
   /** Until when answers are expected. */
-  get patientUntil(): Instant {
+  get answersDueAt(): Instant {
     return (this.#since ?? 0) + SEAL_WAIT;
   }
 
   /** Opens a new request or ends the open one, if `isWanted` has changed. */
-  look(isWanted: boolean, now: Instant): void {
+  update(isWanted: boolean, now: Instant): void {
     if (isWanted === (this.#since !== undefined)) return;
     this.#since = isWanted ? now : undefined;
     if (isWanted) this.#count += 1;

@@ -3,8 +3,8 @@
 import { type Duration, NEVER } from '@koi/lib/base/time';
 import {
   type DataPoint,
+  describeLosable,
   type InSyncSet,
-  losableIn,
   sealsNeeded,
 } from '@koi/lib/protocol/in-sync-set';
 import { isReadReplica, type ServiceReport } from '@koi/lib/protocol/report';
@@ -17,11 +17,11 @@ import type { SealRequest } from './seal-request.ts';
 import { adviceInUpgrade } from './upgrade-hold.ts';
 
 interface SealInput extends RuleInput {
-  readonly seal: Pick<SealRequest, 'number' | 'patientUntil'>;
+  readonly seal: Pick<SealRequest, 'number' | 'answersDueAt'>;
 }
 
 /** A set, and how many of its members have to seal. */
-interface Wanted {
+interface SealQuorum {
   readonly set: InSyncSet;
   readonly seals: number;
 }
@@ -59,7 +59,7 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
     const sealed = points.map(({ host }) => host);
     const silent = set.members.filter((name) => !sealed.includes(name));
     const awaited = silent.length > 0 ? silent : set.members;
-    const until = seal.patientUntil;
+    const until = seal.answersDueAt;
     if (seal.number === undefined || now < until) {
       const verb = awaited.length === 1 ? 'reports' : 'report';
       const text = `${set.service} waits until ${awaited.join(' and ')} ${verb} what is on disk`;
@@ -80,7 +80,7 @@ function describeMissing(set: InSyncSet, awaited: readonly string[], input: Seal
   const setBacks = answersOf(set, input).flatMap((point) => setBackOf(set, point, input) ?? []);
   const causes = setBacks.map((one) => `${describeSetBack(service, one)}. `).join('');
   const others = awaited.filter((name) => !setBacks.some(({ host }) => host === name));
-  const last = `the last ${losableIn(set)}`;
+  const last = `the last ${describeLosable(set)}`;
   if (others.length === 0) return `${causes}No member in sync has ${last}`;
   const missing = others.join(' and ');
   const isGone = others.every((name) => isEmpty(serviceOf(input.roster.get(name), service)));
@@ -99,7 +99,7 @@ function describeSetBack(service: string, { host, data, reported }: SetBack): st
  * restart has left on its disk, and others may have much more. Position 0: it has nothing.
  */
 function lacksRecentCopy({ members, commits }: InSyncSet, sealed: readonly DataPoint[]): boolean {
-  const best = most(sealed)?.data ?? '0';
+  const best = highestPoint(sealed)?.data ?? '0';
   if (commits !== 'off' || compareServiceData(best, '1') >= 0) return false;
   return best === '0' || sealed.length < members.length;
 }
@@ -110,7 +110,7 @@ function lacksRecentCopy({ members, commits }: InSyncSet, sealed: readonly DataP
  */
 export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: SealInput): boolean {
   // A cluster's first election waits for the answer. A later one waits only for a moment, since a status may hang.
-  if (seal.number === undefined || (charter.epoch > 0 && now >= seal.patientUntil)) return false;
+  if (seal.number === undefined || (charter.epoch > 0 && now >= seal.answersDueAt)) return false;
   const known = charter.inSync.map(({ service }) => service);
   const isOpen = ({ name, replication }: ServiceReport) =>
     replication !== undefined && replication.sealed !== seal.number && !known.includes(name);
@@ -135,7 +135,7 @@ export function dataBlockingFailover(input: RuleInput): readonly string[] {
     if (others.length - missing.length - setBacks.length >= sealsNeeded(set)) return [];
     if (setBacks.length > 0) return setBacks.map((one) => describeSetBack(set.service, one));
     if (missing.length > 0) return `${set.service} would wait for ${missing.join(' and ')}`;
-    return `${set.service}: no standby has all ${losableIn(set)}`;
+    return `${set.service}: no standby has all ${describeLosable(set)}`;
   });
 }
 
@@ -153,9 +153,9 @@ export function setsAfterElection(chosen: string, input: SealInput): readonly In
   return wantedSeals(input).map(({ set }) => {
     const sealed = sealedOf(set, input);
     // With `off` nothing is guaranteed, so a host need not wait for one that it cannot reach.
-    const needed = set.end ?? (set.commits === 'off' ? undefined : most(sealed));
+    const needed = set.end ?? (set.commits === 'off' ? undefined : highestPoint(sealed));
     const members = membersAfterElection({ ...set, needed }, chosen, sealed, input);
-    return { ...set, ...NOTHING, number: nextNumber(input.charter), members, needed };
+    return { ...set, ...NOTHING, number: nextSetNumber(input.charter), members, needed };
   });
 }
 
@@ -217,7 +217,7 @@ export function setsAfterLoss(
     const end = set.commits === 'off' ? { data: '0', host: runner } : undefined;
     // D9: it may have less than it has reported.
     const needed = { data: NO_DATA, host: runner };
-    return { ...set, ...NOTHING, needed, end, number: nextNumber(charter), members: [runner] };
+    return { ...set, ...NOTHING, needed, end, number: nextSetNumber(charter), members: [runner] };
   });
 }
 
@@ -228,7 +228,7 @@ export function setsAfterLoss(
 export function acceptedLoss(input: SealInput, blocked: Waiting | undefined) {
   const { roster, now, seal } = input;
   // A member may only be slow to seal, and have everything.
-  if (blocked?.rule !== 'data-missing' || now < seal.patientUntil + LOSS_AFTER) return undefined;
+  if (blocked?.rule !== 'data-missing' || now < seal.answersDueAt + LOSS_AFTER) return undefined;
   const accepts = (entry: RosterEntry) =>
     roster.heard(entry, now) &&
     // D10: all hosts have the same settings, and only an administrator promotes a read replica.
@@ -249,12 +249,12 @@ export function emptySet(service: string, members: readonly string[] = []): InSy
  * Returns the number for an in-sync set that changes now: the charter's next revision. No earlier set has that number,
  * even if an earlier release has dropped all sets.
  */
-export function nextNumber({ revision }: Charter): number {
+export function nextSetNumber({ revision }: Charter): number {
   return revision + 1;
 }
 
 /** Returns all in-sync sets, recorded or not, each with the number of seals that it needs. */
-function wantedSeals(input: SealInput): readonly Wanted[] {
+function wantedSeals(input: SealInput): readonly SealQuorum[] {
   const known = input.charter.inSync.map((set) => ({ set, seals: sealsNeeded(set) }));
   return [...known, ...unrecordedSets(input)];
 }
@@ -263,7 +263,7 @@ function wantedSeals(input: SealInput): readonly Wanted[] {
  * Returns sets for the services that have data although the charter has no set: an earlier release did not keep one.
  * Its agent may have stored a list of members. If a host still runs that release, its services decide by themselves.
  */
-function unrecordedSets(input: SealInput): readonly Wanted[] {
+function unrecordedSets(input: SealInput): readonly SealQuorum[] {
   const { charter, roster, now } = input;
   const heard = roster.all().filter((entry) => roster.heard(entry, now));
   const services = heard.flatMap(({ report }) => report?.services ?? []);
@@ -290,7 +290,7 @@ function unrecordedSets(input: SealInput): readonly Wanted[] {
 function holdersOfAll(set: InSyncSet, input: SealInput): readonly string[] {
   const sealed = sealedOf(set, input);
   if (set.commits === 'off' || sealed.length < set.members.length) return set.members;
-  const best = most(sealed)?.data ?? NO_DATA;
+  const best = highestPoint(sealed)?.data ?? NO_DATA;
   return sealed.filter(({ data }) => compareServiceData(data, best) === 0).map(({ host }) => host);
 }
 
@@ -311,7 +311,7 @@ function sealedOf(set: InSyncSet, input: SealInput): readonly DataPoint[] {
   const answers = answersOf(set, input);
   const intact = answers.filter((point) => setBackOf(set, point, input) === undefined);
   if (intact.length === answers.length) return answers;
-  const data = most(answers)?.data ?? NO_DATA;
+  const data = highestPoint(answers)?.data ?? NO_DATA;
   const isCovered = (host: string) =>
     (answers.some((point) => point.host === host) ||
       isEmpty(serviceOf(input.roster.get(host), set.service))) &&
@@ -370,6 +370,6 @@ function serviceOf(entry: RosterEntry | undefined, service: string): ServiceRepo
 }
 
 /** Returns the point with the highest position, or undefined if there is none. */
-function most(points: readonly DataPoint[]): DataPoint | undefined {
+function highestPoint(points: readonly DataPoint[]): DataPoint | undefined {
   return points.toSorted((a, b) => compareServiceData(b.data, a.data))[0];
 }

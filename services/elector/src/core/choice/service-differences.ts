@@ -17,7 +17,7 @@ export function lastMasterOf({ charter, roster }: RuleInput) {
 }
 
 /** Whether any of the hosts declares that it differs on purpose in this service or setting. */
-function isMeant(what: string, ...reports: readonly Report[]): boolean {
+function isIntendedDifference(what: string, ...reports: readonly Report[]): boolean {
   return reports.some(({ differs }) => differs?.includes(what));
 }
 
@@ -32,7 +32,7 @@ function serviceIn({ services }: Report, name: string): ServiceReport | undefine
 export function lackedServices(host: Report, model: Report): readonly string[] {
   return model.services
     .filter(({ name, removed }) => removed !== true && serviceIn(host, name) === undefined)
-    .filter(({ name }) => !isMeant(name, host, model))
+    .filter(({ name }) => !isIntendedDifference(name, host, model))
     .map(({ name }) => name);
 }
 
@@ -63,7 +63,7 @@ export function unreadyServices(host: Report, master: Report | undefined): reado
   return master.services
     .filter(({ state }) => state === 'promoting' || state === 'promoted')
     .filter(({ onProbation, removed }) => onProbation && !removed)
-    .filter((service) => isUnready(service) && !isMeant(service.name, host, master))
+    .filter((service) => isUnready(service) && !isIntendedDifference(service.name, host, master))
     .map(({ name }) => name);
 }
 
@@ -74,10 +74,10 @@ export function unreadyServices(host: Report, master: Report | undefined): reado
 export function differingSettings(host: Report, model: Report): readonly string[] {
   return model.services.flatMap((service) => {
     const own = serviceIn(host, service.name);
-    if (own === undefined || isMeant(service.name, host, model)) return [];
+    if (own === undefined || isIntendedDifference(service.name, host, model)) return [];
     return differingNames(own, service)
       .map((name) => `${service.name}.${name}`)
-      .filter((name) => !isMeant(name, host, model));
+      .filter((name) => !isIntendedDifference(name, host, model));
   });
 }
 

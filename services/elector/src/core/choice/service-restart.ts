@@ -3,9 +3,9 @@ import type { ServiceReport } from '@koi/lib/protocol/report';
 import { commandFor } from '../facts/charter.ts';
 import type { CommandRefusal } from '../facts/effect.ts';
 import type { Command } from '../facts/input.ts';
-import { describeUnknown } from './choice-text.ts';
+import { describeUnknownRunner } from './choice-text.ts';
 import { describeState } from './eligibility.ts';
-import { prefixOf, type Scope } from './restart-rules.ts';
+import { groupPrefixOf, type Scope } from './restart-rules.ts';
 import type { ReportedEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 
@@ -56,10 +56,10 @@ export function placeRestart({ service, runner }: ServiceRestart, scope: Scope):
   const name = runner ?? charter.master;
   if (name === undefined)
     return refused(
-      `${prefixOf(input)}nobody is master now: wait for a master, or name a host with --host`,
+      `${groupPrefixOf(input)}nobody is master now: wait for a master, or name a host with --host`,
     );
   if (!charter.runners.includes(name))
-    return refused(describeUnknown(name, charter.runners), 'RUNNER_UNKNOWN');
+    return refused(describeUnknownRunner(name, charter.runners), 'RUNNER_UNKNOWN');
   const host = roster.get(name);
   if (!roster.heard(host, now))
     return refused(`${name} is not heard: check its koi-runner and the network`);

@@ -17,7 +17,7 @@ const SERVICES_ALLOWANCE: Duration = 10_000;
 export type TakeoverInput = RuleInput & { readonly leader?: string | undefined };
 
 /** The part of one service in a takeover. */
-interface Part extends Takeover {
+interface ServiceTakeover extends Takeover {
   readonly service: ServiceView;
 }
 
@@ -57,7 +57,7 @@ function waitOf({ options, charter, leader = options.name }: TakeoverInput): Dur
   return ownWait(options.times, leader === charter.master);
 }
 
-function timeOf(parts: readonly Part[], input: TakeoverInput): Duration {
+function timeOf(parts: readonly ServiceTakeover[], input: TakeoverInput): Duration {
   return Math.max(waitOf(input), ...parts.map(({ backlog }) => backlog)) + promotionsOf(parts);
 }
 
@@ -65,7 +65,7 @@ function timeOf(parts: readonly Part[], input: TakeoverInput): Duration {
  * Returns the total time of the promotions. Services of one priority are promoted together, and those without a
  * priority wait for no other.
  */
-function promotionsOf(parts: readonly Part[]): Duration {
+function promotionsOf(parts: readonly ServiceTakeover[]): Duration {
   const longest = new Map<number | undefined, Duration>();
   for (const { service, promotion } of parts) {
     longest.set(service.priority, Math.max(promotion, longest.get(service.priority) ?? 0));
@@ -77,7 +77,7 @@ function promotionsOf(parts: readonly Part[]): Duration {
 }
 
 /** Returns the backlog and promotion time of each service that a takeover waits for. Empty for a silent runner. */
-function partsOf(runner: string, { roster, charter, now }: RuleInput): readonly Part[] {
+function partsOf(runner: string, { roster, charter, now }: RuleInput): readonly ServiceTakeover[] {
   const entry = roster.get(runner);
   if (!roster.fresh(entry, now)) return [];
   const { all = [], at = now } = entry.readings ?? {};
@@ -104,8 +104,9 @@ function usualPromotion(service: string, host: RosterEntry | undefined): Duratio
 }
 
 /** Names the service that adds most to the leader's wait. */
-function describeCause(parts: readonly Part[], wait: Duration, limit: Duration): string {
-  const added = ({ backlog, promotion }: Part) => Math.max(0, backlog - wait) + promotion;
+function describeCause(parts: readonly ServiceTakeover[], wait: Duration, limit: Duration): string {
+  const added = ({ backlog, promotion }: ServiceTakeover) =>
+    Math.max(0, backlog - wait) + promotion;
   const [largest] = parts.toSorted((a, b) => added(b) - added(a));
   if (largest === undefined || wait > limit)
     return `The wait for the master's lease alone takes ${describeDuration(wait)}, so raise the limit`;

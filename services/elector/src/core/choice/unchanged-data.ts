@@ -10,7 +10,7 @@ export class UnchangedData {
    * Records the data that each heard host reports now. `seal` is the number of the open request. Without one, all is
    * forgotten.
    */
-  look(roster: Roster, seal: number | undefined, now: Instant): void {
+  update(roster: Roster, seal: number | undefined, now: Instant): void {
     const before = this.#hosts;
     if (seal === undefined) {
       before.clear();

@@ -3,7 +3,7 @@
 import { groupOption } from '@koi/lib/base/group-name';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
-import { type InSyncSet, losableIn } from '@koi/lib/protocol/in-sync-set';
+import { describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { LostLease } from '@koi/lib/protocol/report';
 import type { EventRule, RejectionRule, UnknownRule } from './rule-names.ts';
 
@@ -176,7 +176,7 @@ export function storedServices({
 /** D6: why a runner may not be master. Undefined if it has all confirmed commits of every replicating service. */
 export function lackOfData(runner: string, { inSync }: Charter): string | undefined {
   const set = inSync.find(({ members }) => !members.includes(runner));
-  return set && `${set.service} may lack ${losableIn(set)} there`;
+  return set && `${set.service} may lack ${describeLosable(set)} there`;
 }
 
 /** Returns a quoted `koi-admin` command for use in messages, with `--group` if the charter is the view of a group. */

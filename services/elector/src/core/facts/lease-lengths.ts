@@ -142,7 +142,7 @@ export function covers(one: GrantReach | undefined, other: GrantReach): boolean 
 }
 
 /** Combines two reaches by taking the maximum of each duration. */
-export function longer(one: GrantReach, other: GrantReach): GrantReach {
+export function maxReach(one: GrantReach, other: GrantReach): GrantReach {
   return {
     binding: Math.max(one.binding, other.binding),
     mastership: Math.max(one.mastership, other.mastership),

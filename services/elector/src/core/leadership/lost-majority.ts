@@ -20,7 +20,7 @@ export const SKIPPED_EPOCHS = 1_000;
  * that the lost ones may have used. Returns it unchanged if no elector is lost, and undefined if it has no charter. All
  * survivors skip the same number of terms, so the newest of their charters stays the newest.
  */
-export function recordAmong(
+export function recordForSurvivors(
   survivors: readonly string[],
   record: ElectorRecord,
   at: WallTime,

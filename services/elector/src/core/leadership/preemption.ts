@@ -30,7 +30,7 @@ export class Preemption {
   /** Handles what time alone changes while this elector neither claims nor leads. */
   expire(now: Instant): void {
     if (!this.#dependencies.options.preempt) return;
-    const leader = this.#unseatable(now);
+    const leader = this.#preemptableLeader(now);
     if (!this.#dependencies.peers.hearsMajority(now)) this.#heardSince = undefined;
     else this.#heardSince ??= now;
     if (leader === undefined || this.#heardSince === undefined) this.#probe = undefined;
@@ -51,7 +51,7 @@ export class Preemption {
   }
 
   /** The current leader, if this elector ranks above it and could lead instead. */
-  #unseatable(now: Instant): Peer | undefined {
+  #preemptableLeader(now: Instant): Peer | undefined {
     const { options, peers, voter } = this.#dependencies;
     const leader = peers.leader(now);
     if (leader === undefined || peers.outranks(leader) !== true) return undefined;
@@ -89,7 +89,7 @@ export class Preemption {
     const willing = [...probe.willing.values()].filter(Boolean).length;
     if (
       willing + 1 < majority(this.#dependencies.options) ||
-      this.#unseatable(now) !== probe.leader
+      this.#preemptableLeader(now) !== probe.leader
     )
       return;
     const { name, ledTerm } = probe.leader;

@@ -8,7 +8,7 @@ import {
   covers,
   type GrantReach,
   grantReachOf,
-  longer,
+  maxReach,
   residueUntilDown,
 } from '../facts/lease-lengths.ts';
 import type { RefusalReason } from '../facts/message.ts';
@@ -42,7 +42,7 @@ export class Voter {
   readonly #found: GrantReach;
   readonly #startedAt: Instant;
   /** The highest term that anybody has reported. Our own claims must be above it (P6, P7). */
-  #toldTerm = 0;
+  #reportedTerm = 0;
   /** The numbers of the writes that contain the current grant and charter. 0 if they were on disk at the start. */
   #grantWrite = 0;
   #charterWrite = 0;
@@ -62,7 +62,7 @@ export class Voter {
     this.#storedGrantee = record.grantedTo;
     this.#startedAt = now;
     this.#own = grantReachOf(options.times);
-    this.#found = longer(this.#own, record.reach ?? this.#own);
+    this.#found = maxReach(this.#own, record.reach ?? this.#own);
     this.#abstainsUntil = now + this.#found.binding;
   }
 
@@ -77,12 +77,12 @@ export class Voter {
 
   /** The highest term known, including those that others have reported (P4, P6). */
   get highestTerm(): number {
-    return Math.max(this.term, this.#toldTerm, this.#peers.highestTerm());
+    return Math.max(this.term, this.#reportedTerm, this.#peers.highestTerm());
   }
 
   /** P7: records a reported term. This elector's own claims must be above it. */
   tell(term: number): void {
-    this.#toldTerm = Math.max(this.#toldTerm, term);
+    this.#reportedTerm = Math.max(this.#reportedTerm, term);
   }
 
   /** Whether it has recently started, so that it grants only the elector named in its stored grant (P3). */

@@ -20,7 +20,7 @@ export class Announcement {
   /**
    * Updates the proxies' orders from the master's last report. `stays`: whether the master has no reason to step down.
    */
-  look({ master, epoch }: Charter, stays: boolean, now: Instant): void {
+  update({ master, epoch }: Charter, stays: boolean, now: Instant): void {
     const roster = this.#roster;
     const hosts = roster.all().filter(hasProxy);
     if (hosts.length === 0) {

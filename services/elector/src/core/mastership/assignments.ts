@@ -21,7 +21,7 @@ import { RestartOrders } from './restart-orders.ts';
 const LOST_STATES: readonly RunnerState[] = ['failed', 'disconnected', 'stopped'];
 
 /** What was last sent to a runner. */
-interface Told {
+interface SentAssignment {
   readonly session: string;
   /** The version of the charter from which it follows. */
   readonly charter: Charter;
@@ -45,7 +45,7 @@ export class Assignments {
   readonly #seal: SealRequest;
   readonly #announcement: Announcement;
   #sequence = 0;
-  readonly #told = new Map<string, Told>();
+  readonly #lastSent = new Map<string, SentAssignment>();
 
   constructor(
     dependencies: MastershipDependencies,
@@ -63,7 +63,7 @@ export class Assignments {
   }
 
   /** M14, M15, F7: brings the orders about a switchover and restarts up to date, before assignments are sent. */
-  look(now: Instant): void {
+  update(now: Instant): void {
     const {
       replication: { committed },
       roster,
@@ -71,11 +71,11 @@ export class Assignments {
       peers,
     } = this.#dependencies;
     if (committed === undefined) return;
-    this.restartOrders.look(now);
+    this.restartOrders.update(now);
     const stays = this.reasonToGo(roster.get(committed.master)) === undefined;
-    this.#announcement.look(committed, stays, now);
+    this.#announcement.update(committed, stays, now);
     const input = { charter: committed, roster, options, peers, now };
-    this.switchover.look(input, committed.target !== undefined && this.#couldStay(committed));
+    this.switchover.update(input, committed.target !== undefined && this.#couldStay(committed));
   }
 
   /** Whether the master would stay if no other runner were wanted. */
@@ -102,7 +102,7 @@ export class Assignments {
     this.#sequence += 1;
     const fewer = entry.name !== charter.master && this.#isCalm(now);
     roster.spare(entry, fewer, now);
-    this.#told.set(entry.name, { session: entry.session, charter, orders, fewer });
+    this.#lastSent.set(entry.name, { session: entry.session, charter, orders, fewer });
     const assignment: Assignment = {
       ...orders,
       term: replication.term,
@@ -136,7 +136,7 @@ export class Assignments {
   assignIfChanged(entry: RosterEntry, now: Instant): void {
     const charter = this.#dependencies.replication.committed;
     if (charter === undefined || !this.#dependencies.roster.reaches(entry)) return;
-    const told = this.#told.get(entry.name);
+    const told = this.#lastSent.get(entry.name);
     // P11: a standby whose reports matter again learns that at once.
     const same = told?.session === entry.session && (!told.fewer || this.#isCalm(now));
     // This runs in every step. Except for the master and a host that leaves, no order is urgent that does not follow

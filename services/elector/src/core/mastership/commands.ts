@@ -3,14 +3,14 @@
 // leadership ends first (C1).
 import { unreachable } from '@koi/lib/base/assert';
 import type { Instant } from '@koi/lib/base/time';
-import { signed } from '../choice/choice-text.ts';
+import { withAuthor } from '../choice/choice-text.ts';
 import { placeRestart, type ServiceRestart } from '../choice/service-restart.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { CommandRefusal, Outputs } from '../facts/effect.ts';
 import type { Command, Input } from '../facts/input.ts';
 import type { LeaderState } from './leader-state.ts';
 import type { Mastership } from './mastership.ts';
-import { judgeCommand, judgeLoss, judgeRestart, type Verdict } from './order-verdicts.ts';
+import { judgeCommand, judgeLoss, judgeRestart, type OrderVerdict } from './order-verdicts.ts';
 
 /** The number of orders that may wait for a new leader's first commit. Further ones are refused. */
 export const ORDERS_MAX = 64;
@@ -29,7 +29,7 @@ function judge(
   mastership: Mastership,
   leaderState: LeaderState,
   now: Instant,
-): Verdict {
+): OrderVerdict {
   if (command.kind === 'accept-loss') return judgeLoss(mastership.lossInput(now));
   if (command.kind === 'restart' || command.kind === 'cancel-restart')
     return judgeRestart(command, group, leaderState.restart, now);
@@ -148,7 +148,7 @@ export class PendingOrders {
     }
     const { group, host } = placement;
     const mastership = leaderState.of(group) ?? leaderState.main;
-    const text = signed(
+    const text = withAuthor(
       `an administrator ordered a restart of ${command.service} on ${host.name}`,
       orderedBy,
     );
@@ -168,7 +168,7 @@ export class PendingOrders {
       mastership,
       leaderState,
     }: { readonly mastership: Mastership; readonly leaderState: LeaderState },
-    verdict: Verdict,
+    verdict: OrderVerdict,
     { orderedBy }: Order,
     now: Instant,
     onCommit: (charter: Charter) => void,
@@ -184,7 +184,7 @@ export class PendingOrders {
         mastership.selection.confirmDown(verdict.runner, orderedBy, now, onCommit);
         return;
       case 'cancel-restart': {
-        const text = signed('an administrator cancelled the rolling restart', orderedBy);
+        const text = withAuthor('an administrator cancelled the rolling restart', orderedBy);
         const restart = leaderState.restart.end(verdict.restart, text, now);
         mastership.timeline.propose(
           { restart },
@@ -196,7 +196,7 @@ export class PendingOrders {
       }
       case 'change': {
         const { change, subject, rule } = verdict;
-        const text = signed(verdict.text, orderedBy);
+        const text = withAuthor(verdict.text, orderedBy);
         mastership.timeline.propose(change, { subject, rule, text }, now, (charter) => {
           this.#outputs.log('info', text);
           onCommit(charter);

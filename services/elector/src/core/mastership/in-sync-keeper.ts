@@ -8,7 +8,7 @@ import type { KeptValue } from '@koi/lib/protocol/bulletin';
 import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import { isReadReplica } from '@koi/lib/protocol/report';
 import { isLeaving } from '../choice/leaving-members.ts';
-import { emptySet, nextNumber } from '../choice/sealed-data.ts';
+import { emptySet, nextSetNumber } from '../choice/sealed-data.ts';
 import type { Charter } from '../facts/charter.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
@@ -81,7 +81,7 @@ export class InSyncKeeper {
       ...set,
       commits,
       next: [],
-      number: nextNumber(charter),
+      number: nextSetNumber(charter),
       ...part,
     });
     // Commits that did not wait are certain to exist on the master alone.

@@ -20,7 +20,7 @@ export class LeaderSwitchover {
    * Updates the master's orders about a switchover. `input` has the committed charter. `couldStay`: whether nothing but
    * the target makes the master step down.
    */
-  look(input: RuleInput, couldStay: boolean): void {
+  update(input: RuleInput, couldStay: boolean): void {
     const { master, target: successor, forced } = input.charter;
     if (master === undefined || successor === undefined || successor === master || !couldStay) {
       this.orders = undefined;

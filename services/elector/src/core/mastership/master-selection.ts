@@ -2,7 +2,7 @@
 // the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, S2).
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
-import { describeChoice, signed } from '../choice/choice-text.ts';
+import { describeChoice, withAuthor } from '../choice/choice-text.ts';
 import type { DataQuestion } from '../choice/data-question.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import {
@@ -90,7 +90,9 @@ export class MasterSelection {
     this.#dropLostTarget(now);
     this.#giveUpDeclinedSwitchover(now);
     if (this.#deciding > 0 || this.#resume(now)) return undefined;
-    return draft.master === undefined ? this.#fill(now) : this.#reviewHolder(draft.master, now);
+    return draft.master === undefined
+      ? this.#fillVacancy(now)
+      : this.#reviewHolder(draft.master, now);
   }
 
   /** Whether a master must be chosen as soon as possible. */
@@ -176,9 +178,9 @@ export class MasterSelection {
   #reviewHolder(holder: string, now: Instant): Waiting | undefined {
     const { draft } = this.#replication;
     const entry = this.#roster.get(holder);
-    this.#declines.look(entry, now);
+    this.#declines.update(entry, now);
     if (this.#isReleased(holder)) {
-      return this.#passOn(holder, 'released', this.#describeRelease(entry, holder), now);
+      return this.#endEpoch(holder, 'released', this.#describeRelease(entry, holder), now);
     }
     // M8: a master that has not acknowledged the end of maintenance is not counted out by time.
     if (draft.maintenanceAcknowledged < draft.maintenanceChange) {
@@ -192,7 +194,7 @@ export class MasterSelection {
       const why = unleased
         ? `${holder} was elected but never got a lease`
         : describeLostHolder(holder, this.#assumedLease.lastLease, this.ruleInput(now));
-      return this.#passOn(holder, 'counted-out', why, now);
+      return this.#endEpoch(holder, 'counted-out', why, now);
     }
     if (this.#roster.heard(entry, now)) return undefined;
     const text = `${holder} is not heard: its lease and grace must be over first`;
@@ -207,7 +209,7 @@ export class MasterSelection {
   }
 
   /** Ends the epoch of a master that is down, and elects the next one if possible. */
-  #passOn(holder: string, rule: EndingRule, why: string, now: Instant): Waiting | undefined {
+  #endEpoch(holder: string, rule: EndingRule, why: string, now: Instant): Waiting | undefined {
     this.#assumedLease.freed(this.#replication.draft);
     this.#gone.add(holder);
     const { draft } = this.#replication;
@@ -231,7 +233,7 @@ export class MasterSelection {
   }
 
   /** Elects a master when there is none. Returns what the leader waits for if it cannot. */
-  #fill(now: Instant): Waiting | undefined {
+  #fillVacancy(now: Instant): Waiting | undefined {
     const { draft, term } = this.#replication;
     if (isVacant(this.ruleInput(now), term)) this.#assumedLease.freed(draft);
     const input = this.#electionInput(now);
@@ -304,7 +306,7 @@ export class MasterSelection {
   ): void {
     this.#assumedLease.freed(this.#replication.draft);
     this.#gone.add(holder);
-    const text = signed(`${holder} is down: an administrator confirmed it`, orderedBy);
+    const text = withAuthor(`${holder} is down: an administrator confirmed it`, orderedBy);
     const note: EventNote = { subject: holder, rule: 'confirmed-down', text };
     this.#commit({ master: undefined, masterSession: undefined }, note, now, onCommit);
   }

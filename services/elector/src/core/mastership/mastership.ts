@@ -78,7 +78,7 @@ export class Mastership {
     const { committed } = this.replication;
     const holds = entry.name === committed?.master && mayHold(entry, committed);
     if (holds) this.#publisher.take(entry, now);
-    this.#assignments.look(now);
+    this.#assignments.update(now);
     this.#assignments.assign(entry, now);
   }
 
@@ -95,17 +95,17 @@ export class Mastership {
     if (!this.ready) return;
     reviewRunners(this.#dependencies, now);
     noteForgottenMaintenance(this.#dependencies, now);
-    this.#watch.look(now);
+    this.#watch.update(now);
     // While a choice waits for its commit, there is nothing to choose.
     const isFree = !this.selection.isCommitting;
-    if (isFree) this.#question.look(this.selection.isChoiceNear(now), now);
-    if (isFree) this.#data.look(now);
+    if (isFree) this.#question.update(this.selection.isChoiceNear(now), now);
+    if (isFree) this.#data.update(now);
     const waiting = isFree ? this.selection.decide(now) : undefined;
     if (!this.selection.isCommitting) this.#data.review(now);
     this.waiting = waiting;
-    if (!this.selection.isCommitting) this.#watch.lookAtWait(waiting, now);
+    if (!this.selection.isCommitting) this.#watch.recordWait(waiting, now);
     this.timeline.flush(waiting?.until ?? NEVER, now);
-    this.#assignments.look(now);
+    this.#assignments.update(now);
     for (const entry of this.#dependencies.roster.all()) {
       this.#assignments.assignIfChanged(entry, now);
     }

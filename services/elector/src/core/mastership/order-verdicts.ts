@@ -3,10 +3,10 @@ import { unreachable } from '@koi/lib/base/assert';
 import { describeDuration, type Instant } from '@koi/lib/base/time';
 import { servesAsMaster } from '@koi/lib/protocol/report';
 import { chooseSurvivor, type LossInput } from '../choice/best-survivor.ts';
-import { describeUnknown } from '../choice/choice-text.ts';
+import { describeUnknownRunner } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { forgottenMembers, objectionToForgetting } from '../choice/forgotten-service.ts';
-import { holdOf } from '../choice/preferences.ts';
+import { recentFailureAge } from '../choice/preferences.ts';
 import { isCatchingUp, isOnlyMember } from '../choice/read-replicas.ts';
 import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
@@ -30,7 +30,7 @@ import type { RollingRestart } from './rolling-restart.ts';
 type RestartCommand = Extract<Command, { kind: 'restart' | 'cancel-restart' }>;
 
 /** What the leader does with an administrator's order. */
-export type Verdict =
+export type OrderVerdict =
   | ({
       readonly kind: 'change';
       readonly change: Partial<Charter>;
@@ -42,7 +42,7 @@ export type Verdict =
   | { readonly kind: 'cancel-restart'; readonly restart: Restart }
   | { readonly kind: 'refused'; readonly reason: CommandRefusal; readonly text: string };
 
-const HOLDS: Verdict = { kind: 'holds' };
+const HOLDS: OrderVerdict = { kind: 'holds' };
 
 /**
  * Checks an administrator's order against the newest charter, committed or not. Returns the change to make, a refusal,
@@ -51,39 +51,39 @@ const HOLDS: Verdict = { kind: 'holds' };
 export function judgeCommand(
   command: Exclude<Command, RestartCommand | { kind: 'accept-loss' | 'restart-service' }>,
   input: RuleInput,
-): Verdict {
+): OrderVerdict {
   const { charter } = input;
   const { runners } = charter;
-  if (command.kind === 'forget') return weighForget(command.runner, input);
+  if (command.kind === 'forget') return judgeForget(command.runner, input);
   if ('runner' in command && command.runner !== undefined && !runners.includes(command.runner)) {
-    return refused('RUNNER_UNKNOWN', describeUnknown(command.runner, runners));
+    return refused('RUNNER_UNKNOWN', describeUnknownRunner(command.runner, runners));
   }
   switch (command.kind) {
     case 'promote':
-      return weighPromote(command, input);
+      return judgePromote(command, input);
     case 'demote':
-      return weighDemote(charter);
+      return judgeDemote(charter);
     case 'elect': {
       if (!charter.manual) return HOLDS;
       const text = 'an administrator ended manual mode: a master is elected again';
       return change({ manual: false }, '', 'elect', text);
     }
     case 'maintenance':
-      return weighMaintenance(command.on, charter);
+      return judgeMaintenance(command.on, charter);
     case 'start':
     case 'stop':
-      return weighStop(command.runner, command.kind === 'stop', charter);
+      return judgeStop(command.runner, command.kind === 'stop', charter);
     case 'recover': {
-      const recovery = counted(charter.recovery, command.runner, charter);
+      const recovery = incrementCounters(charter.recovery, command.runner, charter);
       const text = `an administrator recovered ${command.runner ?? 'all runners'}: failures are forgotten`;
       return change({ recovery }, command.runner ?? '', 'recover', text);
     }
     case 'forget-service':
-      return weighForgetService(command.service, input);
+      return judgeForgetService(command.service, input);
     case 'confirm-down':
-      return weighConfirmDown(command.runner, input);
+      return judgeConfirmDown(command.runner, input);
     case 'reconfigure': {
-      const reconfigure = counted(charter.reconfigure, command.runner, charter);
+      const reconfigure = incrementCounters(charter.reconfigure, command.runner, charter);
       const text = `an administrator told ${command.runner ?? 'all runners'} to read the configuration again`;
       return change({ reconfigure }, command.runner ?? '', 'reconfigure', text);
     }
@@ -92,25 +92,30 @@ export function judgeCommand(
   }
 }
 
-function change(part: Partial<Charter>, subject: string, rule: OrderRule, text: string): Verdict {
+function change(
+  part: Partial<Charter>,
+  subject: string,
+  rule: OrderRule,
+  text: string,
+): OrderVerdict {
   return { kind: 'change', change: part, subject, rule, text };
 }
 
-function refused(reason: CommandRefusal, text: string): Verdict {
+function refused(reason: CommandRefusal, text: string): OrderVerdict {
   return { kind: 'refused', reason, text };
 }
 
-function inMaintenance(what: string): Verdict {
+function inMaintenance(what: string): OrderVerdict {
   return refused(
     'MAINTENANCE',
     `the cluster is in maintenance: ${what} has to wait until it is off`,
   );
 }
 
-function weighPromote(
+function judgePromote(
   { runner, force, acceptLoss }: Extract<Command, { kind: 'promote' }>,
   input: RuleInput,
-): Verdict {
+): OrderVerdict {
   const { charter, roster } = input;
   if (charter.maintenance) return inMaintenance(`promoting ${runner}`);
   const obstacle = acceptLoss === true ? obstacleToLoss(runner, input) : undefined;
@@ -138,7 +143,7 @@ function weighPromote(
   }
   // `force` overrides the next two objections only: the runner might fail again or serve badly, but nothing worse.
   const { promotionHold } = input.options;
-  const ago = holdOf(roster.get(runner)?.report, promotionHold);
+  const ago = recentFailureAge(roster.get(runner)?.report, promotionHold);
   if (ago !== undefined && !forced) {
     const held = `failed ${describeDuration(ago)} ago and is held back for ${describeDuration(promotionHold)}`;
     return refused('RUNNER_HELD', `${runner} ${held}: --force promotes it anyway`);
@@ -174,7 +179,7 @@ function obstacleToLoss(runner: string, input: RuleInput): string | undefined {
  * D11: judges `promote --accept-loss` without a host. Returns the change that makes the best surviving host the target,
  * `holds` if no loss is needed, or a refusal.
  */
-export function judgeLoss(input: LossInput): Verdict {
+export function judgeLoss(input: LossInput): OrderVerdict {
   if (input.charter.maintenance) return inMaintenance('accepting a loss');
   const found = chooseSurvivor(input);
   if (found.kind === 'not-yet') return refused('LOSS_UNDECIDED', found.text);
@@ -200,7 +205,7 @@ function remedyForReplica(runner: string, charter: Charter): string {
 }
 
 /** Judges `demote`, which only turns on manual mode. The charter keeps the current master until it is released. */
-function weighDemote(charter: Charter): Verdict {
+function judgeDemote(charter: Charter): OrderVerdict {
   if (charter.maintenance) return inMaintenance('demoting the master');
   if (charter.manual) return HOLDS;
   const text =
@@ -208,7 +213,7 @@ function weighDemote(charter: Charter): Verdict {
   return change({ manual: true, target: undefined }, charter.master ?? '', 'demote', text);
 }
 
-function weighMaintenance(on: boolean, charter: Charter): Verdict {
+function judgeMaintenance(on: boolean, charter: Charter): OrderVerdict {
   if (charter.maintenance === on) return HOLDS;
   const text = on
     ? 'maintenance is on: no script runs, nobody is elected, demoted or counted out'
@@ -217,7 +222,7 @@ function weighMaintenance(on: boolean, charter: Charter): Verdict {
   return change({ maintenance: on, maintenanceChange }, '', 'maintenance', text);
 }
 
-function weighStop(runner: string, stops: boolean, charter: Charter): Verdict {
+function judgeStop(runner: string, stops: boolean, charter: Charter): OrderVerdict {
   if (charter.stopped.includes(runner) === stops) return HOLDS;
   const others = charter.stopped.filter((name) => name !== runner);
   const stopped = stops ? [...others, runner].sort() : others;
@@ -226,7 +231,11 @@ function weighStop(runner: string, stops: boolean, charter: Charter): Verdict {
 }
 
 /** Raises the counter of one runner, or of all. */
-function counted(counters: Charter['recovery'], runner: string | undefined, charter: Charter) {
+function incrementCounters(
+  counters: Charter['recovery'],
+  runner: string | undefined,
+  charter: Charter,
+) {
   const names = runner === undefined ? charter.runners : [runner];
   const more = names.map((name) => [name, countOf(counters, name) + 1] as const);
   return { ...counters, ...Object.fromEntries(more) };
@@ -243,7 +252,7 @@ function confirmedDown(runner: string, { decisions }: Charter): boolean {
   return last?.rule === 'confirmed-down';
 }
 
-function weighConfirmDown(runner: string, { charter, roster, now }: RuleInput): Verdict {
+function judgeConfirmDown(runner: string, { charter, roster, now }: RuleInput): OrderVerdict {
   if (charter.maintenance) return inMaintenance(`confirming that ${runner} is down`);
   if (charter.master !== runner) {
     if (confirmedDown(runner, charter)) return HOLDS;
@@ -264,7 +273,7 @@ function weighConfirmDown(runner: string, { charter, roster, now }: RuleInput): 
   return { kind: 'confirm-down', runner };
 }
 
-function weighForget(runner: string, { charter, roster, now }: RuleInput): Verdict {
+function judgeForget(runner: string, { charter, roster, now }: RuleInput): OrderVerdict {
   // D12: only an administrator gives up a host in sync, even if it has left the list by itself.
   const isAwaited = forgottenMembers(charter.inSync, charter).includes(runner);
   if (!charter.runners.includes(runner) && !isAwaited) return HOLDS;
@@ -281,7 +290,7 @@ function weighForget(runner: string, { charter, roster, now }: RuleInput): Verdi
   return change(rest, runner, 'forget', `an administrator removed ${runner} from the cluster`);
 }
 
-function weighForgetService(service: string, input: RuleInput): Verdict {
+function judgeForgetService(service: string, input: RuleInput): OrderVerdict {
   const { charter } = input;
   const objection = objectionToForgetting(service, input);
   if (objection !== undefined) return refused('RUNNER_IN_USE', objection);
@@ -305,7 +314,7 @@ export function judgeRestart(
   group: string | undefined,
   restarts: RollingRestart,
   now: Instant,
-): Verdict {
+): OrderVerdict {
   const { running } = restarts;
   if (command.kind === 'cancel-restart')
     return running === undefined ? HOLDS : { kind: 'cancel-restart', restart: running };
@@ -325,7 +334,8 @@ export function judgeRestart(
     const remedy = `"koi-admin restart-service ${unknown}" restarts it in place`;
     return refused('RUNNER_UNKNOWN', `${unknown} is a service, not a runner: ${remedy}`);
   }
-  if (unknown !== undefined) return refused('RUNNER_UNKNOWN', describeUnknown(unknown, known));
+  if (unknown !== undefined)
+    return refused('RUNNER_UNKNOWN', describeUnknownRunner(unknown, known));
   if (scope.some(({ charter }) => charter.maintenance)) return inMaintenance('a restart');
   const left = restartOrder(named, scope);
   const objection = objectionToRestart(left, scope);

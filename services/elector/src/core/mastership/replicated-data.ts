@@ -23,9 +23,9 @@ export class ReplicatedData {
   }
 
   /** Opens or ends the request to seal, and tracks the hosts' data. Call this before choosing a master. */
-  look(now: Instant): void {
-    this.seal.look(this.#needsSeals(now), now);
-    this.unchanged.look(this.#dependencies.roster, this.seal.number, now);
+  update(now: Instant): void {
+    this.seal.update(this.#needsSeals(now), now);
+    this.unchanged.update(this.#dependencies.roster, this.seal.number, now);
   }
 
   /**
@@ -50,6 +50,6 @@ export class ReplicatedData {
   deadlines(): readonly Instant[] {
     if (!this.#isReplicating) return [];
     const silentAt = this.#dependencies.assumedLease.countedOutAt - SEALED_WITHIN;
-    return [silentAt, this.seal.patientUntil];
+    return [silentAt, this.seal.answersDueAt];
   }
 }

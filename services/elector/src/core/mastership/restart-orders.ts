@@ -42,7 +42,7 @@ export class RestartOrders {
   }
 
   /** Drops the orders that their runner has confirmed, and those that have expired or were for an earlier session. */
-  look(now: Instant): void {
+  update(now: Instant): void {
     const { roster, timeline } = this.#dependencies;
     for (const order of this.#open) {
       const { runner, service, number } = order;

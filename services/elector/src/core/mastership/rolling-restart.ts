@@ -3,7 +3,7 @@
 import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
 import * as plan from '../choice/restart-rules.ts';
 import type { Restart } from '../facts/charter.ts';
-import { lastGivingUp } from '../timeline/failovers.ts';
+import { abandonedSwitchoverReason } from '../timeline/failovers.ts';
 import type { EventNote } from '../timeline/timeline-writer.ts';
 import type { Mastership } from './mastership.ts';
 
@@ -106,7 +106,11 @@ export class RollingRestart {
       this.#store({ ...restart, step: 'switchover' }, undefined, now);
     } else {
       // Store the step first: a host that is stopped without the stored step would stay stopped.
-      this.#store({ ...restart, step: 'stop', synced: plan.syncedAt(host, scope) }, undefined, now);
+      this.#store(
+        { ...restart, step: 'stop', synced: plan.servicesInSyncOn(host, scope) },
+        undefined,
+        now,
+      );
       this.#setStopped(restart, true, now);
     }
   }
@@ -130,7 +134,7 @@ export class RollingRestart {
   }
 
   #goOnWhenReady(restart: Restart, host: string, scope: plan.Scope, now: Instant): void {
-    const synced = plan.syncedAt(host, scope);
+    const synced = plan.servicesInSyncOn(host, scope);
     if (!scope.every((input) => plan.isReady(host, input))) return;
     if (!restart.synced.every((service) => synced.includes(service))) return;
     const left = restart.left.slice(1);
@@ -148,7 +152,7 @@ export class RollingRestart {
    */
   #review(restart: Restart, scope: plan.Scope, now: Instant): void {
     const left = restart.reviews
-      ? restart.done.filter((host) => plan.waitsAsStandby(host, scope))
+      ? restart.done.filter((host) => plan.isStandbyPendingRestart(host, scope))
       : [];
     if (left.length > 0 && this.#reviewAt === NEVER) this.#reviewAt = now + REPORTED_AFTER;
     if (left.length > 0 && now < this.#reviewAt) return;
@@ -191,6 +195,6 @@ export class RollingRestart {
 function describeStay(host: string, scope: plan.Scope): string {
   const [cause] = scope
     .filter(({ charter }) => charter.master === host)
-    .flatMap(({ charter }) => lastGivingUp(charter.decisions) ?? []);
+    .flatMap(({ charter }) => abandonedSwitchoverReason(charter.decisions) ?? []);
   return `no other host has taken over from ${host}${cause === undefined ? '' : `: ${cause}`}`;
 }

@@ -7,7 +7,7 @@ import { charterOf, type Driver, goOn, LED_AT, lead, optionsFor } from '../elect
 import type { Charter } from '../facts/charter.ts';
 import { attachAll, HOLDING, led, reporting } from '../mastership/led-cluster.fixture.ts';
 import { changes, lastOf, timeline } from './timeline.fixture.ts';
-import { EVENTS_LATEST } from './timeline-writer.ts';
+import { FLUSH_AFTER } from './timeline-writer.ts';
 
 const FROM = LED_AT + 50;
 /** By this time everything that happened until FROM is recorded. */
@@ -20,7 +20,7 @@ function service(part: Partial<ServiceReport> = {}): ServiceReport {
 
 /** Runs the cluster unchanged until everything that was seen is recorded. */
 function settle(driver: Driver, from: number, runners: Record<string, Partial<Report>>): void {
-  reporting(driver, from, from + EVENTS_LATEST + 100, runners);
+  reporting(driver, from, from + FLUSH_AFTER + 100, runners);
 }
 
 function seen(runners: Record<string, Partial<Report>>, part: Partial<Charter> = {}): Driver {
@@ -95,7 +95,7 @@ test('a lost lease is recorded once with its fields, even if a relayed report ha
   const driver = seen({ r: HOLDING, s: { failures: [MARGIN] } });
   const lostLease = { epoch: 4, margin: 700, late: false, summary: 'down in time' };
   const relayed = { failures: [{ ...MARGIN, lostLease }] };
-  settle(driver, SOON + EVENTS_LATEST + 200, { r: HOLDING, s: relayed });
+  settle(driver, SOON + FLUSH_AFTER + 200, { r: HOLDING, s: relayed });
   const recorded = timeline(driver).filter(({ rule }) => rule === 'lease-lost');
   t.deepEqual(
     recorded.map((event) => event.lostLease),

@@ -31,10 +31,10 @@ import { isRestartedAfter, RestartWatch } from './restart-watch.ts';
 import { type EventNote, type MastershipDependencies, shorten } from './timeline-writer.ts';
 
 /** Waits that need no event, because an administrator's decision has recorded them already. */
-const SAID: readonly WaitRule[] = ['maintenance', 'manual'];
+const ALREADY_RECORDED_WAITS: readonly WaitRule[] = ['maintenance', 'manual'];
 
 /** What was last recorded about a runner. */
-interface ToldRunner {
+interface RecordedRunner {
   readonly name: string;
   stage: EventRule | undefined;
   /** Whether its newest failure was recorded, so that the state `failed` needs no event of its own. */
@@ -50,7 +50,7 @@ interface ToldRunner {
 }
 
 /** The state of an elector as last recorded. */
-interface ToldElector {
+interface RecordedElector {
   heard: boolean;
   problem: string;
   /** When its problem changed to one that is not recorded yet. */
@@ -65,8 +65,8 @@ interface OpenWait {
 
 export class ChangeWatch {
   readonly #dependencies: MastershipDependencies;
-  readonly #runners = new Map<string, ToldRunner>();
-  readonly #electors = new Map<string, ToldElector>();
+  readonly #runners = new Map<string, RecordedRunner>();
+  readonly #electors = new Map<string, RecordedElector>();
   #open: OpenWait | undefined;
 
   constructor(dependencies: MastershipDependencies) {
@@ -82,20 +82,20 @@ export class ChangeWatch {
    * Records the changes of all runners and electors. Runs before any decision, so that the timeline has a change before
    * its consequence.
    */
-  look(now: Instant): void {
+  update(now: Instant): void {
     const charter = this.#charter;
     for (const name of this.#runners.keys()) {
       if (!charter.runners.includes(name)) this.#runners.delete(name);
     }
-    for (const name of charter.runners) this.#lookAtRunner(name, charter, now);
-    for (const view of this.#dependencies.electors(now)) this.#lookAtElector(view, now);
+    for (const name of charter.runners) this.#recordRunner(name, charter, now);
+    for (const view of this.#dependencies.electors(now)) this.#recordElector(view, now);
   }
 
   /** Starts tracking a runner from what the timeline last recorded about it. */
-  #begin(name: string, { decisions: events, epoch }: Charter): ToldRunner {
+  #begin(name: string, { decisions: events, epoch }: Charter): RecordedRunner {
     const stage = recordedStage(events, name)?.stage;
     const promoted = recordedEpoch(events, name, [CHANGE.promoted, CHANGE.master]);
-    const told: ToldRunner = {
+    const told: RecordedRunner = {
       name,
       stage,
       failed: false,
@@ -110,14 +110,14 @@ export class ChangeWatch {
     return told;
   }
 
-  #lookAtRunner(name: string, charter: Charter, now: Instant): void {
+  #recordRunner(name: string, charter: Charter, now: Instant): void {
     const told = this.#runners.get(name) ?? this.#begin(name, charter);
     const entry = this.#dependencies.roster.get(name);
     if (entry?.report !== undefined) {
-      if (entry.report !== told.report) this.#lookAtFailures(told, entry.report, now);
-      this.#lookAtRelease(told, entry.report, now);
+      if (entry.report !== told.report) this.#recordFailures(told, entry.report, now);
+      this.#recordRelease(told, entry.report, now);
     }
-    this.#lookAtChecks(told, entry, now);
+    this.#recordChecks(told, entry, now);
     const stage = this.#stageOf(entry, now);
     if (stage === undefined) return;
     const holds = name === charter.master && entry?.report?.epoch === charter.epoch;
@@ -152,7 +152,7 @@ export class ChangeWatch {
     return isComplete(services) ? CHANGE.master : undefined;
   }
 
-  #lookAtFailures(told: ToldRunner, report: Report, now: Instant): void {
+  #recordFailures(told: RecordedRunner, report: Report, now: Instant): void {
     const { failures, services } = report;
     const { name } = told;
     const known = told.report?.failures;
@@ -161,7 +161,7 @@ export class ChangeWatch {
       known === undefined
         ? this.#unrecorded(name, failures, now)
         : failures.slice(failures.findLastIndex((each) => isSameFailure(each, known.at(-1))) + 1);
-    for (const note of told.restarts.look(report, fresh))
+    for (const note of told.restarts.update(report, fresh))
       this.#dependencies.timeline.note(note, now);
     for (const failure of fresh) {
       // Its failed check is recorded. The rule `failed` would say that the host has failed.
@@ -189,13 +189,13 @@ export class ChangeWatch {
     return unknown.filter(({ at }) => wall - at <= FAILURE_AGE_MAX);
   }
 
-  #lookAtChecks({ checks }: ToldRunner, entry: RosterEntry | undefined, now: Instant): void {
+  #recordChecks({ checks }: RecordedRunner, entry: RosterEntry | undefined, now: Instant): void {
     const { roster, timeline } = this.#dependencies;
-    const note = checks.look(roster.heard(entry, now) ? entry.report : undefined, now);
+    const note = checks.update(roster.heard(entry, now) ? entry.report : undefined, now);
     if (note !== undefined) timeline.note(note, now);
   }
 
-  #lookAtRelease(told: ToldRunner, report: Report, now: Instant): void {
+  #recordRelease(told: RecordedRunner, report: Report, now: Instant): void {
     const { name } = told;
     const { master, epoch } = this.#charter;
     if (name !== master || report.released < epoch || told.released === epoch) return;
@@ -238,7 +238,7 @@ export class ChangeWatch {
   }
 
   /** Records whether an elector is heard, and its problem. */
-  #lookAtElector({ name, heard, problem }: ElectorView, now: Instant): void {
+  #recordElector({ name, heard, problem }: ElectorView, now: Instant): void {
     const { timeline } = this.#dependencies;
     const { decisions } = this.#charter;
     const told = this.#electors.get(name) ?? { ...recordedElector(decisions, name), since: NEVER };
@@ -269,7 +269,7 @@ export class ChangeWatch {
    * Records what the leader waits for, if that takes long. The same rule with another text is the same wait, because
    * texts contain ages.
    */
-  lookAtWait(waiting: Waiting | undefined, now: Instant): void {
+  recordWait(waiting: Waiting | undefined, now: Instant): void {
     if (waiting?.rule !== this.#open?.waiting.rule) {
       this.endWait(now);
       if (waiting === undefined) return;
@@ -277,7 +277,10 @@ export class ChangeWatch {
     }
     const open = this.#open;
     if (open === undefined || waiting === undefined || open.written) return;
-    if (SAID.includes(waiting.rule) || now < open.since + this.#dependencies.roster.heardFor)
+    if (
+      ALREADY_RECORDED_WAITS.includes(waiting.rule) ||
+      now < open.since + this.#dependencies.roster.heardFor
+    )
       return;
     open.written = true;
     this.#dependencies.timeline.note(

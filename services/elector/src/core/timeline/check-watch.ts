@@ -36,7 +36,7 @@ export class CheckWatch {
   }
 
   /** Returns the event to record, if there is one. `report`: undefined if the runner is not heard. */
-  look(report: Report | undefined, now: Instant): EventNote | undefined {
+  update(report: Report | undefined, now: Instant): EventNote | undefined {
     if (report === undefined || hasFailedCheck(report)) {
       this.#calmSince = NEVER;
       return report && this.#onFailed(failedChecks(report));

@@ -235,7 +235,7 @@ export function isChoice(event: Decision): boolean {
 }
 
 /** Why the last switchover was given up. Undefined if it was not, or another one or an election has followed. */
-export function lastGivingUp(events: readonly Decision[]): string | undefined {
+export function abandonedSwitchoverReason(events: readonly Decision[]): string | undefined {
   const isGivingUp = ({ rule }: Decision) => GIVING_UP_RULES.includes(rule);
   const last = events.findLast((one) => isGivingUp(one) || isChoice(one) || one.rule === 'promote');
   return last !== undefined && isGivingUp(last) ? last.text : undefined;

@@ -26,7 +26,11 @@ export function isAboutProtection({ rule }: Decision): boolean {
 }
 
 /** Returns a group's last event of a topic, good or bad, or undefined if there is none. */
-export function lastOf(topic: Topic, events: readonly Decision[], group: string | undefined) {
+export function lastTopicEvent(
+  topic: Topic,
+  events: readonly Decision[],
+  group: string | undefined,
+) {
   return events.findLast((event) => event.group === group && topicOf(event.rule) === topic);
 }
 
@@ -34,7 +38,7 @@ export function lastOf(topic: Topic, events: readonly Decision[], group: string 
  * Returns an event's rule if it reverses the state of its topic, as `up` does after `down`. Undefined if it repeats the
  * state, has no topic, or is the group's first event about protection.
  */
-export function turnOf(
+export function transitionOf(
   event: Decision,
   events: readonly Decision[],
 ): Topic['good' | 'bad'] | undefined {
@@ -42,7 +46,8 @@ export function turnOf(
   if (topic === undefined) return undefined;
   const earlier = events.filter(({ number }) => number < event.number);
   const unknown = topic === TOPICS.protection ? event.rule : topic.good;
-  if ((lastOf(topic, earlier, event.group)?.rule ?? unknown) === event.rule) return undefined;
+  if ((lastTopicEvent(topic, earlier, event.group)?.rule ?? unknown) === event.rule)
+    return undefined;
   return event.rule === topic.good ? topic.good : topic.bad;
 }
 
@@ -60,7 +65,10 @@ export function recordProtection(
 ): void {
   if (replication.committed === undefined || replication.full) return;
   const topic = topicOf(rule);
-  if (topic === undefined || (lastOf(topic, replication.events, group)?.number ?? 0) !== follows)
+  if (
+    topic === undefined ||
+    (lastTopicEvent(topic, replication.events, group)?.number ?? 0) !== follows
+  )
     return;
   timeline.note({ subject: '', rule, text }, now);
   timeline.propose({}, undefined, now);

@@ -13,7 +13,7 @@ const REPEATS_WITHIN: Duration = 600_000;
  * Returns the events to drop so that at most `most` remain: repetitions first, then the oldest. `events` must have the
  * oldest first.
  */
-export function surplusOf(events: readonly Decision[], most: number): readonly Decision[] {
+export function eventsToDrop(events: readonly Decision[], most: number): readonly Decision[] {
   if (events.length <= most) return [];
   const repetitions = repetitionsIn(events);
   const order = [
@@ -27,7 +27,7 @@ function repetitionsIn(events: readonly Decision[]): ReadonlySet<Decision> {
   const rows = new Map<string, Decision[]>();
   const repetitions = new Set<Decision>();
   for (const event of events) {
-    const key = likenessOf(event);
+    const key = repetitionKeyOf(event);
     const row = rows.get(key) ?? [];
     rows.set(key, row);
     row.push(event);
@@ -39,6 +39,6 @@ function repetitionsIn(events: readonly Decision[]): ReadonlySet<Decision> {
 }
 
 /** Returns a key that all repetitions of an event share. It omits numbers, since epochs, terms and durations differ. */
-function likenessOf({ group = '', subject, rule, text }: Decision): string {
+function repetitionKeyOf({ group = '', subject, rule, text }: Decision): string {
   return [group, subject, rule, text.replaceAll(/[\d.]+( (ms|s|min|h)\b)?/g, '')].join('\n');
 }

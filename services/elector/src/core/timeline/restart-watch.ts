@@ -21,7 +21,7 @@ export class RestartWatch {
    * Returns events for the restarts that come without a new failure in the report. A runner does not list a repeated
    * failure for ever.
    */
-  look({ services }: Report, fresh: readonly FailureReport[]): readonly EventNote[] {
+  update({ services }: Report, fresh: readonly FailureReport[]): readonly EventNote[] {
     const before = this.#before;
     this.#before = services;
     return services.flatMap(({ name, restarts }) => {

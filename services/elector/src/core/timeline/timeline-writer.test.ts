@@ -6,7 +6,7 @@ import test from 'ava';
 import { LED_AT } from '../elector-core.fixture.ts';
 import { attachAll, HOLDING, led, master, reporting } from '../mastership/led-cluster.fixture.ts';
 import { changes, lastOf, timeline } from './timeline.fixture.ts';
-import { EVENTS_LATEST } from './timeline-writer.ts';
+import { FLUSH_AFTER } from './timeline-writer.ts';
 
 const RUNNERS = { r: HOLDING, s: {} };
 
@@ -48,21 +48,21 @@ test('without decisions, changes get a commit of their own after a while, and no
   const driver = led();
   attachAll(driver);
   const seenAt = LED_AT + 50;
-  reporting(driver, seenAt, seenAt + EVENTS_LATEST - 50, RUNNERS);
+  reporting(driver, seenAt, seenAt + FLUSH_AFTER - 50, RUNNERS);
   t.deepEqual(changes(driver), []);
-  t.true(driver.core.deadline <= seenAt + EVENTS_LATEST);
-  reporting(driver, seenAt + EVENTS_LATEST, seenAt + EVENTS_LATEST + 50, RUNNERS);
+  t.true(driver.core.deadline <= seenAt + FLUSH_AFTER);
+  reporting(driver, seenAt + FLUSH_AFTER, seenAt + FLUSH_AFTER + 50, RUNNERS);
   t.is(changes(driver).length, 2);
   const { revision } = driver.disk.charter ?? {};
 
   // The next commit comes after the same time again, and none if there is no change.
   const failing = { ...RUNNERS, s: { state: 'live' } as const };
-  const second = seenAt + EVENTS_LATEST + 100;
-  reporting(driver, second, second + EVENTS_LATEST - 50, failing);
+  const second = seenAt + FLUSH_AFTER + 100;
+  reporting(driver, second, second + FLUSH_AFTER - 50, failing);
   t.is(driver.disk.charter?.revision, revision);
-  reporting(driver, second + EVENTS_LATEST, second + EVENTS_LATEST + 50, failing);
+  reporting(driver, second + FLUSH_AFTER, second + FLUSH_AFTER + 50, failing);
   t.is(driver.disk.charter?.revision, (revision ?? 0) + 1);
-  reporting(driver, second + EVENTS_LATEST + 100, second + 3 * EVENTS_LATEST, failing);
+  reporting(driver, second + FLUSH_AFTER + 100, second + 3 * FLUSH_AFTER, failing);
   t.is(driver.disk.charter?.revision, (revision ?? 0) + 1);
 });
 
@@ -101,7 +101,7 @@ test('no decision waits for a version that contains only changes', (t) => {
   attachAll(driver);
   reporting(driver, LED_AT + 50, LED_AT + 5_000, RUNNERS);
   // The version with the changes is sent, but no elector has stored it yet.
-  const dueAt = LED_AT + 50 + EVENTS_LATEST;
+  const dueAt = LED_AT + 50 + FLUSH_AFTER;
   driver.report('r', reportOf(dueAt, HOLDING), dueAt);
   t.true(driver.sent('store').length > 0);
   driver.order({ kind: 'promote', runner: 's' }, dueAt + 1);

@@ -19,16 +19,16 @@ import type { ElectorOptions } from '../facts/options.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { ElectorView } from '../facts/view.ts';
 import type { Peers } from '../leadership/peers.ts';
-import { surplusOf } from './repeated-events.ts';
+import { eventsToDrop } from './repeated-events.ts';
 
 /** How long a change waits for another commit before it gets its own. */
-export const EVENTS_LATEST: Duration = 5_000;
+export const FLUSH_AFTER: Duration = 5_000;
 
 /** These changes do not wait: administrators watch for them, and no decision is due that they could join. */
 const AWAITED: readonly EventNote['rule'][] = [CHANGE.promoted, CHANGE.serviceRestarted];
 
 /** If a decision is due within this time, changes wait for it. */
-export const EVENTS_ASIDE: Duration = 1_000;
+export const DECISION_WAIT_MAX: Duration = 1_000;
 
 /** The shared objects of a leader for one group of services. */
 export interface MastershipDependencies {
@@ -73,8 +73,8 @@ export class TimelineWriter {
   /** Keeps a change until the next version is written. */
   note(note: EventNote, now: Instant): void {
     this.waiting = [...this.waiting, this.#eventOf('change', note, now)];
-    const patience = AWAITED.includes(note.rule) ? 0 : EVENTS_LATEST;
-    this.deadline = Math.min(this.deadline, now + patience);
+    const flushDelay = AWAITED.includes(note.rule) ? 0 : FLUSH_AFTER;
+    this.deadline = Math.min(this.deadline, now + flushDelay);
   }
 
   /** Commits a change of the charter, with the decision that caused it, if there is one. */
@@ -101,7 +101,7 @@ export class TimelineWriter {
   /** Writes changes that have waited long enough, unless a decision is due soon. */
   flush(decisionAt: Instant, now: Instant): void {
     if (now < this.deadline || this.#underWay || this.#dependencies.replication.full) return;
-    if (decisionAt > now && decisionAt <= now + EVENTS_ASIDE) return;
+    if (decisionAt > now && decisionAt <= now + DECISION_WAIT_MAX) return;
     this.#underWay = true;
     this.propose({}, undefined, now, () => {
       this.#underWay = false;
@@ -147,8 +147,8 @@ export function withEvents(
   const events = [...charter.decisions, ...added];
   const ofKind = (wanted: EventKind) => events.filter(({ kind }) => kind === wanted);
   const surplus = new Set([
-    ...surplusOf(ofKind('decision'), DECISIONS_MAX),
-    ...surplusOf(ofKind('change'), CHANGES_MAX),
+    ...eventsToDrop(ofKind('decision'), DECISIONS_MAX),
+    ...eventsToDrop(ofKind('change'), CHANGES_MAX),
   ]);
   return events.filter((event) => !surplus.has(event));
 }

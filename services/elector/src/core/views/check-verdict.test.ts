@@ -8,7 +8,7 @@ import type { Charter } from '../facts/charter.ts';
 import { attachAll, HOLDING, led, reporting } from '../mastership/led-cluster.fixture.ts';
 import { CHECKS_CALM } from '../timeline/check-watch.ts';
 import { changes, timeline } from '../timeline/timeline.fixture.ts';
-import { EVENTS_LATEST } from '../timeline/timeline-writer.ts';
+import { FLUSH_AFTER } from '../timeline/timeline-writer.ts';
 
 type Runners = Readonly<Record<string, Partial<Report>>>;
 
@@ -149,7 +149,7 @@ test('the timeline has a check that fails again and again once, and the end when
     cluster.run(500, { s: FAILING });
   }
   cluster.run(500, { s: having('failed', ['disk', 'login']) });
-  cluster.run(CHECKS_CALM + EVENTS_LATEST + 200, { s: having('warning', ['disk']) });
+  cluster.run(CHECKS_CALM + FLUSH_AFTER + 200, { s: having('warning', ['disk']) });
   t.deepEqual(cluster.events, [
     `check-failed: ${diskOn('s')}`,
     'check-failed: database on s fails the check login: repair the login',
@@ -159,9 +159,9 @@ test('the timeline has a check that fails again and again once, and the end when
 
 test('a new leader does not record a failed check again, but records its end', (t) => {
   const earlier = new Led({ s: FAILING });
-  earlier.run(EVENTS_LATEST, { s: FAILING });
+  earlier.run(FLUSH_AFTER, { s: FAILING });
   const cluster = new Led({ s: FAILING }, { decisions: timeline(earlier.driver) });
-  cluster.run(CHECKS_CALM + EVENTS_LATEST + 200, { s: {} });
+  cluster.run(CHECKS_CALM + FLUSH_AFTER + 200, { s: {} });
   t.deepEqual(
     cluster.events.map((text) => text.split(':')[0]),
     ['check-failed', 'checks-passed'],

@@ -2,7 +2,7 @@
 // that they have and the reports that they receive.
 
 import { type Instant, NEVER } from '@koi/lib/base/time';
-import { type InSyncSet, losableIn } from '@koi/lib/protocol/in-sync-set';
+import { describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import { viewService } from '@koi/lib/protocol/service-view';
 import { rejectionOf } from '../choice/eligibility.ts';
 import type { RosterEntry } from '../choice/roster.ts';
@@ -17,7 +17,7 @@ import type {
   RunnerView,
 } from '../facts/view.ts';
 import { outranks, type Peers } from '../leadership/peers.ts';
-import { lastGivingUp } from '../timeline/failovers.ts';
+import { abandonedSwitchoverReason } from '../timeline/failovers.ts';
 import { readinessOf } from './failover-readiness.ts';
 import { serviceWarnings } from './host-warnings.ts';
 import { listenerWarnings } from './load-balancers.ts';
@@ -52,7 +52,7 @@ export function describeCluster(source: ViewSource): ClusterView {
     runners: [...names].sort().map((name) => viewRunner(name, source)),
     waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
     ...readinessOf(source, electors),
-    givenUp: lastGivingUp(decisions),
+    givenUp: abandonedSwitchoverReason(decisions),
     warnings: [...serviceWarnings(source), ...listenerWarnings(source)],
     failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter, servicesOfMaster(source)),
@@ -174,7 +174,8 @@ function describeSet(set: InSyncSet, master: string | undefined): string {
   const others = members.filter((name) => name !== master);
   if (master === undefined)
     return `${service}: in sync with the last master: ${members.join(', ')}`;
-  if (others.length === 0) return `${service}: the last ${losableIn(set)} exist only on ${master}`;
+  if (others.length === 0)
+    return `${service}: the last ${describeLosable(set)} exist only on ${master}`;
   const are = others.length === 1 ? 'is' : 'are';
   const late = commits === 'off' ? '; writes do not wait for them' : '';
   return `${service}: ${others.join(' and ')} ${are} in sync with ${master}${late}`;

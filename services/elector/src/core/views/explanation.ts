@@ -3,9 +3,9 @@
 // simulation.
 
 import { describeDuration, type WallTime } from '@koi/lib/base/time';
-import { describeUnknown } from '../choice/choice-text.ts';
+import { describeUnknownRunner } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
-import { holdOf } from '../choice/preferences.ts';
+import { recentFailureAge } from '../choice/preferences.ts';
 import { type Rank, ranking } from '../choice/ranking.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { type Charter, type Decision, foundingCharter, type Rejection } from '../facts/charter.ts';
@@ -31,7 +31,11 @@ export function explain(
   const { charter = foundingCharter() } = source;
   const { runners } = charter;
   if (runner !== undefined && !runners.includes(runner)) {
-    return { kind: 'refused', reason: 'RUNNER_UNKNOWN', text: describeUnknown(runner, runners) };
+    return {
+      kind: 'refused',
+      reason: 'RUNNER_UNKNOWN',
+      text: describeUnknownRunner(runner, runners),
+    };
   }
   const isPresent = epoch === 0 || epoch === charter.epoch;
   return isPresent ? explainPresent(source, runner) : explainPast(charter, epoch);
@@ -157,7 +161,7 @@ function sinceOf(
     const stage = against.rule === 'not-standby' ? entry?.report?.state : against.rule;
     return recorded?.stage === stage ? recorded?.event.at : undefined;
   }
-  const ago = holdOf(entry?.report, options.promotionHold);
+  const ago = recentFailureAge(entry?.report, options.promotionHold);
   if (entry === undefined || ago === undefined || found?.rule !== 'recently-failed')
     return undefined;
   return wall + Math.min(0, entry.heardAt - now) - ago;

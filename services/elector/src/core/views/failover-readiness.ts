@@ -16,7 +16,7 @@ import { majority } from '../leadership/peers.ts';
 import { mayHold } from '../mastership/assignments.ts';
 import {
   failedCheckOn,
-  mainOf,
+  mainReasonAmong,
   planned,
   stoppedHost,
   unelectable,
@@ -129,7 +129,8 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
   });
   if (reasons.length < others.length) return [];
   const short =
-    mainOf(reasons.flatMap((reason) => reason.short ?? [])) ?? unplanned('there is no standby');
+    mainReasonAmong(reasons.flatMap((reason) => reason.short ?? [])) ??
+    unplanned('there is no standby');
   // A host that is not meant to take over comes last.
   const isBystander = (reason: (typeof reasons)[number]) => Number(reason.short === undefined);
   return reasons
@@ -194,7 +195,7 @@ function doubtFindings(input: ReadinessInput): readonly Finding[] {
 function lackOfSync(input: RuleInput): MainReason {
   const { inSync, master } = input.charter;
   const standbys = inSync.flatMap(({ members }) => members).filter((name) => name !== master);
-  const cause = mainOf(standbys.flatMap((name) => unelectable(name, input) ?? []));
+  const cause = mainReasonAmong(standbys.flatMap((name) => unelectable(name, input) ?? []));
   return cause ?? unplanned('no standby is known to have all data');
 }
 
@@ -269,5 +270,5 @@ function electorFindings(
       `a failover needs the vote of ${name}, which ${heard ? 'cannot vote' : 'does not answer'}`,
     );
   });
-  return [{ text, short: mainOf(causes) ?? unplanned('a failover needs a third vote') }];
+  return [{ text, short: mainReasonAmong(causes) ?? unplanned('a failover needs a third vote') }];
 }

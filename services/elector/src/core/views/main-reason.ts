@@ -68,6 +68,6 @@ export function stoppedHost(host: string): MainReason {
  * Returns the first unplanned reason, since a failure matters more than planned work, or else the first reason.
  * Undefined for an empty list.
  */
-export function mainOf(reasons: readonly MainReason[]): MainReason | undefined {
+export function mainReasonAmong(reasons: readonly MainReason[]): MainReason | undefined {
   return reasons.find((reason) => !reason.planned) ?? reasons[0];
 }

@@ -3,7 +3,7 @@
 import { awaitedServices, isComplete, isEstablished } from '@koi/lib/protocol/report';
 import { checksAgainst, containedOutages, describeFailedChecks } from '../choice/failed-checks.ts';
 import { type ClusterView, type RunnerView, VERDICT_STATES, type Verdict } from '../facts/view.ts';
-import { lastOf, TOPICS } from '../timeline/protection-events.ts';
+import { lastTopicEvent, TOPICS } from '../timeline/protection-events.ts';
 
 /** The name is empty or absent for the services in no group. */
 type NamedView = ClusterView & { readonly name?: string | undefined };
@@ -50,7 +50,8 @@ function outagesOn({ name, state, report }: RunnerView, view: NamedView): readon
   if (failing.length > 0 || !isCurrent || isComplete(report.services)) return failing;
   // A promotion or a restart becomes an outage when it has lasted so long that people were told.
   const isReported =
-    lastOf(TOPICS.outage, view.decisions, view.name || undefined)?.rule === TOPICS.outage.bad;
+    lastTopicEvent(TOPICS.outage, view.decisions, view.name || undefined)?.rule ===
+    TOPICS.outage.bad;
   return isReported ? [`the master ${name} does not run its services`] : [];
 }
 

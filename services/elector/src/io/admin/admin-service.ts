@@ -15,12 +15,12 @@ import { encodedOnce } from '@koi/lib/rpc/rpc-definition';
 import {
   boundedList,
   countFromWire,
-  namePresent,
+  nameFromWire,
   optionalName,
   wallFromWire,
 } from '@koi/lib/rpc/wire-value';
 import type { Service } from '@koi/lib/server/caller';
-import { describeUnknown } from '../../core/choice/choice-text.ts';
+import { describeUnknownRunner } from '../../core/choice/choice-text.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
 import { NAMES_MAX } from '../wire/wire-charter.ts';
 import { callAuthorOf } from './call-author.ts';
@@ -36,7 +36,7 @@ export function createAdminService(
   options: AdminServiceOptions & Freshness,
 ): Service<typeof AdminService> {
   const { self, core, clock } = options;
-  const { look, order } = createLeaderCalls(options);
+  const { read, order } = createLeaderCalls(options);
   const view = () => core.cluster(clock.now());
   /** The cluster as this elector sees it. */
   const seen = () => {
@@ -55,16 +55,16 @@ export function createAdminService(
   }
 
   return {
-    getCluster: look('getCluster', present),
+    getCluster: read('getCluster', present),
 
     watchCluster(_request, context) {
       callAuthorOf(context, options);
       return watchCluster(context.signal);
     },
 
-    getNode: look('getNode', ({ name }) => {
+    getNode: read('getNode', ({ name }) => {
       if (name === '') throw koiError('REQUEST_INVALID', 'the request names no node');
-      namePresent(name, 'name');
+      nameFromWire(name, 'name');
       const { electors = [], runners = [] } = present().cluster ?? {};
       const elector = electors.find((one) => one.name === name);
       const runner = runners.find((one) => one.name === name);
@@ -78,7 +78,7 @@ export function createAdminService(
       return { asked: self.name, elector, runner };
     }),
 
-    listEvents: look('listEvents', (request) => {
+    listEvents: read('listEvents', (request) => {
       const after = countFromWire(request.afterNumber, 'after_number');
       const since = wallFromWire(request.since);
       const events = view().decisions.filter(({ number, at }) => number > after && at >= since);
@@ -93,18 +93,18 @@ export function createAdminService(
     watchEvents: (request, context) =>
       watchEvents(countFromWire(request.afterNumber, 'after_number'), context),
 
-    listFailures: look('listFailures', (request) => {
+    listFailures: read('listFailures', (request) => {
       const runner = optionalName(request.runner, 'runner');
       const { runners, failures } = view();
       const names = runners.map(({ name }) => name);
       if (runner !== undefined && !names.includes(runner)) {
-        throw koiError('RUNNER_UNKNOWN', describeUnknown(runner, names));
+        throw koiError('RUNNER_UNKNOWN', describeUnknownRunner(runner, names));
       }
       const found = failures.filter((one) => runner === undefined || one.runner === runner);
       return viewToWire(ListFailuresResponseSchema, { failures: found });
     }),
 
-    explain: look('explain', async (request) => {
+    explain: read('explain', async (request) => {
       const epoch = countFromWire(request.epoch, 'epoch');
       const runner = optionalName(request.runner, 'runner');
       const group = optionalName(request.group, 'group');
@@ -164,7 +164,7 @@ export function createAdminService(
 
 /** Returns a runner's name from a request. Throws if it is empty or invalid. */
 function named(runner: string): string {
-  if (runner !== '') return namePresent(runner, 'runner');
+  if (runner !== '') return nameFromWire(runner, 'runner');
   throw koiError('REQUEST_INVALID', 'the request names no runner');
 }
 

@@ -1,7 +1,7 @@
 // Finds out which administrator or reader has made a call, also if another elector has relayed it.
-import { readIdentity, writeIdentity } from '@koi/lib/base/identity';
+import { formatIdentity, readIdentity } from '@koi/lib/base/identity';
 import { koiError } from '@koi/lib/rpc/errors';
-import { type CallContext, mayBe } from '@koi/lib/server/caller';
+import { type CallContext, mayActAs } from '@koi/lib/server/caller';
 
 /** Metadata key of a relayed call. Its value is the name of the elector that relayed it. */
 export const RELAYED_KEY = 'koi-relayed-by';
@@ -25,21 +25,21 @@ export function callAuthorOf(
   if (caller.trust === 'socket') return `root/${self.name}`;
   if (metadata.has(RELAYED_KEY)) return relayedAuthor(context, electors);
   const admin = caller.identities.find(({ role }) => role === 'admin');
-  if (admin !== undefined) return writeIdentity(admin);
+  if (admin !== undefined) return formatIdentity(admin);
   // The table of rights keeps a reader from commands, unless it is also an elector.
   const reader = caller.identities.find(({ role }) => role === 'reader');
-  if (reader !== undefined && !mayBe(caller, 'elector')) return writeIdentity(reader);
+  if (reader !== undefined && !mayActAs(caller, 'elector')) return formatIdentity(reader);
   throw koiError(
     'PERMISSION_DENIED',
     `the admin API needs an administrator's certificate, and this one is for ` +
-      `${caller.identities.map(writeIdentity).join(', ')}: create one with \`koi-setup pki issue NAME --admin\`, ` +
+      `${caller.identities.map(formatIdentity).join(', ')}: create one with \`koi-setup pki issue NAME --admin\`, ` +
       'or with --reader if it only reads',
   );
 }
 
 function relayedAuthor({ caller, metadata }: CallContext, electors: readonly string[]): string {
   const relayedBy = String(metadata.get(RELAYED_KEY));
-  if (!electors.includes(relayedBy) || !mayBe(caller, 'elector', relayedBy)) {
+  if (!electors.includes(relayedBy) || !mayActAs(caller, 'elector', relayedBy)) {
     throw koiError(
       'PERMISSION_DENIED',
       'only an elector in the elector list may relay calls, and only under its own name',
@@ -48,7 +48,7 @@ function relayedAuthor({ caller, metadata }: CallContext, electors: readonly str
   const orderedBy = readIdentity(String(metadata.get(AUTHOR_KEY)));
   const believed =
     orderedBy?.role === 'admin' || (orderedBy?.role === 'root' && orderedBy.name === relayedBy);
-  if (orderedBy !== undefined && believed) return writeIdentity(orderedBy);
+  if (orderedBy !== undefined && believed) return formatIdentity(orderedBy);
   throw koiError(
     'PERMISSION_DENIED',
     `elector ${relayedBy} relayed a call without its author: install the same version of koi on both hosts`,

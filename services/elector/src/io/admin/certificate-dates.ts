@@ -1,6 +1,6 @@
 // Collects the expiry dates of certificates, for the warnings of `koi-admin get-cluster`: this elector's own,
 // and those of connected hosts and administrators.
-import { type Identity, writeIdentity } from '@koi/lib/base/identity';
+import { formatIdentity, type Identity } from '@koi/lib/base/identity';
 import type { WallTime } from '@koi/lib/base/time';
 import { describeDays, describeExpiry, NOTICE } from '@koi/lib/tls/certificate-expiry';
 import type { TlsReload } from '@koi/lib/tls/tls-reload';
@@ -18,13 +18,13 @@ export function createCertificateDates(
   function all(): ReadonlyMap<string, WallTime> {
     if (own === undefined) return new Map();
     const { identities, validTo } = own.current;
-    const mine = identities.map((identity) => [writeIdentity(identity), validTo] as const);
+    const mine = identities.map((identity) => [formatIdentity(identity), validTo] as const);
     return new Map([...shown(), ...mine]);
   }
 
   return {
     /** When the certificate for an identity expires. Undefined if it has not been seen. */
-    expiryOf: (identity: Identity) => all().get(writeIdentity(identity)),
+    expiryOf: (identity: Identity) => all().get(formatIdentity(identity)),
     /** Certificates and CAs that must be renewed soon, one sentence each. */
     warnings(): readonly string[] {
       if (own === undefined) return [];

@@ -1,5 +1,6 @@
 // Serves WatchEvents: from this elector's own timeline if it leads, otherwise from the leader's. The watchers share
 // the encoded events, and the stream from the leader.
+import { create } from '@bufbuild/protobuf';
 import { setTimeout as delay } from 'node:timers/promises';
 import {
   type WatchEventsResponse,
@@ -53,7 +54,7 @@ export function createEventWatch(options: AdminServiceOptions) {
     while (!context.signal.aborted) {
       const leader = core.leader ?? '';
       if (leader !== self.name) refuseSecondRelay(context, self, leader);
-      yield viewToWire(WatchEventsResponseSchema, { events: [], leader });
+      yield create(WatchEventsResponseSchema, { leader });
       last = yield* withoutGap(last, eventsOf(leader, orderedBy, context.signal));
     }
   };

@@ -1,6 +1,6 @@
 // The health checks of load balancers: which path asks which question about which host.
 import type { RunnerState } from '@koi/lib/protocol/report';
-import type { Asked } from '@koi/lib/server/http-server';
+import type { HttpQuery } from '@koi/lib/server/http-server';
 import type { PublicRole } from '../../core/choice/public-role.ts';
 
 /** The role and state of a host's runner, as this elector knows them. */
@@ -76,7 +76,7 @@ export function readHealthPath(path: string, self: string) {
     host,
     holds,
     /** Why the host does not meet what the query asks for. Undefined if it does. */
-    objection: (standing: HostStanding, parameters: Asked['parameters']) =>
+    objection: (standing: HostStanding, parameters: HttpQuery['parameters']) =>
       parameters
         .filter(([name]) => heeds?.test(name) && (standing.role !== 'master' || TAGS.test(name)))
         .map(([name, value]) =>

@@ -9,7 +9,7 @@ import { FailoverSchema } from '@koi/gen/koi/cluster/v1/event_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { METRICS_TYPE } from '@koi/lib/protocol/metrics-text';
 import type { ServiceView } from '@koi/lib/protocol/service-view';
-import type { Asked, Reply } from '@koi/lib/server/http-server';
+import type { HttpQuery, Reply } from '@koi/lib/server/http-server';
 import type { Elector } from '../../core/elector.ts';
 import type { Input } from '../../core/facts/input.ts';
 import type { RunnerView } from '../../core/facts/view.ts';
@@ -56,7 +56,7 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     };
   }
 
-  function answerHealth(asked: HealthQuestion, parameters: Asked['parameters']): Reply {
+  function answerHealth(asked: HealthQuestion, parameters: HttpQuery['parameters']): Reply {
     const { group, host: name } = asked;
     const whole = view();
     const found = group === '' ? whole : whole.groups?.find((one) => one.name === group);
@@ -105,7 +105,7 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     return json(200, { asked: self.name, cluster: clusterJson(), failover, mainReasons });
   }
 
-  return async ({ path, parameters }: Asked): Promise<Reply> => {
+  return async ({ path, parameters }: HttpQuery): Promise<Reply> => {
     const question = readHealthPath(path, self.name);
     // Only recent reports show who is master (M12), and an elector that does not lead gets fewer of them until a client
     // asks (P11). So the client waits for them.

@@ -60,7 +60,7 @@ function lead(t: ExecutionContext, kept: ReturnType<typeof charter>, to: Receive
     keep: (number) => {
       if (state.commits) kept.notified = Math.max(number, kept.notified ?? 0);
     },
-    tellOthers: (deliveries) => state.lives && kept.heartbeats.set(state, deliveries),
+    publishDeliveries: (deliveries) => state.lives && kept.heartbeats.set(state, deliveries),
     onFault: (error) => t.fail(String(error)),
   });
   notifier.review();

@@ -23,14 +23,14 @@ export interface EventNotifierOptions {
   readonly courier: Pick<Courier, 'send'>;
   /** Stores in the charter up to which event all notifications are completed. */
   readonly keep: (number: number) => void;
-  readonly tellOthers: (deliveries: Deliveries | undefined) => void;
+  readonly publishDeliveries: (deliveries: Deliveries | undefined) => void;
   /** How long an earlier leader gets to say what it has sent. */
   readonly handover: Duration;
   readonly onFault: (error: unknown) => void;
 }
 
 /** A notification with its receiver. */
-interface Letter {
+interface AddressedNotice {
   readonly notice: Notice;
   readonly setting: string;
   readonly receiver: () => Receiver | undefined;
@@ -59,12 +59,12 @@ export class EventNotifier {
 
   /** Starts the notifications that are due. Call it after each change of the core. */
   review(): void {
-    const { core, notify, tellOthers } = this.#options;
+    const { core, notify, publishDeliveries } = this.#options;
     if (core.events !== undefined && notify() !== undefined) this.#lead(core.events);
     const [sending = [], sent = []] = [this.#sending, this.#sent].map((numbers) =>
       [...numbers].slice(-DELIVERIES_MAX),
     );
-    tellOthers(sending.length + sent.length === 0 ? undefined : { sending, sent });
+    publishDeliveries(sending.length + sent.length === 0 ? undefined : { sending, sent });
   }
 
   /** Sends the notifications that no elector has sent or is sending, and stores the progress in the charter. */
@@ -111,7 +111,7 @@ export class EventNotifier {
     return false;
   }
 
-  #lettersOf(event: Decision, events: readonly Decision[]): readonly Letter[] {
+  #lettersOf(event: Decision, events: readonly Decision[]): readonly AddressedNotice[] {
     const { cluster, notify } = this.#options;
     const forPeople = notify()?.people && noticeForPeople(event, events, cluster);
     const notice = noticeOf(event, events, cluster);
@@ -125,7 +125,7 @@ export class EventNotifier {
       : forOthers;
   }
 
-  async #send(number: number, letters: readonly Letter[]): Promise<void> {
+  async #send(number: number, letters: readonly AddressedNotice[]): Promise<void> {
     const { core, courier } = this.#options;
     // After a failed attempt the next leader continues: this elector may be the one that is cut off.
     const isOurs = () => core.events !== undefined && (core.notified ?? 0) < number;

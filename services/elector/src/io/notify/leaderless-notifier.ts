@@ -10,7 +10,7 @@ import type { ClusterView } from '../../core/facts/view.ts';
 import type { Identity } from '../wire/wire.ts';
 import type { Courier } from './courier.ts';
 import { notice } from './notice.ts';
-import { leaderReportsReturn, type Verdict } from './protection-judge.ts';
+import { leaderReportsReturn, type ProtectionVerdict } from './protection-judge.ts';
 
 /** The file that stores the number of the last event before the notification. */
 const FILE = 'no-leader-notified';
@@ -39,7 +39,7 @@ export class LeaderlessNotifier {
   }
 
   /** Notifies people of the lack of a leader, or of its end, if that is due. */
-  async look(view: ClusterView, verdict: Verdict): Promise<void> {
+  async sample(view: ClusterView, verdict: ProtectionVerdict): Promise<void> {
     this.#hasLeader = view.leader !== undefined;
     if (this.#isBusy) return;
     this.#isBusy = true;
@@ -62,7 +62,7 @@ export class LeaderlessNotifier {
     }
   }
 
-  async #act(view: ClusterView, { isLeaderless, isCalm }: Verdict): Promise<void> {
+  async #act(view: ClusterView, { isLeaderless, isCalm }: ProtectionVerdict): Promise<void> {
     const { electors, decisions, leader } = view;
     if (this.#toldAfter === undefined) {
       if (!isLeaderless) return;

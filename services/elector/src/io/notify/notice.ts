@@ -3,7 +3,7 @@ import { type Duration, describeLowerBound } from '@koi/lib/base/time';
 import type { Decision } from '../../core/facts/charter.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
 import { failovers, ofGroup } from '../../core/timeline/failovers.ts';
-import { type Topic, turnOf } from '../../core/timeline/protection-events.ts';
+import { type Topic, transitionOf } from '../../core/timeline/protection-events.ts';
 
 /** The JSON that is posted, or written to a program's standard input. Chat servers show `text`. */
 export interface Notice {
@@ -27,7 +27,7 @@ export interface Notice {
 }
 
 /** A complete change of the master. */
-interface Change {
+interface MasterChange {
   readonly from: string;
   readonly planned: boolean;
   readonly gap: Duration;
@@ -61,7 +61,7 @@ export function noticeForPeople(
   events: readonly Decision[],
   cluster: string,
 ): Notice | undefined {
-  const turn = turnOf(event, events);
+  const turn = transitionOf(event, events);
   if (turn !== undefined) return notice(turn, event.text, event, cluster);
   const change = changeEndedBy(event, events);
   if (change === undefined || change.planned) return undefined;
@@ -94,7 +94,7 @@ export function notice(
 }
 
 function failoverNotice(
-  change: Change,
+  change: MasterChange,
   sentence: string,
   event: Decision,
   cluster: string,
@@ -114,7 +114,7 @@ function failoverNotice(
 function changeEndedBy(
   { rule, number, at, group }: Decision,
   events: readonly Decision[],
-): Change | undefined {
+): MasterChange | undefined {
   if (rule !== CHANGE.promoted) return undefined;
   const change = failovers(ofGroup(events, group), undefined, events).find(
     (one) => one.promotedAt === at && one.events.includes(number),

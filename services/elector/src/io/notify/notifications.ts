@@ -14,7 +14,7 @@ import { notice } from './notice.ts';
 import { ProtectionJudge } from './protection-judge.ts';
 
 /** READY also changes with time alone, so it is sampled. */
-const LOOK_EVERY: Duration = 2_000;
+const SAMPLE_EVERY: Duration = 2_000;
 
 /** The least time that an earlier leader gets to say what it has sent, and the same in heartbeats. */
 const HANDOVER_MIN: Duration = 5_000;
@@ -24,7 +24,7 @@ const HANDOVER_HEARTBEATS = 15;
 const FINISH_MAX: Duration = 2_000;
 const FINISH_EVERY: Duration = 20;
 
-interface NotificationOptions extends Pick<EventNotifierOptions, 'tellOthers' | 'onFault'> {
+interface NotificationOptions extends Pick<EventNotifierOptions, 'publishDeliveries' | 'onFault'> {
   readonly self: Identity;
   readonly directory: string;
   readonly heartbeat: Duration;
@@ -43,7 +43,7 @@ export function createNotifications(options: NotificationOptions) {
   const { self, core, clock, changes, feed, heartbeat, log, onFault } = options;
   let notify: Notify | undefined;
   let watching = new AbortController();
-  let cancelLook = () => {};
+  let cancelSample = () => {};
   const courier = new Courier(log);
   const judge = new ProtectionJudge(self.name);
   const leaderless = new LeaderlessNotifier({ ...options, courier, people: () => notify?.people });
@@ -64,16 +64,16 @@ export function createNotifications(options: NotificationOptions) {
    * Schedules the next sample of the cluster's state. A sample counts for the planned interval, not for the real one: a
    * daemon that stood still has seen nothing.
    */
-  function lookLater(after: Duration): void {
-    const every = Math.min(LOOK_EVERY, after / 4);
-    const look = () => {
-      lookLater(after);
+  function scheduleSample(after: Duration): void {
+    const every = Math.min(SAMPLE_EVERY, after / 4);
+    const sample = () => {
+      scheduleSample(after);
       const view = core.cluster(clock.now());
-      const verdict = judge.look(view, every, after);
+      const verdict = judge.sample(view, every, after);
       for (const change of verdict.changes) feed({ kind: 'protection', ...change });
-      leaderless.look(view, verdict).catch(onFault);
+      leaderless.sample(view, verdict).catch(onFault);
     };
-    cancelLook = clock.at(clock.now() + every, look, 'idle');
+    cancelSample = clock.at(clock.now() + every, sample, 'idle');
   }
 
   function receivers() {
@@ -86,11 +86,11 @@ export function createNotifications(options: NotificationOptions) {
 
   function configure(changed: Notify | undefined): void {
     notify = changed;
-    cancelLook();
+    cancelSample();
     watching.abort();
     watching = new AbortController();
     if (notify !== undefined) watchEvents(watching.signal).catch(onFault);
-    if (notify?.people !== undefined) lookLater(notify.after);
+    if (notify?.people !== undefined) scheduleSample(notify.after);
   }
 
   return {
@@ -115,7 +115,7 @@ export function createNotifications(options: NotificationOptions) {
      * nothing.
      */
     async end(): Promise<void> {
-      cancelLook();
+      cancelSample();
       const deadline = clock.now() + FINISH_MAX;
       while (notify !== undefined && events.isBusy && clock.now() < deadline)
         await delay(FINISH_EVERY);

@@ -39,7 +39,7 @@ export class PlannedWork {
   readonly #services = new Map<string, readonly string[]>();
 
   /** Whether planned work explains all that is amiss in this view. `events`: those of its group. */
-  look(
+  sample(
     view: ClusterView,
     events: readonly Decision[],
     elapsed: Duration,

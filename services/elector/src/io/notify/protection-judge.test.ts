@@ -68,7 +68,7 @@ function play(history: History, decisions: Decision[] = []): readonly string[] {
         decisions,
         ...part,
       };
-      const { changes, isLeaderless } = judge.look(view, 1_000, 30_000);
+      const { changes, isLeaderless } = judge.sample(view, 1_000, 30_000);
       if (isLeaderless && said.at(-1) !== 'no leader') said.push('no leader');
       for (const { rule, text, group } of changes) {
         decisions.push(eventOf(decisions.length + 1, { rule, ...(group && { group }) }));

@@ -10,13 +10,18 @@ import type { ClusterView } from '../../core/facts/view.ts';
 import { ofGroup } from '../../core/timeline/failovers.ts';
 import {
   isAboutProtection,
-  lastOf,
+  lastTopicEvent,
   TOPICS,
   type Topic,
-  turnOf,
+  transitionOf,
 } from '../../core/timeline/protection-events.ts';
 import { PlannedWork } from './planned-work.ts';
-import { archiveOf, outageOf, protectionOf, type Standing } from './topic-states.ts';
+import {
+  archiveStateOf,
+  outageStateOf,
+  protectionStateOf,
+  type TopicState,
+} from './topic-states.ts';
 
 /** Planned work is no news, unless somebody has forgotten to end it. */
 const PLANNED_MAX: Duration = 15 * 60_000;
@@ -33,7 +38,7 @@ class Tally {
 
   /** Returns the state that has lasted long enough, if any. `isEnding`: a message might arrive too late. */
   add(
-    state: Standing['state'],
+    state: TopicState['state'],
     elapsed: Duration,
     after: Duration,
     isEnding = false,
@@ -59,7 +64,7 @@ class Tally {
   }
 }
 
-export interface Verdict {
+export interface ProtectionVerdict {
   /** The events that a leader records. */
   readonly changes: readonly ProtectionChange[];
   /** Nobody has led for long, and this elector has the highest rank among those that it hears. */
@@ -84,7 +89,7 @@ export class ProtectionJudge {
    * Counts one sample of the cluster, and returns what has lasted long enough to be reported. `elapsed`: the time for
    * which this view counts. `after`: how long a state must last.
    */
-  look(view: ClusterView, elapsed: Duration, after: Duration): Verdict {
+  sample(view: ClusterView, elapsed: Duration, after: Duration): ProtectionVerdict {
     const { leader, electors, maintenance, decisions } = view;
     const speaks = leader === undefined && electors.find(({ heard }) => heard)?.name === this.#name;
     const loss = maintenance ? 'planned' : 'bad';
@@ -95,14 +100,16 @@ export class ProtectionJudge {
       return { changes: [], isLeaderless, isCalm: false };
     }
     const topics = [{ ...view, name: undefined }, ...(view.groups ?? [])].flatMap((group) => {
-      const isNew = lastOf(TOPICS.protection, decisions, group.name) === undefined;
-      const standings: [Topic, Standing][] = [[TOPICS.protection, protectionOf(group, isNew)]];
+      const isNew = lastTopicEvent(TOPICS.protection, decisions, group.name) === undefined;
+      const standings: [Topic, TopicState][] = [
+        [TOPICS.protection, protectionStateOf(group, isNew)],
+      ];
       // A cluster that is still being set up has no outage.
-      if (!isNew) standings.push([TOPICS.outage, outageOf(group)]);
-      standings.push([TOPICS.archive, archiveOf(group)]);
+      if (!isNew) standings.push([TOPICS.outage, outageStateOf(group)]);
+      standings.push([TOPICS.archive, archiveStateOf(group)]);
       const work = this.#work.get(group.name) ?? new PlannedWork();
       this.#work.set(group.name, work);
-      const isAtWork = work.look(group, ofGroup(decisions, group.name), elapsed, after);
+      const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
       return standings.map(([topic, { state, text }]) => {
         const isEnding = topic === TOPICS.outage && isPromoting(group);
         // Clients notice an outage, whatever work has led to it.
@@ -114,7 +121,7 @@ export class ProtectionJudge {
           topic,
           text,
           lasting,
-          last: lastOf(topic, decisions, group.name),
+          last: lastTopicEvent(topic, decisions, group.name),
         };
       });
     });
@@ -196,11 +203,13 @@ export function leaderReportsReturn(
   const names = [undefined, ...groups.map(({ name }) => name)];
   return (
     names.some(
-      (group) => lastOf(TOPICS.protection, decisions, group)?.rule === CHANGE.unprotected,
+      (group) => lastTopicEvent(TOPICS.protection, decisions, group)?.rule === CHANGE.unprotected,
     ) ||
     decisions.some(
       (event) =>
-        event.number > since && isAboutProtection(event) && turnOf(event, decisions) !== undefined,
+        event.number > since &&
+        isAboutProtection(event) &&
+        transitionOf(event, decisions) !== undefined,
     )
   );
 }

@@ -8,7 +8,7 @@ import {
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { verdictOf } from '../../core/views/verdict.ts';
 
-export interface Standing {
+export interface TopicState {
   /** With `unknown`, the state that was last reported remains. */
   readonly state: 'good' | 'planned' | 'bad' | 'unknown';
   /** The message, if this state lasts. */
@@ -45,7 +45,7 @@ function isBlockedByOutage(view: ClusterView): boolean {
  * Returns whether a group is protected by an automatic failover now (`good`), with the text for a notification.
  * `isNew`: the group has never been protected.
  */
-export function protectionOf(view: ClusterView, isNew: boolean): Standing {
+export function protectionStateOf(view: ClusterView, isNew: boolean): TopicState {
   const { mainReason, successor = 'another host', master, runners } = view;
   if (isBlockedByOutage(view)) return { state: 'unknown', text: '' };
   if (mainReason !== undefined)
@@ -69,7 +69,7 @@ export function protectionOf(view: ClusterView, isNew: boolean): Standing {
  * Returns whether a group's services are up (`good`), down (`bad`) or down on purpose (`planned`), with the text for a
  * notification. In maintenance the state may be `unknown`.
  */
-export function outageOf(view: ClusterView): Standing {
+export function outageStateOf(view: ClusterView): TopicState {
   const { maintenance, manual, master, waiting, runners } = view;
   const { state, reason } = verdictOf(view);
   if (state === 'down') return { state: maintenance ? 'planned' : 'bad', text: `down: ${reason}` };
@@ -92,7 +92,7 @@ export function outageOf(view: ClusterView): Standing {
  * The state is `unknown` in maintenance, or with neither a master nor a fault. All heard hosts count, since an old
  * primary may still have files to archive.
  */
-export function archiveOf(view: ClusterView): Standing {
+export function archiveStateOf(view: ClusterView): TopicState {
   const [fault] = view.runners.flatMap(({ name, state, report }) =>
     state === 'disconnected'
       ? []

@@ -9,7 +9,7 @@ import { clientsFromWire, clientsToWire } from '@koi/lib/protocol/wire-clients';
 /** How many epochs' lists are kept. One is too few: the newest may be that of the runner that asks. */
 const EPOCHS_KEPT = 2;
 
-interface Kept {
+interface EpochClients {
   readonly epoch: number;
   readonly clients: readonly Client[];
 }
@@ -20,7 +20,7 @@ interface Kept {
  */
 export function createClientLists(hasGroup: (name: string) => boolean) {
   /** By group, the newest first. */
-  const lists = new Map<string, readonly Kept[]>();
+  const lists = new Map<string, readonly EpochClients[]>();
   return {
     async keepClients({ group, epoch, clients }: Omit<KeepClientsRequest, '$typeName'>) {
       const kept = { epoch: Number(epoch), clients: clientsFromWire(clients) };

@@ -17,7 +17,7 @@ import type { Body } from '../../core/facts/message.ts';
 import { clock, quietLog } from '../elector-io.fixture.ts';
 import { type Identity, messageToWire } from '../wire/wire.ts';
 import { createPeerLink } from './peer-link.ts';
-import { createPeerService, type PeerService, sayableByUnlisted } from './peer-service.ts';
+import { createPeerService, filterUnlistedMessage, type PeerService } from './peer-service.ts';
 
 const electionDefinition = grpcDefinition(ElectionService);
 
@@ -207,11 +207,11 @@ test('P1: an elector that is not in the list can only show that it is alive', (t
     { kind: 'heartbeat', leading: false, term: 0, round: 1 },
     { kind: 'stored', version: { term: 1, index: 1 } },
   ];
-  for (const message of bodies.map(say)) t.is(sayableByUnlisted(message), message);
+  for (const message of bodies.map(say)) t.is(filterUnlistedMessage(message), message);
   const alive = { kind: 'heartbeat', leading: false, term: 0, round: 0 };
   const leading: Body = { kind: 'heartbeat', leading: true, term: 9, round: 1 };
   const claiming: Body = { kind: 'coordinator', term: 9, round: 1 };
   for (const message of [leading, claiming].map(say)) {
-    t.deepEqual(sayableByUnlisted(message).body, alive);
+    t.deepEqual(filterUnlistedMessage(message).body, alive);
   }
 });

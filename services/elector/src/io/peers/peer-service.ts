@@ -6,7 +6,7 @@ import { quoted } from '@koi/lib/base/escape-control-characters';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { GROUPS_PROTOCOL, PROTOCOL } from '@koi/lib/base/version';
 import { koiError } from '@koi/lib/rpc/errors';
-import { namePresent, present } from '@koi/lib/rpc/wire-value';
+import { nameFromWire, present } from '@koi/lib/rpc/wire-value';
 import { type CallContext, type Caller, describeCaller, requireName } from '@koi/lib/server/caller';
 import type { RefusalLog } from '@koi/lib/server/refusal-log';
 import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
@@ -18,7 +18,7 @@ import { outboxKind } from './peer-link.ts';
 export const NO_HELLO = 'the first message of a stream must be a Hello';
 
 /** P1: what an elector may say that is not in our list: it may be about to join or leave the list. */
-const UNLISTED_MAY_SAY: readonly Body['kind'][] = ['hello', 'heartbeat', 'election', 'stored'];
+const UNLISTED_MAY_SEND: readonly Body['kind'][] = ['hello', 'heartbeat', 'election', 'stored'];
 
 /** What the services for electors and for runners both need. */
 export interface StreamServiceOptions {
@@ -53,7 +53,7 @@ export function createPeerService(options: PeerServiceOptions) {
   function admit({ message }: ConverseRequest, stream: Stream, caller: Caller): string {
     if (message.case !== 'hello') throw koiError('REQUEST_INVALID', NO_HELLO);
     const introduction = present(message.value.introduction, 'hello.introduction');
-    const name = namePresent(introduction.name, 'introduction.name');
+    const name = nameFromWire(introduction.name, 'introduction.name');
     checkOrigin(`the caller ${name}`, introduction, self, GROUPS_PROTOCOL);
     if (name === self.name) {
       throw koiError(
@@ -87,7 +87,7 @@ export function createPeerService(options: PeerServiceOptions) {
     const { caller } = context;
     let name = '';
     const take = (said: Message): void => {
-      const message = electors.includes(name) ? said : sayableByUnlisted(said);
+      const message = electors.includes(name) ? said : filterUnlistedMessage(said);
       if (message !== said) {
         const { kind } = said.body;
         const what = kind === 'heartbeat' ? 'heartbeat of a leader' : kind;
@@ -130,10 +130,10 @@ export function createPeerService(options: PeerServiceOptions) {
  * P1: filters a message from an elector that is not in our list. Returns it unchanged if such an elector may send it,
  * otherwise an empty heartbeat, which only shows that the sender is alive.
  */
-export function sayableByUnlisted(message: Message): Message {
+export function filterUnlistedMessage(message: Message): Message {
   const { body } = message;
   const leads = body.kind === 'heartbeat' && body.leading;
-  if (UNLISTED_MAY_SAY.includes(body.kind) && !leads) return message;
+  if (UNLISTED_MAY_SEND.includes(body.kind) && !leads) return message;
   return { ...message, body: { kind: 'heartbeat', leading: false, term: 0, round: 0 } };
 }
 

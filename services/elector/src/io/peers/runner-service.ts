@@ -6,7 +6,7 @@ import { GROUPS_PROTOCOL, PROTOCOL, VERSION } from '@koi/lib/base/version';
 import type { Assignment } from '@koi/lib/protocol/report';
 import { assignmentToWire, groupFromWire, reportFromWire } from '@koi/lib/protocol/wire-report';
 import { koiError } from '@koi/lib/rpc/errors';
-import { countToWire, digestFromWire, namePresent } from '@koi/lib/rpc/wire-value';
+import { countToWire, digestFromWire, nameFromWire } from '@koi/lib/rpc/wire-value';
 import { type CallContext, type Caller, requireName } from '@koi/lib/server/caller';
 import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
 import type { Effect } from '../../core/facts/effect.ts';
@@ -34,8 +34,8 @@ export function createRunnerService({ self, clock, feed, refusals }: StreamServi
   function admit({ message }: AttachRequest, stream: ServedStream<Response>, caller: Caller) {
     if (message.case !== 'hello') throw koiError('REQUEST_INVALID', NO_HELLO);
     const hello = message.value;
-    const runner = namePresent(hello.runner, 'hello.runner');
-    const session = namePresent(hello.session, 'hello.session');
+    const runner = nameFromWire(hello.runner, 'hello.runner');
+    const session = nameFromWire(hello.session, 'hello.session');
     const digest = digestFromWire(hello.digest, 'hello.digest');
     const ofGroup = groupFromWire(hello.group, 'hello.group');
     const newest = ofGroup.group === undefined ? PROTOCOL : GROUPS_PROTOCOL;

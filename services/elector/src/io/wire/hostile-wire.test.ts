@@ -10,7 +10,7 @@ import {
   ConverseResponseSchema,
 } from '@koi/gen/koi/election/v1/election_service_pb';
 import { ReportSchema, Target } from '@koi/gen/koi/runner/v1/runner_service_pb';
-import { isHarmless } from '@koi/lib/base/escape-control-characters';
+import { isSafeToPrint } from '@koi/lib/base/escape-control-characters';
 import { FAILURES_MAX, reportFromWire, SERVICES_MAX } from '@koi/lib/protocol/wire-report';
 import { ERROR_TEXT_MAX, KoiError } from '@koi/lib/rpc/errors';
 import { TEXT_MAX, WALL_MAX } from '@koi/lib/rpc/wire-value';
@@ -54,7 +54,7 @@ function refused(t: ExecutionContext, decode: () => unknown, field: string): voi
   t.is(error.reason, 'REQUEST_INVALID');
   t.true(error.message.startsWith(field), error.message.slice(0, 200));
   t.true(error.message.length < 400, `${error.message.length}`);
-  t.true(isHarmless(error.message));
+  t.true(isSafeToPrint(error.message));
 }
 
 function report(more: ReportInit) {

@@ -20,14 +20,17 @@ import {
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, enumCodec, wallFromWire, wallToWire } from '@koi/lib/rpc/wire-value';
-import { type Version, type Role, type Restart,
+import {
   CHANGES_MAX,
   type Charter,
   DECISIONS_MAX,
   type Decision,
   type EventKind as Kind,
   type Rejection,
+  type Restart,
   type RestartStep,
+  type Role,
+  type Version,
 } from '../../core/facts/charter.ts';
 import type { ElectorRecord } from '../../core/facts/effect.ts';
 import { grantReachOf } from '../../core/facts/lease-lengths.ts';
@@ -132,7 +135,10 @@ export const decisionCodec: w.Codec<Decision, Event, MessageInitShape<typeof Eve
   },
 };
 
-export const versionCodec = w.message('version', { term: w.count, index: w.count } satisfies w.Table<Version>);
+export const versionCodec = w.message('version', {
+  term: w.count,
+  index: w.count,
+} satisfies w.Table<Version>);
 
 const role = {
   maintenanceAcknowledged: w.count,
@@ -151,7 +157,9 @@ const role = {
   inSync: inSyncSets,
 };
 
-const group = w.message('group', { name: w.name, ...role } satisfies w.Table<Role & { name: string }>);
+const group = w.message('group', { name: w.name, ...role } satisfies w.Table<
+  Role & { name: string }
+>);
 
 const restart = w.message('restart', {
   number: w.count,
@@ -203,21 +211,24 @@ function groupsFromWire(wire: readonly WireGroup[]): Charter['groups'] {
 }
 
 /** P3: the reach that is assumed for grants that an earlier release has stored without one. */
-const REACH_UNTOLD = grantReachOf(PRESETS.default);
+const ASSUMED_REACH = grantReachOf(PRESETS.default);
 
 const kept = w.message('record', {
   grantedTerm: w.count,
   grantedTo: w.maybeName,
   charter: w.maybe(charterCodec),
   reach: w.maybe(
-    w.message('reach', { binding: w.needed(w.duration), mastership: w.needed(w.duration) } satisfies w.Table<ElectorRecord['reach']>),
+    w.message('reach', {
+      binding: w.needed(w.duration),
+      mastership: w.needed(w.duration),
+    } satisfies w.Table<ElectorRecord['reach']>),
   ),
 } satisfies w.Table<ElectorRecord>);
 
 export const recordCodec = {
   toWire: kept.toWire,
   fromWire(wire: WireRecord): ElectorRecord {
-    const { reach = REACH_UNTOLD, ...rest } = kept.fromWire(wire);
+    const { reach = ASSUMED_REACH, ...rest } = kept.fromWire(wire);
     return { ...rest, reach };
   },
 };

@@ -19,25 +19,27 @@ import {
 } from '@koi/gen/koi/election/v1/election_service_pb';
 import { GROUPS_PROTOCOL, PROTOCOL, VERSION } from '@koi/lib/base/version';
 import {
-  absenceFromWire,
-  absenceToWire,
   assignmentFromWire,
   assignmentToWire,
+  dataPosition,
   groupFromWire,
   reportFromWire,
   reportToWire,
-  someData,
+  standstillFromWire,
+  standstillToWire,
 } from '@koi/lib/protocol/wire-report';
 import * as w from '@koi/lib/rpc/wire-table';
 import { boundedList, enumCodec, present } from '@koi/lib/rpc/wire-value';
-import { type Deliveries,
+import {
   DELIVERIES_MAX,
+  type Deliveries,
   type HostCondition,
   type HttpReach,
 } from '../../core/facts/host-condition.ts';
-import { type DurablePosition,
+import {
   type Body,
   DURABLE_POSITIONS_MAX,
+  type DurablePosition,
   type Introduction,
   type Message,
   type Prospect,
@@ -69,7 +71,7 @@ const durablePosition = w.message('durable_position', {
   service: w.serviceName,
   host: w.name,
   epoch: w.count,
-  position: someData,
+  position: dataPosition,
 } satisfies w.Table<DurablePosition, 'group'>);
 
 /** D9's positions in a message. If there are none, the core's form has no such field. */
@@ -111,7 +113,11 @@ const introducing = {
   },
 };
 
-const sender = w.message('relayed_report', { runner: w.name, session: w.name, digest: w.digest } satisfies BodyTable<'relayed-report', 'group' | 'report'>);
+const sender = w.message('relayed_report', {
+  runner: w.name,
+  session: w.name,
+  digest: w.digest,
+} satisfies BodyTable<'relayed-report', 'group' | 'report'>);
 
 const httpReach = enumCodec<HttpReach, WireHttpReach>(WireHttpReach);
 
@@ -123,7 +129,12 @@ const condition = w.message('condition', {
   httpProblem: w.text,
   diskProblem: w.text,
   stopping: w.maybe(w.flag),
-  deliveries: w.maybe(w.message('deliveries', { sending: eventNumbers, sent: eventNumbers } satisfies w.Table<Deliveries>)),
+  deliveries: w.maybe(
+    w.message('deliveries', {
+      sending: eventNumbers,
+      sent: eventNumbers,
+    } satisfies w.Table<Deliveries>),
+  ),
 } satisfies w.Table<HostCondition>);
 
 const heartbeat = w.message('heartbeat', {
@@ -171,10 +182,10 @@ const bodies: { readonly [Kind in Body['kind']]: BodyCodec<Extract<Body, { kind:
   hello: introducing,
   welcome: introducing,
   heartbeat: {
-    toWire: (body) => ({ ...heartbeat.toWire(body), ...absenceToWire(body.standstill) }),
+    toWire: (body) => ({ ...heartbeat.toWire(body), ...standstillToWire(body.standstill) }),
     fromWire: (wire: Heartbeat, field) => ({
       ...heartbeat.fromWire(wire),
-      standstill: absenceFromWire(wire, field),
+      standstill: standstillFromWire(wire, field),
     }),
   },
   heard: w.message('heard', { round: w.count, fewer: w.flag } satisfies BodyTable<'heard'>),
@@ -184,7 +195,10 @@ const bodies: { readonly [Kind in Body['kind']]: BodyCodec<Extract<Body, { kind:
     fromWire: (wire: Answer) => prospect.fromWire(present(wire.prospect, 'answer.prospect')),
   },
   prospect,
-  coordinator: w.message('coordinator', { term: w.count, round: w.count } satisfies BodyTable<'coordinator'>),
+  coordinator: w.message('coordinator', {
+    term: w.count,
+    round: w.count,
+  } satisfies BodyTable<'coordinator'>),
   grant: {
     toWire: (body) => ({ ...grant.toWire(body), ...positions.toWire(body) }),
     fromWire: (wire: Grant) => ({ ...grant.fromWire(wire), ...positions.fromWire(wire) }),

@@ -38,11 +38,14 @@ export interface LeaseRecord {
   /** M4: if services are still promoted after a lease has ended, when they are killed, and when the fence hook runs. */
   readonly killAt: Instant;
   readonly fenceAt: Instant;
-  readonly told: Told | undefined;
+  readonly told: LastAssignment | undefined;
 }
 
 /** The part of an assignment that holds until the next one. */
-export type Told = Pick<Assignment, 'target' | 'release' | 'master' | 'reason' | 'resumableFrom'>;
+export type LastAssignment = Pick<
+  Assignment,
+  'target' | 'release' | 'master' | 'reason' | 'resumableFrom'
+>;
 
 export interface RunRecord {
   readonly run: number;

@@ -18,7 +18,7 @@ export class LeaseGauge {
   #isRenewed = false;
 
   /** Updates `low` from the lease after a step. */
-  look(
+  refresh(
     { epoch, leaseEnd, ended, released, maintenance }: LeaseRecord,
     now: Instant,
     wall: WallTime,

@@ -6,14 +6,14 @@ import type { RunnerRecord } from '../facts/record.ts';
 import type { Supervision } from '../service/supervision.ts';
 
 /** How long the status scripts may take, and how long to wait for a leader that may report maintenance. */
-export const ASKED_HEARTBEATS = 3;
+export const STATUS_WAIT_HEARTBEATS = 3;
 
 /** The services whose state is unknown because no record of them exists. */
 export class LostRecord {
   deadline: Instant = NEVER;
   /** M2: whether the services directory is still unread: until then, unknown services may be promoted. */
   unread: boolean;
-  readonly #longest: Duration;
+  readonly #statusTimeout: Duration;
   readonly #supervision: Supervision;
 
   constructor(
@@ -22,10 +22,10 @@ export class LostRecord {
     now: Instant,
     found: RunnerRecord | undefined,
   ) {
-    this.#longest = ASKED_HEARTBEATS * heartbeat;
+    this.#statusTimeout = STATUS_WAIT_HEARTBEATS * heartbeat;
     this.#supervision = supervision;
     this.unread = found?.lost === true;
-    if (this.unread || this.#doubtful) this.deadline = now + this.#longest;
+    if (this.unread || this.#doubtful) this.deadline = now + this.#statusTimeout;
   }
 
   get record(): Pick<RunnerRecord, 'lost'> {
@@ -44,7 +44,7 @@ export class LostRecord {
   /** Demotes services that are still in doubt when the time is over, but not during maintenance (M8). */
   expire(maintenance: boolean, now: Instant): void {
     if (now < this.deadline) return;
-    this.deadline = this.unread || maintenance ? now + this.#longest : NEVER;
+    this.deadline = this.unread || maintenance ? now + this.#statusTimeout : NEVER;
     if (maintenance) return;
     for (const service of this.#supervision.services) service.hurry();
     if (this.#doubtful) this.#supervision.goDown();

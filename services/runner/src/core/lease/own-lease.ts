@@ -8,7 +8,12 @@ import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/b
 import type { Assignment, Target } from '@koi/lib/protocol/report';
 import type { Say } from '../facts/effect.ts';
 import type { RunnerOptions } from '../facts/options.ts';
-import { type LeaseRecord, LOST_RECORD, type Told, type Writable } from '../facts/record.ts';
+import {
+  type LastAssignment,
+  type LeaseRecord,
+  LOST_RECORD,
+  type Writable,
+} from '../facts/record.ts';
 
 /** A lease record with `demoteGrace` filled in. The next process continues from it. */
 type FullLeaseRecord = LeaseRecord & { readonly demoteGrace: Duration };
@@ -173,7 +178,7 @@ export class OwnLease {
     const end = sentAt + lease.duration;
     const obstacle = this.#obstacle(lease.epoch);
     if (obstacle !== '') {
-      this.#sayRefused(lease.epoch, obstacle);
+      this.#logRefusal(lease.epoch, obstacle);
       return;
     }
     if (lease.epoch === this.#record.epoch) {
@@ -204,14 +209,14 @@ export class OwnLease {
     return '';
   }
 
-  #sayRefused(epoch: number, reason: string): void {
+  #logRefusal(epoch: number, reason: string): void {
     // Logs this once: a leader that does not know yet offers the lease in answer to every report.
     if (epoch <= this.#refusedEpoch) return;
     this.#refusedEpoch = epoch;
     this.#say('warn', `ignored a lease of epoch ${epoch}: ${reason}`);
   }
 
-  #logTarget(before: Told | undefined, told: Assignment): void {
+  #logTarget(before: LastAssignment | undefined, told: Assignment): void {
     if (before?.target === told.target && before.master === told.master) return;
     const who = told.master === undefined ? 'nobody is master' : `master is ${told.master}`;
     const why = told.reason === '' ? '' : `: ${told.reason}`;

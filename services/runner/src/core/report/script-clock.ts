@@ -3,7 +3,7 @@ import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { SCRIPT_TIME_BOUNDS, type ScriptTimes } from '@koi/lib/protocol/report';
 
 /** How often all counts are sent. They are totals, so if a report is lost, the next one replaces it. */
-const TOLD_EVERY: Duration = 10_000;
+const SENT_EVERY: Duration = 10_000;
 
 export class ScriptClock {
   readonly #times = new Map<string, ScriptTimes>();
@@ -32,7 +32,7 @@ export class ScriptClock {
     const names = new Set(services.map(({ name }) => name));
     const times = [...this.#times.values()].filter(({ service }) => names.has(service));
     if (times.length === 0) return undefined;
-    this.#dueAt = now + TOLD_EVERY;
+    this.#dueAt = now + SENT_EVERY;
     return times;
   }
 }

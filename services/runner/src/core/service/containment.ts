@@ -41,8 +41,8 @@ export class Containment {
   get deadline(): Instant {
     let next = NEVER;
     for (const service of this.#list.all) {
-      const { looksAt, dueAt, waits } = service.restarts;
-      if (looksAt !== NEVER) next = earliest(next, looksAt);
+      const { statusDueAt, dueAt, waits } = service.restarts;
+      if (statusDueAt !== NEVER) next = earliest(next, statusDueAt);
       if (waits && isTakenDown(service)) next = earliest(next, dueAt);
     }
     return next;
@@ -157,14 +157,14 @@ export class Containment {
     restarts.noteRunning(isBack, now);
     const isOld = now >= (restarts.failedAt ?? now) + this.#options.recovery.reset;
     if (isBack ? restarts.proofTime === 0 : isOld && service.isPastFailure) restarts.endFailure();
-    if (now < restarts.looksAt) return;
-    restarts.looksAt = NEVER;
+    if (now < restarts.statusDueAt) return;
+    restarts.statusDueAt = NEVER;
     service.status.due = true;
   }
 
   /** Handles a good status: clears the service's failure if it has run steadily for long enough. */
-  onGoodStatus({ name, restarts, mayRise }: Service, now: Instant): void {
-    if (restarts.failure === '' || !mayRise || !restarts.isSteady(now)) return;
+  onGoodStatus({ name, restarts, isReadyForPromotion }: Service, now: Instant): void {
+    if (restarts.failure === '' || !isReadyForPromotion || !restarts.isSteady(now)) return;
     this.#say(
       'info',
       `${name} has run for ${describeDuration(restarts.proofTime)} without a failure`,

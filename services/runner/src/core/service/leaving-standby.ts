@@ -21,7 +21,7 @@ export class LeavingStandby {
   }
 
   /** Starts or ends the wait. `replicating`: the services that replicate their data. */
-  look(replicating: readonly Service[], { confirms }: Orders, now: Instant): void {
+  refresh(replicating: readonly Service[], { confirms }: Orders, now: Instant): void {
     const stops = ({ state, aim }: Service) => state === 'started' && aim === 'stopped';
     if (!confirms || !replicating.some(stops)) {
       this.#since = undefined;

@@ -27,7 +27,7 @@ export class NewServices {
   /** Makes a status due for each service that has run long enough to pass its probation. */
   expire(now: Instant): void {
     for (const { probation, status } of this.#list.all)
-      if (probation?.takeLook(now)) status.due = true;
+      if (probation?.takeDueStatus(now)) status.due = true;
   }
 
   /**
@@ -47,8 +47,8 @@ export class NewServices {
   get wouldDecline(): boolean {
     const hasDeclined = ({ probation }: Service) =>
       probation !== undefined && probation.declines > 0;
-    const isUnfit = ({ mayRise, failure, removed }: Service) =>
-      !mayRise && failure === '' && !removed;
+    const isUnfit = ({ isReadyForPromotion, failure, removed }: Service) =>
+      !isReadyForPromotion && failure === '' && !removed;
     return this.#list.all.some((one) => hasDeclined(one) && isUnfit(one)) && this.#areAllNew;
   }
 
@@ -61,7 +61,13 @@ export class NewServices {
     const { probation } = service;
     if (probation === undefined) return;
     if (action === 'start' || action === 'promote') probation.startAnew(now);
-    if (action !== 'status' || !isGood || !service.mayRise || isEmpty(service.definition)) return;
+    if (
+      action !== 'status' ||
+      !isGood ||
+      !service.isReadyForPromotion ||
+      isEmpty(service.definition)
+    )
+      return;
     if (!probation.isProvedAt(now)) return;
     if (service.state === 'promoted') {
       this.#end(service, 'it works');

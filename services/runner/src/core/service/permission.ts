@@ -63,7 +63,7 @@ export interface Orders {
 }
 
 /** What a service may have to wait for among the other services. */
-export interface Others {
+export interface OtherServices {
   readonly order: PriorityOrder;
   /** Whether any `before-demote` script runs, or still has to. */
   readonly arePreparing: boolean;
@@ -75,7 +75,7 @@ export interface Others {
  */
 export function permittedStep(
   service: Service,
-  others: Others,
+  others: OtherServices,
   orders: Orders,
   goingDown: boolean,
 ): Step | undefined {
@@ -117,7 +117,7 @@ export function isPreparing(service: Service): boolean {
  * Returns the step that runs `master-changed`, if the service is an idle standby that has this script and does not know
  * the current master. Otherwise returns undefined.
  */
-export function masterStep(service: Service, orders: Orders): Step | undefined {
+export function masterChangedStep(service: Service, orders: Orders): Step | undefined {
   const { scripts, leaving, follows } = orders;
   const { definition, state, objection, next, knownMaster } = service;
   if (scripts !== 'all' || leaving || follows === undefined || follows === knownMaster)
@@ -149,9 +149,9 @@ function isDemotion({ promoted, state }: Service, { action }: Step): boolean {
 }
 
 /** Returns why the running script of a service has to be interrupted, or undefined if it may continue or none runs. */
-export function reasonToCut(
+export function reasonToInterrupt(
   service: Service,
-  others: Others,
+  others: OtherServices,
   orders: Orders,
   goingDown: boolean,
 ): string | undefined {
@@ -173,7 +173,8 @@ export function reasonToCut(
     case 'status': {
       if (orders.leaving) return 'the daemon ends';
       // A service that has not followed any master yet must report its state first.
-      const follow = service.knownMaster === undefined ? undefined : masterStep(service, orders);
+      const follow =
+        service.knownMaster === undefined ? undefined : masterChangedStep(service, orders);
       const step = permittedStep(service, others, orders, goingDown) ?? follow;
       return step && `${step.action} is more urgent: ${step.reason}`;
     }

@@ -41,7 +41,7 @@ export class Preparation {
    * Updates `keepsRole` and `declined`. `isAnnounced`: whether proxies were asked to hold their clients, who should not
    * wait for the successor as well.
    */
-  look(all: readonly Service[], orders: Orders, isAnnounced: boolean): void {
+  refresh(all: readonly Service[], orders: Orders, isAnnounced: boolean): void {
     const { switchover } = orders;
     const before = this.#switchover;
     this.#switchover = switchover;
@@ -51,7 +51,7 @@ export class Preparation {
       this.declined = undefined;
       for (const service of all) service.isPrepared = false;
     }
-    if (switchover === undefined || !isWhole(all)) {
+    if (switchover === undefined || !isFullyPromoted(all)) {
       this.keepsRole = false;
       return;
     }
@@ -71,7 +71,7 @@ export class Preparation {
  * Whether this master still serves its clients: at least one service is promoted, and so is every service that the host
  * cannot do without.
  */
-export function isWhole(all: readonly Service[]): boolean {
+export function isFullyPromoted(all: readonly Service[]): boolean {
   return (
     all.some(({ promoted }) => promoted) &&
     all.every(({ state, counts, isContained }) => state === 'promoted' || !counts || isContained)

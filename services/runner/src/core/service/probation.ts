@@ -27,7 +27,7 @@ export class Probation {
   /** When its present state has lasted long enough. */
   #provesAt: Instant = NEVER;
   /** When a status has to check that the service still works. */
-  #looksAt: Instant = NEVER;
+  #statusDueAt: Instant = NEVER;
 
   constructor({
     hasStoodBy = false,
@@ -44,20 +44,20 @@ export class Probation {
   }
 
   get deadline(): Instant {
-    return this.#looksAt;
+    return this.#statusDueAt;
   }
 
   /** Returns true, only once, when the status that should prove the service is due. */
-  takeLook(now: Instant): boolean {
-    if (now < this.#looksAt) return false;
-    this.#looksAt = NEVER;
+  takeDueStatus(now: Instant): boolean {
+    if (now < this.#statusDueAt) return false;
+    this.#statusDueAt = NEVER;
     return true;
   }
 
   /** Restarts the time of proof, after the service was started or promoted, or its scripts or settings have changed. */
   startAnew(now: Instant): void {
     this.#provesAt = now + PROVES_AFTER;
-    this.#looksAt = this.#provesAt;
+    this.#statusDueAt = this.#provesAt;
   }
 
   /**
@@ -73,6 +73,6 @@ export class Probation {
     this.hasStoodBy = false;
     this.failure = text;
     this.#provesAt = NEVER;
-    this.#looksAt = NEVER;
+    this.#statusDueAt = NEVER;
   }
 }

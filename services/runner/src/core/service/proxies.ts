@@ -4,7 +4,7 @@ import { type Duration, describeDuration, type Instant, NEVER } from '@koi/lib/b
 import type { Say } from '../facts/effect.ts';
 import type { ExtraAction } from '../facts/service-definition.ts';
 import { isPlanned, isPreparing, type Orders } from './permission.ts';
-import { isWhole } from './preparation.ts';
+import { isFullyPromoted } from './preparation.ts';
 import type { Service } from './service.ts';
 import { RUNS, type Step } from './transition.ts';
 
@@ -35,7 +35,7 @@ export class Switchover {
    * Updates `prepared`, and starts or ends the master's wait for the proxies. `keepsRole`: whether the demotion waits
    * for something else (M15).
    */
-  look(all: readonly Service[], orders: Orders, keepsRole: boolean, now: Instant): void {
+  refresh(all: readonly Service[], orders: Orders, keepsRole: boolean, now: Instant): void {
     const { announcement, awaited } = orders.proxies;
     const isBusy = (one: Service) =>
       owesPreparation(one, orders) || one.running?.action === 'before-switchover';
@@ -66,7 +66,7 @@ export class Switchover {
  */
 function isAboutToDemote(all: readonly Service[], orders: Orders): boolean {
   if (orders.level === 'promoted' || !isPlanned(orders) || all.some(isPreparing)) return false;
-  return isWhole(all);
+  return isFullyPromoted(all);
 }
 
 function mayRun(action: ExtraAction, { definition, state, objection }: Service): boolean {
@@ -86,7 +86,10 @@ function owesPreparation(service: Service, { proxies: { announcement } }: Orders
  * Returns a key for the event of which each proxy has to be notified once: the number of an announced switchover, or
  * else the master's epoch with its promoted services. Empty if there is neither.
  */
-export function newsIn({ proxies: { announcement, promoted }, environment }: Orders): string {
+export function notificationKeyOf({
+  proxies: { announcement, promoted },
+  environment,
+}: Orders): string {
   if (announcement !== 0) return `${announcement}`;
   return promoted.length === 0
     ? ''
@@ -107,7 +110,8 @@ export function proxyStep(service: Service, orders: Orders): Step | undefined {
     proxies: { promoted },
     environment: { master },
   } = orders;
-  if (leaving || !proven || promoted.length === 0 || knownNews === newsIn(orders)) return undefined;
+  if (leaving || !proven || promoted.length === 0 || knownNews === notificationKeyOf(orders))
+    return undefined;
   if (!mayRun('master-promoted', service)) return undefined;
   return {
     action: 'master-promoted',
@@ -120,11 +124,13 @@ export function proxyStep(service: Service, orders: Orders): Step | undefined {
  * Returns why a proxy's running script has to be interrupted: it delays a notification about the master, or delivers an
  * outdated one. Undefined if it may continue.
  */
-export function reasonToCutForNews(service: Service, orders: Orders): string | undefined {
+export function reasonToInterruptProxy(service: Service, orders: Orders): string | undefined {
   const { running, knownNews } = service;
   if (running === undefined || running.cutting || orders.scripts !== 'all') return undefined;
   if (running.action === 'before-switchover')
-    return knownNews === newsIn(orders) ? undefined : 'the master no longer waits for it';
+    return knownNews === notificationKeyOf(orders)
+      ? undefined
+      : 'the master no longer waits for it';
   if (running.action === 'master-promoted')
     return orders.proxies.promoted.length > 0 ? undefined : 'the master is about to change';
   const step = running.action === 'status' ? proxyStep(service, orders) : undefined;

@@ -7,7 +7,7 @@ import type { Orders } from './permission.ts';
 import type { Service } from './service.ts';
 
 /** The circumstances under which a script was started. */
-interface Occasion {
+interface ScriptContext {
   readonly action: Action;
   /** The request to seal; 0: none. */
   readonly seal: number;
@@ -30,11 +30,11 @@ export class Replicas {
   /** The leader's request to seal; 0: services may follow the master. */
   #seal = 0;
   readonly #reports = new Map<string, ReplicationReport>();
-  readonly #occasions = new Map<string, Occasion>();
+  readonly #scriptContexts = new Map<string, ScriptContext>();
   /** The last request to seal that each service has heard in a status, even if it replicates nothing. */
   readonly #answered = new Map<string, number>();
   /** The newest set for which each service was asked for its status, and whether it was promoted then. */
-  readonly #told = new Map<string, string>();
+  readonly #notifiedSets = new Map<string, string>();
 
   /** Whether services must stop following the last master, since a new one is about to be chosen. */
   get sealing(): boolean {
@@ -83,13 +83,13 @@ export class Replicas {
    * Makes the status of a promoted service due as soon as its in-sync set changes: the status puts the set in force.
    * The same applies to a read replica, which works as a standby while it is in the set (D10).
    */
-  look(sets: readonly InSyncSet[], services: Iterable<Service>): void {
+  refresh(sets: readonly InSyncSet[], services: Iterable<Service>): void {
     for (const { name, promoted, status } of services) {
       const set = sets.find(({ service }) => service === name);
       const isConcerned = promoted || this.#reports.get(name)?.readReplica !== undefined;
       const news = `${set?.number} ${promoted}`;
-      if (!isConcerned || set === undefined || this.#told.get(name) === news) continue;
-      this.#told.set(name, news);
+      if (!isConcerned || set === undefined || this.#notifiedSets.get(name) === news) continue;
+      this.#notifiedSets.set(name, news);
       status.due = true;
     }
   }
@@ -107,7 +107,7 @@ export class Replicas {
   ) {
     const { epoch } = environment;
     const masterEpoch = promoted ? epoch : (environment.masterEpoch ?? 0);
-    this.#occasions.set(name, { action, seal: this.#seal, epoch, masterEpoch });
+    this.#scriptContexts.set(name, { action, seal: this.#seal, epoch, masterEpoch });
     const set = inSync.find(({ service }) => service === name);
     return { ...(this.sealing && !promoted && { seal: true }), ...(set && { inSync: set }) };
   }
@@ -119,7 +119,7 @@ export class Replicas {
   cut({ name, running, promoted }: Service): string | undefined {
     const follows = running?.action === 'status' || running?.action === 'master-changed';
     if (!this.sealing || !follows || running.cutting || promoted) return undefined;
-    if (!this.#reports.has(name) || this.#occasions.get(name)?.seal === this.#seal)
+    if (!this.#reports.has(name) || this.#scriptContexts.get(name)?.seal === this.#seal)
       return undefined;
     return 'a new master is about to be chosen';
   }
@@ -139,7 +139,7 @@ export class Replicas {
     reported: ScriptReplicationReport | undefined,
     isPromotable = false,
   ): void {
-    const occasion = this.#occasions.get(service);
+    const occasion = this.#scriptContexts.get(service);
     if (occasion === undefined) return;
     const { action, seal, epoch, masterEpoch } = occasion;
     // D3: if the request has ended meanwhile, this report answers none.

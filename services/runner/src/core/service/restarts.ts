@@ -29,7 +29,7 @@ export class Restarts {
   /** How long it has to run until its failure is over. 0: it only has to come up. */
   proofTime: Duration = 0;
   /** When a status has to check that the service has run for `proofTime`. */
-  looksAt: Instant = NEVER;
+  statusDueAt: Instant = NEVER;
   /** F7: the number of the last order; 0: none. */
   order = 0;
   /** Since when it runs again. NEVER: it has not come up since its last failure. */
@@ -64,7 +64,7 @@ export class Restarts {
     this.failedAt = now;
     this.hasFailedAsMaster ||= asMaster;
     this.#upSince = NEVER;
-    this.looksAt = NEVER;
+    this.statusDueAt = NEVER;
   }
 
   /** F2: returns the pause before the next restart, which is longer each time. */
@@ -85,7 +85,7 @@ export class Restarts {
     // A switchover cuts the time of proof short. That must not prevent a switchover back.
     if (now >= this.#upSince + PROOF_TIME_MIN) this.endFailure();
     this.#upSince = runs ? now : NEVER;
-    this.looksAt = this.#upSince + this.proofTime;
+    this.statusDueAt = this.#upSince + this.proofTime;
   }
 
   /** Whether it has run for long enough since its last failure. */
@@ -98,7 +98,7 @@ export class Restarts {
     this.failure = '';
     this.hasFailedAsMaster = false;
     this.proofTime = 0;
-    this.looksAt = NEVER;
+    this.statusDueAt = NEVER;
     this.#pause = 0;
   }
 }

@@ -68,7 +68,7 @@ export function reasonToDecline(end: ScriptEnd, reported: ScriptReport = {}): st
 }
 
 /** The scripts that only notify a service. Its state does not depend on how they end. */
-const ONLY_TOLD: ReadonlySet<Action> = new Set([
+const NOTIFICATION_ACTIONS: ReadonlySet<Action> = new Set([
   'failed',
   'before-demote',
   'before-switchover',
@@ -77,7 +77,7 @@ const ONLY_TOLD: ReadonlySet<Action> = new Set([
 
 /** Translates the end of a script into its meaning for the service. */
 export function outcomeOf(action: Action, end: ScriptEnd, reported: ScriptReport = {}): Outcome {
-  if (ONLY_TOLD.has(action)) return 'told';
+  if (NOTIFICATION_ACTIONS.has(action)) return 'told';
   if (hasDeclined(action, end, reported)) return 'declined';
   if (end.kind === 'cut-short' || end.kind === 'unknown') return end.kind;
   // The status script did not run. The next scan of the services directory shows whether it still has to.

@@ -8,16 +8,22 @@ import type { DataRound } from './data-round.ts';
 import { LeavingStandby } from './leaving-standby.ts';
 import {
   isPreparing,
-  masterStep,
+  masterChangedStep,
   type Orders,
-  type Others,
+  type OtherServices,
   permittedStep,
-  reasonToCut,
+  reasonToInterrupt,
   statusStep,
 } from './permission.ts';
 import { Preparation } from './preparation.ts';
 import { PriorityOrder } from './priority-order.ts';
-import { keepsClients, newsIn, proxyStep, reasonToCutForNews, Switchover } from './proxies.ts';
+import {
+  keepsClients,
+  notificationKeyOf,
+  proxyStep,
+  reasonToInterruptProxy,
+  Switchover,
+} from './proxies.ts';
 import type { Replicas } from './replicas.ts';
 import type { RunningScript } from './script-outcome.ts';
 import { beginScript } from './script-transitions.ts';
@@ -105,15 +111,15 @@ export class ScriptScheduler {
     const isPromoted = this.#list.all.some(({ promoted }) => promoted);
     if (!isPromoted || given.level === 'promoted') this.goingDown = false;
     this.#setWanted(given);
-    this.#suspensions.look(this.#list.all, given, now);
-    this.#leaving.look(this.#list.all.filter(this.#replicates), given, now);
-    this.preparation.look(this.#list.all, given, this.switchover.hasAnnounced);
+    this.#suspensions.refresh(this.#list.all, given, now);
+    this.#leaving.refresh(this.#list.all.filter(this.#replicates), given, now);
+    this.preparation.refresh(this.#list.all, given, this.switchover.hasAnnounced);
     const { keepsRole } = this.preparation;
-    this.switchover.look(this.#list.all, given, keepsRole, now);
+    this.switchover.refresh(this.#list.all, given, keepsRole, now);
     const orders = keepsRole || this.switchover.announces ? whileWaiting(given) : given;
-    this.#startLimits.look(this.#list.all, now);
-    this.#replicas.look(orders.inSync, this.#list.all);
-    for (const service of this.#list.all) service.status.look(service.definition.status, now);
+    this.#startLimits.refresh(this.#list.all, now);
+    this.#replicas.refresh(orders.inSync, this.#list.all);
+    for (const service of this.#list.all) service.status.refresh(service.definition.status, now);
     let changed = false;
     for (const direction of DIRECTIONS) {
       const { all } = this.#list;
@@ -164,7 +170,7 @@ export class ScriptScheduler {
    */
   #act(
     service: Service,
-    others: Others,
+    others: OtherServices,
     direction: Direction,
     orders: Orders,
     now: Instant,
@@ -172,15 +178,15 @@ export class ScriptScheduler {
     if (service.running !== undefined) {
       if (direction !== 'down') return false;
       const reason =
-        reasonToCut(service, others, orders, this.goingDown) ??
+        reasonToInterrupt(service, others, orders, this.goingDown) ??
         this.#replicas.cut(service) ??
-        reasonToCutForNews(service, orders);
+        reasonToInterruptProxy(service, orders);
       if (reason !== undefined) this.#cutShort(service, reason);
       return false;
     }
     const step =
       permittedStep(service, others, orders, this.goingDown) ??
-      masterStep(service, orders) ??
+      masterChangedStep(service, orders) ??
       proxyStep(service, orders) ??
       statusStep(service, orders);
     if (step === undefined || directionOf(step.action) !== direction) return false;
@@ -201,7 +207,7 @@ export class ScriptScheduler {
     if (action === 'status') this.#data.begins(service.name);
     if (action === 'master-changed') service.knownMaster = orders.follows;
     if (action === 'before-switchover' || action === 'master-promoted')
-      service.knownNews = newsIn(orders);
+      service.knownNews = notificationKeyOf(orders);
     if (action !== 'status') this.#say('info', `${service.name}: ${action}: ${step.reason}`);
     const timeout = timeoutOf(action, service.definition, this.#options);
     const time = reason === 'lost-lease' ? Math.min(timeout, orders.timeLeft) : timeout;

@@ -6,7 +6,7 @@ import type { Action } from '../facts/service-definition.ts';
 import { describeEnd, type Outcome, outcomeOf, type ScriptResult } from './script-outcome.ts';
 import type { Service } from './service.ts';
 import { RUNS, type Step, TRANSITIONS } from './transition.ts';
-import { PROVES_NOTHING, rowInDoubt } from './unproven-state.ts';
+import { PROVES_NOTHING, transitionInDoubt } from './unproven-state.ts';
 
 /**
  * Updates the state of a service for the start of a step's script, which gets the number `run`. Starts no process. With
@@ -99,7 +99,7 @@ export function endScript(
   }
   const isLast = action === 'stop' && (service.remaining[0] !== 'stop' || outcome === 'succeeded');
   if (before === 'failing' && service.remaining.length > 0 && !isLast) return nothing;
-  const row = rowInDoubt(service.doubt, before, outcome) ?? TRANSITIONS[before][outcome];
+  const row = transitionInDoubt(service.doubt, before, outcome) ?? TRANSITIONS[before][outcome];
   if (row === undefined) return nothing;
   // If stop ran first, the failed script still has to run.
   service.state = service.remaining.length > 0 && before === 'failing' ? before : row.next;

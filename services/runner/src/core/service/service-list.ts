@@ -55,7 +55,7 @@ export class ServiceList {
     const present = new Set(definitions.map(({ name }) => name));
     for (const service of this.all) if (!present.has(service.name)) this.lose(service);
     this.all = [...this.all, ...joined].sort(byStartOrder);
-    return this.#sayComplaints(before);
+    return this.#logComplaints(before);
   }
 
   /** Takes down a service that has left the services directory. */
@@ -80,7 +80,7 @@ export class ServiceList {
   }
 
   /** Logs changes in the problems with scripts, and returns the new problems. */
-  #sayComplaints(before: ReadonlyMap<string, string>): readonly string[] {
+  #logComplaints(before: ReadonlyMap<string, string>): readonly string[] {
     const fresh: string[] = [];
     for (const { name, complaint } of this.all) {
       const old = before.get(name) ?? '';

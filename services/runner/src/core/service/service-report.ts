@@ -25,7 +25,7 @@ export function reportOf(
   replication: ReplicationReport | undefined,
   reported: readonly Check[],
 ): ServiceReport {
-  const { definition, mayRise, running, data, probation, removed, restarts } = service;
+  const { definition, isReadyForPromotion, running, data, probation, removed, restarts } = service;
   const pendingRestart = [...service.pendingSettings, service.pendingRestart]
     .filter(Boolean)
     .join(', ');
@@ -36,7 +36,7 @@ export function reportOf(
     name: definition.name,
     priority: definition.priority,
     state: shownState(service),
-    promotable: mayRise,
+    promotable: isReadyForPromotion,
     action: running?.action ?? '',
     processId: running?.processId ?? 0,
     failure: service.failure || service.complaint || (service.waitsForRoom ? WAITS : ''),
@@ -106,7 +106,12 @@ function outageOf(service: Service): string | undefined {
 }
 
 /** Logs the result of a script, if it has failed or has changed the state of its service. */
-export function sayResult(say: Say, service: Service, result: ScriptResult, took: string): void {
+export function logScriptResult(
+  say: Say,
+  service: Service,
+  result: ScriptResult,
+  took: string,
+): void {
   const { name } = service;
   const state = service.suspension === 'kept' ? 'suspended' : service.state;
   if (result.doubtful === true) {
@@ -119,7 +124,7 @@ export function sayResult(say: Say, service: Service, result: ScriptResult, took
 }
 
 /** Logs that a health check of a service has a new result, or is no longer reported. */
-export function sayCheck(say: Say, { name }: Service, change: CheckChange): void {
+export function logCheckChange(say: Say, { name }: Service, change: CheckChange): void {
   if (!('result' in change)) say('info', `${name}: check ${change.name} is no longer reported`);
   else
     say(
@@ -129,7 +134,12 @@ export function sayCheck(say: Say, { name }: Service, change: CheckChange): void
 }
 
 /** M4: logs a warning if a demote script took longer than `grace`, since it would be killed after a lost lease. */
-export function judgeDemote(say: Say, { name }: Service, took: Duration, grace: Duration): void {
+export function warnOfSlowDemote(
+  say: Say,
+  { name }: Service,
+  took: Duration,
+  grace: Duration,
+): void {
   if (took <= grace) return;
   const text = `${name}: its demote took ${describeDuration(took)}, and demoteGrace is ${describeDuration(grace)}`;
   say('warn', `${text}: after a lost lease, it would be killed`);

@@ -44,7 +44,7 @@ export class Service {
   isPrepared = false;
   /** The last master that was passed to its scripts. */
   knownMaster: string | undefined;
-  /** M14, for a proxy: the key of its last notification, from `newsIn`. */
+  /** M14, for a proxy: the key of its last notification, from `notificationKeyOf`. */
   knownNews: string | undefined;
   /** The state that it should reach. `aim` may be lower for the moment. */
   wanted: Level = 'stopped';
@@ -273,7 +273,7 @@ export class Service {
   }
 
   /** Whether the service is promoted or could be now. Only then is its host `standby`, and can be chosen as master. */
-  get mayRise(): boolean {
+  get isReadyForPromotion(): boolean {
     // M6: a promotion waits for the first status after the daemon's start, which may take long or be bad.
     const seen = this.proven || this.promoted;
     return this.up && this.promotable && seen && this.complaint === '';

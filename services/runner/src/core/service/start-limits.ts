@@ -50,13 +50,13 @@ export class StartLimits {
   }
 
   /** Counts the scripts that are still starting. */
-  look(services: Iterable<Service>, now: Instant): void {
+  refresh(services: Iterable<Service>, now: Instant): void {
     this.#beginning = { down: 0, up: 0 };
     this.#begunAt = NEVER;
     this.#refused = false;
     for (const { running } of services) {
       if (running === undefined) continue;
-      const begunAt = running.since + patienceWith(running);
+      const begunAt = running.since + startingTimeOf(running);
       if (begunAt <= now) continue;
       this.#beginning[directionOf(running.action)] += 1;
       this.#begunAt = earliest(this.#begunAt, begunAt);
@@ -79,7 +79,7 @@ export class StartLimits {
 }
 
 /** Returns for how long a script counts as starting. */
-function patienceWith({ action, processId }: RunningScript): Duration {
+function startingTimeOf({ action, processId }: RunningScript): Duration {
   if (directionOf(action) === 'down') return processId === 0 ? BEGINNING : 0;
   return processId === 0 ? UNSTARTED : BEGINNING;
 }

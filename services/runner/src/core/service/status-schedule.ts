@@ -16,7 +16,7 @@ export class StatusSchedule {
   #good = 0;
 
   /** Makes the status due if the service has an interval of its own, and that has passed. */
-  look({ every }: StatusRule = {}, now: Instant): void {
+  refresh({ every }: StatusRule = {}, now: Instant): void {
     if (every === undefined) {
       this.deadline = NEVER;
       return;

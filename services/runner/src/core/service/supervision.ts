@@ -25,10 +25,10 @@ import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
 import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
-import { judgeDemote, reportOf, sayCheck, sayResult } from './service-report.ts';
+import { logCheckChange, logScriptResult, reportOf, warnOfSlowDemote } from './service-report.ts';
 import { explainKill } from './suspension.ts';
 import type { TakedownCapacity } from './takedown-capacity.ts';
-import { isDownUnseen } from './unproven-state.ts';
+import { isTakedownUnverified } from './unproven-state.ts';
 
 export class Supervision {
   readonly data = new DataRound();
@@ -142,7 +142,7 @@ export class Supervision {
   /** M4: the names of services that may not be down, because no script has checked that. */
   get unseen(): readonly string[] {
     return this.services
-      .filter(({ state, definition }) => isDownUnseen(state, definition))
+      .filter(({ state, definition }) => isTakedownUnverified(state, definition))
       .map(({ name }) => name);
   }
 
@@ -160,7 +160,8 @@ export class Supervision {
   get promotable(): boolean {
     if (this.newServices.wouldDecline) return false;
     return (
-      this.#list.known && this.services.every((one) => one.mayRise || !one.counts || one.isOptional)
+      this.#list.known &&
+      this.services.every((one) => one.isReadyForPromotion || !one.counts || one.isOptional)
     );
   }
 
@@ -180,7 +181,7 @@ export class Supervision {
   }
 
   onStarted(run: number, processId: number, now: Instant): void {
-    const { running, proven } = this.whose(run) ?? {};
+    const { running, proven } = this.serviceOfRun(run) ?? {};
     if (running === undefined) return;
     running.processId = processId;
     // The first script of a service waits for a new wrapper, unlike those of a takedown.
@@ -188,7 +189,7 @@ export class Supervision {
   }
 
   /** The service whose script has this number. Undefined: no service waits for that script any more. */
-  whose(run: number): Service | undefined {
+  serviceOfRun(run: number): Service | undefined {
     return this.services.find(({ running }) => running?.run === run);
   }
 
@@ -202,30 +203,34 @@ export class Supervision {
     }: { readonly maintenance: boolean; readonly hasRunInCluster: boolean },
     now: Instant,
   ): ServiceFailure | undefined {
-    const service = this.whose(run);
+    const service = this.serviceOfRun(run);
     if (service?.running === undefined) return undefined;
     const { name } = service;
     const { action, since } = service.running;
     const took = now - since;
-    if (action === 'demote') judgeDemote(this.#say, service, took, this.#options.demoteGrace);
+    if (action === 'demote') warnOfSlowDemote(this.#say, service, took, this.#options.demoteGrace);
     // If the service's directory was removed just before the script started, the service has not failed.
     if (end.kind === 'gone') this.#list.lose(service);
     const mayDecline = !service.isOptional && this.newServices.mayDecline(service, hasRunInCluster);
     const result = endScript(service, end, maintenance, reported, mayDecline);
     this.replicas.ended(name, reported?.replication, service.promotable);
-    service.status.rest(service.mayRise ? reported?.rest : 0, service.definition.status, now);
+    service.status.rest(
+      service.isReadyForPromotion ? reported?.rest : 0,
+      service.definition.status,
+      now,
+    );
     const declined = action === 'before-demote' ? reasonToDecline(end, reported) : undefined;
     if (declined !== undefined) this.#scheduler.preparation.decline(service, declined);
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;
     if (action === 'status') {
       const changes = service.health.note(reported?.health, end.kind === 'exited', now);
-      for (const change of changes) sayCheck(this.#say, service, change);
+      for (const change of changes) logCheckChange(this.#say, service, change);
     } else if (result.moved) {
       service.health.endWork();
     }
     if (end.kind === 'exited') service.health.noteRule(action, reported?.rule, now);
-    sayResult(this.#say, service, result, describeDuration(took));
+    logScriptResult(this.#say, service, result, describeDuration(took));
     if (result.kill) this.kills.request(name, result.text);
     const { output } = reported ?? {};
     if (result.failed)

@@ -15,7 +15,7 @@ export class Suspensions {
   }
 
   /** Brings each service's `suspendFor` and `suspension` up to date. This comes before any script starts. */
-  look(all: readonly Service[], orders: Orders, now: Instant): void {
+  refresh(all: readonly Service[], orders: Orders, now: Instant): void {
     for (const service of all) {
       const canFreeze = service.definition.inSuspension === 'frozen';
       service.lastingObstacle = lastingObstacle(service, all);
@@ -76,7 +76,7 @@ function lastingObstacle({ definition }: Service, all: readonly Service[]): stri
   const below = all.find((other) => mayNeed(definition, other));
   if (below !== undefined) return `it may need ${below.name}, which has a lower priority`;
   // Another service's data are lost or old after its demotion, so the leader has to compare the hosts.
-  const keeper = all.filter(isOfUser).find(({ data }) => data !== '');
+  const keeper = all.filter(hasUserScripts).find(({ data }) => data !== '');
   return keeper && `${keeper.name} has data, too`;
 }
 
@@ -85,11 +85,13 @@ function lastingObstacle({ definition }: Service, all: readonly Service[]): stri
  * whose scripts koi does not know. An optional service does not count, since the database would run without it (F2).
  */
 export function mayNeed({ priority = 0 }: Service['definition'], other: Service): boolean {
-  return isOfUser(other) && !other.isOptional && (other.definition.priority ?? NEVER) < priority;
+  return (
+    hasUserScripts(other) && !other.isOptional && (other.definition.priority ?? NEVER) < priority
+  );
 }
 
 /** Whether a service has a user's scripts, so that koi does not know what they do. */
-function isOfUser({ definition: { inSuspension } }: Service): boolean {
+function hasUserScripts({ definition: { inSuspension } }: Service): boolean {
   return inSuspension === undefined || inSuspension === 'replaced';
 }
 

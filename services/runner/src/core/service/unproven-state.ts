@@ -25,7 +25,7 @@ export function promotable({ missing = [] }: ServiceDefinition): boolean {
  * M4: whether a service that was promoted may still be active, because no script has checked that. A missing script
  * counts as a success, but has checked nothing. A kill ends only processes, not an address, a mount or a systemd unit.
  */
-export function isDownUnseen(state: ServiceState, definition: ServiceDefinition): boolean {
+export function isTakedownUnverified(state: ServiceState, definition: ServiceDefinition): boolean {
   const { missing = [], disabled } = definition;
   if (disabled || !promotable(definition) || !missing.includes('stop')) return false;
   return missing.includes('demote') || state === 'failing' || state === 'failed';
@@ -45,7 +45,7 @@ export function stepInDoubt(
   return missing.includes('demote') && !missing.includes('stop') ? STOP : DEMOTE;
 }
 
-const UNTOLD: Transition = {
+const INCONCLUSIVE_STATUS: Transition = {
   next: 'stopped',
   doubt: 'demote',
   reason: 'its status does not tell whether it is master: it is demoted to be safe',
@@ -66,8 +66,8 @@ const STOPPED_INSTEAD: Transition = {
 
 const IN_DOUBT: Readonly<Partial<Record<ServiceState, Row>>> = {
   stopped: {
-    succeeded: UNTOLD,
-    failed: UNTOLD,
+    succeeded: INCONCLUSIVE_STATUS,
+    failed: INCONCLUSIVE_STATUS,
   },
   demoting: {
     succeeded: {
@@ -86,7 +86,7 @@ const IN_DOUBT: Readonly<Partial<Record<ServiceState, Row>>> = {
  * Returns the special transition after a script of a service whose state was unknown, or undefined if the usual table
  * applies.
  */
-export function rowInDoubt(
+export function transitionInDoubt(
   doubt: InDoubtStep | undefined,
   before: ServiceState,
   outcome: Outcome,

@@ -38,7 +38,7 @@ test('a reading that a busy host has held up does not put off the next one', asy
   let now = 0;
   const waker = new ClientWaker([keeper], { now: () => now }, { info: t.log, warn: t.log });
   waker.place([SERVICE]);
-  waker.look(REPORT);
+  waker.onReport(REPORT);
   now += 60_000;
   await until(() => kept.length === 1, { what: 'the first list is sent' });
 
@@ -46,7 +46,7 @@ test('a reading that a busy host has held up does not put off the next one', asy
   const socket = connect({ host: ADDRESS, port, localAddress: '127.0.0.21' });
   t.teardown(() => socket.destroy());
   await Promise.all([once(socket, 'connect'), once(server, 'connection')]);
-  waker.look(REPORT);
+  waker.onReport(REPORT);
   await until(() => kept.length === 2, { what: 'the second list is sent' });
   t.deepEqual(
     kept.map(({ clients }) => clients.flatMap(({ ports }) => ports)),

@@ -13,7 +13,7 @@ import type { Report } from '@koi/lib/protocol/report';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import { ClientWatch, type Holding } from '../../core/client-watch.ts';
 import type { ClientKeeper, Listing } from './client-keeper.ts';
-import { acceptedConnections, clientsOf, isAmong } from './connection-table.ts';
+import { acceptedConnections, clientsOf, createAddressMatcher } from './connection-table.ts';
 
 /** On a host with very many sockets, reading the tables takes this share of the time. */
 const READING_SHARE = 0.05;
@@ -71,7 +71,7 @@ export class ClientWaker {
   }
 
   /** Wakes or lists clients if that is due, according to the report that was just sent. */
-  look({ services, epoch, leaseEnded }: Report): void {
+  onReport({ services, epoch, leaseEnded }: Report): void {
     const promoted = this.#services.filter(({ name }) =>
       services.some((one) => one.name === name && one.state === 'promoted'),
     );
@@ -118,7 +118,7 @@ export class ClientWaker {
    * and no connection is woken twice in a round.
    */
   #wake({ epoch, addresses }: Holding, agent: string): void {
-    const isHeld = isAmong(addresses);
+    const isHeld = createAddressMatcher(addresses);
     const woken = new Set<string>();
     const wake = async (clients: readonly Client[]) => {
       const lines = clients.filter(({ serverAddress }) => isHeld(serverAddress)).flatMap(linesOf);

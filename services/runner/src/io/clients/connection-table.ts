@@ -2,7 +2,7 @@
 import { createReadStream, existsSync } from 'node:fs';
 import { BlockList, isIPv4 } from 'node:net';
 import { createInterface } from 'node:readline';
-import { addressIn, ESTABLISHED, socketIn } from '@koi/lib/base/tcp-socket';
+import { ESTABLISHED, parseHexAddress, parseSocketRow } from '@koi/lib/base/tcp-socket';
 import { ClientList } from '@koi/lib/protocol/client-list';
 import { readText } from '../process/text-file.ts';
 
@@ -30,14 +30,14 @@ interface Reading extends Pick<ClientList, 'clients' | 'isCut'> {
  * million rows, so they are read in pieces, between which the lease is renewed.
  */
 export async function clientsOf(addresses: readonly string[]): Promise<Reading> {
-  const isOwn = isAmong(addresses);
+  const isOwn = createAddressMatcher(addresses);
   const list = new ClientList();
   let sockets = 0;
   for (const table of TABLES.filter((file) => existsSync(file))) {
     const input = createReadStream(table, { highWaterMark: 16_384 });
     for await (const row of createInterface({ input })) {
       sockets += 1;
-      const { address, port, remoteAddress, remotePort, state } = socketIn(row);
+      const { address, port, remoteAddress, remotePort, state } = parseSocketRow(row);
       // A client on this host ends with it.
       if (state !== ESTABLISHED || address === remoteAddress) continue;
       const serverAddress = textOf(address);
@@ -51,14 +51,14 @@ export async function clientsOf(addresses: readonly string[]): Promise<Reading> 
 
 /** Converts a hexadecimal address from the kernel's tables to its usual notation. */
 function textOf(hex: string): string {
-  return addressIn(hex.replace(MAPPED, ''));
+  return parseHexAddress(hex.replace(MAPPED, ''));
 }
 
 /**
  * Returns a function that tests whether an IP address is one of `addresses`. It compares values, because IPv6 has many
  * spellings of one address.
  */
-export function isAmong(addresses: readonly string[]): (address: string) => boolean {
+export function createAddressMatcher(addresses: readonly string[]): (address: string) => boolean {
   const familyOf = (address: string) => (isIPv4(address) ? 'ipv4' : 'ipv6');
   const all = new BlockList();
   for (const address of addresses) all.addAddress(address, familyOf(address));

@@ -20,10 +20,10 @@ import {
   type ProcessState,
 } from '../process/living-process.ts';
 import { readText } from '../process/text-file.ts';
-import { type DeadmanResult, endJobs, incumbentIn, parseResult } from './deadman-result.ts';
+import { type DeadmanResult, endJobs, parseResult, readDeadmanIdentity } from './deadman-result.ts';
 
 /** How long the event loop may block until a killed deadman has ended. */
-const KILL_PATIENCE: Duration = 50;
+const KILL_TIMEOUT: Duration = 50;
 
 export interface DemotionOptions {
   readonly directory: string;
@@ -45,7 +45,7 @@ export class Demotion {
   /** The start of every lock that this process writes. */
   readonly #own: string;
   /** How often the process that demotes sends a sign of life, and the other one looks for its result. */
-  readonly #turn: Duration;
+  readonly #pollInterval: Duration;
   #working: NodeJS.Timeout | undefined;
   #waiting: NodeJS.Timeout | undefined;
 
@@ -53,7 +53,7 @@ export class Demotion {
     const { pid, start } = options.self;
     this.#options = options;
     this.#own = `runner ${pid} ${start} `;
-    this.#turn = deadmanTimes(options).atWork;
+    this.#pollInterval = deadmanTimes(options).atWork;
   }
 
   /** The deadman that holds the lock of an epoch and has not finished. */
@@ -77,7 +77,7 @@ export class Demotion {
         this.#await(epoch);
         return false;
       }
-      if (deadman !== undefined) killNow(deadman, KILL_PATIENCE);
+      if (deadman !== undefined) killNow(deadman, KILL_TIMEOUT);
       this.#takeOver(epoch);
     }
     this.#begin();
@@ -96,7 +96,7 @@ export class Demotion {
    * lock if the lease was renewed at the same moment. The core already knows that a demotion has started, so this
    * process completes it.
    */
-  look(epoch: number): void {
+  collectResult(epoch: number): void {
     const lock = this.#read(epoch);
     const isFinished = lock !== undefined && this.#isFinished(lock);
     const result = isFinished ? parseResult(readText(this.#result)) : undefined;
@@ -169,7 +169,7 @@ export class Demotion {
     const [, owner, pid, start = ''] = /^(runner|deadman) (\d+) (\d+) \d+ \d+$/.exec(lock) ?? [];
     if (owner === 'runner') return undefined;
     const { directory } = this.#options;
-    const holder = pid === undefined ? incumbentIn(directory) : { pid: Number(pid), start };
+    const holder = pid === undefined ? readDeadmanIdentity(directory) : { pid: Number(pid), start };
     return holder && findLiving(holder);
   }
 
@@ -189,12 +189,12 @@ export class Demotion {
     const { say } = this.#options;
     clearInterval(this.#waiting);
     say();
-    this.#working ??= setInterval(say, this.#turn);
+    this.#working ??= setInterval(say, this.#pollInterval);
   }
 
   /** Starts polling for the deadman's result. */
   #await(epoch: number): void {
     clearInterval(this.#waiting);
-    this.#waiting = setInterval(() => this.look(epoch), this.#turn);
+    this.#waiting = setInterval(() => this.collectResult(epoch), this.#pollInterval);
   }
 }

@@ -13,7 +13,7 @@ export const MISSED_MAX = 3;
 export const SILENCE_MIN: Duration = 300;
 
 /** How long a new deadman may take until its first answer. */
-export const START_PATIENCE: Duration = 2_000;
+export const START_TIMEOUT: Duration = 2_000;
 
 export interface DeadmanProcessOptions {
   readonly program: string;
@@ -85,8 +85,8 @@ export class DeadmanProcess {
     if (!this.#spoken) this.say('ping');
     this.#spoken = false;
     this.#missed += 1;
-    const patience = this.answered ? SILENCE_MIN : START_PATIENCE;
-    return this.#missed <= Math.max(MISSED_MAX, patience / this.#options.heartbeat);
+    const timeout = this.answered ? SILENCE_MIN : START_TIMEOUT;
+    return this.#missed <= Math.max(MISSED_MAX, timeout / this.#options.heartbeat);
   }
 
   kill(): void {

@@ -53,13 +53,13 @@ export function parseResult(text: string): DeadmanResult | undefined {
 export const GONE_WAIT: Duration = 500;
 
 /** How often to check whether a process has ended. */
-const LOOK_EVERY: Duration = 5;
+const POLL_INTERVAL: Duration = 5;
 
 /**
  * Reads the process identity of the last koi-deadman from the pid file in its directory. Undefined if none has written
  * it. The process may have ended since.
  */
-export function incumbentIn(directory: string): ProcessIdentity | undefined {
+export function readDeadmanIdentity(directory: string): ProcessIdentity | undefined {
   return parseIdentity(readText(join(directory, 'pid')));
 }
 
@@ -75,8 +75,8 @@ export function endJobs(directory: string): void {
 
 /** Waits until a process has ended, for `longest` at most. Resolves in both cases. */
 export async function untilGone(target: ProcessIdentity, longest: Duration): Promise<void> {
-  for (let waited = 0; waited < longest; waited += LOOK_EVERY) {
+  for (let waited = 0; waited < longest; waited += POLL_INTERVAL) {
     if (findLiving(target) === undefined) return;
-    await sleep(LOOK_EVERY);
+    await sleep(POLL_INTERVAL);
   }
 }

@@ -19,13 +19,13 @@ import { killLiving, ownIdentity } from '../process/living-process.ts';
 import { writeText } from '../process/text-file.ts';
 import { Demotion, type DemotionOptions } from './deadman-demotion.ts';
 import { DeadmanProcess } from './deadman-process.ts';
-import { endJobs, GONE_WAIT, incumbentIn, untilGone } from './deadman-result.ts';
+import { endJobs, GONE_WAIT, readDeadmanIdentity, untilGone } from './deadman-result.ts';
 import { leaseText, type WatchedService, watchText } from './deadman-watch.ts';
 import type { FenceHook } from './fence.ts';
 
 /** How much later than its own deadline an earlier koi-deadman may finish, and how often that is checked. */
 const ACT_SLACK: Duration = 500;
-const ACT_LOOK: Duration = 20;
+const ACT_POLL_INTERVAL: Duration = 20;
 
 /** The wait before another start if the last one failed. */
 const START_EVERY: Duration = 1_000;
@@ -52,7 +52,7 @@ export class Deadman {
   /** How many koi-deadmen were appointed. */
   #count = 0;
   /** The timer for the next check of koi-deadman. */
-  #looking: NodeJS.Timeout | undefined;
+  #checkTimer: NodeJS.Timeout | undefined;
   #services: readonly WatchedService[] | undefined;
   /** The last lease, with its end in milliseconds since boot. */
   #lease: LeaseUpdate;
@@ -90,13 +90,13 @@ export class Deadman {
     const acting = () => this.#demotion.actingIn(epoch);
     const { pid } = acting() ?? {};
     if (pid !== undefined) log.warn(`koi-deadman ${pid} is demoting services: waiting for it`);
-    const patience = demoteGrace + ACT_SLACK;
-    for (let waited = 0; acting() !== undefined && waited < patience; waited += ACT_LOOK) {
-      await sleep(ACT_LOOK);
+    const timeout = demoteGrace + ACT_SLACK;
+    for (let waited = 0; acting() !== undefined && waited < timeout; waited += ACT_POLL_INTERVAL) {
+      await sleep(ACT_POLL_INTERVAL);
     }
     // From now on only the koi-deadman that is started next may act.
     const appointment = this.#appoint();
-    const incumbent = incumbentIn(this.#directory);
+    const incumbent = readDeadmanIdentity(this.#directory);
     if (incumbent !== undefined) {
       killLiving(incumbent, 'process');
       await untilGone(incumbent, GONE_WAIT);
@@ -116,7 +116,7 @@ export class Deadman {
     const { heartbeat, fence } = this.#options;
     const { epoch, end, maintenance } = this.#lease;
     const isNeeded = services.length > 0;
-    if (isNeeded && !this.#isNeeded && this.#process !== undefined) this.#lookAfter(heartbeat);
+    if (isNeeded && !this.#isNeeded && this.#process !== undefined) this.#scheduleCheck(heartbeat);
     this.#services = services;
     // A service was found promoted without a lease. This process found it first, so it demotes it.
     if (isNeeded && !maintenance && uptime() >= end) this.claim(epoch);
@@ -194,24 +194,24 @@ export class Deadman {
     });
     this.#process = started;
     started.say('ping');
-    this.#lookAfter(heartbeat);
+    this.#scheduleCheck(heartbeat);
   }
 
-  #lookAfter(wait: Duration): void {
+  #scheduleCheck(wait: Duration): void {
     if (this.#closed) return;
-    clearTimeout(this.#looking);
-    this.#looking = setTimeout(() => this.#look(), wait);
+    clearTimeout(this.#checkTimer);
+    this.#checkTimer = setTimeout(() => this.#checkProcess(), wait);
   }
 
   /** Checks that koi-deadman answers. Starts one if none runs, and kills one that stays silent. */
-  #look(): void {
+  #checkProcess(): void {
     const process = this.#process;
     if (process === undefined || process.over) {
       this.#start(this.#appoint());
       return;
     }
     const { heartbeat, log } = this.#options;
-    this.#lookAfter(process.armed && !this.#isNeeded ? REST_BEATS * heartbeat : heartbeat);
+    this.#scheduleCheck(process.armed && !this.#isNeeded ? REST_BEATS * heartbeat : heartbeat);
     if (process.beat()) return;
     log.error('koi-deadman does not answer: replacing it');
     process.kill();
@@ -226,14 +226,14 @@ export class Deadman {
     endJobs(this.#directory);
     // If it has died during a demotion, this process continues that, before there is another koi-deadman.
     const { epoch } = this.#lease;
-    if (!this.#demotion.isFree(epoch)) this.#demotion.look(epoch);
+    if (!this.#demotion.isFree(epoch)) this.#demotion.collectResult(epoch);
     if (process.answered) this.#start(appointment);
-    else this.#lookAfter(START_EVERY);
+    else this.#scheduleCheck(START_EVERY);
   }
 
   #stop(): void {
     this.#closed = true;
-    clearTimeout(this.#looking);
+    clearTimeout(this.#checkTimer);
     this.#demotion.stop();
   }
 }
@@ -245,7 +245,7 @@ const IN_MEMORY: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
  * Returns a warning if the state directory is on a disk, or an empty string if it is in memory. koi-runner and
  * koi-deadman wait for each write of lease data. If that disk hung, nothing would be demoted.
  */
-export function stateDiskObjection(stateDirectory: string): string {
+export function stateDiskWarning(stateDirectory: string): string {
   if (IN_MEMORY.has(statfsSync(stateDirectory).type)) return '';
   return (
     `runner.stateDirectory: ${stateDirectory} is on a disk: if that disk hangs, services are ` +

@@ -96,7 +96,7 @@ export function namedCgroups(file: string): readonly string[] {
 }
 
 /** Kills all processes in the cgroups that `file` lists. Returns a function that checks whether they are gone. */
-export function killNamed(file: string): () => boolean {
+export function killNamedCgroups(file: string): () => boolean {
   const killed = namedCgroups(file).filter((directory) => {
     try {
       // r+ does not create the file if the cgroup does not exist.

@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { missingCgroups } from './cgroup-need.fixture.ts';
-import { cgroupMount, killNamed, namedCgroups } from './cgroup-place.ts';
+import { cgroupMount, killNamedCgroups, namedCgroups } from './cgroup-place.ts';
 
 function listOf(t: ExecutionContext, ...lines: readonly string[]): string {
   const directory = mkdtempSync(join(tmpdir(), 'koi-named-'));
@@ -37,7 +37,7 @@ withCgroups('all processes in a named cgroup are killed', async (t) => {
   const child = spawn('sleep', ['600'], { detached: true, stdio: 'ignore' });
   const ended = once(child, 'exit');
   writeFileSync(join(directory, 'cgroup.procs'), String(child.pid));
-  const isGone = killNamed(listOf(t, `/${name}`, '/koi-never-made'));
+  const isGone = killNamedCgroups(listOf(t, `/${name}`, '/koi-never-made'));
   t.deepEqual(await ended, [null, 'SIGKILL']);
   t.true(isGone());
   t.false(existsSync(join(mount, 'koi-never-made')));

@@ -3,9 +3,9 @@
 import type { Duration } from '@koi/lib/base/time';
 
 /** The next check comes after this share of the time that has passed, within these limits. */
-const LOOK_SHARE = 0.1;
-const LOOK_MIN: Duration = 5;
-const LOOK_MAX: Duration = 500;
+const POLL_SHARE = 0.1;
+const POLL_INTERVAL_MIN: Duration = 5;
+const POLL_INTERVAL_MAX: Duration = 500;
 
 /**
  * A process that has survived SIGKILL for this long hangs in the kernel. That is reported, and the wait
@@ -28,14 +28,17 @@ export interface WhenGoneOptions {
 export function whenGone({ isGone, onGone, onLate }: WhenGoneOptions): () => void {
   const since = performance.now();
   let isLate = false;
-  let timer = setTimeout(look, 0);
-  function look(): void {
+  let timer = setTimeout(poll, 0);
+  function poll(): void {
     if (isGone()) {
       onGone();
       return;
     }
     const passed = performance.now() - since;
-    timer = setTimeout(look, Math.min(Math.max(LOOK_SHARE * passed, LOOK_MIN), LOOK_MAX));
+    timer = setTimeout(
+      poll,
+      Math.min(Math.max(POLL_SHARE * passed, POLL_INTERVAL_MIN), POLL_INTERVAL_MAX),
+    );
     if (isLate || passed < GONE_WAIT_MAX) return;
     isLate = true;
     onLate?.();

@@ -4,7 +4,7 @@ import { quoted } from '@koi/lib/base/escape-control-characters';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import type { Duration } from '@koi/lib/base/time';
 import { VALUE_BYTES_MAX } from '@koi/lib/protocol/bulletin';
-import { withMeaning } from '@koi/lib/protocol/earlier-sentences';
+import { withInferredFields } from '@koi/lib/protocol/earlier-sentences';
 import { COMMIT_POLICIES, READ_REPLICA_STATES } from '@koi/lib/protocol/in-sync-set';
 import { isServiceData } from '@koi/lib/protocol/service-data';
 import {
@@ -113,7 +113,7 @@ function reportOf(parts: readonly Part[]): ScriptReport {
   }
   const hasHealth = checks.size + lags.size > 0 || work !== undefined;
   const health = {
-    checks: [...checks.values()].map(withMeaning),
+    checks: [...checks.values()].map(withInferredFields),
     lags: [...lags.values()],
     progress: undefined,
     ...work,

@@ -6,7 +6,7 @@ import { STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import { uptime } from '@koi/lib/loop/uptime';
 import type { ScriptReport } from '../../core/facts/input.ts';
 import { readText, writeText } from '../process/text-file.ts';
-import { textsOf } from './report-texts.ts';
+import { formatReportTexts } from './report-texts.ts';
 
 /** In this directory, a service creates a file with its name to ask for its status script. koi-runner removes it. */
 export const ASK = 'ask';
@@ -17,8 +17,8 @@ const OWN = { mode: STATE_FILE_MODE };
  * Writes a report to the files in a service's directory KOI_TELL, in addition to what the running script has reported
  * there.
  */
-export function tellReport(directory: string, report: ScriptReport): void {
-  const { health, replication, ...others } = textsOf(report);
+export function writeReportFiles(directory: string, report: ScriptReport): void {
+  const { health, replication, ...others } = formatReportTexts(report);
   // A koi-runner that does not create this file would never empty it.
   const healthFile = join(directory, 'health');
   if (health !== undefined && existsSync(healthFile)) appendFileSync(healthFile, health);
@@ -31,7 +31,7 @@ export function tellReport(directory: string, report: ScriptReport): void {
  * Writes how much data a service has to its directory KOI_TELL. Unlike the other reports, this one stays for the next
  * scripts.
  */
-export function tellData(directory: string, data: string): void {
+export function writeDataFile(directory: string, data: string): void {
   const file = join(directory, 'data');
   if (readText(file) !== data) writeText(file, data);
 }
@@ -40,7 +40,7 @@ export function tellData(directory: string, data: string): void {
  * Asks koi-runner to extend the running script's time limit until `time` from now, by a file in the service's directory
  * KOI_TELL.
  */
-export function tellNeededTime(directory: string, time: Duration): void {
+export function requestMoreTime(directory: string, time: Duration): void {
   writeText(join(directory, 'until'), String(Math.ceil(uptime() + time)));
 }
 

@@ -22,7 +22,7 @@ const SAYS_NOTHING = /^(in-force)?\s*$/;
  * Parses and validates the contents of a script's report files. An invalid entry is left out and causes only a warning,
  * so that a service that has always reported it stays ready.
  */
-export function reportIn(texts: ReportTexts): CheckedReport {
+export function parseReportTexts(texts: ReportTexts): CheckedReport {
   const { declined, value, rest, health = '', replication = '' } = texts;
   const [data, pending] = [texts.data?.trim(), texts.pending?.trim()];
   const lines = `${health}\n${replication}`.split('\n');
@@ -80,8 +80,8 @@ function knownNumberIn(word: string): number | undefined {
   return word === UNKNOWN || word === '' ? undefined : numberIn(word);
 }
 
-/** Formats a valid report as the contents of the files in KOI_TELL, by file name. The inverse of `reportIn`. */
-export function textsOf(report: ScriptReport): ReportTexts {
+/** Formats a valid report as the contents of the files in KOI_TELL, by file name. The inverse of `parseReportTexts`. */
+export function formatReportTexts(report: ScriptReport): ReportTexts {
   const { data, declined, value, pendingRestart, rest, health, rule, replication } = report;
   const ruleLines = rule === undefined ? [] : [`rule ${rule}`];
   return {

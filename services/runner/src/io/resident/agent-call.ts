@@ -11,10 +11,10 @@ import type { AgentAction } from '@koi/lib/protocol/wire-agent';
 import { hasLease } from '../process/lease-file.ts';
 import { findLiving } from '../process/living-process.ts';
 import { whenGone } from '../process/when-gone.ts';
-import { tellNeededTime } from '../reports/report-directory.ts';
+import { requestMoreTime } from '../reports/report-directory.ts';
 import { type AgentConnection, causeOf, isBroken, paced } from './agent-connection.ts';
 import type { AssignmentMessage, Variables } from './assignment-message.ts';
-import { type Answer, answerIn, timeIn } from './result-message.ts';
+import { type Answer, answerFromResult, millisecondsFromWire } from './result-message.ts';
 
 /** An agent is replaced if it answers none of so many pings in a row. A pause of this process counts as one. */
 const SILENT_PINGS_MAX = 4;
@@ -144,7 +144,7 @@ class AgentCall {
       this.#ending.signal.throwIfAborted();
       this.#silentPings = 0;
       if (kind.case === 'result')
-        return { kind: 'answered', ...answerIn(kind.value, assignment.inSync?.number) };
+        return { kind: 'answered', ...answerFromResult(kind.value, assignment.inSync?.number) };
       if (kind.case === 'log') this.#options.say(kind.value);
       else await this.#answer(await this.#grants(kind));
     }
@@ -178,7 +178,7 @@ class AgentCall {
       case 'hasLease':
         return holdsLease(this.#options.variables);
       case 'needTime':
-        return this.#grantTime(timeIn(question.value));
+        return this.#grantTime(millisecondsFromWire(question.value));
       case 'rootStep':
         return await this.#takeRootStep(question.value);
       default:
@@ -193,7 +193,7 @@ class AgentCall {
       KOI_REASON: reason,
     } = this.#options.variables;
     if (fixed || reason === 'lost-lease' || !(time >= 0 && time <= NEEDED_TIME_MAX)) return false;
-    if (directory) tellNeededTime(directory, time);
+    if (directory) requestMoreTime(directory, time);
     return true;
   }
 

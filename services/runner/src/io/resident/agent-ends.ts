@@ -16,7 +16,7 @@ const TEXT =
  * within a minute, and otherwise unchanged. A6: the check causes no failover. `ends` and `now` are times since the
  * host's boot.
  */
-export function withEndsCheck(
+export function withCrashLoopCheck(
   report: ScriptReport,
   ends: readonly Duration[],
   now: Duration,

@@ -10,14 +10,14 @@ import { FileReadings } from './file-readings.ts';
 
 interface Declaration {
   /** The inode and change time of agent.yaml. */
-  readonly print: string;
+  readonly fingerprint: string;
   readonly settings: readonly Setting[];
 }
 
 const declarations = new FileReadings<Declaration>(async (path, status, last) => {
-  const print = `${status?.ino} ${status?.ctimeNs}`;
-  if (last?.print === print) return last;
-  return { print, settings: (await readAgent(dirname(path))).settings };
+  const fingerprint = `${status?.ino} ${status?.ctimeNs}`;
+  if (last?.fingerprint === fingerprint) return last;
+  return { fingerprint, settings: (await readAgent(dirname(path))).settings };
 });
 
 /** The declarations that this process has stored, by the path of their file. */

@@ -22,7 +22,7 @@ export interface Answer extends CheckedReport {
  * Converts the result of an agent's call into a validated report and the exit code that a script would have.
  * `setNumber` is the number of the in-sync set in the assignment. Throws if the result has no valid ending.
  */
-export function answerIn(result: Result, setNumber: bigint | undefined): Answer {
+export function answerFromResult(result: Result, setNumber: bigint | undefined): Answer {
   const how = ending.find(result.ending);
   if (how === undefined) throw new Error('its result has no valid ending');
   const { report, runningFile } = result;
@@ -46,7 +46,7 @@ function* healthIn(report: Report): Iterable<ReportEntry> {
       name,
       result: checkResult.find(result) ?? '',
       text,
-      age: timeIn(age),
+      age: millisecondsFromWire(age),
       ...meaning,
     };
   }
@@ -60,11 +60,16 @@ function* healthIn(report: Report): Iterable<ReportEntry> {
   }
   if (takeover !== undefined) {
     const { backlog, promotion, text } = takeover;
-    yield { kind: 'takeover', backlog: timeIn(backlog), promotion: timeIn(promotion), text };
+    yield {
+      kind: 'takeover',
+      backlog: millisecondsFromWire(backlog),
+      promotion: millisecondsFromWire(promotion),
+      text,
+    };
   }
   if (pending.length > 0) yield { kind: 'pending', text: pending.join(', ') };
   if (rule !== '') yield { kind: 'rule', text: rule };
-  if (rest !== undefined) yield { kind: 'rest', number: timeIn(rest) };
+  if (rest !== undefined) yield { kind: 'rest', number: millisecondsFromWire(rest) };
 }
 
 function* replicationIn(report: Report, setNumber: bigint | undefined): Iterable<ReportEntry> {
@@ -86,6 +91,6 @@ function* replicationIn(report: Report, setNumber: bigint | undefined): Iterable
 /**
  * Converts a protobuf duration to milliseconds; 0 if it is absent. The result is not validated, and may be negative.
  */
-export function timeIn(wire: WireDuration | undefined): Duration {
+export function millisecondsFromWire(wire: WireDuration | undefined): Duration {
   return wire === undefined ? 0 : Number(wire.seconds) * 1_000 + wire.nanos / 1e6;
 }

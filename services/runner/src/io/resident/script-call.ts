@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
-import { askForStatus, tellReport } from '../reports/report-directory.ts';
+import { askForStatus, writeReportFiles } from '../reports/report-directory.ts';
 import { type CallEnd, type CallOptions, callAgent } from './agent-call.ts';
 import { AgentConnection } from './agent-connection.ts';
 import type { AgentDirectory } from './agent-directory.ts';
@@ -10,7 +10,7 @@ import { type AssignmentMessage, assignmentOf } from './assignment-message.ts';
 
 /** How long an agent may take until it listens, and how often that is checked. */
 const START_MAX: Duration = 20_000;
-const START_LOOK: Duration = 5;
+const START_POLL_INTERVAL: Duration = 5;
 
 /**
  * Waits until a starting agent listens, and returns a connection to it. Undefined if it has ended, or does not listen
@@ -20,10 +20,10 @@ export async function awaitAgent(
   directory: AgentDirectory,
   say: CallOptions['say'],
 ): Promise<AgentConnection | undefined> {
-  for (let waited = 0; waited < START_MAX; waited += START_LOOK) {
+  for (let waited = 0; waited < START_MAX; waited += START_POLL_INTERVAL) {
     const connection = AgentConnection.open(directory);
     if (connection !== undefined || directory.livingProcess === undefined) return connection;
-    await sleep(START_LOOK);
+    await sleep(START_POLL_INTERVAL);
   }
   say(`the agent does not listen after ${START_MAX / 1_000} s: koi replaces it`);
   return undefined;
@@ -50,7 +50,7 @@ export async function callForScript(
   for (const line of [problem, report.declined]) if (line !== undefined) say(line);
   const directory = variables['KOI_TELL'];
   if (directory) {
-    tellReport(directory, report);
+    writeReportFiles(directory, report);
     if (asksStatus) askForStatus(directory);
   }
   return end;

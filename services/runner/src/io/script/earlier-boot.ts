@@ -7,7 +7,7 @@ import { readBootId } from '@koi/lib/loop/uptime';
 import { readText, writeText } from '../process/text-file.ts';
 import { isRunName } from './run-directory.ts';
 import { isCopyDirectory } from './script-copies.ts';
-import { isRequest } from './script-report-files.ts';
+import { isStatusRequest } from './script-report-files.ts';
 
 /** A larger file is not koi's: its files of one line are far smaller, and so are its lists of processes. */
 const BYTES_MAX = 65_536;
@@ -30,7 +30,7 @@ function hasText(path: string, status: Stats, form: RegExp): boolean {
 
 function isReportDirectory(path: string): boolean {
   const names = readdirSync(path);
-  if (basename(path) === 'ask') return names.every((name) => isRequest(join(path, name)));
+  if (basename(path) === 'ask') return names.every((name) => isStatusRequest(join(path, name)));
   return names.includes('health') || names.every((name) => REPORT.test(name));
 }
 

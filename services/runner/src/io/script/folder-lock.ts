@@ -8,7 +8,7 @@ import { type FileHandle, open, readdir, readFile, readlink, stat } from 'node:f
 import type { Duration } from '@koi/lib/base/time';
 
 /** How long to wait for a koi-runner that is about to end, in seconds. */
-const PATIENCE: Duration = 5;
+const LOCK_TIMEOUT_SECONDS: Duration = 5;
 
 /** The name of the process in /proc. */
 const NAME = 'koi-runner\n';
@@ -23,7 +23,7 @@ export class FolderLock {
   readonly #directory: string;
   readonly #name: string;
   #held: (Identity & { readonly file: FileHandle }) | undefined;
-  #longest = PATIENCE;
+  #timeoutSeconds = LOCK_TIMEOUT_SECONDS;
 
   /** `name`: the process name of other koi-runners, which tests change. */
   constructor(directory: string, name = NAME) {
@@ -41,10 +41,10 @@ export class FolderLock {
     // Node closes the file in every process that this one starts, so no child keeps the lock.
     const file = await open(this.#directory);
     const holder = (await lock(file, 0)) ? undefined : await this.#findHolder(found);
-    if (holder !== undefined && !(await lock(file, this.#longest))) {
+    if (holder !== undefined && !(await lock(file, this.#timeoutSeconds))) {
       await file.close();
       // This process does not end soon, so later attempts do not wait for it.
-      this.#longest = 0;
+      this.#timeoutSeconds = 0;
       return (
         `another koi-runner, process ${holder}, uses ${this.#directory}, and would promote the same services: ` +
         'stop it, or give each of them a runner.servicesDirectory of its own'

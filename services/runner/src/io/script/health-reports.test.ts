@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { COUNT_MAX } from '@koi/lib/rpc/wire-value';
 import test, { type ExecutionContext } from 'ava';
-import { reportIn } from '../reports/report-texts.ts';
+import { parseReportTexts } from '../reports/report-texts.ts';
 import { ScriptReportFiles } from './script-report-files.ts';
 
 const FUNCTIONS = fileURLToPath(
@@ -130,7 +130,7 @@ test('a file that was removed is there again for the next script', (t) => {
 
 test('texts and numbers that are too large for a report are cut, so the check still counts', (t) => {
   const health = `check disk failed ${'9'.repeat(400)} ${'😀'.repeat(5_000)}\n`;
-  const [{ age, text = '' } = {}] = reportIn({ health }).report.health?.checks ?? [];
+  const [{ age, text = '' } = {}] = parseReportTexts({ health }).report.health?.checks ?? [];
   t.is(age, COUNT_MAX);
   t.true(text.length <= 700 && text.isWellFormed() && text.endsWith('…'));
 });
@@ -153,10 +153,10 @@ test('a report that an elector would refuse is left out, and a check warns of it
     { value: 'a\0b' },
     { value: 'x'.repeat(1_025) },
   ]) {
-    const { report, problem } = reportIn(texts);
+    const { report, problem } = parseReportTexts(texts);
     t.regex(problem ?? '', /^koi leaves out /, JSON.stringify(texts));
     const checks = [{ name: 'valid-reports', result: 'warning', age: 0, text: problem }];
     t.deepEqual(report, { health: { checks, lags: [], progress: undefined } });
   }
-  t.deepEqual(reportIn({ replication: 'in-force \n' }), { report: {} });
+  t.deepEqual(parseReportTexts({ replication: 'in-force \n' }), { report: {} });
 });

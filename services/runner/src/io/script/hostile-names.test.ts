@@ -4,7 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isHarmless } from '@koi/lib/base/escape-control-characters';
+import { isSafeToPrint } from '@koi/lib/base/escape-control-characters';
 import { createFolderReader } from '@koi/lib/services/services-folder';
 import test, { type ExecutionContext } from 'ava';
 import { fileNameOf } from '../process/text-file.ts';
@@ -53,7 +53,7 @@ for (const [what, name, why] of [
     );
     t.is(warnings.length, 1);
     t.regex(warnings[0] ?? '', why);
-    t.true(isHarmless(warnings[0] ?? ''));
+    t.true(isSafeToPrint(warnings[0] ?? ''));
   });
 }
 

@@ -5,7 +5,7 @@ import type { ScriptEnd, ScriptReport } from '../../core/facts/input.ts';
 import { killLiving } from '../process/living-process.ts';
 import { AgentConnection } from '../resident/agent-connection.ts';
 import { AgentDirectory } from '../resident/agent-directory.ts';
-import { withEndsCheck } from '../resident/agent-ends.ts';
+import { withCrashLoopCheck } from '../resident/agent-ends.ts';
 import type { RunOrder } from './run-directory.ts';
 import type { ScriptReportFiles } from './script-report-files.ts';
 
@@ -76,7 +76,7 @@ export class ResidentAgents {
 
   /** The report of a status, with a failed check if the service's agent keeps ending. */
   withCheck(service: string, report: ScriptReport): ScriptReport {
-    return withEndsCheck(report, this.#directoryOf(service).unexpectedEnds, uptime());
+    return withCrashLoopCheck(report, this.#directoryOf(service).unexpectedEnds, uptime());
   }
 
   /**

@@ -31,7 +31,7 @@ interface CopiedFile {
   readonly name: string;
   readonly mode: number;
   /** The file's change time and size. */
-  readonly print: string;
+  readonly fingerprint: string;
 }
 
 /** The directory of a copy, and the file that starts one of its scripts. */
@@ -145,7 +145,7 @@ export class ScriptCopies {
 }
 
 function versionOf(files: readonly CopiedFile[]): string {
-  return files.map(({ path, print }) => `${path} ${print}`).join('\n');
+  return files.map(({ path, fingerprint }) => `${path} ${fingerprint}`).join('\n');
 }
 
 function copyIn(directory: string, original: string): ScriptCopy | undefined {
@@ -195,7 +195,7 @@ async function smallFiles(folder: string, names: readonly string[], witness: str
     const path = join(folder, name);
     const found = await stat(path).catch(() => undefined);
     if (found?.isFile() && found.size <= FILE_BYTES_MAX)
-      files.push({ path, name, mode: found.mode, print: `${found.ctimeMs} ${found.size}` });
+      files.push({ path, name, mode: found.mode, fingerprint: `${found.ctimeMs} ${found.size}` });
   }
   await stat(witness);
   return files;

@@ -9,7 +9,7 @@ import { canStart, SCRIPT_PATH } from '@koi/lib/config/script-check';
 import { isUnchanged } from '@koi/lib/services/script-fingerprint';
 import { serverPortsOf } from '@koi/lib/services/server-ports';
 import type { ServicePlace } from '@koi/lib/services/service-description';
-import { type FolderEntry, printIn, scriptFile } from '@koi/lib/services/service-place';
+import { type FolderEntry, scriptFile, scriptFingerprintIn } from '@koi/lib/services/service-place';
 import { agentNameOf } from '@koi/lib/settings/agent-folders';
 import { FALLBACK } from '@koi/lib/settings/local-agent';
 import type { ScriptEnvironment } from '../../core/facts/effect.ts';
@@ -21,7 +21,7 @@ import type { ScriptReportFiles } from './script-report-files.ts';
 import type { ScriptPlan } from './script-wrapper.ts';
 
 /** The scripts that take a service down. Without them, the service might stay active as a second master. */
-const DESCENT: ReadonlySet<Action> = new Set(['demote', 'stop', 'failed']);
+const TAKEDOWN_ACTIONS: ReadonlySet<Action> = new Set(['demote', 'stop', 'failed']);
 
 export interface ScriptPlanOptions {
   readonly cluster: string;
@@ -86,9 +86,9 @@ export class ScriptPlans {
   objectionTo(service: string, action: Action): string {
     const entry = this.#places.get(service);
     if (entry?.objection === undefined) return '';
-    if (entry.descends !== true || !DESCENT.has(action)) return entry.objection;
+    if (entry.descends !== true || !TAKEDOWN_ACTIONS.has(action)) return entry.objection;
     // Another user may have changed the script since the services directory was read.
-    const isOwn = isUnchanged(scriptFile(entry.place, action), printIn(entry, action));
+    const isOwn = isUnchanged(scriptFile(entry.place, action), scriptFingerprintIn(entry, action));
     return isOwn ? '' : entry.objection;
   }
 
@@ -102,7 +102,7 @@ export class ScriptPlans {
     const agentName = agentNameOf(settings ?? { agent: '' });
     const needsCgroup = inSuspension === 'frozen' || agentName === 'command';
     const tree = needsCgroup ? this.#own.trees?.treeOf(service) : undefined;
-    const isTakedown = DESCENT.has(action) || action === 'before-demote';
+    const isTakedown = TAKEDOWN_ACTIONS.has(action) || action === 'before-demote';
     const isRemoved =
       isTakedown && !existsSync(place.kind === 'directory' ? place.directory : place.file);
     const usual = isRemoved
@@ -120,7 +120,7 @@ export class ScriptPlans {
         KOI_SERVICE: service,
         KOI_ACTION: action,
         KOI_TELL: this.#own.reportFiles.directoryOf(service),
-        ...wordsFor(environment, service),
+        ...scriptVariablesOf(environment, service),
         ...(agentName === 'virtual-ip' && this.#serverPorts),
         ...(isRemoved && { KOI_IS_REMOVED: '1' }),
         ...(tree?.kind === 'cgroup' && { KOI_CGROUP: tree.directory }),
@@ -147,7 +147,7 @@ export class ScriptPlans {
       return { script, agent: copy.directory };
     }
     // koi-deadman runs this plan later. If the script is gone by then, that must not count as a success.
-    return { script: DESCENT.has(action) ? { ...usual, kind: 'executable' } : usual };
+    return { script: TAKEDOWN_ACTIONS.has(action) ? { ...usual, kind: 'executable' } : usual };
   }
 
   /** Returns the script that takes a removed service down: its agent's, or the copy of its own. */
@@ -196,7 +196,10 @@ function scriptAt(place: ServicePlace, action: Action, workingDirectory: string)
  * Converts the core's data for a script into its KOI_… environment variables. `service` selects the standbys that count
  * as healthy.
  */
-export function wordsFor(told: ScriptEnvironment, service = ''): Readonly<Record<string, string>> {
+export function scriptVariablesOf(
+  told: ScriptEnvironment,
+  service = '',
+): Readonly<Record<string, string>> {
   const { promoted, state, epoch, master, masterEpoch, reason, members = [] } = told;
   const { time, isTimeSet = false, value = '', kept = false, seal = false, inSync } = told;
   const healthy = members

@@ -18,7 +18,7 @@ import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-dir
 import { fileNameOf, readText, writeText } from '../process/text-file.ts';
 import type { CheckedReport } from '../reports/report-check.ts';
 import { ASK } from '../reports/report-directory.ts';
-import { reportIn } from '../reports/report-texts.ts';
+import { parseReportTexts } from '../reports/report-texts.ts';
 
 /**
  * The name of the file for health reports. Scripts only append to it if it exists, so they need no process to create it
@@ -30,7 +30,7 @@ const HEALTH = 'health';
 export const REPORT_BYTES_MAX = 64 * 1024;
 
 /** Whether the path is an empty regular file, which is how a service requests a run of its status script. */
-export function isRequest(path: string): boolean {
+export function isStatusRequest(path: string): boolean {
   const status = lstatSync(path, { throwIfNoEntry: false });
   return status?.isFile() === true && status.size === 0;
 }
@@ -52,7 +52,7 @@ export class ScriptReportFiles {
     if (!this.#names.has(name)) {
       mkdirSync(directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
       // A script of the previous koi-runner may have written to it already.
-      provide(join(directory, HEALTH), 'a');
+      ensureFile(join(directory, HEALTH), 'a');
       this.#names.set(name, service);
     }
     return directory;
@@ -95,9 +95,9 @@ export class ScriptReportFiles {
     // The file stays, so that the next script need not create it.
     if (pending) writeText(join(directory, 'pending'), '');
     const health = read(HEALTH, true);
-    if (health !== '') provide(join(directory, HEALTH), 'w');
+    if (health !== '') ensureFile(join(directory, HEALTH), 'w');
     read('until');
-    const told = reportIn({
+    const told = parseReportTexts({
       data: read('data', true),
       declined: read('declined'),
       value: read('value'),
@@ -113,16 +113,16 @@ export class ScriptReportFiles {
   /** Calls `onAsk` with each service that asks for its status script. */
   listen(onAsk: (service: string) => void): void {
     const directory = join(this.#directory, ASK);
-    const look = (): void => {
+    const takeRequests = (): void => {
       for (const name of namesIn(directory)) {
-        if (!isRequest(join(directory, name))) continue;
+        if (!isStatusRequest(join(directory, name))) continue;
         rmSync(join(directory, name), { force: true });
         const service = this.#names.get(name);
         if (service !== undefined) onAsk(service);
       }
     };
     try {
-      this.#watcher = watch(directory, { persistent: false }, look).on('error', () => {});
+      this.#watcher = watch(directory, { persistent: false }, takeRequests).on('error', () => {});
     } catch {
       // The directory is gone, or the kernel has no watch left. Then the service waits for its next regular status.
     }
@@ -134,7 +134,7 @@ export class ScriptReportFiles {
 }
 
 /** Creates a file if it is missing. With the flag `w` it is also emptied. */
-function provide(file: string, flag: 'a' | 'w'): void {
+function ensureFile(file: string, flag: 'a' | 'w'): void {
   try {
     writeFileSync(file, '', { flag, mode: STATE_FILE_MODE });
   } catch {

@@ -48,7 +48,7 @@ export class ScriptRun {
   /** Runs from SIGTERM to SIGKILL. */
   #timer: NodeJS.Timeout | undefined;
   #cancelWatch: (() => void) | undefined;
-  #told = false;
+  #hasReportedStart = false;
   #over = false;
 
   constructor(options: ScriptRunOptions) {
@@ -89,9 +89,9 @@ export class ScriptRun {
     this.#wrapper = wrapper;
     trees.began?.(this.order.service, wrapper.identity);
     // The core measures the time until this call to judge how fast this host starts scripts.
-    const onBegun = () => this.#tell();
+    const onBegun = () => this.#reportStart();
     wrapper.run(this.directory.path, onBegun, (code, signal) => {
-      this.#onEnd(signal ? { kind: 'signalled', signal } : unplaced(code));
+      this.#onEnd(signal ? { kind: 'signalled', signal } : wrapperFailureOf(code));
     });
   }
 
@@ -103,7 +103,7 @@ export class ScriptRun {
     if (isGivenUp) this.#reason = { kind: 'unknown', reason };
     const runs = !isGivenUp && !this.#hasEnded;
     if (!runs) this.#cancelLimit();
-    setImmediate(() => this.#tell());
+    setImmediate(() => this.#reportStart());
     this.#watch();
     return runs;
   }
@@ -180,7 +180,7 @@ export class ScriptRun {
   }
 
   #finish(end: ScriptEnd | undefined): void {
-    this.#tell();
+    this.#reportStart();
     const { wrappers } = this.#options.state;
     const reusable = end === undefined ? this.#wrapper : undefined;
     if (reusable && wrappers.keep(this.order.service, reusable)) this.#wrapper = undefined;
@@ -189,16 +189,16 @@ export class ScriptRun {
   }
 
   /** Calls `onStarted` once, if the process group is known. */
-  #tell(): void {
+  #reportStart(): void {
     const group = this.#group;
-    if (this.#told || this.#over || group === undefined) return;
-    this.#told = true;
+    if (this.#hasReportedStart || this.#over || group === undefined) return;
+    this.#hasReportedStart = true;
     this.#options.onStarted(group);
   }
 }
 
 /** Explains the exit code of a wrapper that has recorded nothing. */
-function unplaced(code: number | null | undefined): ScriptEnd {
+function wrapperFailureOf(code: number | null | undefined): ScriptEnd {
   const reason =
     code === EXIT_UNPLACED
       ? 'its wrapper could not enter its cgroup, or another koi-runner has cancelled the script'

@@ -10,11 +10,11 @@ import { uptime } from '@koi/lib/loop/uptime';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import type { Effect, ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { ScriptEnd, ScriptEvent, ScriptReport } from '../../core/facts/input.ts';
-import { killNamed } from '../process/cgroup-place.ts';
+import { killNamedCgroups } from '../process/cgroup-place.ts';
 import { hasLease, leaseDirectoryOf, readLease } from '../process/lease-file.ts';
 import { whenGone } from '../process/when-gone.ts';
 import type { CheckedReport } from '../reports/report-check.ts';
-import { tellData } from '../reports/report-directory.ts';
+import { writeDataFile } from '../reports/report-directory.ts';
 import { needsNoScript } from '../resident/agent-call.ts';
 import type { AgentConnection } from '../resident/agent-connection.ts';
 import type { Answer } from '../resident/result-message.ts';
@@ -123,7 +123,7 @@ export class ScriptRunner {
       if (call.order.service === service) call.end({ kind: 'signalled', signal: 'SIGKILL' });
     this.#agents.kill(service);
     wrappers.dismiss(service);
-    const isNamedGone = killNamed(reportFiles.cgroupsOf(service));
+    const isNamedGone = killNamedCgroups(reportFiles.cgroupsOf(service));
     const isTreeGone = trees.kill(service);
     const isGone = () => scripts.every((one) => one.isGone) && isNamedGone() && isTreeGone();
     const fields = { service };
@@ -161,7 +161,7 @@ export class ScriptRunner {
       script.end({ kind: 'cut-short' });
     }
     const reason = `there is no trace of it in ${this.#options.stateDirectory}`;
-    for (const run of missing.keys()) this.#tellLater(run, { kind: 'unknown', reason });
+    for (const run of missing.keys()) this.#emitEndLater(run, { kind: 'unknown', reason });
   }
 
   /** Leaves all scripts running for the next process, and stops following them. */
@@ -190,7 +190,7 @@ export class ScriptRunner {
     try {
       work();
     } catch (error) {
-      this.#tellLater(run, { kind: 'not-started', reason: messageOf(error) });
+      this.#emitEndLater(run, { kind: 'not-started', reason: messageOf(error) });
     }
   }
 
@@ -270,10 +270,10 @@ export class ScriptRunner {
     if (outcome.kind === 'answered') {
       this.#takeAnswer(order, outcome);
     } else if (outcome.kind === 'ended') {
-      this.#tellEnd(order, outcome.end, true);
+      this.#emitEnd(order, outcome.end, true);
     } else if (outcome.kind === 'no-lease') {
       this.#warnOfNoLease(order);
-      this.#tellEnd(order, { kind: 'cut-short' }, true);
+      this.#emitEnd(order, { kind: 'cut-short' }, true);
     } else {
       this.#refuseUnsafe(order);
       this.#begin(this.#follow(this.state.runs.create(order, plan), true), false);
@@ -283,9 +283,9 @@ export class ScriptRunner {
   #takeAnswer(order: RunOrder, answer: Answer): void {
     const { service, action } = order;
     const { data, declined } = answer.report;
-    if (data !== undefined) tellData(this.state.reportFiles.directoryOf(service), data);
+    if (data !== undefined) writeDataFile(this.state.reportFiles.directoryOf(service), data);
     if (declined !== undefined) this.state.output.say(service, action, declined);
-    this.#tellEnd(order, { kind: 'exited', code: answer.code }, true, answer);
+    this.#emitEnd(order, { kind: 'exited', code: answer.code }, true, answer);
     if (answer.asksStatus) this.#options.tell({ kind: 'status-wanted', service });
   }
 
@@ -319,7 +319,7 @@ export class ScriptRunner {
     if (exit === 'no-lease') this.#warnOfNoLease(order);
     // The script may have started a resident agent.
     this.#agents.connect(order.service);
-    this.#tellEnd(order, how, isKnown);
+    this.#emitEnd(order, how, isKnown);
     await this.#removeWhenRecorded(directory);
   }
 
@@ -333,7 +333,7 @@ export class ScriptRunner {
    * Collects a script's reports, and passes them to the core with its end. `answer`: what a resident agent has
    * reported, in addition to the files of scripts.
    */
-  #tellEnd(order: RunOrder, end: ScriptEnd, isKnown: boolean, answer?: CheckedReport): void {
+  #emitEnd(order: RunOrder, end: ScriptEnd, isKnown: boolean, answer?: CheckedReport): void {
     const { run, service, action } = order;
     const { output, reportFiles } = this.state;
     const told = reportFiles.take(service);
@@ -359,7 +359,7 @@ export class ScriptRunner {
     this.#options.log.warn('it did not start: its lease was already over', { service, action });
   }
 
-  #tellLater(run: number, end: ScriptEnd): void {
+  #emitEndLater(run: number, end: ScriptEnd): void {
     setImmediate(() => {
       if (!this.#closed) this.#options.tell({ kind: 'script-ended', run, end });
     });

@@ -19,12 +19,12 @@ export function watchTimeLimit(
 ): () => void {
   let timer: NodeJS.Timeout;
   function waitUntil(over: Duration): void {
-    const look = (): void => {
+    const onDeadline = (): void => {
       const wanted = Math.min(reportFiles.untilOf(service), uptime() + MORE_MAX);
       if (wanted > over) waitUntil(wanted);
       else onOver({ kind: 'timed-out', after: timeout + (over - deadline) });
     };
-    timer = setTimeout(look, Math.max(0, over - uptime()));
+    timer = setTimeout(onDeadline, Math.max(0, over - uptime()));
   }
   waitUntil(deadline);
   return () => clearTimeout(timer);

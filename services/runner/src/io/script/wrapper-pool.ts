@@ -16,7 +16,7 @@ import { wrapperTexts } from './wrapper-files.ts';
 const SPACING: Duration = 20;
 
 /** Gets the exit code or the signal of the wrapper, if that has ended. */
-type Report = (code?: number | null, signal?: NodeJS.Signals | null) => void;
+type WrapperCallback = (code?: number | null, signal?: NodeJS.Signals | null) => void;
 
 /** A process that runs one script after the other. */
 export class Wrapper {
@@ -32,7 +32,7 @@ export class Wrapper {
   others: ReadonlySet<number> = new Set();
   readonly #child: ChildProcess;
   /** The callbacks for the next lines of the wrapper's output, in order. */
-  #reports: Report[] = [];
+  #callbacks: WrapperCallback[] = [];
 
   /** Throws if no process can be started. */
   constructor(file: string, entrance: string, service: string, isUrgent: boolean) {
@@ -48,7 +48,7 @@ export class Wrapper {
       stdio: ['pipe', 'pipe', 'ignore'],
     });
     this.#child.stdout?.on('data', (lines: Buffer) => {
-      for (const _ of lines) this.#reports.shift()?.();
+      for (const _ of lines) this.#callbacks.shift()?.();
     });
     // Any failure shows in how it ends.
     for (const part of [this.#child, this.#child.stdin, this.#child.stdout])
@@ -56,7 +56,7 @@ export class Wrapper {
     this.end = new Promise((resolve) => {
       this.#child.once('exit', (code, signal) => {
         resolve();
-        this.#reports.at(-1)?.(code, signal);
+        this.#callbacks.at(-1)?.(code, signal);
       });
     });
     const { pid } = this.#child;
@@ -69,8 +69,8 @@ export class Wrapper {
   }
 
   /** Runs the script of an order. */
-  run(directory: string, onBegun: () => void, onEnded: Report): void {
-    this.#reports = [onBegun, onEnded];
+  run(directory: string, onBegun: () => void, onEnded: WrapperCallback): void {
+    this.#callbacks = [onBegun, onEnded];
     this.#child.stdin?.write(`${this.isUrgent ? 'urgent' : 'usual'} ${directory}\n`);
   }
 

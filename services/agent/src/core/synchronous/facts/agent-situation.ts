@@ -1,8 +1,9 @@
 // Everything that a common rule may look at, and the questions that several rules ask about it.
-import { type ClusterIdentity, valueText } from '../../earlier/stored-value.ts';
+
 import type { CallFacts } from '../../facts/call-memory.ts';
 import type { InSync } from '../../facts/invocation.ts';
 import { isReadReplica } from '../../rules/read-replica.ts';
+import { type ClusterIdentity, valueText } from '../../stored/stored-value.ts';
 import type { CommonMemory, StepOutcome } from './agent-memory.ts';
 import type { Dbms } from './dbms.ts';
 import type { CommonSnapshot, RoleChange, Server, Standby } from './snapshot.ts';

@@ -30,7 +30,7 @@ export interface Data {
 }
 
 /** The synchronous standbys: commits wait for `needed` of these hosts. */
-export interface Confirmers {
+export interface SynchronousStandbys {
   readonly needed: number;
   readonly hosts: readonly string[];
 }
@@ -68,7 +68,7 @@ interface Answering {
    * The synchronous standbys, if they are proved to be in force and no ordinary command of an administrator has
    * overridden them.
    */
-  readonly confirmers: Confirmers | undefined;
+  readonly synchronousStandbys: SynchronousStandbys | undefined;
   /** The settings that need a restart. */
   readonly pending: readonly string[];
 }
@@ -83,7 +83,7 @@ export interface Primary extends Answering {
 }
 
 /** Work that has to end before a promotion does, such as the rollback of a long statement. */
-export interface Work {
+export interface TakeoverWork {
   readonly duration: Duration;
   /** What it is, and what helps. */
   readonly text: string;
@@ -100,7 +100,7 @@ export interface Standby extends Answering {
   readonly replayed: bigint;
   /** Only if offsets count transactions: how many bytes it has received and not replayed. */
   readonly backlogBytes?: bigint;
-  readonly work?: readonly Work[];
+  readonly work?: readonly TakeoverWork[];
   /** Its replay waits for a client's query or lock, which a takeover would end. */
   readonly isReplayBlocked?: boolean;
   readonly isReceiving: boolean;

@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import type { Mark } from '../../facts/mark.ts';
 import type { Position } from '../../facts/position.ts';
-import type { Confirmers, Source } from './snapshot.ts';
+import type { Source, SynchronousStandbys } from './snapshot.ts';
 
 export type CommonStep =
   /** Locates the server's files again. Fails if no server of koi can work on this host. */
@@ -17,11 +17,11 @@ export type CommonStep =
   /** Starts the server as a standby. */
   | { readonly kind: 'start-server'; readonly source: Source | undefined }
   /**
-   * Stops the server, and kills it after `patience`. With `leavesRemains`, processes that cannot write may continue.
+   * Stops the server, and kills it after `timeout`. With `leavesRemains`, processes that cannot write may continue.
    */
-  | { readonly kind: 'stop-server'; readonly patience: Duration; readonly leavesRemains: boolean }
+  | { readonly kind: 'stop-server'; readonly timeout: Duration; readonly leavesRemains: boolean }
   /** Writes what a shutdown would have to write, while clients still work. */
-  | { readonly kind: 'flush'; readonly patience: Duration }
+  | { readonly kind: 'flush'; readonly timeout: Duration }
   | { readonly kind: 'follow'; readonly source: Source | undefined }
   /** Connects anew to the primary that it has followed last. It keeps the log that it has, and ends no query. */
   | { readonly kind: 'follow-again'; readonly source: Source }
@@ -32,8 +32,8 @@ export type CommonStep =
   /** Succeeds only when it has proved that commits wait for these hosts. */
   | {
       readonly kind: 'set-confirmers';
-      readonly confirmers: Confirmers;
-      readonly patience: Duration;
+      readonly synchronousStandbys: SynchronousStandbys;
+      readonly timeout: Duration;
     }
   /** Finds `follows` if the master accepts writes. */
   | { readonly kind: 'ask-master' }
@@ -43,7 +43,7 @@ export type CommonStep =
       readonly position: Position;
       readonly next: bigint;
       /** How long it waits for the master's promotion. */
-      readonly patience: Duration;
+      readonly timeout: Duration;
     }
   /** Starts a rewind or a copy, which continues after the call. */
   | { readonly kind: 'begin-repair' }

@@ -16,8 +16,8 @@ export type CommonRule<Kind extends Server = Server> = Rule<Situation<Kind>, Com
  */
 export function stopStep({ invocation }: Situation, leavesRemains = false): CommonStep {
   const { reason, timeLimit } = invocation;
-  const patience = reason === 'failure' ? 1_000 : Math.floor(timeLimit * 0.8);
-  return { kind: 'stop-server', patience, leavesRemains };
+  const timeout = reason === 'failure' ? 1_000 : Math.floor(timeLimit * 0.8);
+  return { kind: 'stop-server', timeout, leavesRemains };
 }
 
 export const CHANGED_BY_HAND =

@@ -21,8 +21,8 @@ import { type CommonMove, type CommonRule, stopStep } from './agent-rule.ts';
  * How long a call waits before it ends the queries that may block the replay. A replay that is not blocked reacts
  * sooner.
  */
-const unblockAfter: Duration = 200;
-const unblockEvery: Duration = 500;
+const UNBLOCK_AFTER: Duration = 200;
+const UNBLOCK_EVERY: Duration = 500;
 
 /**
  * Returns the master if koi has yet to decide whether this server may follow it, which it does once in each epoch.
@@ -62,8 +62,8 @@ export function compareStep(
   next: bigint,
 ): CommonStep {
   // Hosts that decline are elected again after 2 s. A status has to fit in between, or this host would never seal.
-  const patience = invocation.action === 'master-changed' ? 1_000 : 500;
-  return { kind: 'compare', position, next, patience };
+  const timeout = invocation.action === 'master-changed' ? 1_000 : 500;
+  return { kind: 'compare', position, next, timeout };
 }
 
 /** Returns the step that asks the master whether it has the last record that this standby has replayed. */
@@ -74,9 +74,9 @@ export function compareReplayed(situation: Situation<Standby>): CommonStep {
 
 /**
  * Returns a move that marks the data for a repair and logs `why`, or undefined if this call has done so.
- * `STOP_CONDEMNED` then stops the server, so that the next `start` begins the repair. Use it only on evidence (A7).
+ * `STOP_FOR_REPAIR` then stops the server, so that the next `start` begins the repair. Use it only on evidence (A7).
  */
-export function condemn(
+export function markForRepair(
   situation: Situation,
   state: 'diverged' | 'broken',
   why: string,
@@ -90,19 +90,19 @@ export function condemn(
  * Returns a move that marks the data for a repair because they have diverged from the master, or undefined if this call
  * has done so. `detail` replaces the default log message.
  */
-export function condemnDiverged(
+export function markAsDiverged(
   situation: Situation,
   { name }: Master,
   detail: string | undefined,
 ): CommonMove | undefined {
-  return condemn(
+  return markForRepair(
     situation,
     'diverged',
     detail ?? `this server has changes that ${name} does not have`,
   );
 }
 
-export const STOP_CONDEMNED: CommonRule = {
+export const STOP_FOR_REPAIR: CommonRule = {
   name: 'stop-for-a-repair',
   about: 'If this call has marked the data for a repair, their server is stopped.',
   move: (situation) => {
@@ -128,12 +128,13 @@ export function waitForReplay(
   // No takeover waits for a read replica, so its queries may continue.
   const mayBeBlocked =
     !isReadReplica(invocation) &&
-    elapsed >= unblockAfter &&
+    elapsed >= UNBLOCK_AFTER &&
     server.replayed < server.position.offset;
   const step = { kind: 'unblock-replay' } as const;
   const tries = outcomesOf(situation, step.kind).length;
   // The replay may meet the next query a moment later.
-  const isDue = tries === 0 || (elapsed >= unblockAfter + tries * unblockEvery && elapsed < limit);
+  const isDue =
+    tries === 0 || (elapsed >= UNBLOCK_AFTER + tries * UNBLOCK_EVERY && elapsed < limit);
   return mayBeBlocked && isDue ? { kind: 'step', step } : waitUpTo(situation, limit);
 }
 
@@ -207,7 +208,7 @@ export const FOLLOW_RULES: readonly CommonRule<Standby>[] = [
       if (finding === 'follows' || finding === 'removed')
         return once(situation, followStep(master));
       return finding === 'diverged'
-        ? condemnDiverged(situation, master, detail)
+        ? markAsDiverged(situation, master, detail)
         : once(situation, step);
     }),
   },

@@ -27,7 +27,7 @@ const withoutClients = (offset: bigint, hasWaited: boolean): PostgresSnapshot =>
 const joining = (flushed: bigint, offset: bigint, more = {}) =>
   primary({
     position: { ...AT, offset },
-    confirmers: { needed: 0, hosts: [] },
+    synchronousStandbys: { needed: 0, hosts: [] },
     followers: [follower('b', { flushed, ...more })],
   });
 
@@ -102,7 +102,7 @@ test('a check fails while commits wait long for a standby that gets further', (t
   const look = (flushed: bigint, hosts: readonly string[]) =>
     primary({
       position: { ...AT, offset: 20n * MB },
-      confirmers: { needed: 1, hosts },
+      synchronousStandbys: { needed: 1, hosts },
       followers: [follower('b', { flushed }), follower('c', { flushed: 20n * MB })],
     });
   const checkAt = (now: number, hosts: readonly string[]) => {
@@ -118,7 +118,7 @@ test('a check fails while commits wait long for a standby that gets further', (t
 
 test('a strict primary without a standby says that it does not serve', (t) => {
   const checkWith = (commits: 'strict' | 'available') => {
-    const alone = primary({ confirmers: { needed: 1, hosts: ['b'] }, followers: [] });
+    const alone = primary({ synchronousStandbys: { needed: 1, hosts: ['b'] }, followers: [] });
     const inSync = { commits, members: ['a', 'b'], next: [] };
     const move = moveAfter(alone, { ...PAIR, commits, inSync }, {});
     const checks = move.kind === 'end' ? move.reports?.checks : [];

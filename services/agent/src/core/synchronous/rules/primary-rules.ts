@@ -1,23 +1,23 @@
 // The status of a primary: it reports which standbys work, and makes commits wait for the hosts in sync.
 import type { Duration } from '@koi/lib/base/time';
-import type { ClusterIdentity } from '../../earlier/stored-value.ts';
 import { isMaster } from '../../facts/invocation.ts';
 import type { Reports } from '../../facts/move.ts';
 import { positionText } from '../../facts/position.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
+import type { ClusterIdentity } from '../../stored/stored-value.ts';
 import { type Situation, valueToStore } from '../facts/agent-situation.ts';
 import { lagOf } from '../facts/lag.ts';
 import type { Primary } from '../facts/snapshot.ts';
 import type { CommonRule } from './agent-rule.ts';
-import { areConfirmersInForce, setConfirmers } from './confirmers.ts';
-import { diskHangsSince, REST } from './readiness.ts';
+import { diskHangsSince, IDLE_STATUS_INTERVAL } from './readiness.ts';
 import { hasCaughtUp, workingStandbys } from './replication-progress.ts';
+import { areSynchronousStandbysInForce, setSynchronousStandbys } from './synchronous-standbys.ts';
 
 /** A primary whose disk takes no write for so long gives up its role, if a standby can take it (A4). */
-const diskSilenceMax: Duration = 30_000;
+const DISK_SILENCE_MAX: Duration = 30_000;
 
 /** A primary that answers no new client for this time gives up its role, if a standby can take it. */
-const clientSilenceMax: Duration = 15_000;
+const CLIENT_SILENCE_MAX: Duration = 15_000;
 
 /**
  * Returns the identity that the cluster should have stored: the present one, or a new one for this primary if the
@@ -73,8 +73,8 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     move: (situation) => {
       const { now, data } = situation;
       const silentFor = Math.min(now - (diskHangsSince(situation) ?? now), idleFor(situation));
-      if (silentFor < diskSilenceMax || !hasSuccessor(situation)) return undefined;
-      const time = `${diskSilenceMax / 1000} s`;
+      if (silentFor < DISK_SILENCE_MAX || !hasSuccessor(situation)) return undefined;
+      const time = `${DISK_SILENCE_MAX / 1000} s`;
       return end('failed', `the disk of ${data.directory} has taken no write for ${time}`);
     },
   },
@@ -84,9 +84,9 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     move: (situation) => {
       const { now, probes, log } = situation;
       const failure = probes.client?.failure;
-      if (failure?.kind !== 'silent' || now - failure.since < clientSilenceMax) return undefined;
+      if (failure?.kind !== 'silent' || now - failure.since < CLIENT_SILENCE_MAX) return undefined;
       // An error at once may concern koi alone, as when somebody has removed the server's socket.
-      const servesOthers = !failure.hasWaited && idleFor(situation) < 2 * clientSilenceMax;
+      const servesOthers = !failure.hasWaited && idleFor(situation) < 2 * CLIENT_SILENCE_MAX;
       if (servesOthers || !hasSuccessor(situation)) return undefined;
       const time = `${Math.floor((now - failure.since) / 1000)} s`;
       return end('failed', `the server has answered no new client for ${time}: ${log} may say why`);
@@ -117,8 +117,8 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     name: 'make-commits-wait',
     about: 'If commits do not wait for exactly the hosts in sync, koi makes them.',
     move: (situation) => {
-      if (areConfirmersInForce(situation)) return undefined;
-      return setConfirmers(situation, 1_000);
+      if (areSynchronousStandbysInForce(situation)) return undefined;
+      return setSynchronousStandbys(situation, 1_000);
     },
   },
   {
@@ -136,7 +136,7 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     name: 'wait-for-joining-standbys',
     about: 'koi waits half a second for joining standbys to get the earlier commits.',
     move: (situation) => {
-      return areConfirmersInForce(situation) && !hasCaughtUp(situation)
+      return areSynchronousStandbysInForce(situation) && !hasCaughtUp(situation)
         ? waitUpTo(situation, 500)
         : undefined;
     },
@@ -146,13 +146,13 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     about:
       'Otherwise it reports its position, the standbys that work, and whether the set is in force.',
     move: (situation) => {
-      const isSetInForce = areConfirmersInForce(situation) && hasCaughtUp(situation);
+      const isSetInForce = areSynchronousStandbysInForce(situation) && hasCaughtUp(situation);
       const isChanging = situation.inSync.next.length > 0;
       return end('promoted', undefined, {
         ...reportsOf(situation),
         isSetInForce,
         asksStatus: isChanging && !isSetInForce,
-        ...(isSetInForce && !isChanging && { rest: REST }),
+        ...(isSetInForce && !isChanging && { rest: IDLE_STATUS_INTERVAL }),
       });
     },
   },

@@ -18,7 +18,7 @@ import {
 import type { Standby } from '../facts/snapshot.ts';
 import type { CommonStep } from '../facts/step.ts';
 import type { CommonRule } from './agent-rule.ts';
-import { areConfirmersInForce, setConfirmers } from './confirmers.ts';
+import { areSynchronousStandbysInForce, setSynchronousStandbys } from './synchronous-standbys.ts';
 
 /** Whether koi has chosen exactly the data of this host, as it does after an accepted loss. */
 function countsAlone({ invocation, inSync }: Situation): boolean {
@@ -132,12 +132,12 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
     name: 'make-commits-wait-first',
     about: 'koi makes commits wait for the hosts in sync, or the host declines.',
     move: (situation) => {
-      if (areConfirmersInForce(situation)) return undefined;
-      const patience = Math.floor(situation.invocation.timeLimit / 4);
+      if (areSynchronousStandbysInForce(situation)) return undefined;
+      const timeout = Math.floor(situation.invocation.timeLimit / 4);
       const why =
         lastOutcome(situation, 'set-confirmers')?.failure ?? 'its configuration has changed again';
       return (
-        setConfirmers(situation, patience) ??
+        setSynchronousStandbys(situation, timeout) ??
         end('declined', `its server does not make commits wait for standbys: ${why}`)
       );
     },

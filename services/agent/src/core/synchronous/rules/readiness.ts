@@ -5,11 +5,11 @@ import { type Check, checkOf } from '../../facts/check.ts';
 import { isMaster } from '../../facts/invocation.ts';
 import {
   type CheckRule,
-  checksBy,
   clientResult,
+  evaluateChecks,
   isFull,
   loginResult,
-  resultOf,
+  probeResultOf,
 } from '../../rules/check-table.ts';
 import { isReadReplica } from '../../rules/read-replica.ts';
 import {
@@ -19,30 +19,30 @@ import {
   type Situation,
 } from '../facts/agent-situation.ts';
 import { amountText, lagOf } from '../facts/lag.ts';
-import { areConfirmersInForce } from './confirmers.ts';
 import { delayOf } from './replication-progress.ts';
+import { areSynchronousStandbysInForce } from './synchronous-standbys.ts';
 import { isFarBehind, replayWork } from './takeover-estimate.ts';
 
 /**
  * The time between two statuses while nothing changes. The agent observes the server each second, and asks for a status
  * if something changes.
  */
-export const REST: Duration = 5_000;
+export const IDLE_STATUS_INTERVAL: Duration = 5_000;
 
 /**
  * How long a replay may stand still before a check reports it. By default the server itself ends a blocking query after
  * half this time.
  */
-const replayStillMax: Duration = 60_000;
+const REPLAY_STILL_MAX: Duration = 60_000;
 
 /**
  * How long a replay may stand still if a takeover has to wait for it without a limit. A shorter statement probably ends
  * while the lease runs out, and READY's time includes it.
  */
-const awaitedReplayStillMax: Duration = 2_900;
+const AWAITED_REPLAY_STILL_MAX: Duration = 2_900;
 
 /** Commits that wait so long for the standbys have stalled. */
-const commitDelayMax: Duration = 4_000;
+const COMMIT_DELAY_MAX: Duration = 4_000;
 
 /**
  * Returns since when test writes to the disk have hung or failed with a device error, or undefined if they do neither.
@@ -81,7 +81,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     prevents: 'serving',
     result: ({ server, probes, data, now }) => {
       if (server.kind === 'stopped') return undefined;
-      return resultOf(
+      return probeResultOf(
         probes.disk,
         now,
         (why) => `the disk of ${data.directory} takes no write: ${why}`,
@@ -97,7 +97,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     result: (situation) => {
       const { server } = situation;
       if (server.kind !== 'primary' && server.kind !== 'standby') return undefined;
-      if (areConfirmersInForce({ ...situation, server })) return { failure: undefined };
+      if (areSynchronousStandbysInForce({ ...situation, server })) return { failure: undefined };
       const why = lastOutcome(situation, 'set-confirmers')?.failure;
       return why === undefined
         ? undefined
@@ -110,14 +110,14 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     result: (situation) => {
       const { server } = situation;
       if (server.kind !== 'primary' || !isMaster(situation)) return undefined;
-      const { needed = 0, hosts = [] } = server.confirmers ?? {};
+      const { needed = 0, hosts = [] } = server.synchronousStandbys ?? {};
       const awaited = server.followers.filter(({ host }) => hosts.includes(host));
       // With the other policies the hosts in sync change within seconds.
       if (situation.invocation.commits === 'strict' && awaited.length < needed)
         return {
           failure: 'commits wait for a standby, since synchronous is strict. Bring one back',
         };
-      const slow = awaited.filter(({ host }) => delayOf(situation, host) >= commitDelayMax);
+      const slow = awaited.filter(({ host }) => delayOf(situation, host) >= COMMIT_DELAY_MAX);
       const [first] = slow;
       if (first === undefined || awaited.length - slow.length >= needed)
         return { failure: undefined };
@@ -153,15 +153,15 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       if (server.isReplayBlocked) {
         const failure =
           'a query on this standby has held up the replay for a minute. A takeover would end it';
-        return { failure: stillFor >= replayStillMax ? failure : undefined, isWarning: true };
+        return { failure: stillFor >= REPLAY_STILL_MAX ? failure : undefined, isWarning: true };
       }
-      if (dbms.stepsAwaitReplay && stillFor >= awaitedReplayStillMax)
+      if (dbms.stepsAwaitReplay && stillFor >= AWAITED_REPLAY_STILL_MAX)
         return {
           failure:
             server.work?.[0]?.text ?? 'a long statement holds up the replay. Wait for its end',
         };
       const failure = `the replay has stood still for a minute, and waits for no query. See ${log}`;
-      return { failure: stillFor >= replayStillMax ? failure : undefined };
+      return { failure: stillFor >= REPLAY_STILL_MAX ? failure : undefined };
     },
   },
   {
@@ -206,6 +206,6 @@ export function checksOf(situation: Situation): readonly Check[] {
   if (repair?.trouble !== undefined) return [checkOf('repair', 'failed', repair.trouble, now)];
   if (repair !== undefined || data.mark.state === 'none' || situation.clusterIdentity === undefined)
     return [];
-  const common = checksBy(CHECKS, situation, now);
+  const common = evaluateChecks(CHECKS, situation, now);
   return [...situation.checks, ...common, ...backlogChecks(situation), ...failedChores(situation)];
 }

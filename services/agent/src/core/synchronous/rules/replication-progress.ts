@@ -5,14 +5,14 @@ import type { CommonMemory, FollowerMemory, FollowingMemory } from '../facts/age
 import type { Situation } from '../facts/agent-situation.ts';
 import { type Amount, lagOf } from '../facts/lag.ts';
 import type { Follower, Primary, Standby } from '../facts/snapshot.ts';
-import { areConfirmersInForce } from './confirmers.ts';
-import { replayOf } from './takeover-estimate.ts';
+import { areSynchronousStandbysInForce } from './synchronous-standbys.ts';
+import { measureReplay } from './takeover-estimate.ts';
 
 /** A standby that lacks a part of the log, and gets no further for so long, does not work. */
-const stallMax: Duration = 5_000;
+const STALL_MAX: Duration = 5_000;
 
 /** A connection that has lasted so long was not refused or given up at once. */
-const connectionMin: Duration = 200;
+const CONNECTION_MIN: Duration = 200;
 
 /**
  * The lag up to which a standby may join at once. Commits then wait until it catches up, and any link carries this much
@@ -21,7 +21,7 @@ const connectionMin: Duration = 200;
 const SMALL_LAG: Amount<'bytes'> = { unit: 'bytes', count: 64n * 1024n };
 
 /** A standby with a larger lag may join only if it receives the log within this time. */
-const joiningDelayMax: Duration = 2_000;
+const JOINING_DELAY_MAX: Duration = 2_000;
 
 /**
  * Returns for how long the standby `host` has lacked a given part of the primary's log, or 0 if it lacks nothing.
@@ -42,7 +42,7 @@ export function workingStandbys(situation: Situation<Primary>): readonly string[
     if (isCutOff || invocation.readReplicas.includes(host)) return false;
     const { owesSince, mayJoin = false } = memory.followers.get(host) ?? {};
     // A standby whose replay is paused has everything on disk, but could not become the primary.
-    if (isPaused || (owesSince !== undefined && now - owesSince >= stallMax)) return false;
+    if (isPaused || (owesSince !== undefined && now - owesSince >= STALL_MAX)) return false;
     return isListed(host) || mayJoin;
   });
   const hosts = working.map(({ host }) => host);
@@ -62,13 +62,13 @@ export function hasCaughtUp({ server, memory, inSync }: Situation<Primary>): boo
 }
 
 /** Whether the standby receives the log over a connection that has lasted for at least `least`. */
-export function isFollowing({ memory, now }: Situation, least = connectionMin): boolean {
+export function isFollowing({ memory, now }: Situation, least = CONNECTION_MIN): boolean {
   const { following } = memory;
   return following?.isReceiving === true && now - following.connectionSince >= least;
 }
 
 /** Returns the agent's memory, updated with the replication progress that the latest snapshot shows. */
-export function remember(situation: Situation): CommonMemory {
+export function rememberProgress(situation: Situation): CommonMemory {
   const { server, memory } = situation;
   const withoutPrimary = {
     followers: new Map(),
@@ -83,7 +83,7 @@ export function remember(situation: Situation): CommonMemory {
         ...memory,
         ...withoutPrimary,
         following: followingOf({ ...situation, server }),
-        replay: replayOf({ ...situation, server }),
+        replay: measureReplay({ ...situation, server }),
       };
     case 'silent':
       return { ...memory, barrier: undefined };
@@ -101,7 +101,7 @@ function keepsUp({ server, memory, now }: Situation<Primary>, follower: Follower
   if (lagOf(server, follower).unflushed.count <= SMALL_LAG.count) return true;
   const { awaited, mayJoin = false } = memory.followers.get(follower.host) ?? {};
   if (awaited === undefined) return mayJoin;
-  const isInTime = now - awaited.since <= joiningDelayMax;
+  const isInTime = now - awaited.since <= JOINING_DELAY_MAX;
   return follower.flushed >= awaited.offset ? mayJoin || isInTime : mayJoin && isInTime;
 }
 
@@ -133,7 +133,7 @@ function rememberPrimary(situation: Situation<Primary>): CommonMemory {
     following: undefined,
     replay: undefined,
     followers,
-    barrier: areConfirmersInForce(situation) ? barrier : undefined,
+    barrier: areSynchronousStandbysInForce(situation) ? barrier : undefined,
     written: memory.written?.offset === offset ? memory.written : { offset, since: now },
   };
 }
@@ -144,7 +144,7 @@ function followingOf({ server, source, memory, now }: Situation<Standby>): Follo
   const before = deepEqual(memory.following?.source, source) ? memory.following : undefined;
   const isSame = before?.isReceiving === isReceiving && before.connection === connection;
   const connectionSince = isSame ? before.connectionSince : now;
-  const follows = isReceiving && (before === undefined || now - connectionSince >= connectionMin);
+  const follows = isReceiving && (before === undefined || now - connectionSince >= CONNECTION_MIN);
   const isStuck =
     follows &&
     !server.isDelaying &&

@@ -1,13 +1,13 @@
 // The status of a standby: it seals or follows, and is ready only if it could be promoted now.
 import type { Duration } from '@koi/lib/base/time';
-import { listedReplicas } from '../../earlier/stored-value.ts';
 import { type Check, checkOf } from '../../facts/check.ts';
 import type { Master } from '../../facts/invocation.ts';
 import type { AnyStep, Move, Reports } from '../../facts/move.ts';
 import { type Position, positionText } from '../../facts/position.ts';
-import { isKeptFromRole, isReadReplica } from '../../rules/read-replica.ts';
+import { isBarredFromPromotion, isReadReplica } from '../../rules/read-replica.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
 import type { Rule } from '../../rules/rule-table.ts';
+import { listedReplicas } from '../../stored/stored-value.ts';
 import {
   acceptsLoss,
   awaitsRewind,
@@ -19,29 +19,29 @@ import {
 import type { Standby } from '../facts/snapshot.ts';
 import type { CommonStep } from '../facts/step.ts';
 import { type CommonMove, type CommonRule, stopStep } from './agent-rule.ts';
-import { areConfirmersInForce, setConfirmers } from './confirmers.ts';
 import {
   compareReplayed,
-  condemn,
-  condemnDiverged,
   knowsResumedPrimary,
+  markAsDiverged,
+  markForRepair,
   undecidedMaster,
   waitForReplay,
 } from './follow-rules.ts';
-import { diskHangsSince, REST } from './readiness.ts';
+import { diskHangsSince, IDLE_STATUS_INTERVAL } from './readiness.ts';
 import { isFollowing } from './replication-progress.ts';
-import { isFarBehind, takeoverOf } from './takeover-estimate.ts';
+import { areSynchronousStandbysInForce, setSynchronousStandbys } from './synchronous-standbys.ts';
+import { estimateTakeover, isFarBehind } from './takeover-estimate.ts';
 
 /** A standby connects to a new source within this time if nothing is wrong. */
-const connectMax: Duration = 700;
+const CONNECT_MAX: Duration = 700;
 
 /** A standby connects again within this time if nothing is wrong. */
-const reconnectMax: Duration = 3_000;
+const RECONNECT_MAX: Duration = 3_000;
 
 /**
  * The age at which a connection proves that the standby can follow. A master that lacks the log has closed it by then.
  */
-export const provedAfter: Duration = 2_000;
+export const PROVED_AFTER: Duration = 2_000;
 
 const PAUSED = 'the replay is paused, so this host cannot take over';
 
@@ -51,7 +51,7 @@ function lostMaster(situation: Situation<Standby>): Master | undefined {
   // A server may connect again only when it has replayed what it has.
   if (isHeldBack(situation)) return undefined;
   const followedAt = memory.following?.followedAt;
-  const hasFollowed = followedAt !== undefined && now - followedAt < reconnectMax;
+  const hasFollowed = followedAt !== undefined && now - followedAt < RECONNECT_MAX;
   return invocation.isSealing || hasFollowed ? undefined : invocation.master;
 }
 
@@ -104,7 +104,7 @@ export function reportsOf(situation: Situation<Standby>): Reports {
     // The last record that it has received may be incomplete, and is gone after a restart.
     ...(isSteady && {
       durable: positionText({ ...server.position, offset: server.replayed }),
-      rest: REST,
+      rest: IDLE_STATUS_INTERVAL,
     }),
     asksStatus:
       (invocation.isSealing && !server.isSealed && !isHeldBack(situation)) ||
@@ -137,7 +137,7 @@ function followingOfReplica(situation: Situation<Standby>): Check | undefined {
 export function copyForRemovedLog(situation: Situation, master: Master): CommonMove | undefined {
   const { logName, keepingSetting, keepsOutdated } = situation.dbms;
   const why = `needs ${logName} that ${master.name} has removed: raise ${keepingSetting}`;
-  if (!keepsOutdated || isChangedByHand(situation)) return condemn(situation, 'broken', why);
+  if (!keepsOutdated || isChangedByHand(situation)) return markForRepair(situation, 'broken', why);
   // If the master is lost during the copy, these may be the only data.
   return once(situation, { kind: 'mark', mark: { state: 'outdated', role: 'standby' } }, why);
 }
@@ -176,13 +176,13 @@ export function findOutWhyLost<Own extends Situation<Standby>, Step extends AnyS
       if (master === undefined || isChangedByHand(situation)) return undefined;
       const { finding, detail } = lastOutcome(situation, 'compare') ?? {};
       if (finding === undefined) return once(situation, compareReplayed(situation));
-      if (finding === 'diverged') return condemnDiverged(situation, master, detail);
+      if (finding === 'diverged') return markAsDiverged(situation, master, detail);
       const isNewSource = finding === 'follows' && memory.following?.followedAt === undefined;
       if (isNewSource && mustConnectNow(situation) && server.replayed < server.position.offset)
         return once(situation, { kind: 'unblock-replay' });
       // Without a connection, it may still replay the log that it has.
       const isStuck =
-        finding === 'removed' && !server.isPaused && stillFor(situation) >= reconnectMax;
+        finding === 'removed' && !server.isPaused && stillFor(situation) >= RECONNECT_MAX;
       return isStuck ? whenLogIsRemoved(situation, master) : undefined;
     },
   };
@@ -192,7 +192,7 @@ export const COUNT_THE_COPY: CommonRule<Standby> = {
   name: 'count-the-copy-as-good',
   about: 'Once a new copy has followed for 2 s, koi forgets the copies that have not helped.',
   move: (situation) =>
-    situation.hasUnprovedCopy && isFollowing(situation, provedAfter)
+    situation.hasUnprovedCopy && isFollowing(situation, PROVED_AFTER)
       ? once(situation, { kind: 'forget-copies' })
       : undefined,
 };
@@ -260,11 +260,11 @@ export const WAIT_FOR_THE_CONNECTION: CommonRule<Standby> = {
   move: (situation) => {
     const { source, server, memory, now } = situation;
     const toldAt = memory.following?.toldAt;
-    const isNew = toldAt !== undefined && now - toldAt < connectMax;
+    const isNew = toldAt !== undefined && now - toldAt < CONNECT_MAX;
     if (!isNew || source === undefined || server.isReceiving) return undefined;
     return knowsResumedPrimary(situation)
-      ? waitUpTo(situation, connectMax)
-      : waitForReplay(situation, connectMax);
+      ? waitUpTo(situation, CONNECT_MAX)
+      : waitForReplay(situation, CONNECT_MAX);
   },
 };
 
@@ -289,9 +289,10 @@ export const STAND_BY_RULES: readonly CommonRule<Standby>[] = [
     name: 'set-the-confirmers-in-advance',
     about: 'koi sets the hosts for which commits would wait after a promotion.',
     move: (situation) => {
-      if (isReadReplica(situation.invocation) || areConfirmersInForce(situation)) return undefined;
-      const patience = situation.invocation.isSealing ? 300 : 1_000;
-      return setConfirmers(situation, patience);
+      if (isReadReplica(situation.invocation) || areSynchronousStandbysInForce(situation))
+        return undefined;
+      const timeout = situation.invocation.isSealing ? 300 : 1_000;
+      return setSynchronousStandbys(situation, timeout);
     },
   },
   {
@@ -320,8 +321,8 @@ export const STAND_BY_RULES: readonly CommonRule<Standby>[] = [
         !isFarBehind(situation) &&
         diskHangsSince(situation) === undefined;
       const checks = isFollowing(situation) ? [check] : [];
-      const mayRise = isReady && !isKeptFromRole(invocation);
-      const takeover = takeoverOf(situation);
+      const mayRise = isReady && !isBarredFromPromotion(invocation);
+      const takeover = estimateTakeover(situation);
       return end(mayRise ? 'standby' : 'live', undefined, { ...reports, checks, takeover });
     },
   },

@@ -159,8 +159,8 @@ export const START_RULES: readonly CommonRule[] = [
       const third = Math.floor(invocation.timeLimit / 3);
       const needsFlush = !isStartedByKoi && server.kind !== 'stopped';
       return (
-        (needsFlush ? once(situation, { kind: 'flush', patience: third }) : undefined) ??
-        once(situation, { kind: 'stop-server', patience: 2 * third, leavesRemains: false })
+        (needsFlush ? once(situation, { kind: 'flush', timeout: third }) : undefined) ??
+        once(situation, { kind: 'stop-server', timeout: 2 * third, leavesRemains: false })
       );
     },
   },

@@ -6,10 +6,10 @@ import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
 import { isStandby, type Situation } from '../facts/agent-situation.ts';
 import type { Silent } from '../facts/snapshot.ts';
 import { type CommonRule, NOTICE_CHANGES_BY_HAND } from './agent-rule.ts';
-import { STOP_CONDEMNED, undecidedMaster } from './follow-rules.ts';
+import { STOP_FOR_REPAIR, undecidedMaster } from './follow-rules.ts';
 
 /** A primary that answers nobody for so long has failed. */
-const silenceMax: Duration = 10_000;
+const SILENCE_MAX: Duration = 10_000;
 
 /**
  * Ends a status when no server runs and koi cannot start one now: `stopped` if koi has stopped the host, otherwise
@@ -49,17 +49,17 @@ export const SILENT_PRIMARY_RULES: readonly CommonRule<Silent>[] = [
     name: 'silent-primary',
     about: 'A primary that answers nobody for 10 s has failed.',
     move: (situation) => {
-      const why = `the server has not answered for ${silenceMax / 1000} s: ${situation.log} may say why`;
+      const why = `the server has not answered for ${SILENCE_MAX / 1000} s: ${situation.log} may say why`;
       // T6: the time before this call counts.
       const elapsed = Math.max(situation.elapsed, situation.server.silentFor ?? 0);
-      return waitUpTo({ elapsed }, silenceMax) ?? end('failed', why);
+      return waitUpTo({ elapsed }, SILENCE_MAX) ?? end('failed', why);
     },
   },
 ];
 
 /** The first rules of `status`, before those for each kind of server. */
 export const STATUS_RULES: readonly CommonRule[] = [
-  STOP_CONDEMNED,
+  STOP_FOR_REPAIR,
   {
     name: 'under-repair',
     about: 'During a repair the host cannot take over.',
@@ -123,7 +123,7 @@ export const STATUS_RULES: readonly CommonRule[] = [
 
 /** The first rules of `master-changed`, before those by which a standby follows. */
 export const MASTER_CHANGED_RULES: readonly CommonRule[] = [
-  STOP_CONDEMNED,
+  STOP_FOR_REPAIR,
   {
     name: 'nothing-to-follow-with',
     about: 'A host without usable data asks for a status.',

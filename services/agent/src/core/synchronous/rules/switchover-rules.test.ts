@@ -13,27 +13,27 @@ const silent = (probe: 'disk' | 'client'): PostgresSnapshot => ({
 });
 
 const ROWS: readonly Row[] = [
-  ['flushes', primary(), PLANNED, step({ kind: 'flush', patience: 1_000 })],
+  ['flushes', primary(), PLANNED, step({ kind: 'flush', timeout: 1_000 })],
   ['ends after a quick flush', primary(), PLANNED, ends('ok'), { outcomes: [{ duration: 20 }] }],
   [
     'asks for time after a slow one, and flushes again',
     primary(),
     PLANNED,
-    { ...step({ kind: 'flush', patience: 2_000 }), needsTime: 299_000 },
+    { ...step({ kind: 'flush', timeout: 2_000 }), needsTime: 299_000 },
     { outcomes: [SLOW], elapsed: 1_000 },
   ],
   [
     'continues beyond its first limit',
     primary(),
     PLANNED,
-    step({ kind: 'flush', patience: 5_000 }),
+    step({ kind: 'flush', timeout: 5_000 }),
     { outcomes: Array(5).fill(SLOW), elapsed: 60_000 },
   ],
   [
     'waits for one long flush',
     primary(),
     PLANNED,
-    step({ kind: 'flush', patience: 2_000 }),
+    step({ kind: 'flush', timeout: 2_000 }),
     { outcomes: [SLOW, ...Array(30).fill({ finding: 'early' })], elapsed: 60_000 },
   ],
   [

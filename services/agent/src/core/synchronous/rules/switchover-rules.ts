@@ -13,22 +13,22 @@ import { workingStandbys } from './replication-progress.ts';
  * The longest timeout of a flush. Each flush gets a second more than the one before. A shutdown takes about as long as
  * the last flush.
  */
-const quickMax: Duration = 5_000;
+const FLUSH_TIMEOUT_MAX: Duration = 5_000;
 
 /** Further flushes would only add to the load of a disk that cannot keep up. */
 const FLUSHES_MAX = 6;
 
-const preparationMax: Duration = 300_000;
+const PREPARATION_MAX: Duration = 300_000;
 
 /** The time that is kept for the last observation and the answer. */
-const reserve: Duration = 1_000;
+const RESERVE: Duration = 1_000;
 
 /**
  * Whether a flush has timed out, or found the previous one still running (`early`). The server continues such a flush,
  * so the next one has less to write.
  */
-function hasRunOut({ step, failure, finding, duration = 0 }: OutcomeOf<'flush'>): boolean {
-  return finding === 'early' || (failure !== undefined && duration >= step.patience * 0.9);
+function hasTimedOut({ step, failure, finding, duration = 0 }: OutcomeOf<'flush'>): boolean {
+  return finding === 'early' || (failure !== undefined && duration >= step.timeout * 0.9);
 }
 
 /** Whether the call may ask for more time. Only a planned demotion can wait, or be given up. */
@@ -37,8 +37,8 @@ function mayAskForTime({ invocation }: Situation): boolean {
 }
 
 function timeLeft(situation: Situation): Duration {
-  const limit = mayAskForTime(situation) ? preparationMax : situation.invocation.timeLimit;
-  return Math.floor(limit - reserve - situation.elapsed);
+  const limit = mayAskForTime(situation) ? PREPARATION_MAX : situation.invocation.timeLimit;
+  return Math.floor(limit - RESERVE - situation.elapsed);
 }
 
 const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
@@ -56,7 +56,7 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     name: 'let-commits-continue',
     about: 'If commits wait for a standby that has failed meanwhile, the switchover is given up.',
     move: (situation) => {
-      const { needed = 0, hosts = [] } = situation.server.confirmers ?? {};
+      const { needed = 0, hosts = [] } = situation.server.synchronousStandbys ?? {};
       const working = workingStandbys(situation).filter((host) => hosts.includes(host));
       return lastOutcome(situation, 'flush') && working.length < needed
         ? end('declined', 'a standby has failed meanwhile, and commits wait for it')
@@ -70,15 +70,19 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
       const { outcomes } = situation.memory;
       const flushes = outcomes.filter(({ finding }) => finding !== 'early').length;
       const left = timeLeft(situation);
-      if (flushes >= FLUSHES_MAX || (outcomes.length > 0 && left < reserve)) return undefined;
+      if (flushes >= FLUSHES_MAX || (outcomes.length > 0 && left < RESERVE)) return undefined;
       // The step may wait as long for the last flush as for its own.
-      const patience = Math.min(1_000 * (flushes + 1), quickMax, Math.max(left, reserve) / 2);
+      const timeout = Math.min(
+        1_000 * (flushes + 1),
+        FLUSH_TIMEOUT_MAX,
+        Math.max(left, RESERVE) / 2,
+      );
       return {
         kind: 'step',
-        step: { kind: 'flush', patience },
+        step: { kind: 'flush', timeout },
         ...(outcomes.length === 1 && {
           say: 'writes pending data to disk first, while clients still work',
-          ...(mayAskForTime(situation) && { needsTime: left + reserve }),
+          ...(mayAskForTime(situation) && { needsTime: left + RESERVE }),
         }),
       };
     },
@@ -102,7 +106,7 @@ export const BEFORE_DEMOTE_RULES: readonly CommonRule[] = [
       'After a flush that has ended in time, the switchover continues unless the database objects.',
     move: (situation) => {
       const last = lastOutcome(situation, 'flush');
-      if (last === undefined || hasRunOut(last)) return undefined;
+      if (last === undefined || hasTimedOut(last)) return undefined;
       return end(last.isHarmless ? 'declined' : 'ok', last.failure);
     },
   },

@@ -4,35 +4,35 @@ import type { Takeover } from '../../facts/move.ts';
 import type { ReplayMemory } from '../facts/agent-memory.ts';
 import type { Situation } from '../facts/agent-situation.ts';
 import { type Amount, amountText, backlogOf } from '../facts/lag.ts';
-import type { Standby, Work } from '../facts/snapshot.ts';
+import type { Standby, TakeoverWork } from '../facts/snapshot.ts';
 
 /** The shortest sample of the replay speed. The observations within one call are too close together to show a speed. */
-const sampleMin: Duration = 500;
+const SAMPLE_MIN: Duration = 500;
 
 /** The weight of all earlier samples when another one is added. */
 const FADING = 0.7;
 
 /** The replay time from which a standby is too far behind: `promote` cannot wait longer. */
-const backlogMax: Duration = 15_000;
+const BACKLOG_MAX: Duration = 15_000;
 
 /** A promotion ends the queries that hold up the replay after this time. */
-const unblockTime: Duration = 500;
+const UNBLOCK_TIME: Duration = 500;
 
 /** The estimate explains its largest part only if that part takes at least this time. */
-const namedFrom: Duration = 1_000;
+const NAMED_FROM: Duration = 1_000;
 
 /**
  * Returns the measurement of the standby's replay speed, updated with the latest snapshot. Only a replay that was busy
  * for the whole time between two observations shows its speed, so the measurement restarts when it catches up.
  */
-export function replayOf({ server, memory, now, dbms }: Situation<Standby>): ReplayMemory {
+export function measureReplay({ server, memory, now, dbms }: Situation<Standby>): ReplayMemory {
   const { replay: before } = memory;
   const start = { at: now, replayed: server.replayed, received: server.position.offset };
   const unmeasured = { ...start, done: 0, time: 0, samples: 0, isHeldUp: false };
   if (before === undefined || server.replayed < before.replayed) return unmeasured;
   if (server.replayed >= before.received) return unmeasured;
   const [done, time] = [Number(server.replayed - before.replayed), now - before.at];
-  if (time < sampleMin) return before;
+  if (time < SAMPLE_MIN) return before;
   // A statement often takes longer than a sample. A log record that does mostly waits for a query, and otherwise it is
   // in the standby's `work`.
   const isHeldUp = dbms.offsetUnit === 'bytes' || server.isReplayBlocked === true;
@@ -58,7 +58,7 @@ function replayTime({ unit, count }: Amount, { memory, dbms }: Situation): Durat
 /**
  * Estimates how long the standby needs to replay its backlog. Returns the duration, and a message with size and remedy.
  */
-export function replayWork(situation: Situation<Standby>): Work {
+export function replayWork(situation: Situation<Standby>): TakeoverWork {
   const amounts = backlogOf(situation.server, situation.dbms);
   const duration = Math.max(...amounts.map((amount) => replayTime(amount, situation)));
   const [first, ...others] = amounts.map(amountText);
@@ -74,14 +74,14 @@ export function replayWork(situation: Situation<Standby>): Work {
 
 /** Whether the standby needs an estimated 15 s or more to replay its backlog, which is too long for a promotion. */
 export function isFarBehind(situation: Situation<Standby>): boolean {
-  return replayWork(situation).duration >= backlogMax;
+  return replayWork(situation).duration >= BACKLOG_MAX;
 }
 
 /**
  * Estimates how long this standby would need to take over now: for its backlog, and for the promotion. The text
  * explains the largest part if that takes a second or more.
  */
-export function takeoverOf(situation: Situation<Standby>): Takeover {
+export function estimateTakeover(situation: Situation<Standby>): Takeover {
   const { server, dbms, memory } = situation;
   const replay = replayWork(situation);
   const { work = [] } = server;
@@ -89,8 +89,8 @@ export function takeoverOf(situation: Situation<Standby>): Takeover {
   const [largest = replay] = [replay, ...work].toSorted((one, two) => two.duration - one.duration);
   return {
     ...(memory.replay?.isHeldUp
-      ? { backlog: 0, promotion: promotion + unblockTime + replay.duration }
+      ? { backlog: 0, promotion: promotion + UNBLOCK_TIME + replay.duration }
       : { backlog: replay.duration, promotion }),
-    ...(largest.duration >= namedFrom && { text: largest.text }),
+    ...(largest.duration >= NAMED_FROM && { text: largest.text }),
   };
 }

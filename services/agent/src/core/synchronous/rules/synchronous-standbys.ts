@@ -5,22 +5,22 @@ import type { Duration } from '@koi/lib/base/time';
 import type { InSync, Invocation } from '../../facts/invocation.ts';
 import { once } from '../../rules/rule-moves.ts';
 import type { Situation } from '../facts/agent-situation.ts';
-import type { Confirmers, Primary, Standby } from '../facts/snapshot.ts';
+import type { Primary, Standby, SynchronousStandbys } from '../facts/snapshot.ts';
 import type { CommonMove } from './agent-rule.ts';
 
-const NOBODY: Confirmers = { needed: 0, hosts: [] };
+const NOBODY: SynchronousStandbys = { needed: 0, hosts: [] };
 
 /**
  * Returns the standbys that commits on `primary` must wait for, and how many of them. Each commit then reaches a
  * majority of the hosts in sync, and of the hosts proposed to replace them.
  */
-export function confirmersOfSet(
+export function synchronousStandbysFor(
   invocation: Invocation,
   { commits, members, next }: InSync,
   primary = invocation.host,
-): Confirmers {
+): SynchronousStandbys {
   if (commits === 'off') return NOBODY;
-  const others = (needed: number, hosts: readonly string[]): Confirmers => {
+  const others = (needed: number, hosts: readonly string[]): SynchronousStandbys => {
     const standbys = hosts.filter((host) => host !== primary);
     return standbys.length === 0 ? NOBODY : { needed, hosts: standbys };
   };
@@ -42,10 +42,10 @@ export function confirmersOfSet(
 }
 
 /** The hosts that commits have to wait for on this server, now or after its promotion. */
-function wantedConfirmers(situation: Situation<Primary | Standby>): Confirmers {
+function wantedSynchronousStandbys(situation: Situation<Primary | Standby>): SynchronousStandbys {
   const { server, invocation, inSync } = situation;
   if (server.kind === 'primary') {
-    const { needed, hosts } = confirmersOfSet(invocation, inSync);
+    const { needed, hosts } = synchronousStandbysFor(invocation, inSync);
     // The server cannot tell a foreign client from the host whose name it uses. So it waits for one more for each.
     const impostors = server.impostors.filter((host) => hosts.includes(host));
     return { needed: needed + impostors.length, hosts };
@@ -55,15 +55,16 @@ function wantedConfirmers(situation: Situation<Primary | Standby>): Confirmers {
     invocation.isSealing && inSync.members.length === 2 && inSync.commits !== 'strict';
   const members = willBeAlone ? [invocation.host] : inSync.members;
   const next = invocation.action === 'promote' ? inSync.next : [];
-  return confirmersOfSet(invocation, { ...inSync, members, next });
+  return synchronousStandbysFor(invocation, { ...inSync, members, next });
 }
 
 /** Whether the server's synchronous standbys are proved to be those that it needs, now or after its promotion. */
-export function areConfirmersInForce(situation: Situation<Primary | Standby>): boolean {
-  const { confirmers } = situation.server;
-  const sorted = ({ needed, hosts }: Confirmers) => [needed, hosts.toSorted()];
+export function areSynchronousStandbysInForce(situation: Situation<Primary | Standby>): boolean {
+  const { synchronousStandbys } = situation.server;
+  const sorted = ({ needed, hosts }: SynchronousStandbys) => [needed, hosts.toSorted()];
   return (
-    confirmers !== undefined && deepEqual(sorted(confirmers), sorted(wantedConfirmers(situation)))
+    synchronousStandbys !== undefined &&
+    deepEqual(sorted(synchronousStandbys), sorted(wantedSynchronousStandbys(situation)))
   );
 }
 
@@ -71,13 +72,13 @@ export function areConfirmersInForce(situation: Situation<Primary | Standby>): b
  * Returns a move that configures the synchronous standbys that the server needs, or undefined if this call has already
  * tried that.
  */
-export function setConfirmers(
+export function setSynchronousStandbys(
   situation: Situation<Primary | Standby>,
-  patience: Duration,
+  timeout: Duration,
 ): CommonMove | undefined {
   return once(situation, {
     kind: 'set-confirmers',
-    confirmers: wantedConfirmers(situation),
-    patience,
+    synchronousStandbys: wantedSynchronousStandbys(situation),
+    timeout,
   });
 }

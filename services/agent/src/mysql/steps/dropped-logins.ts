@@ -5,7 +5,7 @@ import { becomesTrue } from '../../io/waiting.ts';
 import type { Connection } from '../server/questions.ts';
 
 /** The longest wait for a login through the socket. It needs no network, so it takes milliseconds. */
-const localLoginMax: Duration = 500;
+const LOCAL_LOGIN_MAX: Duration = 500;
 
 type Login = Pick<Connection, 'id' | 'user' | 'host'>;
 
@@ -28,7 +28,7 @@ function isLocalLogin(one: Login): boolean {
  * theirs. A local login first gets time to show its user: it may be mariadb-backup, which sends a copy to the very host
  * that is dismissed.
  */
-export async function endLateConfirmers(server: Server, users: readonly string[]): Promise<void> {
+export async function endDroppedLogins(server: Server, users: readonly string[]): Promise<void> {
   const endAmong = async (logins: readonly Login[]) => {
     for (const one of logins)
       if (isLoggingIn(one) || users.includes(one.user)) await server.kill(one.id);
@@ -42,6 +42,6 @@ export async function endLateConfirmers(server: Server, users: readonly string[]
     return !local.some(isLoggingIn);
   };
   // The accounts are gone already, so a step that ended here would leave these logins open.
-  await becomesTrue(haveUsers, { limit: localLoginMax, signal: new AbortController().signal });
+  await becomesTrue(haveUsers, { limit: LOCAL_LOGIN_MAX, signal: new AbortController().signal });
   await endAmong(local);
 }

@@ -1,6 +1,6 @@
 // The text of koi.role, the mark of MariaDB and MySQL. Its first line is all that earlier releases write and read,
 // such as "9d6e… standby a": the cluster's name, the role, and the host that the data have last followed.
-import type { Mark } from '../facts/mark.ts';
+import type { Mark } from '../../core/facts/mark.ts';
 
 const ROLES = ['standby', 'primary', 'copied', 'broken'] as const;
 

@@ -1,6 +1,6 @@
 // Tests which connections end when a host may no longer confirm. Only b may.
 import test from 'ava';
-import { endLateConfirmers } from './late-confirmers.ts';
+import { endDroppedLogins } from './dropped-logins.ts';
 
 const UNKNOWN = 'unauthenticated user';
 
@@ -18,7 +18,7 @@ async function isEnded(host: string, ...users: readonly string[]): Promise<boole
       hasEnded = true;
     },
   };
-  await endLateConfirmers(server, ['koi-c']);
+  await endDroppedLogins(server, ['koi-c']);
   return hasEnded;
 }
 

@@ -10,12 +10,12 @@ import { SEGMENT_NAME } from '../core/wal-names.ts';
 const CONNECTION = / (\[local\]|\S+\(\d+\))( |$)/;
 
 /** A child process of the postmaster, with its title as `ps` shows it. */
-export interface Part {
+export interface ServerProcess {
   readonly id: number;
   readonly title: string;
 }
 
-function allParts(server: number): readonly Part[] {
+function serverProcessesOf(server: number): readonly ServerProcess[] {
   return childrenOf(server).map((id) => ({
     id,
     title: processText(id, 'cmdline').replaceAll('\0', ' ').trim(),
@@ -27,17 +27,20 @@ function allParts(server: number): readonly Part[] {
  * Connections are skipped, since a user may have the same name. The title has the name even with update_process_title =
  * off.
  */
-export function partOf(
+export function backgroundProcessOf(
   server: number,
   name: 'startup' | 'walreceiver' | 'checkpointer' | 'archiver' | 'slotsync worker',
-): Part | undefined {
+): ServerProcess | undefined {
   const form = new RegExp(`: ${name}( |$)`);
-  return allParts(server).find(({ title }) => form.test(title) && !CONNECTION.test(title));
+  return serverProcessesOf(server).find(({ title }) => form.test(title) && !CONNECTION.test(title));
 }
 
 /** Returns the child processes of the postmaster `server` that serve ordinary clients, or those that send WAL. */
-export function connectionsOf(server: number, kind: 'client' | 'walsender'): readonly Part[] {
-  return allParts(server).filter(
+export function connectionsOf(
+  server: number,
+  kind: 'client' | 'walsender',
+): readonly ServerProcess[] {
+  return serverProcessesOf(server).filter(
     ({ title }) => CONNECTION.test(title) && title.includes(': walsender ') === (kind !== 'client'),
   );
 }
@@ -60,6 +63,6 @@ export function openSegmentOf(id: number): string | undefined {
 }
 
 /** Whether the title of the startup process shows that its replay waits for a conflicting query. */
-export function awaitsQuery({ title }: Part): boolean {
+export function awaitsQuery({ title }: ServerProcess): boolean {
   return title.endsWith(' waiting');
 }

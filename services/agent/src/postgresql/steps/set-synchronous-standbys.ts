@@ -4,39 +4,39 @@
 // for minutes, so only the change from nobody to somebody waits for it (T1).
 import { existsSync } from 'node:fs';
 import type { Duration } from '@koi/lib/base/time';
-import type { Confirmers } from '../../core/synchronous/facts/snapshot.ts';
+import type { SynchronousStandbys } from '../../core/synchronous/facts/snapshot.ts';
 import type { Task } from '../../io/database.ts';
 import { sleepsAfterHangup, worksIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
-import { CONFIRMERS, confirmersText, settingLines } from '../core/server-settings.ts';
+import { STANDBY_NAMES_SETTING, settingLines, standbyNamesText } from '../core/server-settings.ts';
 import { autoSetting, editAutoSetting } from '../server/auto-settings.ts';
-import { STAND_IN_NAMES } from '../server/confirmers-proof.ts';
 import type { Instance } from '../server/instance.ts';
 import { signalServer } from '../server/postmaster.ts';
-import { DECIDERS, type Look, whether } from '../server/questions.ts';
-import { connectionsOf, partOf } from '../server/server-parts.ts';
+import { booleanFrom, DECIDERS, type ServerStatus } from '../server/questions.ts';
+import { backgroundProcessOf, connectionsOf } from '../server/server-processes.ts';
 import { STAND_IN } from '../server/stand-in-standby.ts';
+import { STAND_IN_NAMES } from '../server/standby-names-proof.ts';
 import { alterSystem, valueAfterReload } from './configure.ts';
 import { launch } from './start-server.ts';
 import { stopServer } from './stop-server.ts';
 
 /** A checkpointer that keeps its schedule pauses within this time. After the signal it gets a little more. */
-const pauseWithin: Duration = 100;
-const reactionMax: Duration = 400;
+const PAUSE_WITHIN: Duration = 100;
+const REACTION_MAX: Duration = 400;
 
 /** How long a standby may take to stop for a restart. It loses nothing if it is killed. */
-const stopMax: Duration = 1_000;
+const STOP_MAX: Duration = 1_000;
 
-const IS_SET = whether(`current_setting('${CONFIRMERS}') = $1`);
+const IS_SET = booleanFrom(`current_setting('${STANDBY_NAMES_SETTING}') = $1`);
 
-const STAND_IN_STREAMS = whether(`exists (select from pg_stat_replication
+const STAND_IN_STREAMS = booleanFrom(`exists (select from pg_stat_replication
   where application_name = '${STAND_IN}' and state = 'streaming' and sync_priority > 0)`);
 
 /** One change of the setting. */
-interface Change {
+interface StandbyNamesChange {
   /** The server's main process, and its answer before the change. */
   readonly server: number;
-  readonly look: Look | undefined;
+  readonly serverStatus: ServerStatus | undefined;
   /** The timeout of each wait. */
   readonly limit: Duration;
 }
@@ -46,7 +46,7 @@ interface Change {
  * these names, and optionally the checkpointer, have applied the configuration: each has been seen asleep in its main
  * loop after the signal.
  */
-export function settling(
+export function makeReloadCheck(
   { local, data }: Pick<Instance, 'local' | 'data'>,
   server: number,
   senders: readonly string[],
@@ -71,25 +71,29 @@ export function settling(
 }
 
 /** Writes synchronous_standby_names to koi's own file and to postgresql.auto.conf. */
-async function write(instance: Instance, { server, look }: Change, names: string): Promise<void> {
-  const { confirmers, run, data } = instance;
-  const staysOn = names !== '' && confirmers.isWaitingOn(server, look);
-  confirmers.noteWaiting(undefined);
-  run.write('confirmers.conf', settingLines(new Map([[CONFIRMERS, names]])));
-  if (look === undefined) await editAutoSetting(data, CONFIRMERS, names);
-  else await alterSystem(instance, CONFIRMERS, names);
-  if (staysOn) confirmers.noteWaiting({ server, names, isSeen: true });
+async function write(
+  instance: Instance,
+  { server, serverStatus }: StandbyNamesChange,
+  names: string,
+): Promise<void> {
+  const { standbyNames, run, data } = instance;
+  const staysOn = names !== '' && standbyNames.isWaitingOn(server, serverStatus);
+  standbyNames.noteWaiting(undefined);
+  run.write('confirmers.conf', settingLines(new Map([[STANDBY_NAMES_SETTING, names]])));
+  if (serverStatus === undefined) await editAutoSetting(data, STANDBY_NAMES_SETTING, names);
+  else await alterSystem(instance, STANDBY_NAMES_SETTING, names);
+  if (staysOn) standbyNames.noteWaiting({ server, names, isSeen: true });
 }
 
 /** Writes the value, reloads the server, and waits until koi's session shows the value. */
 async function load(
   instance: Instance,
-  change: Change,
+  change: StandbyNamesChange,
   names: string,
   { signal }: Task,
 ): Promise<void> {
   const isSet = () => instance.local.ask(IS_SET, [names]);
-  if (instance.confirmers.isWritten(names) && (await isSet())) return;
+  if (instance.standbyNames.isWritten(names) && (await isSet())) return;
   await write(instance, change, names);
   signal.throwIfAborted();
   signalServer(instance.data, 'SIGHUP');
@@ -100,40 +104,49 @@ async function load(
 /** Makes commits wait for the standbys in `names`, and records the proof. */
 async function waitForHosts(
   instance: Instance,
-  change: Change,
+  change: StandbyNamesChange,
   names: string,
   task: Task,
 ): Promise<void> {
-  const { confirmers } = instance;
-  const { server, look, limit } = change;
+  const { standbyNames } = instance;
+  const { server, serverStatus, limit } = change;
   await load(instance, change, names, task);
   instance.standIn.end();
   const senders = [...instance.invocation.members.map(({ name }) => name), STAND_IN];
-  const hasSettled = settling(instance, server, senders, !confirmers.isWaitingOn(server, look));
+  const hasSettled = makeReloadCheck(
+    instance,
+    server,
+    senders,
+    !standbyNames.isWaitingOn(server, serverStatus),
+  );
   if (!(await becomesTrue(hasSettled, { limit, signal: task.signal, every: 4 })))
     throw new Error('the server has not applied that yet, as during a fast checkpoint');
-  confirmers.noteWaiting({ server, names, isSeen: true });
-  confirmers.noteProved({ server, names });
+  standbyNames.noteWaiting({ server, names, isSeen: true });
+  standbyNames.noteProved({ server, names });
 }
 
 /** Lets commits continue without a standby: by an empty value, or by the stand-in while the checkpointer is busy. */
-async function waitForNobody(instance: Instance, change: Change, task: Task): Promise<void> {
-  const { server, look, limit } = change;
+async function waitForNobody(
+  instance: Instance,
+  change: StandbyNamesChange,
+  task: Task,
+): Promise<void> {
+  const { server, serverStatus, limit } = change;
   const { signal } = task;
   const checkpointerPauses = (within: Duration) =>
-    becomesTrue(settling(instance, server, [], true), { limit: within, signal, every: 4 });
-  if (await checkpointerPauses(look?.names === STAND_IN_NAMES ? 0 : pauseWithin)) {
+    becomesTrue(makeReloadCheck(instance, server, [], true), { limit: within, signal, every: 4 });
+  if (await checkpointerPauses(serverStatus?.names === STAND_IN_NAMES ? 0 : PAUSE_WITHIN)) {
     await load(instance, change, '', task);
-    if (await checkpointerPauses(reactionMax)) {
+    if (await checkpointerPauses(REACTION_MAX)) {
       instance.standIn.end();
-      instance.confirmers.noteProved({ server, names: '' });
+      instance.standbyNames.noteProved({ server, names: '' });
       return;
     }
   }
   // On a standby the stand-in would confirm nothing. The first status call after the promotion starts it.
-  const isPrimary = look?.isStandby === false;
+  const isPrimary = serverStatus?.isStandby === false;
   const isNamed = () =>
-    autoSetting(instance.data, CONFIRMERS) === STAND_IN_NAMES &&
+    autoSetting(instance.data, STANDBY_NAMES_SETTING) === STAND_IN_NAMES &&
     !existsSync(instance.inData('standby.signal'));
   // The stand-in connects first, so that commits never wait for one that cannot.
   if (isPrimary) await instance.standIn.begin(instance.address, isNamed);
@@ -143,7 +156,7 @@ async function waitForNobody(instance: Instance, change: Change, task: Task): Pr
     if (!(await becomesTrue(streams, { limit, signal, every: 4 })))
       throw new Error('commits wait until a checkpoint has ended');
   }
-  instance.confirmers.noteProved({ server, names: STAND_IN_NAMES });
+  instance.standbyNames.noteProved({ server, names: STAND_IN_NAMES });
 }
 
 /**
@@ -151,8 +164,8 @@ async function waitForNobody(instance: Instance, change: Change, task: Task): Pr
  * the waiting now.
  */
 export async function isStandInSpare(instance: Instance): Promise<boolean> {
-  const server = instance.confirmers.standInServer;
-  return server !== undefined && (await settling(instance, server, [], true)());
+  const server = instance.standbyNames.standInServer;
+  return server !== undefined && (await makeReloadCheck(instance, server, [], true)());
 }
 
 /**
@@ -161,51 +174,54 @@ export async function isStandInSpare(instance: Instance): Promise<boolean> {
  */
 async function setWithoutSession(
   instance: Instance,
-  change: Change,
+  change: StandbyNamesChange,
   names: string,
   task: Task,
 ): Promise<void> {
-  const { confirmers } = instance;
+  const { standbyNames } = instance;
   await write(instance, change, names);
-  if ((await valueAfterReload(instance, CONFIRMERS)) !== names)
+  if ((await valueAfterReload(instance, STANDBY_NAMES_SETTING)) !== names)
     throw new Error(`the server does not load its configuration: ${instance.log} says why`);
-  if (names === '' || confirmers.isWaitingOn(change.server, undefined)) {
+  if (names === '' || standbyNames.isWaitingOn(change.server, undefined)) {
     signalServer(instance.data, 'SIGHUP');
   } else if (!existsSync(instance.inData('standby.signal'))) {
     throw new Error('the server does not answer');
   } else {
     task.say('restarts the server, so that commits will wait for standbys');
-    await stopServer(instance, { patience: stopMax, look: undefined }, task);
+    await stopServer(instance, { timeout: STOP_MAX, serverStatus: undefined }, task);
     await launch(instance, instance.run.commandLine, task);
   }
   const server = instance.postmaster?.id ?? change.server;
   const hasSettled = () =>
     sleepsAfterHangup(server) &&
-    partOf(server, 'startup') !== undefined &&
+    backgroundProcessOf(server, 'startup') !== undefined &&
     connectionsOf(server, 'walsender').every((sender) => sleepsAfterHangup(sender.id)) &&
-    (names === '' || confirmers.isWaitingOn(server, undefined));
+    (names === '' || standbyNames.isWaitingOn(server, undefined));
   if (!(await becomesTrue(hasSettled, { limit: change.limit, signal: task.signal })))
     throw new Error('the server has not applied that yet');
   // Commits that still wait lose nothing, and the first session looks after them.
-  confirmers.noteProved({ server, names, isPresumed: names === '' });
+  standbyNames.noteProved({ server, names, isPresumed: names === '' });
 }
 
 /**
  * Sets synchronous_standby_names, and resolves when the server has applied it. With no hosts, commits stop waiting for
  * standbys. Rejects if the server does not apply it in time.
  */
-export async function setConfirmers(
+export async function setSynchronousStandbys(
   instance: Instance,
-  look: Look | undefined,
-  { confirmers, patience }: { readonly confirmers: Confirmers; readonly patience: Duration },
+  serverStatus: ServerStatus | undefined,
+  {
+    synchronousStandbys,
+    timeout,
+  }: { readonly synchronousStandbys: SynchronousStandbys; readonly timeout: Duration },
   task: Task,
 ): Promise<void> {
-  const names = confirmersText(confirmers);
+  const names = standbyNamesText(synchronousStandbys);
   const server = instance.postmaster?.id;
   if (server === undefined) throw new Error('the server has ended');
-  const change = { server, look, limit: patience };
-  instance.confirmers.noteProved(undefined);
-  if (look === undefined) await setWithoutSession(instance, change, names, task);
+  const change = { server, serverStatus, limit: timeout };
+  instance.standbyNames.noteProved(undefined);
+  if (serverStatus === undefined) await setWithoutSession(instance, change, names, task);
   else if (names === '') await waitForNobody(instance, change, task);
   else await waitForHosts(instance, change, names, task);
 }

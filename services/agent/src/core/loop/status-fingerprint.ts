@@ -5,7 +5,7 @@ import type { End } from '../facts/move.ts';
  * Returns a fingerprint of the significant parts of a status result. When it changes between calls, the agent asks
  * koi-runner for an early status.
  */
-export function gistOf({ ending, reports = {} }: End): string {
+export function statusFingerprintOf({ ending, reports = {} }: End): string {
   const { takeover, checks = [] } = reports;
   return JSON.stringify([
     ending,

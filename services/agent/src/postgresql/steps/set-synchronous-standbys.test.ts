@@ -6,7 +6,7 @@ import { validated } from '../../io/answer-form.ts';
 import { sleepsAfterHangup } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { LocalSession } from '../server/local-session.ts';
-import { settling } from './set-confirmers.ts';
+import { makeReloadCheck } from './set-synchronous-standbys.ts';
 
 /** Each process that the server lists is either dead, or alive and asleep. */
 async function hasSettled(
@@ -28,7 +28,7 @@ async function hasSettled(
     }),
     () => {},
   );
-  return await settling({ local, data }, server, ['b'], true)();
+  return await makeReloadCheck({ local, data }, server, ['b'], true)();
 }
 
 const CHECKPOINTER = { isDead: false, isSender: false, isInMainLoop: true };
