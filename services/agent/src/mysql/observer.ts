@@ -5,7 +5,6 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
 import type { Check } from '../core/facts/check.ts';
-import type { Mark } from '../core/facts/mark.ts';
 import { peersOf } from '../core/rules/check-table.ts';
 import { isNamedReplica } from '../core/rules/read-replica.ts';
 import type {
@@ -26,10 +25,11 @@ import { BacklogWatch } from './backlog-watch.ts';
 import { MysqlUpkeep } from './chores.ts';
 import { MysqlComparison } from './comparison.ts';
 import { afterFailure, confirmingUsers, NO_READING } from './core/account-reading.ts';
+import { dueWriteChore, type WriteFacts } from './core/chore-rules.ts';
 import { highest } from './core/gtid-form.ts';
 import { type Filtering, nextFiltering } from './core/missed-changes.ts';
+import { flagsAfter, observedMark } from './core/observation-rules.ts';
 import { resourceChecks } from './core/resource-checks.ts';
-import { markOf } from './core/role-text.ts';
 import { staysPrimary } from './core/write-access.ts';
 import { ImportWatch } from './import-watch.ts';
 import type { PrimaryFacts } from './primary-chores.ts';
@@ -42,11 +42,11 @@ import { isPaused } from './server/replay-pause.ts';
 import { isServerError, type MysqlSession } from './server/session.ts';
 import { StandbyWatch } from './standby-watch.ts';
 import { existingStandbyUsers } from './steps/accounts.ts';
-import { allowWrites } from './steps/change-role.ts';
 import { synchronousStandbysInForce, withOwnUsers } from './steps/confirming-accounts.ts';
 import type { MysqlServer } from './steps/flavor.ts';
 import { sourceOf } from './steps/follow-source.ts';
 import { hasExecutedAll } from './steps/relay-log.ts';
+import { doWriteChore } from './steps/write-chore.ts';
 
 /** The time for which a demotion waits for the server's status. Unlike a stop, it needs the answer. */
 const ANSWER_MIN: Duration = 1_000;
@@ -172,30 +172,18 @@ export class MysqlObserver {
     }
   }
 
-  /** Derives the mark of the data from koi.role and from the state of the data directory. */
-  #markOf({ server }: ServerView): Mark {
-    const { role, data, invocation } = this.#instance;
-    if (
-      invocation.value === '' &&
-      !(role && (server.kind === 'primary' || invocation.action === 'demote'))
-    )
-      return { state: invocation.host === invocation.firstHost ? 'first' : 'none' };
-    if (data !== '' && isHalfPlaced(data)) return { state: 'broken' };
-    if (role === undefined) return { state: 'none' };
-    const mark = markOf(role);
-    // The file has no number of a history: a server that writes another one has another `server_id`.
-    return server.kind === 'primary' && mark.role === 'primary'
-      ? { ...mark, history: server.position.history }
-      : mark;
-  }
-
   async #dataOf(view: ServerView): Promise<Data> {
     const instance = this.#instance;
-    const { role, invocation } = instance;
-    const mark = this.#markOf(view);
+    const { role, invocation, data } = instance;
+    const mark = observedMark({
+      invocation,
+      role,
+      server: view.server,
+      isHalfPlaced: data !== '' && isHalfPlaced(data),
+    });
     const isPresumed = mark.state === 'none' && wasReplica(instance);
     return {
-      directory: instance.data,
+      directory: data,
       mark,
       isThere: role !== undefined && existsSync(instance.inData('mysql')),
       absence:
@@ -218,8 +206,7 @@ export class MysqlObserver {
       try {
         const serverStatus = await within(timeout, instance.serverStatus(timeout));
         instance.crashes.noteAnswer();
-        // The server has koi's options, so it is koi's, whoever has started it.
-        instance.flags.set('isStarted', true);
+        instance.flags.update(flagsAfter({ kind: 'answers' }));
         return serverStatus.isReadOnly &&
           !staysPrimary(instance.flags.get('writableIn'), instance.invocation)
           ? await this.#standbyOf(serverStatus, isTended)
@@ -238,13 +225,34 @@ export class MysqlObserver {
       }
     }
     instance.disconnect();
-    instance.flags.set('source', undefined);
-    this.upkeep.forget();
-    this.#writes.forget();
-    this.#comparison.forget();
-    this.#imports.forget();
-    this.#filtering = { kind: 'unknown' };
+    instance.flags.update(flagsAfter({ kind: 'stopped' }));
+    this.#forgetOtherStates('stopped');
     return { server: { kind: 'stopped', hasRemains: false } };
+  }
+
+  /** Discards the readings that no longer hold once the server is in this state. */
+  #forgetOtherStates(state: 'stopped' | 'primary' | 'standby'): void {
+    if (state !== 'primary') this.#imports.forget();
+    if (state !== 'standby') {
+      this.#comparison.forget();
+      this.#filtering = { kind: 'unknown' };
+    }
+    if (state === 'stopped') {
+      this.upkeep.forget();
+      this.#writes.forget();
+    } else if (state === 'primary') {
+      this.#received = 0n;
+      this.#plannedSynchronousStandbys = undefined;
+    } else {
+      this.#accounts = NO_READING;
+    }
+  }
+
+  #addWriteChore(facts: WriteFacts): void {
+    const due = dueWriteChore(facts);
+    if (due === undefined) return;
+    const work: Chore = (task) => doWriteChore(this.#instance, due, task);
+    this.chores = new Map([...this.chores, [due.name, work]]);
   }
 
   /** Updates the checks and the due chores. */
@@ -263,14 +271,12 @@ export class MysqlObserver {
 
   async #primaryOf(first: ServerStatus, isTended: boolean): Promise<ServerView> {
     const instance = this.#instance;
-    const { isPromoted, state, epoch } = instance.invocation;
-    this.#received = 0n;
-    this.#filtering = { kind: 'unknown' };
-    this.#plannedSynchronousStandbys = undefined;
-    this.#comparison.forget();
-    const isMaster = isTended && isPromoted && state === 'master';
+    const { invocation, flags } = instance;
+    this.#forgetOtherStates('primary');
+    const isMaster = isTended && invocation.isPromoted && invocation.state === 'master';
     // Set before any wait: a demotion may interrupt this observation, and clear the flag.
-    if (isMaster && !first.isReadOnly) instance.flags.set('writableIn', epoch);
+    if (isTended)
+      flags.update(flagsAfter({ kind: 'primary', isReadOnly: first.isReadOnly, invocation }));
     if (isMaster) await this.#standbys.refresh(first);
     const serverStatus = isMaster ? await instance.serverStatus() : first;
     const position = instance.positionOf(serverStatus.logged);
@@ -284,15 +290,8 @@ export class MysqlObserver {
       followers: [],
       synchronousStandbys: undefined,
     };
-    if (!isMaster) return { server, serverStatus };
-    if (serverStatus.isReadOnly) {
-      const work: Chore = (task) => {
-        task.say('sets read_only to 0: koi decides this setting');
-        return allowWrites(instance, task);
-      };
-      this.chores = new Map([['takes-writes', work]]);
-      return { server, serverStatus };
-    }
+    this.#addWriteChore({ isMaster, isReadOnly: serverStatus.isReadOnly });
+    if (!isMaster || serverStatus.isReadOnly) return { server, serverStatus };
     const session = await instance.statusSession.get();
     const running = await this.#imports.find(serverStatus, session);
     // No copy is complete before the import is, so this host alone has all commits.
@@ -349,18 +348,17 @@ export class MysqlObserver {
     const { executed, received } = instance.progressOf(serverStatus);
     const position = instance.positionOf(received);
     if (!instance.flags.get('isUnprepared')) {
-      // Somebody has deleted its relay log, perhaps while the server did not run.
-      if (position.offset < this.#received) instance.flags.set('isRelayLogComplete', false);
+      instance.flags.update(
+        flagsAfter({ kind: 'standby', received: position.offset, receivedBefore: this.#received }),
+      );
       this.#received = position.offset;
     }
-    this.#imports.forget();
-    this.#accounts = NO_READING;
+    this.#forgetOtherStates('standby');
     const written = await this.#writes.judge(serverStatus);
-    if (isTended) await this.#updateChores(serverStatus, undefined);
-    if (isTended) this.#comparison.refresh(channel?.receives === 'yes');
-    if (isTended && written?.areHarmless) {
-      const note = () => instance.changeRole({ harmless: written.last });
-      this.chores = new Map([...this.chores, ['notes-harmless-statements', note]]);
+    if (isTended) {
+      await this.#updateChores(serverStatus, undefined);
+      this.#comparison.refresh(channel?.receives === 'yes');
+      this.#addWriteChore({ isMaster: false, isReadOnly: true, ownWrites: written });
     }
     // After an accepted loss it may have hours to execute, and a promotion cannot wait for so long.
     const catchesUp =

@@ -125,3 +125,31 @@ export const HOUSEKEEPING: readonly ChoreName[] = ['notes-the-pause', 'sends-cop
 export function dueChores(facts: ChoreFacts): readonly ChoreName[] {
   return (Object.keys(CHORE_RULES) as ChoreName[]).filter((name) => CHORE_RULES[name](facts));
 }
+
+/** Whether a server takes writes, and which ones it has taken as a standby. */
+export interface WriteFacts {
+  /** koi counts on this server as the primary. */
+  readonly isMaster: boolean;
+  readonly isReadOnly: boolean;
+  /** A standby's own transactions that koi.role does not record yet, with the number of the last one. */
+  readonly ownWrites?: { readonly last: bigint; readonly areHarmless: boolean } | undefined;
+}
+
+export type WriteChore =
+  | { readonly name: 'takes-writes' }
+  | { readonly name: 'notes-harmless-statements'; readonly last: bigint };
+
+/**
+ * Returns the chore that a server's writes call for, if any. Unlike those of `dueChores`, it needs no comparison of
+ * settings and accounts, and is due even if that has failed.
+ */
+export function dueWriteChore({
+  isMaster,
+  isReadOnly,
+  ownWrites,
+}: WriteFacts): WriteChore | undefined {
+  if (isMaster) return isReadOnly ? { name: 'takes-writes' } : undefined;
+  return ownWrites?.areHarmless
+    ? { name: 'notes-harmless-statements', last: ownWrites.last }
+    : undefined;
+}

@@ -25,4 +25,9 @@ export class ServerFlags {
     if (text === undefined) this.#files.remove(file.name);
     else this.#files.write(file.name, text);
   }
+
+  /** Sets each flag that `changes` has, even if its value is undefined. */
+  update(changes: Partial<Flags>): void {
+    for (const flag of Object.keys(changes) as (keyof Flags)[]) this.set(flag, changes[flag]);
+  }
 }
