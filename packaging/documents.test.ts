@@ -1,14 +1,28 @@
 // Tests that the generated documentation is up to date, and that every dependency has an allowed licence.
+import { spawnSync } from 'node:child_process';
+import { join } from 'node:path';
+import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { boundsIn, generatedPages, knownServices, rightsTable, withPart } from './documents.ts';
 import { ALLOWED_LICENCES, isAllowed } from './licence-rule.fixture.ts';
 import { readLock } from './shipped-packages.ts';
 
-for (const { path, present, wanted } of await generatedPages()) {
-  test(`${path} says what the code says`, (t) => {
-    t.is(present, wanted, '`npm run docs` brings it up to date');
+const withMandoc = skipIfMissing(test, missingProgram('mandoc'));
+
+withMandoc('each generated page says what the code says', async (t) => {
+  for (const { path, present, wanted } of await generatedPages())
+    t.is(present, wanted, `\`npm run docs\` brings ${path} up to date`);
+});
+
+test('without mandoc, `npm run docs` fails and names it', (t) => {
+  const program = join(import.meta.dirname, 'documents.ts');
+  const { status, stdout, stderr } = spawnSync(process.execPath, [program], {
+    env: { PATH: '/nowhere' },
+    encoding: 'utf8',
   });
-}
+  t.deepEqual([status, stdout], [1, '']);
+  t.regex(stderr, /Install the package mandoc/);
+});
 
 test('every dependency has an allowed licence', (t) => {
   const refused = [...readLock().values()]

@@ -32,21 +32,21 @@ export async function generatedPages() {
   ];
 }
 
-function referencePage(name: string, text: string | undefined) {
+function referencePage(name: string, text: string) {
   return wholePage(`docs/reference/${name}.md`, text);
 }
 
-/** `text` is undefined if this machine cannot make it. */
-function wholePage(path: string, text: string | undefined) {
+/** Returns a page with its present text, which is empty if it does not exist, and the text that it should have. */
+function wholePage(path: string, text: string) {
   const present = existsSync(join(ROOT, path)) ? read(path) : '';
-  return { path, present, wanted: text ?? present };
+  return { path, present, wanted: text };
 }
 
 function manualPage(file: string) {
   const [, name = '', section = ''] = /^(.*)\.(\d)$/.exec(file) ?? [];
   const text = manualMarkdown(join(ROOT, 'docs/man', file));
   const head = `# ${name}(${section})\n${origin(`docs/man/${file}`)}`;
-  return referencePage(name, text && `${head}\n\n${text}\n`);
+  return referencePage(name, `${head}\n\n${text}\n`);
 }
 
 /** Returns the HTML comment that names the source of a generated page. */

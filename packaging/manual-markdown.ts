@@ -12,11 +12,12 @@ export function withPageLinks(text: string): string {
   return text.replace(PAGE, (page) => `[${page}](${posix.relative('reference', page)})`);
 }
 
-/** The Markdown of an mdoc file, without its title. Undefined if mandoc is not installed. */
-export function manualMarkdown(file: string): string | undefined {
+/** Returns the Markdown of an mdoc file, without its title. Throws if mandoc is not installed. */
+export function manualMarkdown(file: string): string {
   const words = ['-T', 'html', '-O', 'fragment,man=%N.md', file];
   const { stdout, stderr, status, error } = spawnSync('mandoc', words, { encoding: 'utf8' });
-  if (error !== undefined) return undefined;
+  if (error !== undefined)
+    throw new Error(`cannot convert ${file}: ${error.message}. Install the package mandoc`);
   if (status !== 0) throw new Error(`mandoc cannot read ${file}: ${stderr}`);
   // mandoc puts quotation marks around some code, for terminals.
   const html = stdout.replace(/&#x2018;(<code[^>]*>[^<]*<\/code>)&#x2019;/g, '$1');
