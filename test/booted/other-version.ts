@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
-import { build, FIRST_RELEASE, git, SCRIPT_RELEASE, unpackRelease } from './released-programs.ts';
+import { build, FIRST_RELEASE, git, unpackRelease } from './released-programs.ts';
 import { copySources, inside } from './source-copy.ts';
 
 /** The changes that make a later version: file, old text, new text. */
@@ -33,11 +33,6 @@ export async function packRelease(commit: string, place: string, ...options: rea
   const command = ['node_modules/.bin/node', 'packaging/package.ts', '--quick', '--to', 'made'];
   const said = await inside(place, [...command, ...options], { SOURCE_DATE_EPOCH: made });
   return join(place, 'made', basename(said.trim()));
-}
-
-/** The package of the last release whose agents are scripts, with another number. */
-export function lastReleasePackage(folder: string, version: string): Promise<string> {
-  return packRelease(SCRIPT_RELEASE, join(folder, 'last'), '--deb', '--version', version);
 }
 
 /** Makes the packages in a directory. */

@@ -24,7 +24,7 @@ if (values.help || !/^\d+$/.test(values.minutes)) {
 const end = performance.now() + Number(values.minutes) * 60_000;
 
 const drawsCases = (file: string) =>
-  /from '(fast-check|[./]+(suite\/)?seed\.ts)';$/m.test(readFileSync(file, 'utf8'));
+  /from '(fast-check|[./]+(suite\/)?(seed|fault-stories)\.ts)';$/m.test(readFileSync(file, 'utf8'));
 const batches = batchesOf(PARTS)
   .map((batch) => ({ ...batch, part: 'explore', files: batch.files.filter(drawsCases) }))
   .filter(({ files }) => files.length > 0);

@@ -52,7 +52,6 @@ here('downgraded to the last release, no service notices', async (t) => {
 
 here('the last release makes a primary with two standbys', async (t) => {
   await cluster.typeEverywhere(() => passfileLine('secret'));
-  // That release would look for PostgreSQL 15.
   await cluster.addService('50-postgresql', `${DATABASE}cluster: ${database.packaged}/main\n`);
   await type('a', 'koi-admin reconfigure --all');
   await database.createTable(await database.untilInSync());

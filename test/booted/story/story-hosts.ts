@@ -1,17 +1,17 @@
 // The one set of booted hosts on which all chapters of booted.test.ts play. d is off until it is added.
+import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { GuestCluster, guestNames } from '../guest-cluster.ts';
-import { lastReleasePackage } from '../other-version.ts';
-import { missingRelease, SCRIPT_RELEASE } from '../released-programs.ts';
+import { packRelease } from '../other-version.ts';
+import { LAST_RELEASE, missingRelease } from '../released-programs.ts';
 import { trialPackage } from '../trial-package.ts';
 import { missingForUpgrades, NEWEST_HOME, UpgradeCluster } from '../upgrade-cluster.ts';
 
-export const here = skipIfMissing(
-  test.serial,
-  missingForUpgrades(),
-  missingRelease(SCRIPT_RELEASE),
-);
+/** The release from which the hosts are upgraded. Before a release, `KOI_TEST_RELEASE` also tries the last but one. */
+const RELEASE = process.env['KOI_TEST_RELEASE'] || LAST_RELEASE;
+
+export const here = skipIfMissing(test.serial, missingForUpgrades(), missingRelease(RELEASE));
 
 /** The last release gets this number, since it may have the same as the current version. */
 export const LAST_VERSION = '0.0.9';
@@ -32,7 +32,7 @@ test.before('boot, and install PostgreSQL', async (t) => {
   cluster = await GuestCluster.open(presentPackage, [...guestNames, 'd']);
   database = new UpgradeCluster(cluster);
   [lastPackage] = await Promise.all([
-    lastReleasePackage(cluster.shared, LAST_VERSION),
+    packRelease(RELEASE, join(cluster.shared, 'last'), '--deb', '--version', LAST_VERSION),
     database.installServers(...RECEIVER_PACKAGES),
   ]);
   await database.addVersion(NEWEST_HOME);

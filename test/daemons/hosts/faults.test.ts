@@ -1,44 +1,5 @@
-// Tests the faults of networks and hosts on three hosts with their own network, one after the other: there must
-// never be two masters, a lost master must be replaced, and no other one. The seed chooses the host of
-// each fault. `npm run bench -- hosts` repeats each fault on every host, and checks the promised times.
+// Tests the faults of networks and hosts in the gate, which must pass on a busy machine. The default lease has only
+// 0.4 s to spare when a leader is replaced, so this one is longer. default-faults.test.ts has the default.
+import { testHostFaults } from './fault-stories.ts';
 
-import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
-import anyTest from 'ava';
-import { SEED } from '../../suite/seed.ts';
-import { missingNetwork } from '../cluster/test-network.ts';
-import { describeRound, objectionsTo, playFault } from './fault-round.ts';
-import { hostFaults, victims } from './host-fault.ts';
-import { type HostStage, openHostStage } from './host-stage.ts';
-
-const test = skipIfMissing(
-  anyTest.serial,
-  missingNetwork(),
-  missingProgram('/usr/sbin/nft', 'nftables'),
-);
-
-/**
- * The default lease has 0.4 s to spare when a leader is replaced. A busy machine may take that, and so may two
- * followers that are still reconnecting after the previous fault.
- */
-const times = { masterLease: 3_000 };
-
-let stage: HostStage | undefined;
-
-anyTest.before('start', async () => {
-  stage = await openHostStage({ times });
-});
-
-anyTest.after.always('remove', () => stage?.close());
-
-for (const [index, fault] of hostFaults.entries()) {
-  const victim = victims[(SEED + index) % victims.length] ?? 'both';
-  const where = victim === 'both' ? 'the host of leader and master' : `the ${victim}'s host`;
-  test(`${fault.name}, ${where}: ${fault.outcome[victim]}`, async (t) => {
-    if (stage === undefined) throw new Error('nothing has started');
-    const round = await playFault(stage, fault, victim);
-    const wanted = fault.outcome[victim];
-    t.log(describeRound(round));
-    t.deepEqual(stage.cluster.faults(), []);
-    t.deepEqual(objectionsTo(round, wanted, Number.POSITIVE_INFINITY), [], stage.cluster.tell());
-  });
-}
+testHostFaults({ times: { masterLease: 3_000 } });
