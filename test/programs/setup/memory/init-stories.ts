@@ -104,7 +104,10 @@ test('init, times: a cluster that has started keeps its times', async (t) => {
   requireTimes(world, PRESETS.default);
 });
 
-function withTrial(world: MemoryCluster, answer: (trial: PortTrial) => Promise<ShellResult>): Executor {
+function withTrial(
+  world: MemoryCluster,
+  answer: (trial: PortTrial) => Promise<ShellResult>,
+): Executor {
   return { ...executorOn(world), request: ({ body }) => answer(body as PortTrial) };
 }
 

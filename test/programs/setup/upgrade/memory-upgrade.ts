@@ -6,7 +6,11 @@ import { EXIT } from '@koi/lib/terminal/command-failure';
 import type { Facts } from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Request, Requester } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { Clock } from '../../../../services/setup/src/hosts/setup-steps.ts';
-import { type Host, overSsh, type ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
+import {
+  type Host,
+  overSsh,
+  type ShellResult,
+} from '../../../../services/setup/src/hosts/shell-host.ts';
 import { type Order, orderWords } from '../../../../services/setup/src/own-host/admin-orders.ts';
 import { failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import type { Moments } from '../memory/interruptions.ts';

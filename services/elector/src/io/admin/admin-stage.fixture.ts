@@ -104,7 +104,7 @@ export async function serveAdmin(
   const times = {
     connect: WAIT_MAX,
     order: WAIT_MAX,
-    look: WAIT_MAX,
+    read: WAIT_MAX,
     explain: WAIT_MAX,
     test: WAIT_MAX,
   };

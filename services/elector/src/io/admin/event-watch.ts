@@ -1,7 +1,8 @@
 // Serves WatchEvents: from this elector's own timeline if it leads, otherwise from the leader's. The watchers share
 // the encoded events, and the stream from the leader.
-import { create } from '@bufbuild/protobuf';
+
 import { setTimeout as delay } from 'node:timers/promises';
+import { create } from '@bufbuild/protobuf';
 import {
   type WatchEventsResponse,
   WatchEventsResponseSchema,

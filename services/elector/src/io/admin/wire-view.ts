@@ -28,7 +28,10 @@ export function viewToWire<Schema extends DescMessage, View extends object>(
   return messageToWire(schema, view);
 }
 
-function messageToWire<Schema extends DescMessage>(schema: Schema, view: object): MessageShape<Schema> {
+function messageToWire<Schema extends DescMessage>(
+  schema: Schema,
+  view: object,
+): MessageShape<Schema> {
   const fields = schema.fields.map((field) => {
     const value = valueIn(view, field.localName);
     const wire = Array.isArray(value)
@@ -89,7 +92,10 @@ export function clusterToWire(
       ...group,
       verdict: verdictOf(group),
       // A host has one certificate, which the cluster's own list of runners shows.
-      runners: group.runners.map((runner) => ({ ...withReport(runner), certificateExpiry: undefined })),
+      runners: group.runners.map((runner) => ({
+        ...withReport(runner),
+        certificateExpiry: undefined,
+      })),
     })),
     warnings: [
       ...(certificates?.warnings() ?? []),
