@@ -34,8 +34,8 @@ const OTHERS_WRITE = 0o002;
 const STICKY = 0o1000;
 
 /**
- * Returns a path's owner, mode, kind and link target, by lstat, and caches them in `seen`. Undefined if the path does
- * not exist, or this user may not see it.
+ * Returns a path's owner, mode, kind and link target, by lstat, and caches them in `seen`. Undefined after any error,
+ * for example if the path does not exist.
  */
 export function cachedPathStatus(
   path: string,

@@ -115,9 +115,9 @@ async function lackingSettingOf(
 }
 
 /**
- * Returns the setting for which this standby needs a restart, as a phrase such as `hot_standby = on`, or undefined if
- * its command line is still right. That fits either a read replica or another standby, and the service's file may have
- * changed since the start.
+ * Returns what this standby needs a restart for, such as "hot_standby = on" or "its delay", or undefined if its command
+ * line is still right. A read replica starts with other options than a standby, and the host may have changed from one
+ * to the other.
  */
 export function settingNeedingRestart(instance: Instance): string | undefined {
   const { invocation, run } = instance;

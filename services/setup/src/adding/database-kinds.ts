@@ -74,8 +74,8 @@ const LIBPQ_SETTINGS = [
 ].join('&');
 
 /**
- * Returns the URL-encoded user and database for an example connection string. Unless there is exactly one database,
- * they are the placeholders USER and DATABASE.
+ * Returns the only database and its owner, URL-encoded for an example connection string. Unless there is exactly one
+ * database, they are the placeholders USER and DATABASE.
  */
 export function loginOf(databases: readonly UserDatabase[]) {
   const [only] = databases.length === 1 ? databases : [];

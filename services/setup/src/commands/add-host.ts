@@ -87,7 +87,10 @@ interface Addition {
   readonly copy: NewServices | undefined;
 }
 
-/** Surveys the cluster and the new host, and returns the steps of `add-host`. Throws if the addition is not safe. */
+/**
+ * Surveys the cluster and the new host, and returns the steps of `add-host`. Throws if the addition is not safe. Except
+ * in a dry run, it adds the host to those that this workstation remembers.
+ */
 export const prepare: Prepare<AddOptions> = async (executor, session, [written = ''], options) => {
   const node = readHost(written);
   const seen = await survey(session, executor, options, [node.name]);

@@ -21,8 +21,8 @@ export function hasLasted(lapse: Lapse | undefined): boolean {
 
 /**
  * Returns the period in which a standby has failed to confirm commits, updated with one observation, or undefined if
- * there is none. A host that has left the hosts in sync need not confirm any more, so a lapse that has lasted still
- * counts for `keptFor`.
+ * there is none. A host that has left the hosts in sync need not confirm any more, so a long lapse still counts for
+ * `keptFor` after the last failure.
  */
 export function nextLapse(
   before: Lapse | undefined,

@@ -30,8 +30,8 @@ export async function awaitAgent(
 }
 
 /**
- * Calls a resident agent on behalf of a script, writes the agent's report to KOI_TELL as that script would, and returns
- * how the call has ended.
+ * Calls a resident agent on behalf of a script, and returns how the call has ended. If the agent answers, it prints any
+ * problem, and writes the report and any request for a status to the directory KOI_TELL, as the script would.
  */
 export async function callForScript(
   connection: AgentConnection,
