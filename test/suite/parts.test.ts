@@ -36,12 +36,12 @@ test('the gate and the release together have each part once', (t) => {
   t.throws(() => partsNamed(['unti']), { message: /^there is no part "unti": choose from unit, / });
 });
 
-test('the workflow runs each part, and CONTRIBUTING describes it', (t) => {
+test('the workflow runs each part, and TESTING.md describes it', (t) => {
   const matrix = textOf('.github/workflows/ci.yml').match(/(?<=^ {10}- ).*/gm);
   t.deepEqual(
     [...(matrix ?? [])],
     OUTSIDE_THE_GATE.map(({ name }) => name),
   );
   for (const { name } of PARTS)
-    t.true(textOf('CONTRIBUTING.md').includes(`\n| \`${name}\` |`), name);
+    t.true(textOf('docs/development/TESTING.md').includes(`\n| \`${name}\` |`), name);
 });

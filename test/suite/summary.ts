@@ -37,7 +37,7 @@ export function summarize(run: Run): { readonly text: string; readonly hasFailed
     counts.push(`${skipped.length - forbidden.length} skipped`);
   const lines = [
     ...section(
-      'Other parts, most of which need root and packages (see CONTRIBUTING.md):',
+      'Other parts, most of which need root and packages (see docs/development/TESTING.md):',
       run.leftOut.map(describePart),
     ),
     ...section(`Minutes (every test is in ${TIMES}):`, describeTimes(run.runs)),
