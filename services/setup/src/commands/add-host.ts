@@ -144,6 +144,8 @@ function planAddition(
       'add-host',
       written,
       ...(options.voteOnly ? ['--vote-only'] : options.vote ? ['--vote'] : []),
+      ...(options.keepConfig ? ['--keep-config'] : []),
+      ...(options.without ? ['--without', options.without] : []),
     ),
     hosts: name,
     destination: host.destination,

@@ -155,6 +155,16 @@ test('add-host: a host without the database gets neither its configuration nor a
   t.false(steps.some(({ kind }) => kind === 'configure-standby'));
 });
 
+test('add-host: the command to type after an interruption spares what the first one did', async (t) => {
+  const world = clusterOf({ ...THREE, blank: 'd' });
+  const options = { ...FRESH, vote: true, keepConfig: true, without: DATABASE };
+  const steps = await prepare(executorOn(world), quietSession(), ['d'], options);
+  t.like(
+    steps.find((step) => 'note' in step),
+    { note: { command: `koi-setup add-host d --vote --keep-config --without ${DATABASE}` } },
+  );
+});
+
 test("add-host: a new host, and one that has missed set-times, get the cluster's times", async (t) => {
   const world = clusterOf({ ...THREE, blank: 'd' });
   world.host('c').cutPower();
