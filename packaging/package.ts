@@ -55,6 +55,7 @@ const FILES: readonly (readonly [string, string])[] = [
   ['systemd/koi-units.target', 'debian/koi.koi-units.target'],
   ['docs/man', 'man'],
   ['README.md', 'doc/'],
+  ['docs/README.md', 'doc/docs/'],
   ...['guides', 'operation', 'reference', 'development', 'pictures'].map(
     (name) => [`docs/${name}`, `doc/docs/${name}`] as const,
   ),

@@ -133,7 +133,8 @@ here("the README's three commands protect a database with the released package",
   await database.sql('a', 'create database shop');
   await database.sql('a', 'create table sale as select 7 as amount', 'shop');
 
-  const [{ text = '' } = {}] = codeBlocksIn(readFileSync(join(ROOT, 'README.md'), 'utf8'));
+  const blocks = codeBlocksIn(readFileSync(join(ROOT, 'README.md'), 'utf8'));
+  const text = blocks.find(({ mark }) => mark === 'protect')?.text ?? '';
   const [, , status = ''] = await desk.typeLines(typedLinesIn(text));
   t.regex(status, /READY/);
   t.is(await database.untilInSync(PAIR), 'a');

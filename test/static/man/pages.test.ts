@@ -46,12 +46,15 @@ test('links lead to existing files and headings', (t) => {
   t.deepEqual(broken, []);
 });
 
-test('the README links every page of the manual, and each picture is shown', (t) => {
+test('the index links every page under docs/, and each picture is shown', (t) => {
   const lacking = (files: readonly string[], from: readonly string[]) => {
     const targets = from.flatMap(linksOf).map(({ target }) => target);
     return files.filter((file) => !targets.includes(file));
   };
-  t.deepEqual(lacking(manual, ['README.md']), []);
+  t.deepEqual(
+    lacking(find('docs/**/*.md'), ['docs/README.md']).filter((page) => page !== 'docs/README.md'),
+    [],
+  );
   t.deepEqual(lacking(find('docs/pictures/*'), pages), []);
 });
 
@@ -135,8 +138,7 @@ test('no guide needs ssh as root or between hosts, or writes to the services in 
 });
 
 test("the README's three commands are those of the guides", (t) => {
-  const [{ text = '' } = {}] = codeBlocksIn(read('README.md'));
-  t.deepEqual(typedLinesIn(text), [
+  t.deepEqual(new MarkedPage('../README.md').lines('protect'), [
     ...new MarkedPage('guides/install.md').lines('init'),
     ...new MarkedPage('guides/postgresql.md').lines('add'),
   ]);
