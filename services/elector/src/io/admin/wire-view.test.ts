@@ -1,10 +1,11 @@
 // Tests that an elector's view of the cluster reaches protobuf unchanged.
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { ClusterSchema, ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { EventKind, EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
+import { type Event, EventKind, EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
 import test from 'ava';
 import type { Decision } from '../../core/facts/charter.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
+import type { UnfilledFields } from './unfilled-fields.ts';
 import { clusterToWire, viewToWire } from './wire-view.ts';
 
 const VIEW: ClusterView = {
@@ -62,4 +63,15 @@ test('an event says whether it was decided or seen, and who was rejected', (t) =
   t.is(sent(event).kind, EventKind.DECISION);
   t.like(sent(event).rejected[0], { runner: 'c', rule: 'not-standby', reason: 'live' });
   t.is(sent({ ...event, kind: 'change' }).kind, EventKind.CHANGE);
+});
+
+test('the compiler names each field that a view would leave empty, also within a list', (t) => {
+  const view = { rejected: [{ runner: 'c', rule: 'not-standby', why: 'live' }] };
+  type Renamed = Omit<Decision, 'at' | 'rejected'> & typeof view;
+  ({ eventTime: true, 'rejected.reason': true }) satisfies Record<
+    UnfilledFields<Event, Renamed>,
+    true
+  >;
+  // @ts-expect-error: this view has `why` where the API has `reason`, and lacks the other fields
+  t.is(viewToWire(EventSchema, view).rejected[0]?.reason, '');
 });

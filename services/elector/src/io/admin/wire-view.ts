@@ -19,7 +19,7 @@ import type { UnfilledFields } from './unfilled-fields.ts';
 /**
  * Converts a view to a protobuf message of this schema, field by field. Fields have the same names in both forms,
  * except for moments: `at` and `promotedAt` become `event_time` and `promoted_time`. Other fields of the view are left
- * out.
+ * out. If the view lacks a field of the schema, the compiler names it.
  */
 export function viewToWire<Schema extends DescMessage, View extends object>(
   schema: Schema,
