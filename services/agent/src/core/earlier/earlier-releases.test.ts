@@ -13,6 +13,8 @@ import {
   step,
 } from '../synchronous/snapshots.fixture.ts';
 import { withoutSetSince } from './earlier-leader.ts';
+import { flagsInFiles, sourceIn } from './earlier-postgres.ts';
+import { listedHosts } from './earlier-redis.ts';
 
 const LISTED = { inSync: undefined, value: '42 3 7 sync a b c' };
 const PROMOTE = { ...ON_A, ...LISTED, host: 'b', action: 'promote', epoch: 8 } as const;
@@ -77,4 +79,57 @@ test('a request to seal proves a later leader', (t) => {
   const waiting = { memory: { withoutSetSince: 0 }, now: 60_000 };
   t.is(withoutSetSince({ ...ON_B, ...LISTED }, waiting), 0);
   t.is(withoutSetSince({ ...ON_B, ...LISTED, isSealing: true }, waiting), undefined);
+});
+
+test('without a set a host is promoted if commits have never waited', (t) => {
+  const off = { ...PROMOTE, commits: 'off' } as const;
+  const ready = sealed({ synchronousStandbys: { needed: 0, hosts: [] } });
+  t.like(
+    moveAfter(ready, { ...off, value: '42 3 7 off a b c' }),
+    step({ mark: { role: 'primary' } }),
+  );
+  t.like(moveAfter(ready, off), ends('declined'));
+});
+
+test("D7: without a set a host is promoted if it accepts the loss of the last primary's commits", (t) => {
+  t.like(moveAfter(sealed(), { ...PROMOTE, acceptedLoss: 3 }), step({ mark: { role: 'primary' } }));
+  t.like(moveAfter(sealed(), { ...PROMOTE, acceptedLoss: 2 }), ends('declined'));
+});
+
+test("Redis's stored list of hosts goes only to a leader without a set", (t) => {
+  const list = { master: 'a', followers: ['b'] };
+  t.deepEqual(listedHosts(list, { ...ON_B, inSync: undefined }), {
+    replicas: { commits: 'off', hosts: ['a', 'b'] },
+  });
+  t.deepEqual(listedHosts(list, ON_B), {});
+});
+
+for (const [title, address, note, source] of [
+  ['a name and an epoch', '192.0.2.9', ' # a # epoch 7', { host: 'a', epoch: 7 }],
+  ['no name', '192.0.2.1', ' # epoch 7', { host: 'a', epoch: 7 }],
+  ['no epoch', '192.0.2.1', '', { host: 'a', epoch: undefined }],
+  ['an unknown address', '192.0.2.9', ' # epoch 7', { host: '192.0.2.9', epoch: 7 }],
+] as const) {
+  test(`a standby's source is read from a line with ${title}`, (t) => {
+    t.deepEqual(
+      sourceIn(`primary_conninfo = 'host=${address} user=koi'${note}\n`, ON_B.members),
+      source,
+    );
+  });
+}
+
+test('the flag files of earlier releases still tell which WAL to keep', (t) => {
+  const segment = '000000030000000000000005';
+  const files = new Map([
+    ['unarchived', segment],
+    ['inherited', ''],
+  ]);
+  t.like(
+    flagsInFiles((name) => files.get(name)),
+    { unarchived: segment, inherited: '' },
+  );
+  t.like(
+    flagsInFiles(() => undefined),
+    { unarchived: undefined, inherited: undefined },
+  );
 });

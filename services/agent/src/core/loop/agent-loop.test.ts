@@ -272,6 +272,15 @@ for (const [work, prelude] of Object.entries(READING)) {
   });
 }
 
+test('A5: the late interruption of an earlier call does not end a demotion', (t) => {
+  const trial = new LoopTrial();
+  trial.decide('promote', { move: WAIT });
+  trial.call('demote');
+  trial.end(DONE);
+  trial.interrupt('promote');
+  t.deepEqual(trial.see({ move: OK }), ['answer ok']);
+});
+
 test('A5: the process ends if an interrupted step does not, however many calls come', (t) => {
   const trial = new LoopTrial();
   trial.decide('promote', { move: STEP });

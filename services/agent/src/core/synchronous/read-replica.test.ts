@@ -124,3 +124,12 @@ test('the primary warns of an unknown name, and if it is named itself', (t) => {
   t.regex(warningWith(['a']), /the primary a is named/);
   t.is(warningWith(['b']), '');
 });
+
+test('D10: a writable read replica serves only if koi has promoted it', (t) => {
+  const byHand = primary({}, { mark: { state: 'diverged', role: 'by-hand' } });
+  t.like(moveAfter(byHand, REPLICA), ends('promoted', { readReplica: 'unready' }));
+  t.like(
+    moveAfter(primary(), { ...ON_A, readReplicas: ['a'] }),
+    ends('promoted', { readReplica: 'serving' }),
+  );
+});

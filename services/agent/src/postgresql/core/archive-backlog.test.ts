@@ -80,3 +80,14 @@ test('the inherited files lead through all timelines, without the incomplete seg
   t.deepEqual(filesOnHistory([...names, `${segment(1, 4)}.partial`], HISTORY), wanted);
   t.deepEqual(filesOnHistory(histories, HISTORY), histories, 'of a very short timeline');
 });
+
+test('a standby without notes keeps the backlog of a new primary', (t) => {
+  const told = { unarchived: segment(3, 5), histories: [historyName(3)] };
+  t.deepEqual(hearing({}, told), { toldBy: 'a', ...told });
+  t.is(archiveNeedsFrom(hearing({}, told), true, BYTES), 5n * BYTES);
+});
+
+test('a primary that has inherited an unknown backlog keeps all WAL', (t) => {
+  t.is(archiveNeedsFrom({ inherited: '' }, false, BYTES), 0n);
+  t.is(archiveNeedsFrom({ inherited: segment(1, 3) }, false, BYTES), 3n * BYTES);
+});

@@ -1,6 +1,6 @@
 // Tests the warnings about what the standbys do not get.
 import test from 'ava';
-import { type CheckedFacts, postgresChecks } from './checks.ts';
+import { type CheckedFacts, lacksFailoverSlots, postgresChecks } from './checks.ts';
 import type { Configuration } from './configuration-facts.ts';
 
 function unpassed(settings: Partial<Configuration>, changes: Partial<CheckedFacts> = {}): string {
@@ -73,3 +73,29 @@ test('a primary names a gap with its remedy, although its archiver works', (t) =
   t.regex(unpassed({ gap: 'X' }), /^archive-has-no-gap warning: .* at X. Take a new base backup/);
   t.is(unpassed({ gap: 'X' }, { isStandby: true }), '');
 });
+
+test('a synchronous_commit that confirms too early fails a check, unless synchronous is off', (t) => {
+  const set = (setting: string) => ({
+    settings: [
+      { name: 'synchronous_commit', setting, source: 'configuration file', isPending: false },
+    ],
+  });
+  t.regex(unpassed(set('remote_write')), /^commits-reach-disks failed: .*remote_write/);
+  t.is(unpassed(set('remote_apply')), '');
+  t.is(unpassed(set('remote_write'), { commits: 'off' }), '');
+});
+
+for (const [title, wanted, lacks] of [
+  ['has all', ['orders'], false],
+  ['lacks one', ['orders', 'audit'], true],
+  ['knows nothing', undefined, true],
+] as const) {
+  test(`a standby that ${title} of the failover slots is ${lacks ? 'not ready' : 'ready'}`, (t) => {
+    const failoverSlots = { wanted, usable: ['orders'] };
+    t.is(lacksFailoverSlots(failoverSlots), lacks);
+    t.regex(
+      unpassed({}, { isStandby: true, failoverSlots }),
+      lacks ? /^has-failover-slots failed/ : /^$/,
+    );
+  });
+}

@@ -247,6 +247,8 @@ const SETTINGS: readonly (readonly [string, string, string | undefined, RegExp])
   ['shared_preload_libraries', '/lib/x.so,y', 'y,x', WARNS],
   ['listen_addresses', 'LOCALHOST,192.0.2.1,192.0.2.1', '192.0.2.2', NOTHING],
   ['wal_level', 'logical', 'replica', FAILS],
+  ['default_transaction_read_only', 'off', 'on', FAILS],
+  ['default_transaction_read_only', 'on', 'off', WARNS],
   ['ssl', 'on', 'off', FAILS],
   ['ssl', 'on', 'on>off', FAILS],
   ['ssl', 'off', 'on', WARNS],

@@ -1,11 +1,12 @@
 // Tests the texts that koi reads and writes for PostgreSQL: names of WAL, settings, and rules of pg_hba.conf.
 import test from 'ava';
-import { ownRules, ruleAgainstPostgres, withOwnRules } from './access-rules.ts';
+import { ownRules, refusesStandbys, ruleAgainstPostgres, withOwnRules } from './access-rules.ts';
 import { isOn } from './configuration-facts.ts';
 import {
   overridesOf,
   settingIn,
   settingLines,
+  standbyNamesText,
   storedCommand,
   withoutSetting,
   withSetting,
@@ -16,9 +17,12 @@ import {
   forkSegments,
   freeTimeline,
   lsnOf,
+  newestTimeline,
   offsetOf,
   otherFork,
+  segmentName,
   segmentsBefore,
+  segmentsFrom,
 } from './wal-names.ts';
 
 test('positions are read exactly, and nothing else is one', (t) => {
@@ -116,6 +120,10 @@ test("the host's settings are replaced only where they would break a promise", (
     listen_addresses: 'localhost,192.0.2.10,192.0.2.1',
   });
   t.notRegex(fit({ restore_command: 'KEY=hunter2 get %f' })['restore_command'] ?? '', /hunter2/);
+  t.deepEqual(fit({ wal_level: 'minimal' }, 'off'), { wal_level: 'replica' });
+  t.deepEqual(fit({ wal_level: 'logical' }, 'off'), {});
+  // T2: a higher exit code would end the promotion.
+  t.regex(fit({ recovery_end_command: 'clean %r' })['recovery_end_command'] ?? '', /\|\| exit 1$/);
   t.like(fit({ listen_addresses: '::' }), { listen_addresses: '::,192.0.2.1' });
   t.deepEqual(fit({ listen_addresses: '"*"' }, 'off'), {});
   t.deepEqual(fit({ sync_replication_slots: 'on' }, 'off', true), {
@@ -172,4 +180,47 @@ test('the rule that keeps postgres out is found', (t) => {
 test('a truth value is read in each spelling', (t) => {
   const values = ['On', 't', 'YE', '1', 'o', 'of', 'no', ''];
   t.deepEqual(values.filter(isOn), ['On', 't', 'YE', '1']);
+});
+
+const ADMISSION = {
+  members: [{ name: 'a', address: '192.0.2.1' }],
+  aliases: [],
+  networks: [],
+  requiresTls: false,
+};
+
+test('standbys are refused only as long as the data are changed by hand', (t) => {
+  const text = withOwnRules('', ownRules('', { ...ADMISSION, isChangedByHand: true }));
+  t.regex(text, /^host replication koi all reject /);
+  t.true(refusesStandbys(text));
+  t.false(refusesStandbys(withOwnRules(text, ownRules(text, ADMISSION))));
+});
+
+test("a host's rule is removed when it has left, but not while koi knows no hosts", (t) => {
+  const rules = ownRules('', ADMISSION);
+  const text = withOwnRules('', rules);
+  const members = [{ name: 'b', address: '192.0.2.2' }];
+  t.deepEqual(ownRules(text, { ...ADMISSION, members: [] }), rules);
+  t.notRegex(ownRules(text, { ...ADMISSION, members }).join(), /192\.0\.2\.1/);
+});
+
+test('synchronous_standby_names is empty only if commits wait for nobody', (t) => {
+  t.is(standbyNamesText({ needed: 0, hosts: [] }), '');
+  t.is(standbyNamesText({ needed: 1, hosts: ['b', 'c'] }), 'ANY 1 ("b", "c")');
+});
+
+const SEGMENT_BYTES = 16n << 20n;
+const segment = (timeline: number, number: bigint) => segmentName(timeline, number, SEGMENT_BYTES);
+
+test('only segments show which timeline the data have', (t) => {
+  t.is(newestTimeline(['00000004.history']), undefined);
+  t.is(newestTimeline(['00000004.history', segment(3, 5n), segment(2, 6n)]), 3);
+});
+
+test('T3: the WAL on disk ends before the first segment that its timeline lacks', (t) => {
+  const run = [segment(3, 5n), segment(3, 6n)];
+  const names = [segment(3, 4n), ...run, segment(2, 7n), segment(3, 8n)];
+  const from = (offset: bigint) => segmentsFrom({ history: 3, offset }, names, SEGMENT_BYTES);
+  t.deepEqual(from(5n * SEGMENT_BYTES + 40n), run);
+  t.deepEqual(from(7n * SEGMENT_BYTES), []);
 });

@@ -1,7 +1,7 @@
 // Tests the rules that rewind, copy or remove something: each row has facts, and the rule that decides with its move.
 import test from 'ava';
 import { firstRule, type NamedRule } from '../../core/rules/rule-table.ts';
-import { BACKUP_RULES, type BackupFacts, type BackupMove } from './backup-rules.ts';
+import { BACKUP_RULES, type BackupFacts, type BackupMove, decideBackup } from './backup-rules.ts';
 import { OLD_DATA_RULES, type OldDataFacts, type OldDataMove } from './old-data-rules.ts';
 import { REPAIR_RULES, type RepairFacts, type RepairMove } from './repair-rules.ts';
 import { SLOT_RULES, type SlotFacts, type SlotMove, slotWarnings } from './slot-rules.ts';
@@ -141,4 +141,10 @@ test('a primary warns of a slot that a switchover would lose, or that holds back
   t.regex(warning({ mayFollow: false }), /loses the logical slot feed/);
   t.is(warning({ isLogical: false, holdsRows: true }), '');
   t.regex(warning({ isLogical: false, holdsRows: true, isIdlePhysical: true }), /feed .* VACUUM/);
+});
+
+test('a backup that streams is kept unless it ends beyond a fork', (t) => {
+  const facts = { hasEnded: false, isStreaming: true, stillFor: 0, runsRestoreCommand: false };
+  t.is(decideBackup({ ...facts, hasForked: false }).move, 'keep');
+  t.is(decideBackup({ ...facts, hasForked: true }).move, 'remove');
 });

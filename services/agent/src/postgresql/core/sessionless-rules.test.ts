@@ -44,6 +44,11 @@ const ALONE: PostgresSnapshot = {
 
 const DEAD: PostgresSnapshot = { ...primary(), server: { ...SILENT, isRecoveryDead: true } };
 
+const REWOUND: PostgresSnapshot = {
+  ...sealed({}, { mark: { state: 'rewound' }, consistentAt: AT }),
+  server: SILENT,
+};
+
 const ROWS: readonly Row[] = [
   ['may recover for long', { ...DEAD, server: SILENT }, ON_B, ends('live')],
   [
@@ -62,6 +67,31 @@ const ROWS: readonly Row[] = [
   ],
   ['continues alone (D2)', ALONE, { ...ON_A, ...inSync('a') }, step({ kind: 'set-confirmers' })],
   ['is not alone while a host joins', ALONE, { ...ON_A, ...inSync('a', 'ab') }, ends('promoted')],
+  [
+    'lets commits wait once its host is not master',
+    ALONE,
+    { ...ON_A, ...inSync('a'), state: 'standby' },
+    ends('promoted'),
+  ],
+  [
+    'lets commits wait while a standby may be connected',
+    { ...ALONE, server: { ...SILENT, servesOthers: true } },
+    { ...ON_A, ...inSync('a') },
+    ends('promoted'),
+  ],
+  [
+    'is left as it is if its commits wait for nobody',
+    { ...ALONE, server: { ...SILENT, servesOthers: true, alone: { doCommitsWait: false } } },
+    { ...ON_A, ...inSync('a') },
+    ends('promoted'),
+  ],
+  ['has to be demoted if others can write to it', ALONE, ON_B, ends('promoted')],
+  [
+    'needs no demotion if others can only read',
+    { ...sealed(), server: { ...SILENT, servesOthers: true } },
+    ON_B,
+    ends('live'),
+  ],
   ['seals', closed(), SEALING, ends('standby', { position: '3.5000' })],
   ['waits for its seal', closed(OPEN), SEALING, { kind: 'wait' }],
   ['does not rise unsealed', closed(OPEN), SEALING, ends('live'), { elapsed: 1_000 }],
@@ -87,6 +117,27 @@ const ROWS: readonly Row[] = [
     step({ mark: { state: 'diverged' } }),
     { outcomes: [{ finding: 'diverged' }] },
   ],
+  [
+    'follows after a rewind if the master has its WAL',
+    REWOUND,
+    ON_B,
+    step({ kind: 'follow' }),
+    { outcomes: [{ finding: 'follows' }] },
+  ],
+  [
+    'is copied after a rewind if the master lacks its WAL',
+    REWOUND,
+    ON_B,
+    step({ mark: { state: 'broken' } }),
+    { outcomes: [{ finding: 'diverged' }] },
+  ],
+  [
+    'is kept after a rewind if the master is silent (A7)',
+    REWOUND,
+    ON_B,
+    ends('live'),
+    { outcomes: [{ finding: 'silent' }] },
+  ],
   ['is not chosen for a switchover', following({}), ON_B, ends('live')],
   [
     'is copied if the master has removed its log',
@@ -108,6 +159,12 @@ const ROWS: readonly Row[] = [
     step({ kind: 'stop-server' }),
   ],
   [
+    'seals instead of restarting',
+    closed({ outdatedStart: 'hot_standby = on' }),
+    { ...ON_B, isSealing: true },
+    ends('standby', { position: '3.5000' }),
+  ],
+  [
     'makes commits wait first (D1)',
     closed({ synchronousStandbys: undefined }),
     PROMOTE,
@@ -126,6 +183,13 @@ const ROWS: readonly Row[] = [
     ends('declined'),
   ],
   ['replays before the promotion', closed({ ...OPEN, replayed: 0n }), PROMOTE, { kind: 'wait' }],
+  [
+    'declines if its replay takes too long',
+    closed({ ...OPEN, replayed: 0n }),
+    PROMOTE,
+    ends('declined'),
+    { outcomes: [{}], elapsed: 15_000 },
+  ],
   [
     'leaves its source before the promotion (D4)',
     { ...closed(), source: { host: 'a', epoch: 7 } },

@@ -76,6 +76,8 @@ test("a directory is not koi's by its name alone", (t) => {
     ['koi.rest', { names: ['PG_VERSION'], hasData: false }, true],
     ['koi.rest', { names: ['PG_VERSION'] }, false],
     ['koi.rest', { names: ['notes'], hasData: false }, false],
+    ['koi.wal', { names: [SEGMENT] }, true],
+    ['koi.wal', { names: [SEGMENT, 'notes'] }, false],
     ['koi.rewind', { names: ['pg_wal'], sharesWal: true }, true],
     ['koi.rewind', { names: ['pg_wal'] }, false],
   ];

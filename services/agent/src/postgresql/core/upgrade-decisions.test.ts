@@ -3,11 +3,12 @@ import test from 'ava';
 import {
   modeOfCopy,
   parametersIn,
+  pathsIn,
   withAbsolutePaths,
   withNewPaths,
 } from './upgrade-configuration.ts';
 import { restoreErrorsIn } from './upgrade-messages.ts';
-import { type UpgradePaths, whyNotUpgradable } from './upgrade-paths.ts';
+import { resolvePath, type UpgradePaths, whyNotUpgradable } from './upgrade-paths.ts';
 import {
   type Entry,
   isAnotherDatabase,
@@ -56,6 +57,7 @@ test('an upgrade removes only what the old server has made, and the new one does
   const rows: readonly (readonly [Root['kind'], string, Partial<Entry>, 'spare' | Reason])[] = [
     ['data', '', directory, 'spare'],
     ['data', '', { ...directory, id: 'new' }, 'used'],
+    ['data', '', { ...directory, isRemovable: false }, 'protected'],
     ['data', '/base/5/16384_fsm.1', {}, 'spare'],
     // A table that pg_upgrade has linked.
     ['data', '/base/5/16384', { id: 'new' }, 'spare'],
@@ -202,4 +204,16 @@ test('a message of an upgrade quotes no value and no statement', (t) => {
   t.deepEqual(restoreErrorsIn('psql:<stdin>:9: ERROR:  column "op_bytes" does not exist'), [
     'column op_bytes does not exist',
   ]);
+});
+
+test('an upgrade finds the files that a command uses, so that they stay', (t) => {
+  const paths = pathsIn('bin/send --key="/old/key" %p', '/new');
+  t.true(paths.includes('/old/key'));
+  t.true(paths.includes('/new/bin/send'));
+  t.deepEqual(pathsIn('', '/new'), []);
+});
+
+test('an upgrade finds an included file by its absolute or relative path', (t) => {
+  t.is(resolvePath('/new', '/old/own.conf'), '/old/own.conf');
+  t.is(resolvePath('/new', 'old/own.conf'), '/new/old/own.conf');
 });

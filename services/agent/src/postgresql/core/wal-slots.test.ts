@@ -60,6 +60,11 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
   ],
   ['a slot never goes back', { hosts: [{ ...HOST, flushed: 8n * GB }] }, NOTHING],
   ['a slot waits for its host', { hosts: [AWAY] }, NOTHING],
+  [
+    'the invalidated slot of an absent host is dropped',
+    { hosts: [AWAY], slots: [{ ...SLOT, start: null }] },
+    /^drop .* invalidated it$/,
+  ],
   ['much WAL gets a warning', { hosts: [AWAY], end: 12n * GB }, /3 GB .*_slot\('koi__wal_db_1'\)$/],
   ['the disk comes first', { hosts: [AWAY], end: 15n * GB }, /^drop .* more room/],
   ['a slot without room is not made again', { slots: [], end: 15n * GB }, NOTHING],

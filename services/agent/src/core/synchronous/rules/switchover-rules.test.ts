@@ -78,6 +78,13 @@ const ROWS: readonly Row[] = [
     ends('declined'),
     { outcomes: [SLOW], atFirst: primary() },
   ],
+  [
+    'flushes again if it is not known that commits wait for a lost standby',
+    primary({ followers: [], synchronousStandbys: undefined }),
+    PLANNED,
+    step({ kind: 'flush' }),
+    { outcomes: [SLOW] },
+  ],
   ['does not wait for a disk that hangs', silent('disk'), PLANNED, ends('ok')],
   ['nor for a server that admits nobody', silent('client'), PLANNED, ends('ok')],
 ];

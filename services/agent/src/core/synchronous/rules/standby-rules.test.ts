@@ -1,0 +1,69 @@
+// Tests whom a standby follows, and whether it offers to take over.
+import test from 'ava';
+import { ends, inSync, moveAfter, ON_B, sealed, standby, step } from '../snapshots.fixture.ts';
+
+const SEALING = { ...ON_B, isSealing: true, master: undefined };
+const RESUMED = { ...ON_B, master: { name: 'a', address: '192.0.2.1', epoch: 8, promotedIn: 7 } };
+const LOST = standby({ isReceiving: false });
+
+test('S6: a standby whose last source is unknown is compared with a resumed primary', (t) => {
+  t.like(moveAfter(sealed(), RESUMED), step({ kind: 'compare' }));
+  t.like(
+    moveAfter(sealed(), RESUMED, { before: [[0, standby()]] }),
+    step({ kind: 'follow-again' }),
+  );
+});
+
+test('S6: queries give way to a resumed primary only if its commits wait for this standby', (t) => {
+  const late = {
+    ...standby({ isReceiving: false, replayed: 4_000n }),
+    source: { host: 'a', epoch: 8 },
+  };
+  const under = (commits: 'strict' | 'available', members: string) =>
+    moveAfter(
+      late,
+      { ...RESUMED, commits, inSync: { commits, members: [...members], next: [] } },
+      { before: [[0, standby()], 100], outcomes: [{ finding: 'follows' }] },
+    );
+  t.like(under('strict', 'abc'), step({ kind: 'unblock-replay' }));
+  t.like(under('strict', 'ac'), ends('live'));
+  t.like(under('available', 'abc'), ends('live'));
+});
+
+test('a paused standby neither follows a new master nor waits for its replay', (t) => {
+  const changed = { ...ON_B, action: 'master-changed' } as const;
+  const late = { hasReplayedAll: false, replayed: 4_000n };
+  t.like(moveAfter(sealed({ ...late, isPaused: true }), changed), ends('ok', { asksStatus: true }));
+  t.like(moveAfter(sealed(late), changed), { kind: 'wait' });
+});
+
+test('D7: changed data without a known fork seal only on the only host in sync', (t) => {
+  const data = { mark: { state: 'diverged', role: 'by-hand' } } as const;
+  const alone = sealed({ synchronousStandbys: { needed: 0, hosts: [] } }, data);
+  t.like(moveAfter(alone, { ...SEALING, ...inSync('b') }), { reports: { position: '3.5000' } });
+  t.like(moveAfter(sealed({}, data), SEALING), {
+    reports: { position: undefined, data: '3.5000' },
+  });
+});
+
+test('a standby cannot take over from a master that refuses it, but can from a silent one', (t) => {
+  const after = (finding: 'refused' | 'silent') =>
+    moveAfter(LOST, ON_B, { outcomes: [{ finding, detail: 'why' }] });
+  t.like(after('refused'), { ...ends('live'), say: 'a does not answer: why' });
+  t.like(after('silent'), ends('standby'));
+});
+
+test('A7: a standby that has stopped following is repaired if it has diverged', (t) => {
+  t.like(
+    moveAfter(LOST, ON_B, { outcomes: [{ finding: 'diverged' }] }),
+    step({ kind: 'mark', mark: { state: 'diverged' } }),
+  );
+  t.like(moveAfter(LOST, ON_B, { outcomes: [{ finding: 'follows' }] }), ends('live'));
+});
+
+test('a former read replica is not restarted during a takeover', (t) => {
+  const outdated = sealed({ outdatedStart: 'sync_replication_slots = on' });
+  t.like(moveAfter(outdated, ON_B), step({ kind: 'stop-server' }));
+  t.like(moveAfter(outdated, { ...ON_B, isSealing: true }), ends('standby'));
+  t.like(moveAfter(outdated, { ...ON_B, master: undefined }), ends('standby'));
+});
