@@ -218,10 +218,56 @@ test('copy-config: SET PERSIST is copied variable by variable', (t) => {
   t.is(changes[0]?.after, stored({ server_id: '2', max_connections: '9' }));
 });
 
+for (const [kind, include] of [
+  ['mysql', '!includedir /etc/d'],
+  ['redis', 'include /etc/d/*.cnf'],
+] as const) {
+  test(`copy-config: only files that "${include}" reads are removed`, (t) => {
+    const own = { ...main(include), '/etc/d/old.cnf': 'x = 1', '/etc/d/old.bak': 'x = 1' };
+    const { changes } = planOf(kind, { ...main(include), '/etc/d/README': '' }, own);
+    t.deepEqual(
+      changes.map(({ path, after }) => [path, after]),
+      [['/etc/d/old.cnf', undefined]],
+    );
+  });
+}
+
+for (const include of ['/srv/more', '../srv/more']) {
+  test(`copy-config: "${include}", outside the main file's directory, is replaced in its place`, (t) => {
+    const filesWith = (text: string) => ({ ...main(`include '${include}'`), '/srv/more': text });
+    const { changes } = planOf('postgresql', filesWith('jit on'), filesWith('jit off'));
+    t.deepEqual(
+      changes.map(({ path, after }) => [path, after]),
+      [['/srv/more', 'jit on\n']],
+    );
+  });
+}
+
+test("copy-config: of a top-level file that the primary does not read, only the host's settings stay", (t) => {
+  const changesOf = (own: string) =>
+    planOf('postgresql', main('jit on'), main(own), { primaryRoots: {} }).changes.map(
+      ({ after }) => after,
+    );
+  t.deepEqual(changesOf('jit off'), [undefined]);
+  t.deepEqual(changesOf('jit off; cluster_name b'), ['cluster_name b\n']);
+});
+
+for (const [text, message] of [
+  ['{"Version":2,', /not valid JSON/],
+  ['{"Version":1}', /unknown format/],
+] as const) {
+  test(`copy-config: a mysqld-auto.cnf with ${text} replaces nothing, and is not replaced`, (t) => {
+    const sound = main('{"Version":2}');
+    t.throws(() => planOf('persisted', main(text), sound), { message });
+    t.throws(() => planOf('persisted', sound, main(text)), { message });
+  });
+}
+
 const OBSTACLES: readonly (readonly [Kind, string, string, RegExp])[] = [
   ['postgresql', '', "include 'own'", /^\/etc\/own:1: data_directory belongs to this host/],
   ['postgresql', "include 'main'", '', /includes itself/],
   ['postgresql', "include 'absent'", '', /^\/etc\/main:1: \/etc\/absent does not exist/],
+  ['postgresql', "include_dir 'absent'", '', /\/etc\/absent does not exist/],
   ['postgresql', "include 'a$b'", '', /only paths of letters/],
   ['redis', 'include more.conf', '', /write an absolute one/],
 ];

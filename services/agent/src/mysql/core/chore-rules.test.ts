@@ -4,6 +4,7 @@ import {
   type ChoreFacts,
   type ChoreName,
   dueChores,
+  dueWriteChore,
   type PrimaryChoreFacts,
 } from './chore-rules.ts';
 
@@ -109,3 +110,25 @@ test(
   standby({ isRelayLogComplete: false }),
   'catches-up',
 );
+
+const HARMLESS = { last: 5n, areHarmless: true };
+
+for (const [title, changes, chore] of [
+  ['a read-only master is made writable', { isMaster: true }, { name: 'takes-writes' }],
+  ['a writable master needs nothing', { isMaster: true, isReadOnly: false }, undefined],
+  ['a server that is not the master stays read-only', {}, undefined],
+  [
+    "a standby's harmless statements are noted",
+    { ownWrites: HARMLESS },
+    { name: 'notes-harmless-statements', last: 5n },
+  ],
+  [
+    "a standby's changes of data are not excused",
+    { ownWrites: { ...HARMLESS, areHarmless: false } },
+    undefined,
+  ],
+] as const) {
+  test(`MySQL's writes: ${title}`, (t) => {
+    t.deepEqual(dueWriteChore({ isMaster: false, isReadOnly: true, ...changes }), chore);
+  });
+}

@@ -2,7 +2,13 @@
 import test from 'ava';
 import { planEvents, type ScheduledEvent } from './event-plan.ts';
 import { isHarmless } from './harmless-statements.ts';
-import { ANCHOR_DOMAIN, MARIADB_GTIDS, primaryId, STANDBY_IDS } from './mariadb-gtids.ts';
+import {
+  ANCHOR_DOMAIN,
+  hasPassedAll,
+  MARIADB_GTIDS,
+  primaryId,
+  STANDBY_IDS,
+} from './mariadb-gtids.ts';
 import { ANCHOR_START, MYSQL_GTIDS } from './mysql-gtids.ts';
 import { markOf, newRole, roleIn, roleText, withMark } from './role-text.ts';
 
@@ -46,6 +52,28 @@ test("MySQL's sets are merged, counted and compared, also with tags", (t) => {
   t.true(MYSQL_GTIDS.hasAnchor(`${ANCHOR_START}${ONE.slice(8)}:1`));
 });
 
+test("an older GTID does not set MariaDB's position back, in either order", (t) => {
+  const lists = [`0-${THIRD}-9`, `0-${THIRD}-4`];
+  for (const all of [lists, lists.toReversed()]) t.is(MARIADB_GTIDS.merge(all), `0-${THIRD}-9`);
+});
+
+test('MariaDB has passed a list if it has its number in each domain, from any server', (t) => {
+  const executed = `0-${FIFTH}-50,7-${FIFTH}-20`;
+  t.true(hasPassedAll(executed, `0-${THIRD}-40,7-${FIFTH}-20`));
+  t.false(hasPassedAll(executed, `0-${THIRD}-40,7-${FIFTH}-21`));
+  t.false(hasPassedAll(executed, `8-${FIFTH}-1`));
+});
+
+test("MariaDB tells a server's own last transaction from those of others", (t) => {
+  const lastOf = (writer: number) =>
+    MARIADB_GTIDS.lastOf(`0-${THIRD}-40,0-${FIFTH}-50`, `${writer}`);
+  t.deepEqual([THIRD, STANDBY_IDS].map(lastOf), [40n, 0n]);
+});
+
+test("a gap in MySQL's set stays when a standby's own writes are left out", (t) => {
+  t.is(MYSQL_GTIDS.merge([`${ONE}:1-3:5-9`], { writer: ONE, after: 6n }), `${ONE}:1-3:5-6`);
+});
+
 test('no other text passes as GTIDs', (t) => {
   for (const form of [MARIADB_GTIDS, MYSQL_GTIDS]) t.throws(() => form.merge(["0-1-2'; shutdown"]));
 });
@@ -69,6 +97,32 @@ test('the role files of 05514e2 are read, and that release reads the first line 
   const role = withMark(standby, { state: 'diverged', role: 'by-hand' });
   t.is(roleText(role).split('\n')[0], 'x standby a');
   t.deepEqual(roleIn(roleText(role)), role);
+});
+
+for (const mark of [
+  { state: 'broken' },
+  { state: 'diverged' },
+  { state: 'diverged', role: 'by-hand' },
+  { state: 'good', role: 'primary' },
+  { state: 'good', role: 'standby' },
+] as const) {
+  test(`the mark "${Object.values(mark).join(' ')}" replaces the last one in the role file`, (t) => {
+    for (const divergence of [undefined, 'diverged', 'by-hand'] as const) {
+      const role = roleIn(roleText(withMark({ ...newRole('x', 'standby'), divergence }, mark)));
+      t.deepEqual(role && markOf(role), mark);
+    }
+  });
+}
+
+test('a role file keeps an unknown last transaction apart from none', (t) => {
+  for (const own of [undefined, 0n]) {
+    const role = { ...newRole('x', 'standby'), own, harmless: 2n };
+    t.deepEqual(roleIn(roleText(role)), role);
+  }
+});
+
+test('a missing role file gives the data no role', (t) => {
+  t.is(roleIn(undefined), undefined);
 });
 
 test('only statements that change no data are harmless', (t) => {

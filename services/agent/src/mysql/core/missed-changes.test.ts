@@ -65,6 +65,10 @@ for (const [title, changes, isSo] of [
   });
 }
 
+test('any user may be importing while the administrators are unknown', (t) => {
+  t.true(mayBeImporting({ id: 7n, user: 'shop', command: 'Query', time: 0n }, [], undefined));
+});
+
 // The table last had the id 1 on the primary, and 2 on the standby.
 for (const [title, name, ids, isMissed] of [
   ['that is as before', 'shop/deed', ['1', '2', '1'], false],

@@ -30,3 +30,4 @@ testFlag('source', 'source', undefined, undefined);
 testFlag('received', 'received', '0-1-8', '0-1-8');
 testFlag('refetchedAt', 'refetched', '', '');
 testFlag('shutOut', 'shut-out', 'report\nfeed\n', ['report', 'feed']);
+testFlag('shutOut', 'shut-out', undefined, []);

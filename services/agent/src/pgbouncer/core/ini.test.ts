@@ -1,6 +1,7 @@
 // Tests which lines of a pgbouncer.ini koi changes, and what it says about them.
 import test from 'ava';
 import { PoolerIni, statementsIn } from './ini.ts';
+import { primaryAddress } from './primary-address.ts';
 
 function ini(...lines: readonly string[]): PoolerIni {
   return new PoolerIni(lines.map((text, index) => ({ text, place: `ini:${index + 1}` })));
@@ -97,4 +98,21 @@ test('values are read as by PgBouncer', (t) => {
 test('only the copies that no setting names are spare', (t) => {
   const found = ini('[pgbouncer]', 'auth_file = /copies/new');
   t.deepEqual(found.unnamed(['/copies/old', '/copies/new']), ['/copies/old']);
+});
+
+test("without a primary, clients do not reach the server on the pooler's host", (t) => {
+  t.is(ini('[databases]', 'shop =').pointedAt('')[1]?.text, 'shop = host=/koi-knows-no-primary');
+});
+
+test("clients go to the master's name only if TLS verifies names", (t) => {
+  const news = { master: { name: 'a', address: '192.0.2.1', epoch: 7 }, masterPromoted: ['db'] };
+  const hostWith = (mode: string, tlsDomain: string) =>
+    primaryAddress(
+      news,
+      { service: 'db', tlsDomain },
+      ini('[pgbouncer]', `server_tls_sslmode = ${mode}`),
+    );
+  t.is(hostWith('verify-full', 'example.org'), 'a.example.org');
+  t.is(hostWith('verify-full', ''), 'a');
+  t.is(hostWith('require', 'example.org'), '192.0.2.1');
 });

@@ -39,3 +39,13 @@ test('files have reached a point by the time in the dump, or by the position of 
   t.false(reaches(60_000, 50_000, '1.99'), 'a dump of an old log');
   t.true(reaches(100_000, 50_000, '1.99'), 'a new dump');
 });
+
+test('a dump does not get the position of a log that was written after its start', (t) => {
+  const reaches = (writtenAt: number) => {
+    const dump = { path: '', hasData: true, startedAt: 60_000, writtenAt: 90_000 };
+    const aof = { path: '', hasData: true, writtenAt, position: '2.90' };
+    const start = startPointOf({ ...EMPTY_DISK, dump, aof }, false);
+    return hasReached(start, false, { time: 100, aofPosition: '2.90' });
+  };
+  t.deepEqual([61_000, 61_001].map(reaches), [true, false]);
+});

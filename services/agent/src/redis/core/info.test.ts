@@ -28,3 +28,23 @@ test('a read counts as a use of the server, like a write', (t) => {
     infoIn(`role:master\r\nrdb_changes_since_last_save:3\r\nkeyspace_hits:${hits}`)?.keyAccesses;
   t.deepEqual([usesAfter(0), usesAfter(4)], [3n, 7n]);
 });
+
+test('INFO shows that a server is still loading its data', (t) => {
+  const loadingAt = (flag: number) =>
+    infoIn(`role:slave\r\nloading:${flag}\r\nloading_loaded_bytes:3\r\nloading_total_bytes:9`)
+      ?.loading;
+  t.deepEqual([1, 0].map(loadingAt), [{ done: 3, total: 9 }, undefined]);
+});
+
+test('INFO shows that a replica receives a copy, also one of unknown size', (t) => {
+  const bytes = 'master_sync_read_bytes:3\r\nmaster_sync_total_bytes:-1';
+  const copyingAt = (flag: number) =>
+    infoIn(`role:slave\r\nmaster_sync_in_progress:${flag}\r\n${bytes}`)?.copying;
+  t.deepEqual([1, 0].map(copyingAt), [{ done: 3, total: undefined }, undefined]);
+});
+
+test('A2: a replica whose progress INFO does not show has nothing, and lags without limit', (t) => {
+  t.deepEqual(infoIn('role:master\r\nslave0:ip=192.0.2.2,port=6379,state=online')?.replicas, [
+    { ...FOLLOWER, offset: 0n, lag: Number.POSITIVE_INFINITY },
+  ]);
+});

@@ -2,15 +2,21 @@
 import test from 'ava';
 import {
   ALONE,
+  AT_B,
   checkRow,
   ELECTED,
   EMPTY_DISK,
   MASTER,
+  ONLY_B,
+  play,
+  READ_REPLICA,
+  REPLICA,
   RESTARTED,
   type Row,
   SNAPSHOT,
   STOPPED,
   silent,
+  WRITABLE,
 } from './rows.fixture.ts';
 import type { RedisServer, RedisSnapshot } from './snapshot.ts';
 
@@ -64,6 +70,16 @@ const ROWS: Readonly<Record<string, Row>> = {
     steps: [...LAUNCH, 'write-log', 'start-server'],
     ending: 'ok',
   },
+  'without CONFIG no AOF is written from half-loaded data': {
+    ...starting(
+      { ...ALONE, config: undefined, loading: { done: 1, total: 9 } },
+      { wantsAof: true },
+    ),
+    steps: [...LAUNCH, 'tell-errors'],
+    ending: 'failed',
+    say: /still loading/,
+    waits: 24,
+  },
   'a password from Windows is also accepted as people type it': {
     ...starting(ALONE, { settings: { ...SNAPSHOT.settings, password: 'secret\r' } }),
     steps: [...LAUNCH, 'give-typed-password'],
@@ -98,6 +114,38 @@ const ROWS: Readonly<Record<string, Row>> = {
     ending: 'declined',
     say: /which hosts are in sync$/,
   },
+  "a server at another port of the master's host is foreign, and so are its data": {
+    given: { master: undefined },
+    seen: { server: { ...REPLICA, source: { ...AT_B, port: 6380 } } },
+    effects: { follow: { seen: { server: ALONE } } },
+    steps: ['note-origin', 'follow'],
+    ending: 'standby',
+  },
+  'a replica that is not in sync notes that its master is mute, and cannot take over': {
+    given: { inSync: ONLY_B },
+    seen: { server: { ...REPLICA, isLinked: false } },
+    effects: { 'ask-peer': { peer: silent('mute') } },
+    steps: ['ask-peer', 'note-silence'],
+    ending: 'live',
+    say: /^cannot follow b/,
+  },
 };
 
 for (const [name, row] of Object.entries(ROWS)) test(`Redis: ${name}`, (t) => checkRow(t, row));
+
+test('Redis: before the first master, a host with keys ranks above an empty one', (t) => {
+  const dataWith = (hasKeys: boolean) =>
+    play({
+      given: { value: '', master: undefined },
+      seen: { server: { ...ALONE, hasKeys } },
+      ending: 'standby',
+    }).reports?.data;
+  t.deepEqual([true, false].map(dataWith), ['1.0', '0.0']);
+});
+
+test('Redis: D10: a read replica that takes writes serves only if koi has promoted it', (t) => {
+  const stateAs = (role: Row['given']) =>
+    play({ given: { ...READ_REPLICA, ...role }, seen: { server: WRITABLE }, ending: 'promoted' })
+      .reports?.readReplica;
+  t.deepEqual([MASTER, { master: undefined }].map(stateAs), ['serving', 'unready']);
+});

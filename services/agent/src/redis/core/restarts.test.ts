@@ -276,6 +276,37 @@ const ROWS: Readonly<Record<string, Row>> = {
     steps: ['ask-peer', 'follow'],
     ending: 'live',
   },
+  "the last master's point says nothing about another host's dump, so that host saves at a stop": {
+    given: { action: 'stop', inSync: ONLY_B, value: '7 + b -a -:100' },
+    seen: OLD,
+    steps: ['stop'],
+    ending: 'ok',
+  },
+  'an empty server has less than a host with keys, even at the same offset': sealing(
+    EMPTY,
+    { ...ALONE, offset: 0n, hasUnsavedWrites: true },
+    '0',
+    '7 . a -b',
+  ),
+  'a server that has loaded its log has no offset to store for a host that it could not ask': {
+    ...elected(silent('mute')),
+    seen: OLD_AOF,
+    steps: ['ask-peers', 'promote'],
+    ending: 'ok',
+    reports: { keep: '8 + a -b' },
+  },
+  'a server that has started empty writes no dump at a stop': {
+    given: { action: 'stop' },
+    seen: EMPTY,
+    steps: ['kill'],
+    ending: 'ok',
+  },
+  'a server that clients have emptied writes its dump at a stop': {
+    given: { action: 'stop' },
+    seen: { server: EMPTY.server },
+    steps: ['stop'],
+    ending: 'ok',
+  },
 };
 
 for (const [name, row] of Object.entries(ROWS)) test(name, (t) => checkRow(t, row));
