@@ -1,16 +1,20 @@
 // Tests the rules that choose a master: one case for each rule that rejects a runner, and for each preference.
 
 import type { Report } from '@koi/lib/protocol/report';
-import { reportOf } from '@koi/lib/protocol/report.fixture';
+import { downReportOf, reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { charterOf, optionsFor } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
+import { Peers } from '../leadership/peers.ts';
 import { rejection } from './eligibility.ts';
 import { stillPromoted } from './obstacle.ts';
+import { RepeatedDeclines } from './repeated-declines.ts';
+import { awaitsFitSuccessor } from './restart-rules.ts';
 import { Roster } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import { choose } from './rules.ts';
+import { objectionTo } from './successor-objection.ts';
 
 const NOW = 10_000;
 
@@ -157,4 +161,45 @@ test('a heard runner that is still promoted blocks a choice, unless it was relea
   t.is(stillPromoted(situation({ r: promoted, s: {} }), new Set()), 'r');
   t.is(stillPromoted(situation({ r: promoted, s: {} }), new Set(['r'])), undefined);
   t.is(stillPromoted(situation({ r: promoted, s: {} }, {}, 600), new Set()), undefined);
+});
+
+test('M10: declines that are a minute apart are not in a row, so the host does not rest', (t) => {
+  const restsAfter = (gap: number) => {
+    const given = situation({ r: { declined: 'db: no' } });
+    const declines = new RepeatedDeclines();
+    for (const entry of given.roster.all()) {
+      for (const now of [NOW, NOW + gap, NOW + 2 * gap]) {
+        declines.elected(entry, given.charter);
+        declines.update(entry, now);
+      }
+    }
+    return declines.resting({ ...given, now: NOW + 2 * gap }).has('r');
+  };
+  t.true(restsAfter(59_999));
+  t.false(restsAfter(60_000));
+});
+
+test('M15: a restart waits for a fit successor only in a group of which the host is master', (t) => {
+  const given = situation(
+    { r: { state: 'master' }, s: { services: [downReportOf('web')] } },
+    { master: 'r' },
+  );
+  t.true(awaitsFitSuccessor('r', given));
+  t.false(awaitsFitSuccessor('s', given));
+});
+
+test('M15: the leader objects to a successor whose elector is silent, if load balancers ask that elector', (t) => {
+  const flawWith = (http: 'network' | 'local', heardAt: number) => {
+    const given = situation({ a: { state: 'master' }, b: {} }, { master: 'a' });
+    const peers = new Peers(given.options);
+    peers.condition = { http, httpProblem: '', diskProblem: '' };
+    for (const peer of peers.listed()) {
+      peer.condition = peers.condition;
+      peer.heardAt = heardAt;
+    }
+    return objectionTo('b', { ...given, peers })?.flaw;
+  };
+  t.is(flawWith('network', 0), 'would not get the clients');
+  t.is(flawWith('network', NOW), undefined);
+  t.is(flawWith('local', 0), undefined);
 });

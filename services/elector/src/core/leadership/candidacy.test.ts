@@ -120,3 +120,43 @@ test('P5: after a failed probe the next one comes when enough refusers are free,
   driver.until(now + 90 + HEARTBEAT);
   t.is(driver.sent('election').length, 2);
 });
+
+const WILLING = {
+  wouldGrant: true,
+  boundTo: undefined,
+  boundFor: 0,
+  highestTerm: 0,
+  reason: undefined,
+};
+
+test('P5: a probe without any reply is repeated after a heartbeat', (t) => {
+  const { driver, now } = candidate();
+  driver.until(now + 1.5 * HEARTBEAT - 1);
+  t.is(driver.sent('election').length, 0);
+  driver.until(now + 1.5 * HEARTBEAT);
+  t.is(driver.sent('election').length, 2);
+});
+
+test('P5: a candidate does not defer for a late answer to its previous probe', (t) => {
+  const { driver, now } = candidate();
+  const probe = driver.sent('election')[0]?.body.probe ?? 0;
+  const later = now + 1.5 * HEARTBEAT;
+  driver.until(later);
+  driver.hear('a', { kind: 'answer', probe, ...WILLING }, later);
+  t.is(driver.core.role, 'candidate');
+  driver.hear('a', { kind: 'answer', probe: probe + 1, ...WILLING }, later);
+  t.is(driver.core.role, 'follower');
+});
+
+test('P4: a candidate that was paused in its probe claims nothing if it no longer hears a majority', (t) => {
+  const roleAfter = (pause: number) => {
+    const driver = new Driver(optionsFor('a', 5));
+    driver.meet(['b', 'c'], BOUND);
+    const probe = driver.sent('election')[0]?.body.probe ?? 0;
+    driver.hear('b', { kind: 'prospect', probe, ...WILLING }, BOUND);
+    driver.hear('c', { kind: 'prospect', probe, ...WILLING }, BOUND + pause);
+    return driver.core.role;
+  };
+  t.is(roleAfter(1), 'claimant');
+  t.is(roleAfter(4 * HEARTBEAT), 'follower');
+});

@@ -4,7 +4,7 @@
 import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { BOUND, LED_AT, lead, TIMES } from '../elector-core.fixture.ts';
-import { candidate, coordinator, follower, HEARTBEAT } from './ballot.fixture.ts';
+import { candidate, coordinator, follower, HEARTBEAT, leading } from './ballot.fixture.ts';
 
 test('P6: a claim takes a term above all reported terms, and leads when a majority has granted it', (t) => {
   const { driver, now } = candidate();
@@ -200,4 +200,16 @@ test('P8: a resignation of another term frees nothing', (t) => {
   driver.hear('a', { kind: 'resign', term: 1 }, now + 100);
   driver.hear('c', coordinator(3), now + 100);
   t.is(driver.sent('refusal')[0]?.body.reason, 'bound');
+});
+
+test('P8: an elector that has missed a resignation takes the one that led last for the leader', (t) => {
+  for (const [earlier, later] of [
+    ['a', 'c'],
+    ['c', 'a'],
+  ] as const) {
+    const { driver, now } = follower();
+    driver.hear(earlier, leading(1), now);
+    driver.hear(later, leading(2), now + HEARTBEAT);
+    t.is(driver.core.leader, later);
+  }
 });

@@ -112,3 +112,28 @@ test("P9: a handover takes a moment only, even if the new leader needs the old o
   t.deepEqual(network.leaders(), ['a']);
   t.true(leaderless < 200, `leaderless for ${leaderless} ms`);
 });
+
+test('P9: an elector asks at the end of its probe if a majority is willing without the missing reply', (t) => {
+  const { driver, now, probe } = returning();
+  driver.hear('b', bound(probe, 'b'), now + 1);
+  driver.until(now + 99);
+  t.is(driver.sent('handover').length, 0);
+  driver.until(now + 100);
+  t.is(driver.sent('handover').length, 1);
+});
+
+test('P9: an elector that cannot write its record does not ask the leader to hand over', (t) => {
+  const handoversWith = (fails: boolean) => {
+    const { driver, now, probe } = returning();
+    driver.holdDisk = true;
+    const charter = charterOf(5, { version: { term: 5, index: 2 } });
+    for (const effect of driver.hear('b', { kind: 'store', charter }, now)) {
+      if (fails && effect.kind === 'persist')
+        driver.step({ kind: 'persist-failed', number: effect.number, reason: 'no space' }, now);
+    }
+    for (const name of ['b', 'c']) driver.hear(name, bound(probe, 'b'), now + 1);
+    return driver.sent('handover').length;
+  };
+  t.is(handoversWith(true), 0);
+  t.is(handoversWith(false), 1);
+});

@@ -233,3 +233,86 @@ test('D7: an order that meets the election of a declining host says that it has 
     );
   }
 });
+
+test('D11: a repeated order holds while the chosen replica replays, even if a host with more returns', (t) => {
+  const { run, order, members } = cluster({});
+  const s = { data: '4.8', readReplica: 'delayed' } as const;
+  run(SILENCE, { s });
+  t.like(order(), chosen('s'));
+  run(200, { s, t: { data: '4.9' } });
+  t.like(order(), { kind: 'answer', held: true, choice: { runner: 's' } });
+  t.deepEqual(members(), ['s']);
+});
+
+test('D11: nothing is given up while a host still has a promoted service', (t) => {
+  const s = { data: '4.9' };
+  t.like(answerAmong({ s, t: { data: '4.8', report: { promoted: true } } }), NOT_YET);
+  t.like(answerAmong({ s, t: { data: '4.8' } }), chosen('s'));
+});
+
+test('D11: a master that is heard but not promoted is awaited, even just after maintenance', (t) => {
+  const s = { data: '4.8' };
+  const r = { data: '4.9', report: { maintenance: true, maintenanceChange: 1 } };
+  t.like(answerAmong({ r, s }, { maintenanceChange: 2 }), NOT_YET);
+  t.like(answerAmong({ s }, { maintenanceChange: 2 }), NEVER);
+});
+
+test('D11: no loss is accepted in place of starting a stopped member that has sealed', (t) => {
+  const { run, order, members } = cluster({ members: ['r', 's'] }, { stopped: ['s'] });
+  run(SILENCE, { s: { data: '4.9' }, t: { data: '4.8' } });
+  t.like(order(), NEVER);
+  t.deepEqual(members(), ['r', 's']);
+});
+
+test('D11: nobody is chosen if no host has any data', (t) => {
+  const { run, order } = cluster({});
+  run(SILENCE + SETTLED_AFTER, { s: { data: undefined } });
+  t.like(order(), {
+    ...NEVER,
+    text: 'no host that is heard reports any data',
+  });
+});
+
+test('D11: a host without the service is not chosen, whatever its priority', (t) => {
+  const bare = {
+    data: undefined,
+    report: { state: 'standby', services: [], priority: 9 },
+  } as const;
+  t.like(answerAmong({ s: { data: '4.1' }, t: bare }), chosen('s'));
+});
+
+test('D11: a runner that this leader has never heard counts as silent since the leader started', (t) => {
+  const { run, order } = cluster({}, { runners: ['r', 's', 't', 'u'] });
+  const hosts = {
+    r: { data: '4.1', report: { mode: 'passive', released: 4 } },
+    s: { data: '4.1' },
+    t: { data: '4.0' },
+  } as const;
+  run(ABSENT_AFTER - 500, hosts);
+  t.like(order(), NOT_YET);
+  run(1_000, hosts);
+  t.like(order(), chosen('s'));
+});
+
+test('D11: nothing is given up in the second in which the members are expected to seal', (t) => {
+  const { run, order } = cluster({}, { maintenanceChange: 2 });
+  const hosts = { s: { data: '4.8' } };
+  order({ kind: 'maintenance', on: true });
+  run(SILENCE, hosts);
+  order({ kind: 'maintenance', on: false });
+  order({ kind: 'confirm-down', runner: 'r' });
+  run(500, hosts);
+  t.like(order(), { ...NOT_YET, text: 'database waits until r reports what is on disk' });
+  run(1_000, hosts);
+  t.like(order(), chosen('s'));
+});
+
+test('D7: an order that is repeated while its host promotes holds, although that host has declined before', (t) => {
+  const answerWith = (members: readonly string[]) => {
+    const { run, order } = cluster({ members });
+    run(500, { r: { data: '4.1', report: { state: 'master', epoch: 4, sinceDeclined: 3_000 } } });
+    return order({ kind: 'promote', runner: 'r', acceptLoss: true });
+  };
+  t.like(answerWith(['r']), { kind: 'answer', held: true });
+  t.like(answerWith(['r', 's']), { kind: 'refuse' });
+});

@@ -49,3 +49,23 @@ test('a master must step down as soon as its own report has a reason for it', (t
   t.is(driver.assigned('r')?.release, 4);
   t.is(driver.assigned('r')?.target, 'standby');
 });
+
+test('a master that turns passive must step down, and keeps its lease meanwhile', (t) => {
+  const driver = settled();
+  driver.report('r', reportOf(2, HOLDING), LED_AT + 55);
+  t.like(driver.assigned('r'), { target: 'master', release: 3 });
+  driver.report('r', reportOf(3, { ...HOLDING, mode: 'passive' }), LED_AT + 60);
+  t.like(driver.assigned('r'), { target: 'standby', release: 4, lease: { epoch: 4 } });
+});
+
+test('M5: a master that must step down before it has taken up its epoch gets no lease', (t) => {
+  const leasedEpoch = (manual: boolean, epoch: number) => {
+    const driver = led({ manual });
+    attachAll(driver);
+    driver.report('r', reportOf(1, { epoch }), LED_AT + 50);
+    return driver.assigned('r')?.lease?.epoch;
+  };
+  t.is(leasedEpoch(true, 0), undefined);
+  t.is(leasedEpoch(false, 0), 4);
+  t.is(leasedEpoch(true, 4), 4);
+});

@@ -3,9 +3,11 @@
 import type { Report } from '@koi/lib/protocol/report';
 import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
+import { PROPOSALS_MAX } from '../choice/replication.ts';
 import { charterOf, type Driver, goOn, LED_AT, lead } from '../elector-core.fixture.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { Command } from '../facts/input.ts';
+import { ORDERS_MAX } from './commands.ts';
 
 const AT = LED_AT + 2_000;
 
@@ -217,3 +219,63 @@ test('repeating confirm-down is safe', (t) => {
   driver.order({ kind: 'confirm-down', runner: 'u' }, AT + 721);
   t.like(driver.answered(), { kind: 'refuse', reason: 'RUNNER_NOT_ELECTABLE' });
 });
+
+test('M8: a silent master cannot be confirmed down in maintenance', (t) => {
+  const silent = { master: 'u', masterSession: 'session-u' };
+  const command = { kind: 'confirm-down', runner: 'u' } as const;
+  const driver = led({ ...silent, maintenance: true, maintenanceChange: 1 });
+  t.is(give(driver, command).reason, 'MAINTENANCE');
+  t.is(driver.disk.charter?.master, 'u');
+  t.like(give(led({ ...silent, maintenanceChange: 2 }), command), { kind: 'answer', held: false });
+});
+
+test('M8: a confirmation that a host is down holds only until it is elected again', (t) => {
+  const answerAfter = (rule: 'stop' | 'only-one') => {
+    const event = {
+      kind: 'decision',
+      at: 0,
+      term: 1,
+      epoch: 3,
+      subject: 'u',
+      text: '',
+      rejected: [],
+    } as const;
+    const decisions = [
+      { ...event, number: 1, rule: 'confirmed-down' },
+      { ...event, number: 2, rule },
+    ] as const;
+    return give(led({ decisions }), { kind: 'confirm-down', runner: 'u' });
+  };
+  t.like(answerAfter('stop'), { kind: 'answer', held: true });
+  t.is(answerAfter('only-one').reason, 'RUNNER_NOT_ELECTABLE');
+});
+
+test('forgetting a runner a second time changes nothing', (t) => {
+  const driver = led();
+  t.like(give(driver, { kind: 'forget', runner: 'u' }), { kind: 'answer', held: false });
+  t.like(give(driver, { kind: 'forget', runner: 'u' }), { kind: 'answer', held: true });
+});
+
+test('C2: an order that waits for the first commit is refused if the leadership ends before', (t) => {
+  const driver = lead({ committed: false });
+  driver.order({ kind: 'demote' }, LED_AT);
+  t.is(driver.answered(), undefined);
+  driver.until(AT);
+  t.like(driver.answered(), { kind: 'refuse', reason: 'NO_LEADER' });
+  t.false(driver.disk.charter?.manual);
+});
+
+for (const [awaited, committed, limit, reason] of [
+  ["the leader's first commit", false, ORDERS_MAX, 'NO_LEADER'],
+  ['a majority', true, PROPOSALS_MAX, 'NO_QUORUM'],
+] as const) {
+  test(`C1: nobody is demoted by an order that finds too many others waiting for ${awaited}`, (t) => {
+    const driver = lead({ committed });
+    for (let count = 0; count < limit; count += 1)
+      driver.order({ kind: 'recover', runner: undefined }, LED_AT);
+    t.is(driver.answered(), undefined);
+    driver.order({ kind: 'demote' }, LED_AT);
+    t.like(driver.answered(), { kind: 'refuse', reason });
+    t.false(driver.disk.charter?.manual);
+  });
+}

@@ -146,3 +146,26 @@ test('a group sees a charter of its own', (t) => {
   t.like(seen, { master: undefined, epoch: 0, groupEpoch: 4, revision: whole.revision });
   t.deepEqual(seen.otherMasters, ['r']);
 });
+
+/** The charter in the first step of a rolling restart of the host that is master of the services in no group. */
+function restartingMaster(scope: { readonly group?: string }) {
+  const driver = ledWithGroup();
+  const now = LED_AT + 8_010;
+  const runners = [driver.disk.charter?.master ?? ''];
+  driver.step({ kind: 'command', id: 1, command: { kind: 'restart', runners }, ...scope }, now);
+  driver.storeAll(['b', 'c'], now);
+  return driver.disk.charter;
+}
+
+test('M13: a rolling restart of a host moves only the groups of which it is master', (t) => {
+  const charter = restartingMaster({});
+  t.is(charter?.target, charter?.groups?.[GROUP]?.master);
+  t.is(charter?.groups?.[GROUP]?.target, undefined);
+  t.is(charter?.decisions.filter(({ rule }) => rule === 'promote').length, 1);
+});
+
+test('M13: a rolling restart of one group leaves the master of another one alone', (t) => {
+  const charter = restartingMaster({ group: GROUP });
+  t.deepEqual(charter?.groups?.[GROUP]?.stopped, [charter?.master]);
+  t.deepEqual([charter?.target, charter?.stopped], [undefined, []]);
+});

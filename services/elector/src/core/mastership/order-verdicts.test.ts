@@ -243,3 +243,35 @@ test('D12: a new service need not have the positions of a forgotten one of its n
   positions.add([{ ...told, position: '4.100' }], stored);
   t.is(positions.of('s', 'db', stored), '4.100');
 });
+
+test('M8: a rolling restart begins no switchover in maintenance', (t) => {
+  const restart: Restart = { ...STARTING_S, step: 'begin', left: ['r'] };
+  const targetWith = (maintenance: boolean) =>
+    cluster({ s: {}, r: HOLDING }, { restart, maintenance }).disk.charter?.target;
+  t.is(targetWith(true), undefined);
+  t.is(targetWith(false), 's');
+});
+
+for (const [title, command] of [
+  ['stopped', { kind: 'stop', runner: 's' }],
+  ['forgotten', { kind: 'forget', runner: 's' }],
+] as const) {
+  test(`a rolling restart ends before the master's turn if the awaited host is ${title}`, (t) => {
+    const driver = cluster({ r: HOLDING, u: {} }, { restart: { ...STARTING_S, left: ['s', 'r'] } });
+    t.is(driver.disk.charter?.restart?.step, 'start');
+    t.is(refusalOf(driver, command), '');
+    t.like(driver.disk.charter, { target: undefined, restart: { step: 'over' } });
+  });
+}
+
+test('a replica whose replay is paused is not restarted, since it would replay what was held back', (t) => {
+  const refusalWith = (readReplica: 'paused' | 'delayed') => {
+    const unsealed = { sealed: 0, ended: 0, position: '', acceptsLoss: false };
+    const replication = { ...unsealed, commits: undefined, inForce: 0, replicas: [], readReplica };
+    const services = [serviceReportOf('db', { promotable: false, replication })];
+    const driver = cluster({ ...HEALTHY, u: { state: 'live', services } });
+    return refusalOf(driver, { kind: 'restart', runners: ['u'] });
+  };
+  t.regex(refusalWith('paused'), /^RESTART_REFUSED: .* paused replay on u/);
+  t.is(refusalWith('delayed'), '');
+});

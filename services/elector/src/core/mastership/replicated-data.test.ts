@@ -497,3 +497,69 @@ test('D10: the settings of a read replica accept no loss', (t) => {
   t.deepEqual(masterWith({}), ['s']);
   t.deepEqual(masterWith({ readReplica: 'serving' }), ['r']);
 });
+
+test('D2: when commits begin to wait for standbys, these have to join anew', (t) => {
+  const membersAfter = (commits: CommitPolicy) => {
+    const driver = led({ runners: NAMES, inSync: [{ ...SET, commits }] });
+    attachAll(driver, NAMES);
+    const r = having('4.9', { commits: 'available', replicas: ['s', 't'] }, HOLDING);
+    reporting(driver, LED_AT + 50, LED_AT + 500, { r, s: having('4.8'), t: having('4.8') });
+    return setOf(driver)?.members;
+  };
+  t.deepEqual(membersAfter('off'), ['r']);
+  t.deepEqual(membersAfter('strict'), NAMES);
+});
+
+test('D2: a proposal is withdrawn if the joining standby stays away', (t) => {
+  const members = ['r', 's'];
+  const driver = led({ runners: NAMES, inSync: [{ ...SET, members, next: NAMES }] });
+  attachAll(driver, NAMES);
+  const r = having('4.1', { commits: 'available', replicas: ['s'] }, HOLDING);
+  reporting(driver, LED_AT + 50, LED_AT + 1_000, { s: having('4.1'), r });
+  t.deepEqual(setOf(driver)?.next, NAMES);
+  reporting(driver, LED_AT + 1_050, LED_AT + 2_500, { s: having('4.1'), r });
+  t.deepEqual([setOf(driver)?.members, setOf(driver)?.next], [members, []]);
+});
+
+/** The charter has no set, and r is dead. s seals, and tells the members that r has left. t reports as given. */
+function withoutSet(replicas: readonly string[], other: Partial<Report>) {
+  const driver = led({ runners: NAMES });
+  attachAll(driver, NAMES);
+  const until = LED_AT + 5_000;
+  let sealed = 0;
+  for (let now = LED_AT + 50; now <= until; now += 50) {
+    sealed = driver.assigned('s')?.seal ?? sealed;
+    reporting(driver, now, now, {
+      t: other,
+      s: having('4.8', { sealed, position: '4.8', replicas }),
+    });
+  }
+  return { driver, now: until };
+}
+
+test('D4: if the charter has no set, the members that the last primary has left count', (t) => {
+  const pair = withoutSet(['r', 's'], having('4.7'));
+  t.is(master(pair.driver, pair.now), 's');
+  t.deepEqual(setOf(pair.driver)?.needed, { data: '4.8', host: 's' });
+  const three = withoutSet(NAMES, having('4.7'));
+  t.is(master(three.driver, three.now), undefined);
+});
+
+test('D4: if the charter has no set, no seal is awaited while a host runs a release without seals', (t) => {
+  const mixed = withoutSet([], { services: [{ ...SERVICE, data: '4.7' }] });
+  t.is(master(mixed.driver, mixed.now), 's');
+  t.is(setOf(mixed.driver), undefined);
+  const upgraded = withoutSet([], having('4.7'));
+  t.is(master(upgraded.driver, upgraded.now), undefined);
+});
+
+test('D7: if the charter has no set, an accepted loss makes one, but only for a host that has sealed', (t) => {
+  const membersAfterLoss = (runner: string) => {
+    const { driver, now } = withoutSet([], having('4.7'));
+    driver.order({ kind: 'promote', runner, acceptLoss: true }, now);
+    driver.storeAll(['b', 'c'], now);
+    return setOf(driver)?.members;
+  };
+  t.deepEqual(membersAfterLoss('s'), ['s']);
+  t.is(membersAfterLoss('t'), undefined);
+});
