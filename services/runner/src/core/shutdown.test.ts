@@ -61,3 +61,12 @@ test('a second order to stop kills the services and exits', (t) => {
   t.deepEqual(killed(effects), ['web']);
   t.is(effects.at(-1)?.kind, 'exit');
 });
+
+test('a second order to stop spares a stopped service, unless one of its scripts still runs', (t) => {
+  const trial = Trial.standby(definition('mail'), WEB);
+  trial.assign({ target: 'stopped' });
+  trial.finish();
+  trial.feed({ kind: 'status-wanted', service: 'web' });
+  trial.feed({ kind: 'stop' });
+  t.deepEqual(killed(trial.feed({ kind: 'stop' })), ['web']);
+});

@@ -1,5 +1,6 @@
 // Tests how services are taken down after a lease has ended, also if the deadman acts first (M4).
 import test from 'ava';
+import type { TakenDown } from '../facts/input.ts';
 import { begun, definition, killed, logged, reports, Trial } from '../runner-core.fixture.ts';
 
 const DISK = definition('disk', 10);
@@ -187,4 +188,81 @@ test('M4: a service that had failed before the deadman demoted it is still stopp
   t.deepEqual(begun(effects), ['web stop']);
   trial.end('web');
   t.is(trial.stateOf('web'), 'failed');
+});
+
+test('M4, M8: another master of a later epoch ends the lease at once, except in maintenance', (t) => {
+  const overtake = (on: boolean) => {
+    const trial = Trial.master(WEB);
+    trial.promote(1, 1_600, { maintenance: { on, change: 1 } });
+    return [begun(trial.assign({ master: 'b', release: 1 })), killed(trial.pass(700))];
+  };
+  t.deepEqual(overtake(false), [['web demote'], ['web']]);
+  t.deepEqual(overtake(true), [[], []]);
+});
+
+test("M4: the deadman's lock ends a running lease of its epoch, and none of a later one", (t) => {
+  const afterLockOf = (epoch: number) => {
+    const trial = Trial.standby(WEB);
+    trial.promote(2);
+    trial.finish();
+    trial.pass(1_590);
+    trial.feed({ kind: 'demotion-claimed', epoch, by: 'deadman' });
+    trial.feed({ kind: 'deadman-acted', epoch, after: 0, services: [] });
+    trial.promote(2);
+    return [trial.runner.isMasterAt(trial.now), killed(trial.pass(700))];
+  };
+  t.deepEqual(afterLockOf(2), [false, ['web']]);
+  t.deepEqual(afterLockOf(1), [true, []]);
+});
+
+function loseLeaseToDeadman(trial: Trial): void {
+  trial.quicker = 'deadman';
+  trial.pass(1_700);
+}
+
+/** Passes on the deadman's result for web. Returns the scripts that start. */
+function deadmanHas(trial: Trial, outcome: TakenDown): readonly string[] {
+  const services = [{ name: 'web', outcome }];
+  return begun(trial.feed({ kind: 'deadman-acted', epoch: 1, after: 100, services }));
+}
+
+for (const [outcome, state, scripts] of [
+  ['demoted', 'failing', ['web stop']],
+  ['stopped', 'failed', []],
+] as const) {
+  const fate = scripts.length > 0 ? 'is repeated' : 'is over';
+  test(`M4: the unfinished stop of a failed service ${fate} if the deadman has ${outcome} it`, (t) => {
+    const trial = Trial.standby(WEB);
+    trial.promote(1);
+    trial.end('web', 1);
+    trial.end('web');
+    t.deepEqual(trial.scripts, ['web stop']);
+    loseLeaseToDeadman(trial);
+    t.deepEqual(deadmanHas(trial, outcome), scripts);
+    t.is(trial.stateOf('web'), state);
+    t.false(trial.runner.promoted);
+  });
+}
+
+test('M4: a service that the deadman has stopped is started before its next promotion', (t) => {
+  const comeBack = (outcome: TakenDown) => {
+    const trial = Trial.master(WEB);
+    loseLeaseToDeadman(trial);
+    deadmanHas(trial, outcome);
+    trial.end('web');
+    trial.promote(2);
+    return trial.scripts;
+  };
+  t.deepEqual(comeBack('stopped'), ['web start']);
+  t.deepEqual(comeBack('demoted'), ['web promote']);
+});
+
+test("M4: the deadman's result changes nothing for a service that was found stopped meanwhile", (t) => {
+  const trial = Trial.master(WEB);
+  trial.folder(WEB);
+  loseLeaseToDeadman(trial);
+  trial.end('web', 92);
+  t.false(trial.runner.promoted);
+  deadmanHas(trial, 'demoted');
+  t.deepEqual(trial.scripts, ['web start']);
 });

@@ -1,7 +1,9 @@
 // Tests the restarts of a service on its host, after failures and on request (F1 to F4, F7).
 import type { FailurePolicy } from '@koi/lib/base/service-action';
 import test from 'ava';
+import { shiftRecord } from '../facts/record.ts';
 import type { Action } from '../facts/service-definition.ts';
+import { Runner } from '../runner.ts';
 import { begun, definition, killed, OPTIONS, Trial } from '../runner-core.fixture.ts';
 import { PAUSE_MAX, PROOF_TIME_MIN } from './restarts.ts';
 
@@ -200,4 +202,47 @@ test('F7: the restart ends even if the service cannot be promoted', (t) => {
   trial.promote(1, LONG_LEASE, { restartOrders: [{ service: 'app', number: 7 }] });
   trial.finish(93);
   t.like(appOf(trial), { state: 'started', restartOrder: 7, restarting: undefined });
+});
+
+test('F1: the calm time counts from the failure, also on the clock of the next process', (t) => {
+  const stateAfter = (calm: number) => {
+    const trial = masterWith({ restarts: 1 });
+    crash(trial);
+    const { record } = trial.effects.findLast((one) => one.kind === 'record') ?? {};
+    const ahead = 60_000;
+    trial.now += ahead;
+    trial.runner = new Runner(OPTIONS, trial.now, record && shiftRecord(record, ahead));
+    trial.folder(...servicesWith({ restarts: 1 }));
+    scriptsAfter(trial, () => trial.promote(1, LONG_LEASE));
+    trial.now += calm;
+    crash(trial);
+    return trial.runner.state;
+  };
+  t.is(stateAfter(OPTIONS.recovery.reset - 1), 'failed');
+  t.is(stateAfter(OPTIONS.recovery.reset), 'master');
+});
+
+test('F2: a master leaves out a service that it could not take down, until its files are repaired', (t) => {
+  const app = { ...definition('app', 20), onFailure: { failover: false } };
+  const mail = definition('mail', 30);
+  const trial = Trial.standby({ ...app, noWayDown: 'its demote is not executable' }, mail);
+  t.deepEqual(
+    scriptsAfter(trial, () => trial.promote(1)),
+    ['mail promote'],
+  );
+  t.deepEqual(
+    scriptsAfter(trial, () => trial.folder(app, mail)),
+    ['app promote'],
+  );
+});
+
+test('F7: an order does not take down a service that is just starting after a failure', (t) => {
+  const trial = masterWith({ restarts: 1 });
+  status(trial, 1);
+  trial.finish(0, ['start']);
+  const restartOrders = [{ service: 'app', number: 7 }];
+  t.deepEqual(
+    scriptsAfter(trial, () => trial.promote(1, LONG_LEASE, { restartOrders })),
+    ['app promote'],
+  );
 });

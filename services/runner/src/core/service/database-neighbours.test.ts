@@ -46,9 +46,9 @@ for (const [failed, reason] of [
   });
 }
 
-/** A new master whose application fails. `source` had the last data at the election. */
-function failAfterElection(source: string): Trial {
-  const trial = masterOf(DATABASE, APPLICATION);
+/** A new master whose other service fails. `source` had the last data at the election. */
+function failAfterElection(source: string, other = APPLICATION): Trial {
+  const trial = masterOf(DATABASE, other);
   const needed = { data: '1.5', host: source };
   const set = { service: 'db', number: 1, members: ['a', 'b'], next: [], needed, end: undefined };
   const bulletin: Bulletin = {
@@ -60,7 +60,7 @@ function failAfterElection(source: string): Trial {
   };
   trial.promote(1, 2 * REJOINS_WITHIN, { bulletin });
   trial.finish();
-  status(trial, 'app', 1);
+  status(trial, other.name, 1);
   trial.finish();
   return trial;
 }
@@ -77,6 +77,11 @@ test('F5: it waits for a limited time, and not for a dead master', (t) => {
   trial.pass(REJOINS_WITHIN);
   t.is(trial.runner.state, 'failed');
   t.is(failAfterElection('a').runner.state, 'failed');
+});
+
+test('F5: a new master fails at once if its database may need the failed service', (t) => {
+  t.is(failAfterElection('b', MOUNT).runner.state, 'failed');
+  t.is(failAfterElection('b', APPLICATION).runner.state, 'master');
 });
 
 test('F6: a primary freezes at once, and stays suspended if the application is killed', (t) => {

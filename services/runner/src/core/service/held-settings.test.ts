@@ -104,3 +104,24 @@ test("a local agent replaces koi's agent of the same name only at a restart", (t
   trial.finish();
   t.is(pendingOf(trial), 'agent');
 });
+
+test('a service that has lost its koi-service.yaml is demoted by the agent that it had, if any', (t) => {
+  const demotedBy = (agent: string) => {
+    const trial = Trial.master(web('80', '1', { agent }));
+    trial.folder(definition('web'));
+    trial.finish();
+    trial.assign({ release: 1 });
+    t.deepEqual(trial.scripts, ['web demote']);
+    return heldOf(trial)?.agent;
+  };
+  t.deepEqual([demotedBy('/agents/proxy'), demotedBy('')], ['/agents/proxy', undefined]);
+});
+
+test('a promoted service that gets its first agent is demoted by that one, without a restart', (t) => {
+  const trial = Trial.master(web('80', '1', { agent: '', variables: {}, restart: undefined }));
+  trial.folder(web('80', '1'));
+  trial.finish();
+  trial.assign({ release: 1 });
+  t.deepEqual(trial.scripts, ['web demote']);
+  t.deepEqual([heldOf(trial), pendingOf(trial)], [undefined, undefined]);
+});

@@ -293,3 +293,40 @@ test('only the last failures keep the output of their scripts', (t) => {
     [undefined, 'line 2', 'line 3', 'line 4'],
   );
 });
+
+test('with recovery.attempts 0, the failure of a new service is forgotten only on request', (t) => {
+  const trial = new Trial({ recovery: { ...OPTIONS.recovery, attempts: 0 } });
+  trial.folder(DB);
+  trial.promote(1, LONG_LEASE);
+  trial.finish();
+  addFailing(trial, 'promote');
+  trial.pass(2 * OPTIONS.recovery.delay);
+  t.is(trial.stateOf('web'), 'failed');
+  trial.promote(1, LONG_LEASE, { recovery: 1 });
+  trial.finish();
+  t.is(trial.stateOf('web'), 'promoted');
+});
+
+test('F2: a new service is promoted above a failed new one only if that has no failover', (t) => {
+  const stateAbove = (failover: boolean) => {
+    const trial = longMaster();
+    trial.folder(DB, { ...WEB, onFailure: { failover } }, definition('mail', 30));
+    trial.finish(0, ['promote']);
+    trial.end('web', 1);
+    trial.finish();
+    return trial.stateOf('mail');
+  };
+  t.deepEqual([stateAbove(false), stateAbove(true)], ['promoted', 'started']);
+});
+
+test('a new service that has worked on the last master is promoted only when it is ready here', (t) => {
+  const trial = Trial.standby(DB);
+  addFailing(trial, 'start');
+  trial.promote(1, LONG_LEASE, WORKS_ON_MASTER);
+  trial.finish();
+  trial.pass(OPTIONS.recovery.delay);
+  trial.finish(93);
+  t.deepEqual([trial.stateOf('db'), trial.stateOf('web')], ['promoted', 'started']);
+  trial.feed({ kind: 'status-wanted', service: 'web' });
+  t.deepEqual(begun(trial.end('web', 91)), ['web promote']);
+});

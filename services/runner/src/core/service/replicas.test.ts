@@ -84,3 +84,12 @@ test('D10: a read replica that says nothing stays one, until its status says som
   );
   t.deepEqual(states, ['serving', 'unready', undefined]);
 });
+
+test('D3: a status that the previous process has started answers no request to seal', (t) => {
+  const replicas = new Replicas();
+  replicas.ask(7, []);
+  replicas.ended('database', { position: '4.9' });
+  t.like(replicas.reportOf(DATABASE), { sealed: 0, position: '' });
+  runs(replicas, 'status', { position: '4.9' });
+  t.like(replicas.reportOf(DATABASE), { sealed: 7, position: '4.9' });
+});

@@ -78,3 +78,12 @@ test("M4: an agent's service counts like four empty ones", (t) => {
   const services = Array.from({ length: 40 }, (_, n) => ({ ...definition(`s${n}`), place }));
   t.is(promote(Trial.standby(...services), 1), 32);
 });
+
+test('M4: a group promotes fewer services next to other groups, but keeps an equal share', (t) => {
+  const nextTo = (...loads: number[]) => {
+    const trial = standbyOf({ count: 70, priorities: 1, cost: 0 });
+    trial.feed({ kind: 'other-groups', loads });
+    return promote(trial, 0);
+  };
+  t.deepEqual([nextTo(10), nextTo(40, 40), nextTo(500)], [70, 49, 64]);
+});
