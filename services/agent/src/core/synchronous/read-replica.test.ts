@@ -111,6 +111,12 @@ test('D10: with strict, a lone primary waits for a read replica only if there is
   t.deepEqual(hostsWith(['b', 'c']), ['b', 'c']);
 });
 
+test('with strict, the only runner of a cluster has nobody to wait for', (t) => {
+  const alone = { ...inSync('a').inSync, commits: 'strict' } as const;
+  const members = ON_A.members.filter(({ name }) => name === 'a');
+  t.is(synchronousStandbysFor({ ...ON_A, commits: 'strict', members }, alone).needed, 0);
+});
+
 test('the primary warns of an unknown name, and if it is named itself', (t) => {
   const warningWith = (readReplicas: readonly string[]) => {
     const move = moveAfter(primary(), { ...ON_A, readReplicas });
