@@ -64,7 +64,7 @@ function isWait(work: AddingAction | AddingWait): work is AddingWait {
 }
 
 /**
- * Returns the interpreter that runs the steps of `add-service` on the executor. A wait fails after `IDLE_MAX` (from
+ * Returns the interpreter that runs the steps of `add-service` on the executor. A wait fails after `idleMax` (from
  * --timeout) without progress.
  */
 export function addingInterpreter(

@@ -305,8 +305,8 @@ export function whyNoFailover({ targets, draft, cluster }: AddingSurvey): string
 }
 
 /**
- * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. In
- * maintenance they only install it.
+ * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. They may
+ * begin with a switchover of the whole group to the first host. In maintenance they only install the service.
  */
 function liveSteps(work: PlanContext): readonly AddingStep[] {
   const { draft, via, first, targets, newcomers, cluster, promoted, maintenance } = work;

@@ -211,8 +211,9 @@ function clusterSteps(host: Target, goal: WantedServer): readonly AddingStep[] {
 }
 
 /**
- * Returns the steps that a host needs next for its database server: missing packages, or else an empty cluster or
- * database. Empty if it is ready. A package may create a cluster, so that is decided after the installation.
+ * Returns the steps that a host needs next for its database server. They install missing packages, or else stop empty
+ * Debian clusters that are in the way and create a missing cluster or database. Empty if the host is ready. A package
+ * may create a cluster, so that is decided after the installation.
  */
 export function prepareHost(host: Target, goal: WantedServer): readonly AddingStep[] {
   const installation = serverPackages(host, goal);

@@ -100,7 +100,7 @@ async function plan(
 
 /**
  * Returns the steps that restart the survivors with the shorter elector list, wait for masters, and forget the lost
- * hosts.
+ * hosts. The wait accepts the loss of data if a group cannot get a master otherwise.
  */
 function giveUp(
   seen: Survey,

@@ -97,8 +97,8 @@ export const prepare: Prepare<CopyOptions> = async (executor, session, _, option
 };
 
 /**
- * Copies the services in the local directory `written` to all hosts. It uploads them to one host, which is their source
- * until the command ends.
+ * Copies the services in the local directory `written` to all hosts, and with --delete removes the other services. It
+ * uploads them to one host, which is their source until the command ends.
  */
 export async function copyDirectory(
   executor: Executor,

@@ -47,7 +47,10 @@ interface Plan {
   readonly text: string;
 }
 
-/** Runs `koi-setup pki init`: makes the cluster's CA, the first hosts' certificates, and koi.yaml. */
+/**
+ * Runs `koi-setup pki init`: makes the cluster's CA, the first hosts' certificates, and koi.yaml. If this host is one
+ * of them, it also installs its key and certificates.
+ */
 export const run = pkiRun<InitOptions>(async (place, words, options, { terminal }) => {
   const { directory, config } = place;
   refuseExisting(place);

@@ -214,7 +214,10 @@ function retireRunner(
   ];
 }
 
-/** Returns the step that stops the host's elector and, unless `voteOnly`, removes its keys. */
+/**
+ * Returns the step that disables the host's elector and deletes its record. Unless `voteOnly`, it also deletes the
+ * host's keys and any copy of the cluster's CA there, and renames its koi.yaml.
+ */
 function dismiss(host: Member, voteOnly: boolean): Step {
   const { name, config, facts } = host;
   const record = `${config.elector.stateDirectory}/elector-record`;

@@ -288,7 +288,10 @@ async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
   return await take(job, steps);
 }
 
-/** Runs --adopt: makes the host whose data the user has converted the primary. */
+/**
+ * Runs --adopt: makes the host whose data the user has converted the primary. The other hosts get a copy, and commits
+ * that these data lack are lost.
+ */
 async function adopt(job: Job, primary: string): Promise<undefined> {
   const { hosts, version } = job;
   const cluster = requireLeaderView(job.seen);

@@ -51,7 +51,10 @@ const Checked = v.object({
   warnings: v.optional(v.array(v.string()), []),
 });
 
-/** Surveys the hosts, and plans a command. It changes nothing, and throws if the command is not safe. */
+/**
+ * Surveys the hosts, and plans a command. It changes no host, but may update this user's remembered hosts. Throws if
+ * the command is not safe.
+ */
 export type Prepare<Options> = (
   executor: Executor,
   session: CommandRun,

@@ -71,7 +71,10 @@ type ListAction =
   | On<'continue-with', { survivors: Names }>
   /** Disables the elector, and removes its record. */
   | On<'remove-vote', { record: string }>
-  /** Also removes the host's keys and its koi.yaml. */
+  /**
+   * Like `remove-vote`, but also deletes the host's key and certificates, and renames its koi.yaml to koi.yaml.removed.
+   * `withAuthority`: it deletes the CA's directory too.
+   */
   | On<'dismiss', { record: string; withAuthority: boolean }>;
 
 type DaemonAction =
@@ -122,7 +125,10 @@ export type Wait =
   | ClusterWait
   | On<'await-charter'>
   | On<'await-boot'>
-  /** Waits for masters, and gives orders if a group waits for the lost hosts. `runners`: the surviving ones. */
+  /**
+   * Waits for masters. If a group lacks one, it accepts the loss of data, or confirms that a lost master is down.
+   * `runners`: the surviving ones.
+   */
   | On<'await-masters', { lost: Names; runners: Names }>;
 
 /** A test of the electors' ports between the new hosts and all others. */
