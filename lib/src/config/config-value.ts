@@ -217,7 +217,7 @@ export function optionalSection<const Keys extends v.ObjectEntries>(entries: Key
 /** The prefix of `credential:NAME`. A key for a path gets the path of that credential, any other key its content. */
 const PREFIX = 'credential:';
 
-/** The longest value in a configuration, in bytes. */
+/** The size limit of a credential whose content becomes a configuration value, in bytes. */
 export const CREDENTIAL_BYTES_MAX = 4_096;
 
 /** The name of the credential that a value stands for; undefined: it is an ordinary value. */

@@ -41,7 +41,10 @@ export class GuardedPath implements Disposable {
   /** The owner of / counts as root: in a user namespace that is a user from outside of it. */
   readonly #trusted = [0, process.geteuid?.(), fstatSync(this.#directory).uid];
 
-  /** Opens the directory of an absolute path. Throws a `ForeignLinkError`, or the system's error. */
+  /**
+   * Opens the directory of an absolute path. With `makesDirectories`, creates the missing directories on the way.
+   * Throws a `ForeignLinkError`, or the system's error.
+   */
   constructor(path: string, { makesDirectories = false } = {}) {
     try {
       this.#walk(path, makesDirectories);

@@ -56,7 +56,10 @@ export class ConfigReload {
     this.#apply = apply;
   }
 
-  /** Reads the file again. Rejects with a `ConfigError` if it is wrong. `orderedBy` is for the log. */
+  /**
+   * Reads the file and the certificates again, and applies the changes that need no restart. Rejects with a
+   * `ConfigError` if either is wrong. `orderedBy` is for the log.
+   */
   reload(orderedBy: string): Promise<ReloadOutcome> {
     // One reload after the other, or the older content might be applied last.
     const reload = this.#last.then(() => this.#reload(orderedBy));

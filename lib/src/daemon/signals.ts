@@ -27,8 +27,8 @@ export function blockUntilMinimumAge(): void {
 }
 
 /**
- * Ends the process with `EXIT_FAULT` at the first uncaught error, after reporting it. Returns a function that does
- * the same with a caught error.
+ * Ends the process with `EXIT_FAULT` at the first uncaught error other than EPIPE, after reporting it. Returns a
+ * function that does the same with a caught error.
  */
 export function exitOnFault(report: (error: unknown) => void): (error: unknown) => void {
   let fault = false;

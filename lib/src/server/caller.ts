@@ -55,7 +55,10 @@ export function mayActAs(caller: Caller, role: IdentityRole, name?: string): boo
   );
 }
 
-/** Throws PERMISSION_DENIED unless the caller's certificate has this role and name. Without TLS any name passes. */
+/**
+ * Throws PERMISSION_DENIED unless the caller's certificate has this role and name. Over TCP without TLS everything
+ * passes, and over the socket file only the role `root`.
+ */
 export function requireName(caller: Caller, role: IdentityRole, name: string): void {
   if (mayActAs(caller, role, name)) return;
   throw koiError(

@@ -83,7 +83,10 @@ function addMethods(server: Server, caller: Caller, serving: Serving): void {
   }
 }
 
-/** Lets a call wait if its caller makes too many. */
+/**
+ * Starts a call, or lets it wait if its caller makes too many. Refuses the call if there is no room to wait, and shuts
+ * down the connection of a caller that floods the daemon.
+ */
 function enqueue(call: ArrivingCall, caller: Caller, serving: Serving, goAway: () => void): void {
   const served = serving.methods.get(call.path);
   const { service = '', isRead = false } = served ?? {};

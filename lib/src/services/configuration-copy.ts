@@ -9,7 +9,7 @@ export const COPYING_AGENTS = ['postgresql', 'mariadb', 'mysql', 'redis', 'pgbou
 
 export const ServiceNames = v.array(v.string());
 
-/** What the agent needs of a service. `settings`: by their names, written as in `firstHost`. */
+/** What the agent needs of a service. The keys of `settings` are in camelCase: `first-host` is `firstHost`. */
 export const CopiedService = v.object({
   name: v.string(),
   agent: v.picklist(COPYING_AGENTS),

@@ -69,7 +69,9 @@ export class KnownSettings {
     }
   }
 
-  /** Remembers settings in force. Nobody else may have been able to write them. */
+  /**
+   * Remembers the settings if they are valid. Call it only after checking that other users cannot change their files.
+   */
   keep(directory: string, { settings, mistake, prints }: SettingsInForce): void {
     if (settings === undefined || mistake !== '') return;
     this.#valid.set(directory, { settings, prints });

@@ -52,8 +52,9 @@ export interface ServiceDefinition {
   /** The timeouts of this service. Other actions use those of the configuration. */
   readonly timeouts?: Readonly<Partial<Record<Action, Duration>>> | undefined;
   /**
-   * Why the service is not promoted, as a sentence: its demote or stop script could not be run, or its
-   * koi-service.yaml is wrong and the previous settings are in force. Absent: it may be promoted.
+   * Why the service is not promoted, as a sentence: its demote or stop script cannot be run, its koi-service.yaml or
+   * agent is wrong and the previous settings are in force, another group has it too, or the host has too many services.
+   * Absent: it may be promoted.
    */
   readonly noWayDown?: string | undefined;
   /**

@@ -1,5 +1,6 @@
 // S1: which services can be suspended after a lost lease, and which may be demoted below a suspended one. koi knows
-// that only of its own agents. It is not in their traits.yaml, whose unknown keys a00140ec would refuse in an upgrade.
+// that only of its own agents. It is not in their traits.yaml, because releases up to commit a00140ec would refuse an
+// unknown key there during an upgrade.
 import { basename } from 'node:path';
 import type { Action } from '../base/service-action.ts';
 import type { ScriptSettings, ServiceDefinition } from './service-description.ts';

@@ -21,7 +21,10 @@ export const FALLBACK = 'fallback';
 /** Python writes this directory next to its modules, and each host has its own. */
 export const PYTHON_CACHE = '__pycache__';
 
-/** Everything below the directory of an agent, relative to it. Empty if the directory is gone. */
+/**
+ * Returns the sorted relative paths below an agent's directory, except Python's caches. Empty if the directory cannot
+ * be read.
+ */
 export async function pathsInAgent(folder: string): Promise<readonly string[]> {
   const paths = await readdir(folder, { recursive: true }).catch((): string[] => []);
   return paths.filter((path) => !path.split('/').includes(PYTHON_CACHE)).toSorted();
