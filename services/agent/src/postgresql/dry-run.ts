@@ -129,8 +129,7 @@ async function copyVerdict(instance: Instance, why: string): Promise<string> {
 }
 
 /**
- * Returns a sentence that starts with `created`, `kept`, `rewound` or `copyVerdict`. Rejects if koi would refuse the
- * data.
+ * Returns a sentence that starts with "created", "kept", "rewound" or "copied". Rejects if koi would refuse the data.
  */
 async function verdictOf(instance: Instance): Promise<string> {
   const { data, invocation } = instance;

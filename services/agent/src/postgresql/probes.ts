@@ -148,8 +148,9 @@ export class PostgresProbes {
   }
 
   /**
-   * Starts the probes that are due, and resolves when each takeover probe has a result. `urgent`: the hosts whose next
-   * answer this host waits for.
+   * Starts the probes that are due, and resolves when each takeover probe has a result. In the background it also
+   * creates, advances and drops koi's replication slots, and updates this server's profile. `urgent`: the hosts whose
+   * next answer this host waits for.
    */
   refresh(facts: ServerFacts, peers: readonly string[], urgent: readonly string[]): Promise<void> {
     const { invocation } = this.#instance;

@@ -153,6 +153,7 @@ export class SessionlessView {
 
   /**
    * Starts to search for the end of the WAL, or returns the last search if neither the WAL nor the seal has changed.
+   * Throws if an outdated search still runs.
    */
   #read(control: Control, seal: string): Reading {
     const instance = this.#instance;

@@ -67,7 +67,7 @@ export function notesAfterLogin(
 export interface Promotion {
   /** The last primary has shut down in order. */
   readonly isPlanned: boolean;
-  /** This server has followed nobody since it was the primary, so its own marks are right. */
+  /** This server has followed nobody since it was the primary, so its own files in archive_status are right. */
   readonly wasPrimary: boolean;
 }
 

@@ -51,7 +51,10 @@ export interface Configuration {
   readonly asyncCommitRole: string | null;
   /** The logical subscriptions with such a synchronous_commit, each with its database. Theirs is `off` by default. */
   readonly asyncCommitSubscriptions: readonly string[];
-  /** The file that the archiver has last failed for, if it has not succeeded since. */
+  /**
+   * The file on which the archiver is stuck: its last attempt has failed, or the file has waited for a minute without
+   * any progress.
+   */
   readonly unarchived: string | null;
   /** The WAL that a new primary could not archive for its predecessor, until an administrator clears that note. */
   readonly gap: string | null;

@@ -26,7 +26,7 @@ export interface RepairFacts {
 }
 
 export type RepairMove =
-  /** Changes no data, and adds `trial` to the facts. */
+  /** Runs pg_rewind as a dry run, and adds `trial` to the facts. It may run crash recovery, but discards no commit. */
   | { readonly kind: 'try-rewind' }
   /** Marks the data as broken, runs pg_rewind, and adds `rewind` to the facts. */
   | { readonly kind: 'rewind' }

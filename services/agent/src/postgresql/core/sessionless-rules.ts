@@ -174,7 +174,10 @@ export const FOLLOW_AFTER_A_REWIND: PostgresRule<PostgresSilent> = {
   },
 };
 
-/** A master fails by its silence. This server has nothing to finish, so a takeover does not wait for its shutdown. */
+/**
+ * This rule skips a master, which fails anyway because it does not answer. The stop has a short timeout: the server has
+ * nothing to finish, and a takeover should not wait for its shutdown.
+ */
 export const RESTART_A_DEAD_RECOVERY: PostgresRule = {
   name: 'restart-a-dead-recovery',
   about: 'A server in recovery that has lost its startup process is restarted.',

@@ -25,7 +25,10 @@ const OF_ONE_HOST = [
 
 const OWN_SETTING = new RegExp(`^(${OF_ONE_HOST.join('|')})$`);
 
-/** initdb and Debian's pg_createcluster write these. Without a value here, it follows from the host. */
+/**
+ * Patterns for the lines that initdb and Debian's pg_createcluster write. Any value matches where it depends on the
+ * host.
+ */
 const DEFAULTS = [
   'max_connections=100|shared_buffers=128MB|max_wal_size=1GB|min_wal_size=80MB',
   'autovacuum_worker_slots=16|include_dir=conf.d|log_line_prefix=%m \\[%p\\] (%q%u@%d )?',

@@ -56,8 +56,8 @@ export class OwnProfile {
   }
 
   /**
-   * Describes the server again if it may have changed, and writes the profile file. `loadedAt`: when the server has
-   * last read its configuration.
+   * Describes the server again if it may have changed, and writes the profile file. After a failure it withdraws that
+   * file from the standbys, and rejects. `loadedAt`: when the server has last read its configuration.
    */
   async update(loadedAt: string): Promise<void> {
     try {

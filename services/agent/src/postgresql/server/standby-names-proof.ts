@@ -27,7 +27,10 @@ export class StandbyNamesProof {
   readonly #files: Files;
   /** The proved value. With `isPresumed` it holds only until the server gives koi a session. */
   #proved: (ServerStandbyNames & { readonly isPresumed?: boolean }) | undefined;
-  /** The last value, if the checkpointer has had one that makes commits wait, and no other kind since. */
+  /**
+   * The latest value, as long as every value since this was first recorded has made commits wait. `isSeen`: the
+   * checkpointer is known to have applied one of them.
+   */
   #waiting: (ServerStandbyNames & { isSeen: boolean }) | undefined;
 
   constructor(files: Files) {

@@ -19,8 +19,9 @@ const RETRY_AFTER: Duration = 5_000;
 const STOP_WAIT_MAX: Duration = 10_000;
 
 /**
- * Runs archive_command for the WAL files that this host has left unarchived as the primary. Stops at the first failure,
- * and resolves with that file's name, or else with undefined.
+ * Runs archive_command for the WAL files that this host has left unarchived as the primary, and marks them as done.
+ * Stops at the first failure, and resolves with that file's name. Otherwise resolves with undefined, also if there is
+ * no command to run.
  */
 export async function archiveRest(
   instance: Instance,

@@ -53,7 +53,10 @@ const MEGABYTES = numberFrom(`select coalesce(sum(pg_tablespace_size(oid)), 0)::
   from pg_tablespace, pg_tablespace_location(oid) as place
   where $1::jsonb ? case when place ~ '^/' then place else $2 end`);
 
-/** Refuses a copy that must fail, before anything is copied. Resolves with the directories of the tablespaces. */
+/**
+ * Refuses a copy that must fail, before anything is copied. Resolves with the directories of the tablespaces, which it
+ * creates if they are missing.
+ */
 async function checkCopy(
   instance: Instance,
   master: string,

@@ -69,8 +69,9 @@ export async function inheritWal(
 }
 
 /**
- * Returns the first of the waiting files if the command seems to refuse them because the archive has their names: it
- * stores a later segment, but not twice.
+ * Runs the archive command for the waiting files, and marks those that it stores as done. Returns the files before the
+ * first stored one if the command seems to refuse them because the archive has their names: it stores a later segment,
+ * but not twice.
  */
 async function refusedAsDuplicates(
   instance: Instance,
@@ -124,7 +125,8 @@ async function skipUnseen(
 /**
  * Frees an archiver that fails for an inherited file which the old primary has stored already, by marking such files as
  * done. Many commands refuse them, like the example in PostgreSQL's manual. A file that differs in the archive stays in
- * the way. Ends with a pause before the next attempt.
+ * the way. If koi cannot read the archive, it skips the apparent duplicates unchecked, and may record a gap. Ends with
+ * a pause before the next attempt.
  */
 export async function skipDuplicates(
   instance: Instance,

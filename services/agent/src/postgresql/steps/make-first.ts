@@ -115,7 +115,10 @@ async function startUnderKoi(
   await launch(instance, settings, task);
 }
 
-/** Makes this host's server the first primary, with its present data. A running server is restarted under koi. */
+/**
+ * Makes this host's server the first primary, with its present data, and creates the role koi. A running server is
+ * restarted under koi. Rejects with `Declined` if koi cannot take the server over.
+ */
 export async function makeFirstPrimary(
   instance: Instance,
   serverStatus: ServerStatus | undefined,

@@ -56,9 +56,10 @@ export function hasPromotionBegun(instance: Instance): boolean {
 }
 
 /**
- * Lowers settings of which this standby has kept as much as its last primary had. PostgreSQL demands that of standbys
- * that answer queries. So the server restarts as one that does not, and is promoted at once. That takes a moment, which
- * only a planned switchover has. Its start has read the lower values, so somebody has restarted it to apply them.
+ * Restarts the server to lower the settings that it has kept as high as its last primary had them. PostgreSQL demands
+ * that of standbys that answer queries. So the server restarts as one that does not, and is promoted at once. Only a
+ * planned switchover has time for this. Only values that the files had at the server's last start count: somebody has
+ * then restarted it to apply them.
  */
 async function lowerSettings(
   instance: Instance,
@@ -109,7 +110,8 @@ async function endReceiver({ postmaster, data }: Instance, { signal }: Task): Pr
 
 /**
  * Makes the promotion take the timeline `wanted`, or a free later one, by writing history files for the numbers
- * between. PostgreSQL takes the first timeline without such a file.
+ * between. PostgreSQL takes the first timeline without such a file. Also terminates the WAL receiver. Rejects with
+ * `Declined` if a later epoch has passed over `wanted`.
  */
 async function skipTimelines(
   instance: Instance,
@@ -236,8 +238,8 @@ async function signalPromotion(instance: Instance, task: Task): Promise<void> {
 
 /**
  * Promotes the standby, or continues an interrupted promotion. It takes `timeline`, or a later one if the archive has
- * that. Waits at most half a second after the signal, so the server may not accept writes yet. Rejects with `Declined`
- * if, for example, the lease has ended.
+ * that. In a planned switchover it may first restart the server with lower settings. Waits at most half a second after
+ * the signal, so the server may not accept writes yet. Rejects with `Declined` if, for example, the lease has ended.
  */
 export async function promoteServer(
   instance: Instance,

@@ -94,7 +94,8 @@ async function runDry(instance: Instance, master: Master, task: JobTask): Promis
 
 /**
  * Finds by a dry run of pg_rewind whether a rewind is needless, possible or impossible, or the master was lost. First
- * lets the master make a checkpoint if necessary, and removes standby.signal here.
+ * lets the master make a checkpoint if necessary, and removes standby.signal and koi.slots here. pg_rewind may run
+ * crash recovery on the data.
  */
 export async function tryRewind(
   instance: Instance,

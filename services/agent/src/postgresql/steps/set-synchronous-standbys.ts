@@ -205,7 +205,8 @@ async function setWithoutSession(
 
 /**
  * Sets synchronous_standby_names, and resolves when the server has applied it. With no hosts, commits stop waiting for
- * standbys. Rejects if the server does not apply it in time.
+ * standbys. A standby that gives koi no session may be restarted. Rejects if the server does not apply the value in
+ * time.
  */
 export async function setSynchronousStandbys(
   instance: Instance,

@@ -233,9 +233,9 @@ function openOutput({ output }: Instance): number {
 }
 
 /**
- * Kills any remaining server processes, and starts postgres with these settings: as a standby if the data have a
- * standby.signal. Resolves when the postmaster runs, perhaps before it accepts connections. Rejects if it does not
- * start.
+ * Starts postgres with these settings: as a standby if the data have a standby.signal. First disables its systemd unit,
+ * kills any remaining server processes, and removes leftovers such as an unfinished copy. Resolves when the postmaster
+ * runs, perhaps before it accepts connections. Rejects if it does not start.
  */
 export async function launch(
   instance: Instance,
