@@ -20,7 +20,7 @@ const TRANSIENT_REJECTIONS: readonly string[] = [
   'not-standby',
 ] satisfies RejectionRule[];
 
-/** Whether a primary is frozen, and all other services are down. */
+/** Whether a primary is frozen, and no other service is promoted. */
 function isSuspended(report: Report | undefined): report is Report {
   return report?.promoted === false && report.services.some(({ suspended }) => suspended);
 }

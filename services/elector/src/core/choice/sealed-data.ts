@@ -40,7 +40,9 @@ const NOTHING = { next: [], needed: undefined, end: undefined };
 /** The position of a service without data. */
 const NO_DATA = '0';
 
-/** Whether any service replicates its data, or may do so: it reports how much it has. */
+/**
+ * Whether any service replicates its data, or may do so: it has an in-sync set, or a runner reports its replication.
+ */
 export function isReplicating({ charter, roster }: RuleInput): boolean {
   const { inSync } = charter;
   return inSync.length > 0 || roster.all().some((entry) => replicating(entry).length > 0);

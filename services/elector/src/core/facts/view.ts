@@ -44,7 +44,7 @@ export interface OwnView {
 
 export interface RunnerView {
   readonly name: string;
-  /** Its state as the leader sees it: `disconnected` if its last report is older than three heartbeats. */
+  /** Its state as this elector sees it: `disconnected` if it is not heard (`Roster.heard`). */
   readonly state: RunnerState;
   /** Its last report, with the last readings of its services. Absent if it has not reported to this elector. */
   readonly report:

@@ -66,7 +66,10 @@ export class BulletinPublisher {
     return healthyIn.length === 0 ? {} : { healthyIn };
   }
 
-  /** Stores the values that the master's services report. After the commit, every runner gets them. */
+  /**
+   * Stores the values that the master's services report, and drops the oldest beyond `VALUES_MAX`. After the commit,
+   * every runner gets them.
+   */
   take({ report }: RosterEntry, now: Instant): void {
     const wanted = report?.values ?? [];
     if (wanted.length === 0) return;

@@ -36,7 +36,10 @@ export class InSyncKeeper {
     this.#dependencies = dependencies;
   }
 
-  /** Proposes the next change of the in-sync sets, if the master's last report calls for one. */
+  /**
+   * Proposes the next change of the in-sync sets, if the master's last report calls for one. Also drops the set of each
+   * service that the master does not report, unless it reports no services at all.
+   */
   review(now: Instant): void {
     const { replication, roster, timeline, peers } = this.#dependencies;
     const { draft, committed } = replication;

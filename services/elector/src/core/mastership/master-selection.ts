@@ -297,7 +297,7 @@ export class MasterSelection {
     });
   }
 
-  /** M8: an administrator confirms that the master is down, which ends every wait for it. */
+  /** M8: ends the master's epoch without waiting for its lease, because an administrator confirms that it is down. */
   confirmDown(
     holder: string,
     orderedBy: string | undefined,

@@ -160,7 +160,7 @@ export function replicatedServices(
         ? changed === service
         : rule === CHANGE.promoted && members.length === 1 && members[0] === subject;
     const since = charter?.decisions.findLast(isChange)?.at;
-    // D12: the charter keeps the set of a removed service, which nobody updates any more.
+    // D12: the charter may still have the set of a removed service, which nobody updates any more.
     const text =
       onMaster?.includes(service) === false
         ? `${service}: the master ${charter?.master} does not have this service; last in sync: ${members.join(', ')}`

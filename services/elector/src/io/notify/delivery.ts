@@ -31,7 +31,7 @@ export interface Delivery {
 
 /**
  * Makes one attempt to deliver a notification: posts it to a webhook, or runs a program with it as standard input and
- * as `KOI_*` variables. The result's `failure` is undefined on success.
+ * as `KOI_*` variables. The program is killed after `RECEIVE_MAX`. The result's `failure` is undefined on success.
  */
 export async function deliver(notice: Notice, to: Receiver): Promise<Delivery> {
   if (to.kind === 'webhook') return await post(notice, to.url);
@@ -70,7 +70,7 @@ function describeEnd(end: number | string): string {
 
 /**
  * Runs a command with JSON on its standard input. Returns the tail of its output, and as `end` its exit code, its
- * signal, or 'late' after a timeout.
+ * signal, or 'late' if its process group was killed after `RECEIVE_MAX`.
  */
 async function run(command: readonly string[], input: object, fields: NodeJS.ProcessEnv) {
   const inherited = Object.entries(process.env).filter(([name]) => PASSED_ON.test(name));

@@ -49,7 +49,10 @@ export function createPeerService(options: PeerServiceOptions) {
   const { self, clock, feed, refusals, electors } = options;
   const callers = new Map<string, Stream>();
 
-  /** Checks the hello of a caller. Returns the caller's name. */
+  /**
+   * Checks the hello of a caller, and registers its stream, which ends an earlier one of that name. Returns the
+   * caller's name, or throws if it is refused.
+   */
   function admit({ message }: ConverseRequest, stream: Stream, caller: Caller): string {
     if (message.case !== 'hello') throw koiError('REQUEST_INVALID', NO_HELLO);
     const introduction = present(message.value.introduction, 'hello.introduction');

@@ -84,7 +84,7 @@ export function createRunnerService({ self, clock, feed, refusals }: StreamServi
       const stream = attached.get(keyOf(runner, assignment.session, group));
       stream?.send({ message: { case: 'assignment', value } }, 'assignment');
     },
-    /** Confirms a report to its runner, if this elector does not lead. */
+    /** Confirms a report to its runner, without an assignment. */
     heard({ runner, session, group, number, fewer }: HeardReport): void {
       const value = { number: countToWire(number), fewer };
       const stream = attached.get(keyOf(runner, session, group));
