@@ -50,7 +50,10 @@ export class Shutdown {
     this.#timeLimit = NEVER;
   }
 
-  /** Kills the services that are not down within the time limit. Returns the failures that the kills cause. */
+  /**
+   * Kills the services that are not down within the time limit, unless `keepsServices`. After the limit for demoting,
+   * returns the failures that the kills cause. After the limit for stopping, ends the daemon.
+   */
   expire(
     supervision: Pick<Supervision, 'promoted' | 'kills'>,
     keepsServices: boolean,

@@ -49,7 +49,7 @@ export interface FoundRecord {
   readonly record: RunnerRecord | undefined;
   /** The locations of its services' scripts. */
   readonly places: readonly FolderEntry[];
-  /** The reason why an expected record is missing. Empty if none is expected. */
+  /** Why the stored record cannot be used. Empty if it can, or if there is no such file. */
   readonly objection: string;
 }
 

@@ -224,7 +224,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     /** Applies a configuration that was read again. */
     configure: (changed: Config) =>
       feed({ kind: 'options', options: changeableOf(changed, group) }),
-    /** Takes the services down, and ends. The second call kills them. */
+    /** Takes the services down, and ends. The second call kills them. In maintenance they stay as they are. */
     stop: () => void trials.whenOver(() => feed({ kind: 'stop' })),
     /** Leaves the services to the next koi-runner, and ends. */
     detach: () => feed({ kind: 'detach' }),

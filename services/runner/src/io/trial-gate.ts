@@ -31,8 +31,8 @@ export class TrialGate {
   }
 
   /**
-   * Returns the input for the core. If a trial runs, the end of maintenance is removed from it; an elector
-   * repeats it until it is confirmed.
+   * Returns the input for the core. If it ends maintenance while a trial runs, asks the trial to end, and removes the
+   * end of maintenance from the input; an elector repeats it until it is confirmed.
    */
   pass(input: Input, inMaintenance: boolean): Input {
     const endsIt = input.kind === 'assignment' && input.assignment.maintenance?.on === false;
@@ -41,7 +41,7 @@ export class TrialGate {
     return { ...input, assignment: { ...input.assignment, maintenance: undefined } };
   }
 
-  /** Calls `then` when no trial runs any more, at once if there is none. */
+  /** Asks all trials to end, and calls `then` when none runs any more, at once if there is none. */
   async whenOver(then: () => void): Promise<void> {
     while (this.#locked.length > 0) await this.#end();
     then();

@@ -184,8 +184,8 @@ export async function runTrial(
   }
 
   /**
-   * Runs the status script until it is right, for as long as koi would wait. Returns false if the service
-   * cannot be promoted.
+   * Runs the status script until its answer is right, for as long as koi would wait, and returns whether it was. After
+   * start, the service also has to be promotable, if the trial may promote it.
    */
   async function askStatus(after: TrialStep): Promise<boolean> {
     const { fall = 1, every = config.timing.status } = entry.status ?? {};

@@ -64,7 +64,10 @@ function isAboveAndNotDown(action: Action, higher: Service): boolean {
   return false;
 }
 
-/** Sorts services in the order in which they start: by priority, then by name. Those without a priority come last. */
+/**
+ * Compares two services for sorting them in the order in which they start: by priority, then by name. Those without a
+ * priority come last.
+ */
 export function byStartOrder(one: Service, other: Service): number {
   const left = one.definition.priority ?? Number.POSITIVE_INFINITY;
   const right = other.definition.priority ?? Number.POSITIVE_INFINITY;

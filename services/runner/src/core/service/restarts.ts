@@ -79,7 +79,10 @@ export class Restarts {
     if (this.waits) this.dueAt = LONG_AGO;
   }
 
-  /** Records whether the service runs in the role in which it has failed. */
+  /**
+   * Records whether the service runs in the role in which it has failed. Clears the failure if it leaves that role
+   * after at least `PROOF_TIME_MIN`.
+   */
   noteRunning(runs: boolean, now: Instant): void {
     if (runs === (this.#upSince !== NEVER)) return;
     // A switchover cuts the time of proof short. That must not prevent a switchover back.

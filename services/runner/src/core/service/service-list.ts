@@ -92,7 +92,10 @@ export class ServiceList {
     return fresh;
   }
 
-  /** Gives a known service its current definition, and logs the differences. */
+  /**
+   * Gives a known service its current definition, and logs the differences. If its files have changed, it is treated as
+   * repaired and tried again.
+   */
   #change(service: Service, definition: ServiceDefinition, now: Instant): void {
     const before = service.definition;
     const waited = service.pendingSettings.join(', ');

@@ -252,7 +252,10 @@ export class Supervision {
     return { service: name, action: 'demote', text: service.failure };
   }
 
-  /** Asks every service for its status as soon as it has nothing else to do. */
+  /**
+   * Makes a status due for each service that has no interval of its own and has not asked for a pause. Also queues
+   * unfinished kills again.
+   */
   demandStatus(now: Instant): void {
     for (const service of this.services) service.status.demandRound(now);
     this.kills.repeatUnfinished();

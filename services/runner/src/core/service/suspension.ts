@@ -14,7 +14,10 @@ export class Suspensions {
     this.#say = say;
   }
 
-  /** Brings each service's `suspendFor` and `suspension` up to date. This comes before any script starts. */
+  /**
+   * Brings each service's `suspendFor` and `suspension` up to date, and marks a suspended primary for its kill if it
+   * may wait no longer. This comes before any script starts.
+   */
   refresh(all: readonly Service[], orders: Orders, now: Instant): void {
     for (const service of all) {
       const canFreeze = service.definition.inSuspension === 'frozen';

@@ -63,8 +63,8 @@ export class Demotion {
   }
 
   /**
-   * Takes the lock. Returns false if the deadman holds it; then `onActed` follows. `force`: kills the deadman,
-   * because its time is over.
+   * Takes the lock. Returns false if the deadman holds it; then `onActed` follows. A deadman that has not finished is
+   * killed with its scripts if its process is stopped, or with `force`, because its time is over.
    */
   claim(epoch: number, force = false): boolean {
     const lock = this.#read(epoch);

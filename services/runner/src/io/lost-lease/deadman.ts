@@ -81,7 +81,10 @@ export class Deadman {
     return this.#process?.armed ?? false;
   }
 
-  /** Waits for a demotion by the koi-deadman of an earlier runner, replaces it, and starts a new one. */
+  /**
+   * Waits a limited time for a demotion by the koi-deadman of an earlier runner, kills that koi-deadman and its
+   * scripts, and starts a new one.
+   */
   async open(): Promise<void> {
     const { demoteGrace, log, stateDirectory } = this.#options;
     mkdirSync(this.#directory, { recursive: true, mode: STATE_DIRECTORY_MODE });
@@ -109,8 +112,9 @@ export class Deadman {
   }
 
   /**
-   * Sets the services that are promoted, or may be. Must be called before a promote script starts. Returns
-   * false if koi-deadman demotes or has demoted services; then nothing may be promoted.
+   * Sets the services that are promoted, or may be. Must be called before a promote script starts. Takes the demotion
+   * lock if their lease is over, and releases it if the list is empty. Returns false if koi-deadman demotes or has
+   * demoted services; then nothing may be promoted.
    */
   watch(services: readonly WatchedService[]): boolean {
     const { heartbeat, fence } = this.#options;
@@ -141,8 +145,8 @@ export class Deadman {
   }
 
   /**
-   * Takes the lock of a demotion. Returns false if koi-deadman holds it; then `onActed` follows. `force`: takes
-   * the lock in any case, because koi-deadman's time is over.
+   * Takes the lock of a demotion. Returns false if koi-deadman holds it; then `onActed` follows. `force`: kills a
+   * koi-deadman that has not finished and takes its lock, because its time is over.
    */
   claim(epoch: number, force = false): boolean {
     return this.#demotion.claim(epoch, force);

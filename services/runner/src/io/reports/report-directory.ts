@@ -14,8 +14,8 @@ export const ASK = 'ask';
 const OWN = { mode: STATE_FILE_MODE };
 
 /**
- * Writes a report to the files in a service's directory KOI_TELL, in addition to what the running script has reported
- * there.
+ * Writes a report to the files in a service's directory KOI_TELL. Health and replication are appended to what the
+ * running script has reported there; each other part replaces its file.
  */
 export function writeReportFiles(directory: string, report: ScriptReport): void {
   const { health, replication, ...others } = formatReportTexts(report);

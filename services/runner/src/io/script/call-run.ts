@@ -114,8 +114,9 @@ export class CallRun {
   }
 
   /**
-   * Runs a step of root as a script of the service. It is stored as a status without a number: koi-deadman and the next
-   * koi-runner end such a script, and draw no conclusion from its exit code.
+   * Runs a program as root for the agent, like a script of the service, and returns whether it has succeeded. It is
+   * stored as a status without a number: koi-deadman and the next koi-runner end such a script, and draw no conclusion
+   * from its exit code.
    */
   async #runStep(plan: ScriptPlan): Promise<boolean> {
     const { state } = this.#options;

@@ -30,7 +30,10 @@ export class ResidentAgents {
     this.#listener = listener;
   }
 
-  /** Connects to the agent that a script or an earlier koi-runner has left. Undefined: none listens. */
+  /**
+   * Returns a connection to the agent that a script or an earlier koi-runner has left, or undefined if none listens.
+   * Kills the agent of an outdated connection.
+   */
   connect(service: string): AgentConnection | undefined {
     const known = this.#connections.get(service);
     if (known?.isCurrent) return known;

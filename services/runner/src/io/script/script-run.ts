@@ -95,7 +95,10 @@ export class ScriptRun {
     });
   }
 
-  /** Follows a wrapper that an earlier process has started. Returns false if the script does not run any more. */
+  /**
+   * Follows a wrapper that an earlier process has started, and cancels its order if the script has not started yet.
+   * Returns whether the script runs.
+   */
   adopt(): boolean {
     // A wrapper that has not started the script must not do so now.
     const isGivenUp = this.directory.giveUp();

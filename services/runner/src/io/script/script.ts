@@ -164,7 +164,7 @@ export class ScriptRunner {
     for (const run of missing.keys()) this.#emitEndLater(run, { kind: 'unknown', reason });
   }
 
-  /** Leaves all scripts running for the next process, and stops following them. */
+  /** Leaves all scripts running for the next process, and stops following them. Calls of agents are cancelled. */
   detach(): void {
     this.#closed = true;
     for (const script of this.#scripts) script.leave();
@@ -176,7 +176,9 @@ export class ScriptRunner {
     this.state.wrappers.leave();
   }
 
-  /** Called when all services are down. Also removes the files that are no longer needed. */
+  /**
+   * Kills the resident agents and the waiting wrappers, and removes empty cgroups. Called when all services are down.
+   */
   async close(): Promise<void> {
     const gone = this.state.wrappers.close();
     this.#agents.killAll();

@@ -125,8 +125,8 @@ export class WrapperPool {
   }
 
   /**
-   * Keeps a wrapper for the next script of its service. Returns false if the last script has left processes in the
-   * wrapper's group: they must not end with a later script.
+   * Keeps a wrapper for the next script of its service. Returns false if another one waits already, or if the last
+   * script has left processes in the wrapper's group: they must not end with a later script.
    */
   keep(service: string, wrapper: Wrapper): boolean {
     const waiting = wrapper.isUrgent ? this.#urgent : this.#usual;
