@@ -33,8 +33,9 @@ export interface ChangeOptions {
 }
 
 /**
- * Requests a change, and prints the revision once a majority of the electors has it on disk. If it waits, it shows the
- * progress and the result, and throws a `Failure` if the change fails or takes too long.
+ * Requests a change, and prints the revision once a majority of the electors has it on disk. Without `yes`, the user
+ * must first confirm a dangerous change. If it waits, it shows the progress and the result. Throws a `Failure` if the
+ * change is refused, fails or takes too long.
  */
 export async function requestChange(
   session: CommandRun,

@@ -27,8 +27,8 @@ interface Surroundings {
 
 /**
  * Checks a services directory and the directories of its groups, and appends to `warnings`. Returns the `services`
- * found, the errors in each koi-service.yaml as `problems`, the names of services that koi would not promote as
- * `unusable`, and `advice`.
+ * found, the errors in each koi-service.yaml as `problems`, and `advice`. `unusable` names the services that koi would
+ * not run or not promote, and those with a misnamed koi-service.yaml.
  */
 export async function checkServices(
   directory: string,

@@ -12,7 +12,10 @@ import {
 /** How long the command may be silent before a watcher acts. Several pulses in a row must be missing. */
 export const SILENCE_MAX: Duration = 15_000;
 
-/** Up to this length of the silence only the old primary is promoted, so its stage decides the version. */
+/**
+ * Up to this length of the silence only the old primary is promoted, provided that the leader hears it. Its stage then
+ * decides the version.
+ */
 export const CANDIDATE_MAX: Duration = SILENCE_MAX + 12_000;
 
 /** The length of the silence after which a watcher gives up, since an administrator may be at work by then. */

@@ -51,7 +51,7 @@ export function pkiRun<Options>(
   };
 }
 
-/** Turns a file system error into a message. */
+/** Throws a file system error as a `Failure` with a message for the user, and any other error unchanged. */
 function explainFileError(error: unknown): never {
   // `dest`: the new name, if a file could not be renamed.
   const { code, path, dest = path, syscall } = error as NodeJS.ErrnoException & { dest?: string };

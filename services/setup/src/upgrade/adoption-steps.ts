@@ -6,7 +6,8 @@ import { type AdoptionWork, type Step, untilReady } from './upgrade-steps.ts';
 
 /**
  * Returns the plan of `--adopt`, for data that an administrator has converted on `primary`: stop the services, switch
- * all hosts to the new version, and promote that host. `identity` is the cluster's identifier for the database.
+ * all hosts to the new version, and promote that host, accepting the loss of any data that it lacks. `identity` is the
+ * cluster's identifier for the database.
  */
 export function adoptionSteps(
   { service, names, group: { group } }: Database,
@@ -55,8 +56,8 @@ export function afterAdoption(names: readonly string[]): readonly Step[] {
 }
 
 /**
- * Takes one step of an adoption: stops the hosts' services, or switches the hosts to the new version and starts them
- * again. Resolves with notes for the user.
+ * Takes one step of an adoption. `stop-services` stops the hosts' services, turns maintenance off and suspends
+ * elections. `adopt` switches the hosts to the new version and starts them again. Resolves with notes for the user.
  */
 export async function adoptData(
   hosts: UpgradeHosts,

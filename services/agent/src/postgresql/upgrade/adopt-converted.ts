@@ -45,9 +45,9 @@ export function userDataIn(host: UpgradedHost): UpgradeAnswer['found'] {
 
 /**
  * Hands the new version's data directory to the agent, after an administrator's own pg_upgrade. koi has stopped the
- * service. `identity`, the identifier of the cluster's database, is given only on the host with the converted data;
- * other hosts mark their data as broken, so that they copy. Resolves with notes on the configuration, if it had to be
- * copied.
+ * service; a server that still runs in that directory is shut down. `identity`, the identifier of the cluster's
+ * database, is given only on the host with the converted data; other hosts mark their data as broken, so that a copy
+ * replaces them. Resolves with notes on the configuration, if it had to be copied.
  */
 export async function adoptConverted(
   host: UpgradedHost,

@@ -71,7 +71,7 @@ export async function writePatch(host: UpgradedHost): Promise<void> {
     const relation = join(dirname(path), number ?? '');
     if (number === undefined || !isSameFile(join(data, path), oldPathOf(path, host)))
       packed.push(path);
-    // A standby has nothing of an unlogged relation but that fork, which is new.
+    // Of an unlogged relation a standby has only the init fork, which is new and so is in the patch.
     else if (!existsSync(join(data, `${relation}_init`))) relations.add(relation);
   }
   await writeFile(join(data, LINKS), [...relations].join('\n'));
@@ -130,8 +130,8 @@ function linkRelations(host: UpgradedHost, relations: readonly string[]): void {
 }
 
 /**
- * Builds a standby's new data from its old data and the primary's patch on the standard input. The old data do not
- * change. Rejects unless they are identical to the old primary's.
+ * Empties a standby's new data directory, and fills it from its old data and the primary's patch on the standard input.
+ * The old data do not change. Rejects unless they are identical to the old primary's.
  */
 export async function applyPatch(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;

@@ -40,8 +40,8 @@ const LOCALE: Question<v.InferOutput<typeof Locale>> = {
 const PROVIDERS: Readonly<Record<string, string>> = { i: 'icu', b: 'builtin' };
 
 /**
- * Returns the directory for the new WAL, or undefined if the old pg_wal is not a link. If the old WAL is on another
- * disk, the new WAL goes there too, under a name like that of a copy's.
+ * Returns the directory for the new WAL, or undefined if the old pg_wal is not a link. The new WAL goes to the disk of
+ * the old one, into a directory koi.VERSION. A copy of the primary names its WAL directory in a similar way.
  */
 function nextWal({ old, next }: UpgradedHost): string | undefined {
   const wal = linkedWal(old);
@@ -125,7 +125,10 @@ export async function emptyNext(host: UpgradedHost): Promise<void> {
   await chmod(next.data, 0o700);
 }
 
-/** Removes everything that koi has made for the new version. */
+/**
+ * Kills the new version's processes, and removes its data, its configuration and the work directory. Does nothing if
+ * there is no work directory. Rejects unless koi has made these data, and none of its servers has used them.
+ */
 export async function removeNext(host: UpgradedHost): Promise<void> {
   if (!existsSync(host.work)) return;
   await emptyNext(host);

@@ -54,8 +54,9 @@ async function markReplaced({ run }: UpgradedHost, from: Layout, to: Layout): Pr
 }
 
 /**
- * Hands the new version's data to the agent, and marks the old data as replaced. Removes the old files in tablespaces.
- * If this host has no complete new data, they are marked as broken, so that the agent copies the next primary.
+ * Hands the new version's data to the agent, and marks the old data as replaced. Disables old data that share their
+ * tables with the new ones, and removes the old files in tablespaces. Incomplete new data are removed and their
+ * directory is marked as broken, so that the agent copies the next primary.
  */
 export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<void> {
   const { old, next } = host;
@@ -121,9 +122,10 @@ function hasOpened(host: UpgradedHost): boolean {
 }
 
 /**
- * Aborts the upgrade on this host: removes the unused new data, and lets the agent start the old data again. No server
- * of koi has run with the new data, so the tables are as they were. pg_upgrade has added WAL to the old primary's data.
- * If that host is promoted, its standbys replay these records, and otherwise the agent rewinds it.
+ * Aborts the upgrade on this host: kills a conversion that still runs, removes the new data, and lets the agent start
+ * the old data again. Rejects if a server of koi may have run with the new data; otherwise the tables are as they were.
+ * pg_upgrade has added WAL to the old primary's data. If that host is promoted, its standbys replay these records, and
+ * otherwise the agent rewinds it.
  */
 export async function releaseOld(host: UpgradedHost): Promise<void> {
   const { old } = host;
@@ -146,8 +148,9 @@ export async function releaseOld(host: UpgradedHost): Promise<void> {
 }
 
 /**
- * Stops the new version's server, and marks its data as replaced by the old ones. The new data stay, since they may
- * have writes that somebody wants to save.
+ * Stops the new version's server, marks its data as replaced by the old ones, and removes the work directory. The new
+ * data stay, since they may have writes that somebody wants to save. Old data that share their tables with them are
+ * marked as broken, so that a copy replaces them.
  */
 async function abandonNext(host: UpgradedHost): Promise<void> {
   const { old, next } = host;
@@ -160,8 +163,9 @@ async function abandonNext(host: UpgradedHost): Promise<void> {
 }
 
 /**
- * Returns this host to the old version's data. New data that the agent never had are removed. Otherwise their server is
- * stopped and they stay, and the answer's notes tell the administrator what to remove.
+ * Returns this host to the old version. New data that the agent never had are removed. Otherwise their server is
+ * stopped and they stay, old data that share their tables are marked as broken, and the answer's notes tell the
+ * administrator what to remove.
  */
 export async function undoUpgrade(host: UpgradedHost): Promise<UpgradeAnswer> {
   const { old, next } = host;

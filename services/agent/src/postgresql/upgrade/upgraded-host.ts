@@ -67,7 +67,10 @@ export class UpgradedHost {
     this.run = run;
   }
 
-  /** The path of the upgrade's work directory. It exists from the first check to the end of the upgrade. */
+  /**
+   * The path of the upgrade's work directory. It exists during a check, and from the preparation to the end of the
+   * upgrade.
+   */
   get work(): string {
     return `${this.old.data}.koi-upgrade`;
   }
