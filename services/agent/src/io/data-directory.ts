@@ -120,8 +120,9 @@ async function moveEntry(from: string, to: string): Promise<void> {
 }
 
 /**
- * Replaces the contents of the data directory with the complete copy inside it. Of the old files it removes only
- * `lastFile` and `spare`, which are relative to `data`. No server starts without `lastFile`, so it is moved last.
+ * Replaces the contents of the data directory with the complete copy inside it. It first deletes `lastFile` and the
+ * paths in `spare`, by default all old files. Both are relative to `data`. No server starts without `lastFile`, so it
+ * is moved last.
  */
 export async function placeCopy(
   data: string,

@@ -12,7 +12,10 @@ const ORDINARY = ['ENOSPC', 'EDQUOT', 'EACCES', 'EPERM', 'ENOENT'];
 /** The free bytes below which a disk counts as full. A small write would still fit into the last few bytes. */
 const ROOM_MIN = 2 ** 20;
 
-/** Writes, syncs and removes a file of this name once on each file system of the directories. */
+/**
+ * Writes, syncs and removes a file of this name once on each file system of the directories. Rejects if that fails:
+ * with a `Refusal` if the cause is a full disk, a permission or a missing directory.
+ */
 export async function probeDisks(directories: readonly string[], name: string): Promise<void> {
   const devices = new Set<number>();
   try {

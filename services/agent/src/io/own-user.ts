@@ -5,8 +5,8 @@ import { userInfo } from 'node:os';
 const OWN_VARIABLES = /^MALLOC_/;
 
 /**
- * Looks the user up, which can take long, and returns the function that gives up root. Until then this process can
- * still enter root's directories.
+ * Looks the user up, which can take long, takes its groups and HOME, and changes to the directory /. Returns the
+ * function that gives up root. Until that is called, this process can still enter root's directories.
  */
 export function prepareUser(name: string): () => void {
   const { initgroups } = process as { initgroups?: (user: string, group: string) => void };

@@ -115,7 +115,8 @@ export class MysqlObserver {
   }
 
   /**
-   * Returns a snapshot of the server and its data. `isThorough`: for a status, which needs the checks and the chores.
+   * Returns a snapshot of the server and its data, and updates the flag files to match. `isThorough`: for a status,
+   * which needs the checks and the chores.
    */
   async observe(timeout: Duration, isThorough: boolean): Promise<CommonSnapshot> {
     const instance = this.#instance;

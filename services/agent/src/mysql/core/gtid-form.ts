@@ -31,7 +31,10 @@ export interface GtidForm {
   merge(lists: readonly string[], local?: LocalTransactions): string;
   /** The epoch in which the last transaction was written, and how many there are. */
   positionOf(list: string, cluster: string): Position;
-  /** Whether the server of this name, with the list `whole`, has all transactions of `part`. */
+  /**
+   * Whether the server named `writer`, with the list `whole`, has all transactions of `part`. MySQL assumes that the
+   * server has all of its own. MariaDB compares only the last transaction of each domain in `part`.
+   */
   contains(whole: string, part: string, writer: string): boolean;
   /** Names what a replica that was made without koi has, and the primary lacks. Empty if there is nothing. */
   lackedBy(replica: OwnLists, primary: PrimaryList): string;

@@ -10,7 +10,7 @@ export interface Flags {
   readonly writableIn: number | undefined;
   /** The last promotion or demotion that koi has begun, until the server starts again or follows somebody. */
   readonly roleChange: { readonly to: 'primary' | 'standby'; readonly epoch: number } | undefined;
-  /** `ROW` while the server has the `binlog_format` that a00140ec has set. */
+  /** `ROW` while the server has the `binlog_format` that an earlier release of koi (a00140ec) has set. */
   readonly logFormat: string | undefined;
   /** The host that the standby shall follow. It has an epoch if it is the master. */
   readonly source:

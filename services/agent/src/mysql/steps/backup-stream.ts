@@ -17,7 +17,7 @@ export interface Forwarding {
   readonly signal: AbortSignal;
 }
 
-/** Resolves with whether the link has taken everything, or has ended, in time. */
+/** Resolves with whether the link's write buffer drains within `limit`. */
 function drains(link: Writable, limit: Duration): Promise<boolean> {
   return new Promise((resolve) => {
     const end = (isOver = true) => {

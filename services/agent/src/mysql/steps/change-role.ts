@@ -1,5 +1,5 @@
 // Makes a standby the primary, and a primary a standby, while the server runs. Each may be interrupted after any
-// statement, and is then repeated from its beginning. The flag `roleChange` tells the rules of that.
+// statement, and is then repeated from its beginning. The flag `roleChange` shows the rules which change has begun.
 
 import { randomUUID } from 'node:crypto';
 import { existsSync } from 'node:fs';
@@ -88,8 +88,9 @@ async function restoreSuperReadOnly(instance: MysqlInstance, task: Task): Promis
 }
 
 /**
- * Makes the server the writable primary of this epoch. Nobody can write until the last statement, and by then commits
- * wait for the standbys (D1).
+ * Kills the clients, deletes the relay log, and makes the server the writable primary of this epoch. Clients cannot
+ * write until the last statement, and by then commits wait for the standbys (D1). In MySQL, administrators can write
+ * from the moment at which `correctAccounts` changes an account.
  */
 async function becomePrimary(
   server: MysqlServer,
@@ -140,6 +141,7 @@ async function executeRest(server: MysqlServer, task: Task) {
 
 /**
  * Makes this standby execute its relay log and become the writable primary, whose commits wait for the given standbys.
+ * Kills its clients and deletes the relay log: if the leader requires no position, even one that cannot be executed.
  * Rejects with `Declined` if a promotion rule refuses, or if the lease has ended.
  */
 export async function promoteServer(

@@ -144,7 +144,10 @@ export async function createMissingStandbyAccounts(
   }
 }
 
-/** Creates and drops accounts koi-HOST so that exactly these hosts can confirm commits. */
+/**
+ * Creates and drops accounts koi-HOST so that exactly these hosts can confirm commits. Kills the connections of the
+ * dropped accounts.
+ */
 export async function setStandbyAccounts(
   instance: MysqlInstance,
   hosts: readonly string[],
@@ -155,6 +158,7 @@ export async function setStandbyAccounts(
 
 /**
  * Makes a primary's commits wait for one of `hosts`, or for nobody if `needed` is 0. Throws if more than one is needed.
+ * Drops the other hosts' accounts koi-HOST, and may kill clients whose locks block that while commits are stalled.
  * Unless commits are strict, the wait for a first standby starts only if it connects within the given time.
  */
 export async function setSynchronousStandbys(

@@ -36,21 +36,27 @@ export interface MysqlServer {
   beforeStart(options: readonly string[], task: Task): Promise<void>;
   /** Returns this flavor's part of the global variables that koi enforces. */
   variables(isPrimary: boolean): Readonly<Record<string, string>>;
-  /** Runs `work`, which changes accounts, also on a standby. */
+  /** Runs `work`, which changes accounts. A MySQL standby has `super_read_only` off meanwhile. */
   withAccounts(work: () => Promise<void>): Promise<void>;
 
-  /** Prepares a server that runs for the first time with a copy, or with the data of a replica made without koi. */
+  /**
+   * Prepares a server that runs for the first time with a copy, or with the data of a replica made without koi. MariaDB
+   * deletes its binary logs.
+   */
   adoptData(from: 'copy' | 'replica'): Promise<void>;
   /** Puts a complete copy of the primary's data into an absent directory. */
   fetchCopy(host: string, directory: string, task: JobTask): Promise<void>;
 
   /** Makes sure that no later start of its threads deletes the relay log. It may stop them for that. */
   keepRelayLog(task: Task): Promise<void>;
-  /** Starts to execute the relay log while nothing is received, and loses none of it. */
+  /**
+   * Starts to execute the relay log while nothing is received. Flags a log with a gap as incomplete, and may delete one
+   * in which it finds nothing to execute.
+   */
   executeRelayLog(serverStatus: ServerStatus, task: Task): Promise<void>;
   /** Ends the replication delay, so that the server executes its relay log at once, and loses none of it. */
   endDelay(task: Task): Promise<void>;
-  /** Receives nothing more from the sources that somebody else has given it. */
+  /** Stops replication from the sources that somebody else has given the server, and deletes the relay log. */
   stopFeeds(task: Task): Promise<void>;
   /** Forgets its source, and deletes the relay log. */
   forgetSource(task: Task): Promise<void>;
@@ -59,12 +65,16 @@ export interface MysqlServer {
   /** Whether another server still has its binary log from this position on. */
   hasLogAfter(peer: MysqlSession, executed: string): Promise<boolean>;
 
-  /** Makes a standby's next transactions those of this epoch. Nobody else can write yet. */
+  /**
+   * Makes a standby's next transactions those of this epoch. Nobody else can write yet. MariaDB first resets a binary
+   * log that lacks executed transactions, unless `isFirst`.
+   */
   beginHistory(executed: string, isFirst: boolean): Promise<void>;
   /** The statements that write an anchor. After a reset, `offset` is where the position has to continue. */
   anchorStatements(serverStatus: ServerStatus, offset: bigint | undefined): readonly string[];
   /**
    * Makes the primary read-only. Resolves when the commits that have begun are confirmed, and nobody can begin another.
+   * MariaDB also kills the clients.
    */
   refuseWrites(limit: Duration, task: Task): Promise<void>;
   /** Ends the wait of commits that a standby has, but has received before it confirmed any. */

@@ -55,8 +55,9 @@ export function wantedUser({ invocation }: MysqlInstance): string {
 }
 
 /**
- * Stops receiving, executes the relay log, and points replication at the source. Resolves with whether the server
- * follows now: false if it is still executing, or if the source lacks some of its transactions.
+ * Stops receiving, executes and then deletes the relay log, and points replication at the source. Resolves with whether
+ * the server follows now: false, with the log kept, if it is still executing, or if the source lacks some of its
+ * transactions.
  */
 async function connectTo(
   server: MysqlServer,
@@ -118,8 +119,8 @@ export async function completeRelayLog(
 }
 
 /**
- * Points replication at `source`, or stops receiving if there is none. The new source is not set until the master takes
- * writes and this server can give up its relay log.
+ * Points replication at `source`, which deletes the relay log, or stops receiving if there is none. Returns without
+ * setting the new source if the master takes no writes yet, or if this server still needs its relay log.
  */
 export async function follow(
   server: MysqlServer,

@@ -1,5 +1,6 @@
 // Copies a MariaDB primary with mariadb-backup, which has to run on its host. The standby listens on its server's port,
-// and asks for the copy with a statement that the primary's agent finds in the process list. That has a key for TLS.
+// and asks for the copy with a statement that the primary's agent finds in the process list. The statement contains the
+// shared key for TLS.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -149,8 +150,8 @@ export function isCopyRequest({ user, info }: Connection): boolean {
 }
 
 /**
- * Ends strict commits that hold up the backup while no standby can confirm them. The backup gets its lock as soon as
- * they have ended.
+ * Kills the clients if their strict commits hold up the backup while no standby can confirm them. The backup gets its
+ * lock as soon as those commits have ended.
  */
 async function passWaitingCommits(instance: MysqlInstance, task: JobTask): Promise<void> {
   const { connections } = await replicationOf(await instance.stepSession.get(), instance.dialect);
@@ -221,7 +222,8 @@ async function sendBackup(
 
 /**
  * Answers the copy request on this connection: streams a backup over TLS to the requesting host, and then kills the
- * request. Only a host of the cluster gets a copy. A failed transfer is logged, not thrown.
+ * request. Kills the clients if their strict commits block the backup and no standby can confirm them. Only a host of
+ * the cluster gets a copy. A failed transfer is logged, not thrown.
  */
 export async function sendCopy(
   instance: MysqlInstance,

@@ -112,7 +112,10 @@ export class MariadbFlavor implements MysqlServer {
     return work();
   }
 
-  /** Starts a new binary log at the position of the copy or replica. That position is not in their own binary log. */
+  /**
+   * Deletes the binary logs, and starts a new one at the position of the copy or replica. That position is not in their
+   * own binary log.
+   */
   async adoptData(from: 'copy' | 'replica'): Promise<void> {
     const { instance } = this;
     const file = positionFileIn(instance.data);

@@ -28,7 +28,8 @@ const GTIDS_AT_ONCE = 1_000;
 
 /**
  * Starts the server as a read-only standby that follows nobody yet, and lets it execute its relay log unless it is a
- * paused read replica.
+ * paused read replica. First deletes any unfinished copy, and ends any server with these data. A former MariaDB primary
+ * rolls back its unconfirmed commits if another primary takes writes.
  */
 export async function startStandby(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
@@ -120,8 +121,9 @@ async function objectionTo(server: MysqlServer, task: Task): Promise<string | un
 }
 
 /**
- * Restarts a replica that was made without koi as a standby of this cluster, with its present data. Stops it and throws
- * if koi cannot show that the primary has all its transactions.
+ * Restarts a replica that was made without koi as a standby of this cluster. It keeps its data, but loses its relay
+ * log, and in MariaDB its binary logs. Stops it and throws instead if koi cannot show that the primary has all its
+ * transactions.
  */
 export async function takeOverReplica(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;

@@ -53,8 +53,8 @@ async function outwaitTemporaryTables(
 }
 
 /**
- * Stops the server. A standby that answers gets the given time for a clean shutdown, unless it is stopped for a
- * failure. A primary is killed at once: while it shuts down, it may confirm commits that no standby has.
+ * Stops the server. A standby that answers gets the given time for a clean shutdown before it is killed, unless it is
+ * stopped for a failure. A primary is killed at once: while it shuts down, it may confirm commits that no standby has.
  */
 export async function stopServer(
   instance: MysqlInstance,
@@ -119,7 +119,10 @@ async function isDistributionServer({ settings, dialect, data }: MysqlInstance):
   );
 }
 
-/** Ends every server that has these data, and keeps systemd from starting it again. Only root can see such a server. */
+/**
+ * Kills koi's server, has root end any other server with these data, which only root can see, and keeps systemd from
+ * starting that one again. Throws if a server remains.
+ */
 export async function endAllServers(instance: MysqlInstance, task: Task): Promise<void> {
   const { data, places } = instance;
   await killServer(instance, task);
