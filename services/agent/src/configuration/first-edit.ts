@@ -9,7 +9,7 @@ type Edit = Pick<RootChange, 'path' | 'before' | 'after'> & { readonly mode?: nu
 
 /**
  * Applies the edits that this user is allowed to make, and resolves with the rest, which only root can make. Each path
- * must be derived from the service's settings.
+ * must be derived from the service's settings. Throws if a file no longer has its expected old text.
  */
 export async function editFiles(edits: readonly Edit[]): Promise<RootChange[]> {
   const changes = edits.map((edit) => ({

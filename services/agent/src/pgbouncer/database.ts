@@ -1,4 +1,4 @@
-// PgBouncer for the resident agent: its snapshot, and which file takes which step.
+// PgBouncer for the resident agent: takes its snapshot, and performs the steps that the rules order.
 import { once } from 'node:events';
 import { connect } from 'node:net';
 import { dirname } from 'node:path';

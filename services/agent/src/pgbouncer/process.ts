@@ -51,7 +51,10 @@ export class PoolerProcess {
       : keys;
   }
 
-  /** Starts PgBouncer, and waits up to 10 s for it to answer. Rejects with its complaint if it exits meanwhile. */
+  /**
+   * Starts PgBouncer, and waits up to 10 s for it to answer. Resolves after that time even without an answer. Rejects
+   * if a listen address cannot be bound, or with PgBouncer's complaint if it exits meanwhile.
+   */
   async start(ini: PoolerIni, { program, directory, signal, onExit }: Launch): Promise<void> {
     await requireFreePort(ini);
     const { settings, lines } = ini;

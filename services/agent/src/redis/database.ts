@@ -1,4 +1,4 @@
-// Redis and Valkey for the resident agent: which file takes which step.
+// Redis and Valkey for the resident agent: passes each observation and step to the module that performs it.
 import { uptime } from 'node:os';
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../core/facts/invocation.ts';

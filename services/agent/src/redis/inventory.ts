@@ -52,8 +52,8 @@ function isLocalOnly(configuration: Configuration): boolean {
 }
 
 /**
- * Returns the warning that clients of a server without a password will be locked out. Empty if the files define the
- * user, since koi's `requirepass` has no effect then.
+ * Returns the warning that clients of a server without a password will be locked out. Empty if the configuration has an
+ * aclfile or defines the user `default`, since koi's `requirepass` has no effect then.
  */
 function lostAccess({ configuration, passwordFile }: ServerSettings): readonly string[] {
   const { aclFile, hashes } = filedUsers(configuration);

@@ -97,8 +97,9 @@ export async function askPeers(
 }
 
 /**
- * Waits up to `timeout` until the replicas have reached the local server's present offset. With `pausesWrites`, it
- * first pauses clients' writes. Returns that offset, and the names of the replicas that are still behind.
+ * Waits up to `timeout` until the replicas have reached the local server's present offset. Returns that offset, and the
+ * names of the replicas that are still behind. With `pausesWrites`, it first pauses clients' writes for `timeout` plus
+ * 10 s, and leaves them paused.
  */
 export async function waitForReplicas(
   instance: RedisInstance,

@@ -15,7 +15,10 @@ export interface Include {
 export interface Line {
   /** The original text, without its line end. */
   readonly text: string;
-  /** The name of the setting, in lower case. Empty for a comment, a blank line and a heading. */
+  /**
+   * The name of the setting, in lower case where the server ignores case. Empty for a comment, a blank line and a
+   * heading.
+   */
   readonly name: string;
   readonly value: string;
   /** The text to show to users: without passwords and comments. */

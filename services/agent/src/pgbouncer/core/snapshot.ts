@@ -30,7 +30,7 @@ export interface PoolerSnapshot {
   readonly hasNewFiles: boolean;
   /** Why the present files are not in force. */
   readonly refusal: string | undefined;
-  /** Whether any files were accepted since the start. */
+  /** Whether koi has accepted any configuration since the host's boot. */
   readonly isConfigured: boolean;
   /** PgBouncer's warnings about parts of the accepted files that it skips; empty if there are none. */
   readonly skipped: string;

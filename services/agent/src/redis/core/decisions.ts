@@ -1,4 +1,5 @@
-// The decisions for Redis. It confirms no write, so it has tables of its own; the first rule that applies decides.
+// The decisions for Redis. Its writes wait for no replica, so it has rule tables of its own. The first rule that
+// applies decides.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Decision, Decisions } from '../../core/decisions.ts';
 import { withoutSetSince } from '../../core/earlier/earlier-leader.ts';

@@ -11,7 +11,10 @@ export interface DataFile {
 }
 
 export interface DiskData {
-  /** Its start is read from the dump itself, to the second, since a copied file may have a later date. */
+  /**
+   * `startedAt` is when the writing of the dump began. It is read from the dump itself, to the second, since a copied
+   * file may have a later date.
+   */
   readonly dump: DataFile & { readonly startedAt: number | undefined };
   /** All files of the log together. Its position is the number of its last rewrite, a dot, and its length since. */
   readonly aof: DataFile & { readonly position: string | undefined };

@@ -36,7 +36,7 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly failedBeforeLink: bigint;
   /** Its count of writes and reads. */
   readonly keyAccesses: SteadyValue | undefined;
-  /** Its offset, while it has received more than that. */
+  /** A linked replica's offset, while it has unapplied writes and a blocked client, as during a pause. */
   readonly stuckOffset: SteadyValue | undefined;
   /** The master's offsets of the last seconds. */
   readonly samples: readonly Sample[];

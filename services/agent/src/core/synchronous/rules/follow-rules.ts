@@ -73,8 +73,9 @@ export function compareReplayed(situation: Situation<Standby>): CommonStep {
 }
 
 /**
- * Returns a move that marks the data for a repair and logs `why`, or undefined if this call has done so.
- * `STOP_FOR_REPAIR` then stops the server, so that the next `start` begins the repair. Use it only on evidence (A7).
+ * Returns a move that marks the data for a repair and logs `why`, or undefined if this call has done so. Data that were
+ * just rewound become `broken`, whatever `state` is. `STOP_FOR_REPAIR` then stops the server, so that the next `start`
+ * begins the repair. Use it only on evidence (A7).
  */
 export function markForRepair(
   situation: Situation,

@@ -33,7 +33,8 @@ export function delayOf({ memory, now }: Situation, host: string): Duration {
 
 /**
  * Returns the names of the standbys that commits may wait for: those in sync that still make progress, however far
- * behind (A8), and those that keep up well enough to join.
+ * behind (A8), and, if the set has room, those that keep up well enough to join. Read replicas are left out, and so are
+ * standbys that are paused or cut off.
  */
 export function workingStandbys(situation: Situation<Primary>): readonly string[] {
   const { invocation, server, memory, inSync, now, dbms } = situation;
