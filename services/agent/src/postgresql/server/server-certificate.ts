@@ -2,7 +2,13 @@
 import { statSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { mayAccess } from '../../io/owned-files.ts';
-import { type WatchedSetting, type Configuration, fileValue, isOn, runningValue } from '../core/configuration-facts.ts';
+import {
+  type Configuration,
+  fileValue,
+  isOn,
+  runningValue,
+  type WatchedSetting,
+} from '../core/configuration-facts.ts';
 
 /** The bits of a key's mode that PostgreSQL refuses. Root's key may be readable for its group. */
 const TOO_OPEN = { own: 0o077, root: 0o037 };
