@@ -48,6 +48,12 @@ async function openPair(t: ExecutionContext, keepsStandbys: boolean) {
 test('a hand-back of a00140ec continues, and the standby follows', async (t) => {
   const { trial, a, b, stop } = await openPair(t, true);
   const released = await releasedSetup(t);
+  // These servers run under today's agent. Under that release they had this value, which its hand-back only copies.
+  for (const host of PAIR) {
+    trial.sql(host, "alter system set wal_keep_size = '1GB'");
+    trial.sql(host, 'select pg_reload_conf()');
+    await trial.untilAnswers(host, 'show wal_keep_size', '1GB');
+  }
   for (const host of [b, a]) host.withdrawBy(t, released);
   stop();
   for (const host of [a, a, b, b]) host.take('release');
