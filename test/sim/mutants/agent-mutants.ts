@@ -65,7 +65,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     edits: [
       primary(
         'if (areSynchronousStandbysInForce(situation)) return undefined;',
-        'const isReset = situation.server.confirmers?.needed === 0 && situation.inSync.next.length === 0;\n' +
+        'const isReset = situation.server.synchronousStandbys?.needed === 0 && situation.inSync.next.length === 0;\n' +
           'if (isReset || areSynchronousStandbysInForce(situation)) return undefined;',
       ),
     ],
