@@ -157,6 +157,27 @@ test('a standby that was promoted by hand counts only up to there, and is repair
   await trial.untilAnswers(c, "select string_agg(text, ' ') from deed", 'confirmed');
 });
 
+test('a standby that was promoted by hand and rewound does not outrank one with more commits', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const before = trial.said(c).length;
+  t.is(trial.sql(c, 'select pg_promote()'), 't');
+  // Without a checkpoint koi would copy the data.
+  trial.sql(c, 'checkpoint');
+  t.is(trial.run(c, 'status').code, 90);
+  trial.run(c, 'demote', { KOI_REASON: 'planned' });
+  await trial.untilSettled();
+  t.regex(trial.said(c).slice(before), /the rule rewound decides/);
+  trial.network.dropBetween(a, c);
+  trial.write(a, 'confirmed');
+  trial.kill(a);
+  // c might decline the next epoch: its timeline has the same number as that of the promotion by hand.
+  trial.epoch += 1;
+  trial.mustPromote(c);
+  trial.network.passAll();
+  t.is(trial.rows(c), 'confirmed');
+  await trial.untilFollows(a, b);
+});
+
 test('a standby that does not follow keeps its data, unless they have diverged or its WAL is gone', async (t) => {
   const { trial, a, b } = await settledTrial(t);
   const before = trial.said(b).length;

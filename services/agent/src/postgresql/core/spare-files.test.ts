@@ -10,6 +10,7 @@ import {
   obstacleToRewind,
   type RewindTarget,
   spareHistories,
+  spareSegments,
   type WorkDirectory,
 } from './spare-files.ts';
 import { SKIPPED_HISTORY } from './wal-names.ts';
@@ -163,4 +164,10 @@ test('only the history files after the last real timeline are spare', (t) => {
     spareHistories(Object.keys(files), (name) => files[name] ?? ''),
     ['00000004.history', '00000005.history', '00000006.history'],
   );
+});
+
+test("after a rewind only the segments of timelines above the primary's are spare", (t) => {
+  const later = '000000100000000000000003';
+  const others = [SEGMENT, '0000000F0000000000000003', `${later}.saved`, 'archive_status'];
+  t.deepEqual(spareSegments([...others, later], 15), [later]);
 });

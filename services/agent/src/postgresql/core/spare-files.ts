@@ -4,7 +4,7 @@
 import type { MarkState } from '../../core/facts/mark.ts';
 import { listed } from '../../core/rules/differences.ts';
 import { isDataName, isWalName, MADE_IN } from './own-names.ts';
-import { forksIn } from './wal-names.ts';
+import { forksIn, SEGMENT_NAME, timelineOf } from './wal-names.ts';
 
 /** The directories in which koi makes a copy, places it, rewinds, and saves unarchived WAL meanwhile. */
 export const WORK_NAMES = ['koi.new', 'koi.copy', 'koi.rest', 'koi.rewind', 'koi.wal'] as const;
@@ -225,4 +225,12 @@ export function spareHistories(
   // A skipped timeline ends before all data.
   const isReal = (name: string) => forksIn(textOf(name)).some(({ offset }) => offset > 1n);
   return histories.slice(histories.findLastIndex(isReal) + 1);
+}
+
+/**
+ * Returns the WAL segments to remove after a rewind to a primary that writes `timeline`: those of later timelines.
+ * pg_rewind keeps the segment in which a promotion by hand began one, but the replay never reads it.
+ */
+export function spareSegments(names: readonly string[], timeline: number): readonly string[] {
+  return names.filter((name) => SEGMENT_NAME.test(name) && timelineOf(name) > timeline);
 }

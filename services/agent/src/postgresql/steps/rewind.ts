@@ -5,11 +5,12 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Master } from '../../core/facts/invocation.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
-import { namesIn } from '../../io/owned-files.ts';
+import { namesIn, syncPath } from '../../io/owned-files.ts';
 import type { ProgramEnd } from '../../io/programs.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { rewindMessagesIn } from '../core/harmless-text.ts';
 import type { RepairFacts, RewindTrial } from '../core/repair-rules.ts';
+import { spareSegments } from '../core/spare-files.ts';
 import { newestTimeline } from '../core/wal-names.ts';
 import { unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
 import { readControl } from '../server/control-data.ts';
@@ -125,6 +126,21 @@ export async function tryRewind(
 }
 
 /**
+ * Removes the WAL of a later timeline that the rewind has discarded. koi reads a standby's timeline from the names of
+ * its segments, so this host would otherwise outrank one with more commits (D4).
+ */
+async function removeDiscardedWal(instance: Instance): Promise<void> {
+  // pg_rewind has stored its source's position here. The master may have changed its timeline since koi asked it.
+  const source = (await readControl(instance.places))?.minimum;
+  if (source === undefined)
+    throw new Error('pg_control has no position to replay to after pg_rewind');
+  const wal = instance.inData('pg_wal');
+  for (const name of spareSegments(namesIn(wal), source.history))
+    await rm(instance.inData('pg_wal', name));
+  await syncPath(wal);
+}
+
+/**
  * Runs pg_rewind, which discards the changes that the master lacks. Returns whether it has succeeded, and its messages.
  * The data are marked as broken until the caller accepts them.
  */
@@ -145,5 +161,6 @@ export async function rewind(
   });
   // pg_rewind copies these, too, but the primary archives its own WAL.
   for (const name of unarchivedFiles(instance)) await unmarkFile(instance, name);
+  if (succeeded) await removeDiscardedWal(instance);
   return { succeeded, errors: rewindMessagesIn(errors) };
 }
