@@ -56,7 +56,7 @@ export interface ServiceDefinition {
    * agent is wrong and the previous settings are in force, another group has it too, or the host has too many services.
    * Absent: it may be promoted.
    */
-  readonly noWayDown?: string | undefined;
+  readonly whyNotPromoted?: string | undefined;
   /**
    * A warning about something in its directory that looks like a mistake, but blocks nothing. Absent: there is none.
    */

@@ -13,7 +13,7 @@ const OPTIONS =
     ' ',
   );
 const SESSIONS = 'select count(*) from information_schema.processlist';
-const CONFIRMERS = `${SESSIONS} where user like 'koi-%' and state like '%has sent all%'`;
+const CAUGHT_UP_STANDBYS = `${SESSIONS} where user like 'koi-%' and state like '%has sent all%'`;
 export const WAITING_COMMITS = `${SESSIONS} where state like '%semi-sync ACK%'`;
 
 export interface MysqlServers extends Servers {
@@ -45,7 +45,7 @@ function install(kind: ServerKind, all: readonly string[], network: TestNetwork)
     keys: (host) => files.sql(host, 'select id from shop.request').split('\n'),
     position,
     haveReplayed: (master, standbys, end) =>
-      Number(files.sql(master, CONFIRMERS)) === standbys.length &&
+      Number(files.sql(master, CAUGHT_UP_STANDBYS)) === standbys.length &&
       standbys.every((host) => kind.hasAll(position(host), end)),
     processOf: (host) => files.serverOf(host),
     wipe: (host) => files.wipe(host),

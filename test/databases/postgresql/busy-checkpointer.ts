@@ -3,7 +3,7 @@ import { test } from './namespaced-test.ts';
 import { holdCheckpointer } from './server-process.ts';
 import { settledTrial } from './shared-trial.ts';
 
-const confirmers = 'show synchronous_standby_names';
+const STANDBY_NAMES = 'show synchronous_standby_names';
 
 test('a primary with a busy checkpointer continues after the death of each standby', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
@@ -51,7 +51,7 @@ test('a primary with a busy checkpointer continues after the death of each stand
   );
   await trial.untilInStep(a);
   resume();
-  await trial.until('commits wait for nobody', () => trial.sql(a, confirmers) === '', [a]);
+  await trial.until('commits wait for nobody', () => trial.sql(a, STANDBY_NAMES) === '', [a]);
   await trial.untilAnswers(a, 'select count(*) from pg_stat_replication', '0');
   t.is(trial.rows(a), '1 2 3');
 });

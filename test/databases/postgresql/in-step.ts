@@ -4,18 +4,18 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from './namespaced-test.ts';
 import { settledTrial } from './shared-trial.ts';
 
-const confirmers = 'show synchronous_standby_names';
+const STANDBY_NAMES = 'show synchronous_standby_names';
 
 test('a primary without standbys continues alone, and then no other host is promoted', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   const both = [b, c].map((host) => `"${host}"`);
-  t.true([both, both.toReversed()].some((names) => trial.sql(a, confirmers) === anyOf(names)));
+  t.true([both, both.toReversed()].some((names) => trial.sql(a, STANDBY_NAMES) === anyOf(names)));
   trial.kill(b);
   await trial.untilInStep(a, c);
-  t.is(trial.sql(a, confirmers), anyOf([`"${c}"`]));
+  t.is(trial.sql(a, STANDBY_NAMES), anyOf([`"${c}"`]));
   trial.kill(c);
   await trial.untilInStep(a);
-  await trial.until('commits wait for nobody', () => trial.sql(a, confirmers) === '', [a]);
+  await trial.until('commits wait for nobody', () => trial.sql(a, STANDBY_NAMES) === '', [a]);
   trial.write(a, 'alone');
   trial.kill(a);
   trial.master = '';
@@ -41,7 +41,7 @@ test('strict never continues without a standby', async (t) => {
   await sleep(2_000);
   for (const _ of [1, 2, 3]) trial.run(a, 'status');
   t.deepEqual(trial.leader.set?.members.toSorted(), [a, c].toSorted());
-  t.is(trial.sql(a, confirmers), anyOf([`"${c}"`]));
+  t.is(trial.sql(a, STANDBY_NAMES), anyOf([`"${c}"`]));
   await trial.untilFollows(b, c);
   trial.write(a, '1');
   await trial.untilInStep(a, b, c);

@@ -8,7 +8,7 @@ import { asPostgres } from './postgres-files.ts';
 import type { PostgresTrial } from './postgres-trial.ts';
 import { settledTrial } from './shared-trial.ts';
 
-const CONFIRMERS = 'show synchronous_standby_names';
+const STANDBY_NAMES = 'show synchronous_standby_names';
 
 /** Whether a commit waits for standbys. It is cancelled afterwards. */
 async function commitWaits(
@@ -37,24 +37,24 @@ async function commitWaits(
 
 test('commits wait for standbys after ALTER SYSTEM RESET ALL, before koi has looked', async (t) => {
   const { trial, a } = await settledTrial(t);
-  const names = trial.sql(a, CONFIRMERS);
+  const names = trial.sql(a, STANDBY_NAMES);
   const loaded = trial.sql(a, 'select pg_conf_load_time()');
   trial.sql(a, 'alter system reset all');
   trial.sql(a, 'select pg_reload_conf()');
   await trial.untilAnswers(a, `select pg_conf_load_time() > '${loaded}'`, 't');
-  t.is(trial.sql(a, CONFIRMERS), names);
+  t.is(trial.sql(a, STANDBY_NAMES), names);
   t.regex(names, /^ANY 1/);
 });
 
 test('settings of koi that ALTER SYSTEM overrides are put right', async (t) => {
   const { trial, a, b } = await settledTrial(t);
-  const names = trial.sql(a, CONFIRMERS);
+  const names = trial.sql(a, STANDBY_NAMES);
   trial.hasAskedForStatus(a);
   trial.sql(a, "alter system set synchronous_standby_names = ''");
   await trial.until('the agent asks for a status', () => trial.hasAskedForStatus(a), []);
   trial.sql(a, 'select pg_reload_conf()');
   trial.run(a, 'status');
-  t.is(trial.sql(a, CONFIRMERS), names);
+  t.is(trial.sql(a, STANDBY_NAMES), names);
   trial.sql(b, "alter system set primary_conninfo = 'host=192.0.2.99'");
   trial.sql(b, 'select pg_reload_conf()');
   await trial.untilAnswers(b, 'show primary_conninfo', 'host=192.0.2.99');

@@ -9,7 +9,7 @@ import type { Random } from '../simulation/random.ts';
 
 export const NOBODY: SynchronousStandbys = { needed: 0, hosts: [] };
 
-/** How long a reload takes, and how long new confirmers take if the server is busy. */
+/** How long a reload takes, and how long new synchronous standbys take if the server is busy. */
 const RELOADS = 20;
 const BUSY = 3_000;
 const BUSY_SHARE = 0.2;
@@ -28,20 +28,20 @@ export class ServerConfiguration {
   readonly wanted: Settings = { synchronousStandbys: NOBODY, source: undefined };
   inForce: Settings = { ...this.wanted };
   hasMistake = false;
-  /** Set by a story: new confirmers always take the longest time. */
+  /** Set by a story: new synchronous standbys always take the longest time. */
   isBusy = false;
   readonly #timers: Timers;
   readonly #random: Random;
   readonly #onChange: () => void;
 
-  /** `onChange` is called when other confirmers have come into force. */
+  /** `onChange` is called when other synchronous standbys have come into force. */
   constructor(timers: Timers, random: Random, onChange: () => void) {
     this.#timers = timers;
     this.#random = random;
     this.#onChange = onChange;
   }
 
-  /** The confirmers of the files; undefined if others are still in force. */
+  /** The synchronous standbys of the files; undefined if others are still in force. */
   get settled(): SynchronousStandbys | undefined {
     const { synchronousStandbys } = this.wanted;
     return synchronousStandbys === this.inForce.synchronousStandbys

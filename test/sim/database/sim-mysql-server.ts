@@ -147,7 +147,7 @@ export class MysqlServer extends SimServer {
     this.#wholeAt = undefined;
   }
 
-  setConfirmers(synchronousStandbys: SynchronousStandbys): void {
+  setSynchronousStandbys(synchronousStandbys: SynchronousStandbys): void {
     this.isSwitchedOff = false;
     this.configuration.wanted.synchronousStandbys = synchronousStandbys;
     this.configuration.load();
@@ -157,7 +157,7 @@ export class MysqlServer extends SimServer {
 
   override resetSettings(): void {
     if (this.state !== 'primary') return;
-    this.setConfirmers(NOBODY);
+    this.setSynchronousStandbys(NOBODY);
     this.isSwitchedOff = true;
   }
 

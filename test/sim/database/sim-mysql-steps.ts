@@ -58,7 +58,7 @@ export class MysqlSteps extends ServerSteps<MysqlServer, MysqlStep> {
       case 'set-confirmers':
         if (step.synchronousStandbys.needed > 1)
           return { failure: 'the server waits for only one standby' };
-        server.setConfirmers(step.synchronousStandbys);
+        server.setSynchronousStandbys(step.synchronousStandbys);
         return {};
       case 'make-first':
         return yield* this.#makeFirst(invocation);

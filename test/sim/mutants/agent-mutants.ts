@@ -1,7 +1,7 @@
 // Mutants of the database agent's decisions. Most of them need an administrator's mistake to do harm.
 import { agent, common, type Mutant } from './mutant.ts';
 
-const confirmers = common('rules/synchronous-standbys.ts');
+const standbyRules = common('rules/synchronous-standbys.ts');
 const follow = common('rules/follow-rules.ts');
 const primary = common('rules/primary-rules.ts');
 const promote = common('rules/promote-rules.ts');
@@ -89,7 +89,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a foreign receiver counts as the standby whose name it has',
     rule: 'A8',
-    edits: [confirmers('needed: needed + impostors.length', 'needed')],
+    edits: [standbyRules('needed: needed + impostors.length', 'needed')],
     story: 'a-foreign-receiver-has-the-name-of-a-standby',
     promise: LOSS,
   },
@@ -124,7 +124,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'commits wait for the present members alone while others are proposed',
     rule: 'D2',
-    edits: [confirmers('next.length > 0 ? next : members', 'members')],
+    edits: [standbyRules('next.length > 0 ? next : members', 'members')],
     story: 'a-standby-joins-a-busy-primary',
     promise: LOSS,
   },

@@ -29,10 +29,10 @@ export class AccountRehearsal {
    */
   async dueWork(): Promise<Chore | undefined> {
     const { instance } = this.#server;
-    const { invocation, isReplica } = instance;
+    const { invocation, isReadReplica } = instance;
     const { inSync, host, master } = invocation;
     if (instance.dialect.opensForAccounts) return undefined;
-    if (inSync === undefined || master === undefined || isReplica) return undefined;
+    if (inSync === undefined || master === undefined || isReadReplica) return undefined;
     const members = [...new Set([...inSync.members, host])];
     const { hosts } = synchronousStandbysFor(invocation, { ...inSync, members, next: [] });
     const settled = { at: now(), hosts: hosts.toSorted().join() };

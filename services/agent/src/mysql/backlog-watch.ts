@@ -40,7 +40,7 @@ export class BacklogWatch {
     const { channel } = serverStatus;
     const before = this.#standstill;
     this.#standstill = undefined;
-    if (channel === undefined || instance.isReplica) return {};
+    if (channel === undefined || instance.isReadReplica) return {};
     const isComplete = !hasExecutedAll(instance, serverStatus);
     const backlogBytes = isComplete
       ? bytesAfter(relayLogsOf(instance, serverStatus), channel.relayPlace)

@@ -72,8 +72,8 @@ export class MysqlComparison {
 
   get checks(): readonly Check[] {
     if (this.#present === undefined) return [];
-    const { settings, isReplica } = this.#instance;
-    const intentions = { differs: settings.differs, isReadReplica: isReplica };
+    const { settings, isReadReplica } = this.#instance;
+    const intentions = { differs: settings.differs, isReadReplica };
     return differenceChecks(this.#present.result, intentions, now());
   }
 

@@ -364,7 +364,7 @@ export class MysqlObserver {
     // After an accepted loss it may have hours to execute, and a promotion cannot wait for so long.
     const catchesUp =
       isNamedReplica(instance.invocation) &&
-      !instance.isReplica &&
+      !instance.isReadReplica &&
       channel?.executes === true &&
       !hasExecutedAll(instance, serverStatus);
     const isSealed = sourceOf(instance, serverStatus) === undefined && !catchesUp;
@@ -382,7 +382,7 @@ export class MysqlObserver {
       // A step that needs the rest restarts the SQL thread. A read replica fetches it from the next primary.
       hasReplayedAll:
         isSealed &&
-        (instance.isReplica || hasExecutedAll(instance, serverStatus) || !channel?.executes),
+        (instance.isReadReplica || hasExecutedAll(instance, serverStatus) || !channel?.executes),
       isPaused: isPaused(instance, serverStatus),
       ...(roleChange && { roleChange }),
       ...(!instance.isRelayLogComplete && { mayLackFrom: instance.role?.source ?? '' }),
@@ -399,9 +399,9 @@ export class MysqlObserver {
    * Always false for a read replica: no commit depends on it, so its filter only fails a check.
    */
   #hasSkipped(serverStatus: ServerStatus, executed: string): boolean {
-    const { isReplica, agent } = this.#instance;
+    const { isReadReplica, agent } = this.#instance;
     const before = this.#filtering;
-    this.#filtering = isReplica
+    this.#filtering = isReadReplica
       ? { kind: 'unknown' }
       : nextFiltering(before, filtersOf(serverStatus).length > 0, executed);
     const hasSkipped = this.#filtering.kind === 'skipped';

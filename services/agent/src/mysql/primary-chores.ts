@@ -5,7 +5,7 @@ import type { AccountReading } from './core/account-reading.ts';
 import type { ChoreName, PrimaryChoreFacts } from './core/chore-rules.ts';
 import type { UnseenStandby } from './core/unseen-standbys.ts';
 import type { Import } from './import-watch.ts';
-import { isReplica, isStalled, type ServerStatus } from './server/questions.ts';
+import { isBinlogDump, isStalled, type ServerStatus } from './server/questions.ts';
 import { literal } from './server/session.ts';
 import { synchronousStandbyUser } from './steps/accounts.ts';
 import {
@@ -81,7 +81,7 @@ export function choresOfPrimary(
     async 'refuses-standbys-with-gaps'(task) {
       task.say('disconnects the standbys that lack transactions which no binary log has');
       const session = await instance.stepSession.get();
-      for (const one of connections.filter(isReplica))
+      for (const one of connections.filter(isBinlogDump))
         if (usersWithGaps.includes(one.user)) await session.kill(`${one.id}`);
     },
     'leaves-a-damaged-log'(task) {

@@ -15,7 +15,7 @@ import {
 } from './core/unseen-standbys.ts';
 import { binaryLogsOf, bytesAfter } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
-import { type Connection, isReplica, type ServerStatus } from './server/questions.ts';
+import { type Connection, isBinlogDump, type ServerStatus } from './server/questions.ts';
 import { reservedUsers, synchronousStandbyUser } from './steps/accounts.ts';
 
 /** The time for which an observation waits for a host that has answered before. */
@@ -117,7 +117,7 @@ export class StandbyWatch {
       isReceiving: answer?.serverStatus.channel?.receives === 'yes',
     }));
     const users = ['koi', ...reservedUsers(this.#instance.invocation)];
-    const own = connections.filter((one) => isReplica(one) && users.includes(one.user));
+    const own = connections.filter((one) => isBinlogDump(one) && users.includes(one.user));
     return findUnseenStandbys(peers, own.length, now());
   }
 

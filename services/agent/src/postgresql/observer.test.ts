@@ -66,7 +66,7 @@ test('a healthy primary has its followers, and nothing is due', async (t, versio
   t.like(snapshot, { isStartedByKoi: true, data: { wereWritable: true, history: 1 } });
 });
 
-test('a new agent takes no confirmers for granted', async (t, version) => {
+test('a new agent takes no synchronous standbys for granted', async (t, version) => {
   const { instance, observer } = await recordedHost(t, { version, name: 'healthy' }, A);
   const synchronousStandbys = async () =>
     primaryIn((await observer.observe(timeout, true)).snapshot).synchronousStandbys;

@@ -76,8 +76,8 @@ function inUpgrade(watch: Watch, view: WatcherView, own: Upgrade | undefined): D
       return stepTo('open', 'open', own);
   }
   if (own?.stage === 'upgraded' || own?.stage === 'gone-back') return END;
-  const isPatient = silentFor < CANDIDATE_MAX && group?.heard.includes(watch.candidate);
-  return unlessPaused(watch, view) ?? { kind: isPatient ? 'promote' : 'elect' };
+  const awaitsCandidate = silentFor < CANDIDATE_MAX && group?.heard.includes(watch.candidate);
+  return unlessPaused(watch, view) ?? { kind: awaitsCandidate ? 'promote' : 'elect' };
 }
 
 /**

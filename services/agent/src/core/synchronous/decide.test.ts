@@ -130,7 +130,7 @@ const PRIMARY: readonly Row[] = [
     ends('promoted', { replicas: { hosts: [] } }),
   ],
   [
-    'sets confirmers that are not in force',
+    'sets synchronous standbys that are not in force',
     primary({ synchronousStandbys: undefined }),
     ON_A,
     step({ kind: 'set-confirmers' }),

@@ -67,7 +67,7 @@ const stalled = (changes: Partial<PrimaryChoreFacts> = {}) =>
 
 test('a sound primary has no chore', due, primary({}));
 test('a sound standby has no chore', due, standby({}));
-test('D1: commits that a confirmer has are released', due, stalled(), 'releases-commits');
+test('D1: commits that a synchronous standby has are released', due, stalled(), 'releases-commits');
 test('D1: not if it lacks a transaction', due, stalled(following(6n)));
 test('D1: not if it lacks the end of the log', due, stalled(following(7n, 20n)));
 test('D1: not if only a host outside the set has them', due, stalled({ confirming: ['c'] }));

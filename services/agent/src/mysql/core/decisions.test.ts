@@ -88,7 +88,7 @@ const PRIMARY: readonly Row[] = [
     ends('promoted', { replicas: { hosts: ['b'] } }),
   ],
   [
-    'accepts its confirmers in any order',
+    'accepts its synchronous standbys in any order',
     withFollowers('bc', 'cb'),
     MASTER,
     ends('promoted', { isSetInForce: true }),

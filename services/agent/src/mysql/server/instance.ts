@@ -188,7 +188,7 @@ export class MysqlInstance {
   }
 
   /** Whether this host is a read replica: it only follows, so that no confirmed commit depends on it. */
-  get isReplica(): boolean {
+  get isReadReplica(): boolean {
     return isReadReplica(this.invocation);
   }
 

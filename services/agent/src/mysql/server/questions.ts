@@ -243,7 +243,7 @@ export function isStalled(connection: Connection): boolean {
 }
 
 /** Whether the connection sends the binary log to a replica. */
-export function isReplica({ command }: Connection): boolean {
+export function isBinlogDump({ command }: Connection): boolean {
   return command.startsWith('Binlog Dump');
 }
 
@@ -254,7 +254,9 @@ export function isReplica({ command }: Connection): boolean {
 export function isClient(one: Connection): boolean {
   const isOfServer =
     one.command === 'Daemon' || isReplicationThread(one) || one.user === 'event_scheduler';
-  return !isOfServer && !isReplica(one) && (one.user !== 'koi' || one.host.startsWith('localhost'));
+  return (
+    !isOfServer && !isBinlogDump(one) && (one.user !== 'koi' || one.host.startsWith('localhost'))
+  );
 }
 
 /** Whether the connection's commit waits for a semi-synchronous confirmation. */
@@ -314,7 +316,7 @@ export async function replicationOf(session: MysqlSession, dialect: Dialect): Pr
       )
     : all;
   const connections = listed.filter(
-    (one) => isReplica(one) || one.user.startsWith('koi') || waitsForStandby(one),
+    (one) => isBinlogDump(one) || one.user.startsWith('koi') || waitsForStandby(one),
   );
   const Variable = v.object({ Variable_name: Text, Value: Text });
   const status = await session.rows(

@@ -17,8 +17,8 @@ export function isPauseNoted(instance: MysqlInstance): boolean {
  * transaction counts as paused, too.
  */
 export function isPaused(instance: MysqlInstance, { channel }: ServerStatus): boolean {
-  const { isReplica, flags } = instance;
-  if (!isReplica) return false;
+  const { isReadReplica, flags } = instance;
+  if (!isReadReplica) return false;
   // koi itself has stopped the thread.
   if (channel === undefined || flags.get('isChangingSource') || flags.get('isUnprepared'))
     return isPauseNoted(instance);

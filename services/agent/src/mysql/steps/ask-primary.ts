@@ -64,20 +64,21 @@ export async function compareWithPrimary(
   const { primary, ...findings } = await askPrimary(instance, timeout, task);
   if (primary === undefined) return findings;
   const { channel } = serverStatus;
-  const { isReplica } = instance;
+  const { isReadReplica } = instance;
   const { executed, received } = instance.progressOf(serverStatus);
   // A read replica deletes its relay log.
-  const counted = isReplica ? executed : received;
+  const counted = isReadReplica ? executed : received;
   const isContained = instance.contains(primary.logged, counted, primary.writer);
   const master = instance.invocation.master?.name ?? '';
   const { rule, move } = decideStandbyFate({
     isContained,
     isPaused: isPaused(instance, serverStatus),
     repeatedError: isBeyondRepair(instance, serverStatus) ? channel?.executeError : undefined,
-    needsRelayLog: isContained && isReplica && (await needsRelayLog(server, serverStatus, master)),
+    needsRelayLog:
+      isContained && isReadReplica && (await needsRelayLog(server, serverStatus, master)),
     receiveError: channel?.receiveError?.text,
     lacksLog: channel?.receiveError?.number === instance.dialect.lacksLog,
-    hasBacklog: !isReplica && !hasExecutedAll(instance, serverStatus),
+    hasBacklog: !isReadReplica && !hasExecutedAll(instance, serverStatus),
   });
   if (move.finding === 'follows') return move;
   logRule(task, rule, 'copy');

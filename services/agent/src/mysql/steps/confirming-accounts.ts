@@ -8,7 +8,7 @@ import type { MysqlInstance } from '../server/instance.ts';
 import {
   accountsOf,
   connectionsOf,
-  isReplica,
+  isBinlogDump,
   isStalled,
   type Replication,
   replicationOf,
@@ -197,7 +197,7 @@ export function findForeignSemiSyncReplicas({
   waits,
   ownUsers,
 }: OwnReplication) {
-  const replicas = connections.filter(isReplica);
+  const replicas = connections.filter(isBinlogDump);
   const foreign = replicas.filter(({ user }) => !ownUsers.includes(user));
   const excess = clients - (replicas.length - foreign.length);
   if (!waits || excess <= 0 || foreign.length === 0) return undefined;

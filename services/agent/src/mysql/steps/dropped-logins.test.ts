@@ -22,7 +22,7 @@ async function isEnded(host: string, ...users: readonly string[]): Promise<boole
   return hasEnded;
 }
 
-test('D1: another confirmer is ended, and so is a login over TCP', async (t) => {
+test('D1: another synchronous standby is ended, and so is a login over TCP', async (t) => {
   t.true(await isEnded('192.0.2.3:40000', 'koi-c'));
   t.true(await isEnded('192.0.2.3:40000', UNKNOWN, 'app'));
   t.true(await isEnded('localhost:40000', UNKNOWN, 'app'));

@@ -30,7 +30,7 @@ const FETCH_MAX: Duration = 5_000;
  * receives from another source, returns that address without an epoch.
  */
 export function sourceOf(
-  { flags, isReplica }: MysqlInstance,
+  { flags, isReadReplica }: MysqlInstance,
   serverStatus: ServerStatus | undefined,
 ): Source | undefined {
   const source = flags.get('source');
@@ -38,7 +38,7 @@ export function sourceOf(
   if (channel !== undefined && channel.receives !== 'no' && channel.address !== source?.address)
     return { host: channel.address, epoch: undefined };
   // A former read replica has not left its source as a standby does, which ends the delay.
-  if (source === undefined && !isReplica && channel?.delay)
+  if (source === undefined && !isReadReplica && channel?.delay)
     return { host: channel.address, epoch: undefined };
   return source && { host: source.host, epoch: source.epoch };
 }
@@ -128,13 +128,13 @@ export async function follow(
   task: Task,
 ): Promise<void> {
   const { instance } = server;
-  const { isReplica } = instance;
+  const { isReadReplica } = instance;
   if (source === undefined)
-    return await (isReplica ? leaveSource(server, task) : stopReceiving(server, task));
+    return await (isReadReplica ? leaveSource(server, task) : stopReceiving(server, task));
   const timeout =
     instance.invocation.action === 'master-changed' ? 2 * RELAY_LOG_WAIT : RELAY_LOG_WAIT;
   if ((await askPrimary(instance, timeout, task)).primary === undefined) return;
-  if (isReplica) await connectAsReplica(server, source, wantedUser(instance), task);
+  if (isReadReplica) await connectAsReplica(server, source, wantedUser(instance), task);
   else if (await connectTo(server, source, wantedUser(instance), task))
     await completeRelayLog(instance, source.host, RELAY_LOG_WAIT, task);
 }
@@ -213,7 +213,7 @@ export function needsReconnection(
 ): boolean {
   const { channel } = serverStatus;
   if (channel === undefined) return true;
-  if (instance.isReplica && instance.flags.get('isChangingSource')) return true;
+  if (instance.isReadReplica && instance.flags.get('isChangingSource')) return true;
   // The administrator may be changing its delay, to get to a certain transaction.
   if (isPaused(instance, serverStatus)) return false;
   const error = channel.receiveError?.number;
@@ -267,7 +267,7 @@ export async function reconnect(
 ): Promise<void> {
   const { instance } = server;
   if ((await askPrimary(instance, 0, task)).primary === undefined) return;
-  if (instance.isReplica) return await connectAsReplica(server, source, user, task);
+  if (instance.isReadReplica) return await connectAsReplica(server, source, user, task);
   const serverStatus = await instance.serverStatus();
   const { channel } = serverStatus;
   const isSound =

@@ -104,7 +104,7 @@ export class MariadbFlavor implements MysqlServer {
       gtid_strict_mode: `${Number(isPrimary)}`,
       rpl_semi_sync_slave_kill_conn_timeout: '1',
       ...(!isPrimary && { server_id: `${this.instance.hostId}` }),
-      ...(this.instance.isReplica && { max_relay_log_size: `${REPLICA_LOG_BYTES}` }),
+      ...(this.instance.isReadReplica && { max_relay_log_size: `${REPLICA_LOG_BYTES}` }),
     };
   }
 

@@ -37,7 +37,7 @@ export function distrustRelayLog({ flags }: MysqlInstance, why: string, task: Ta
  */
 export function relayLogBlocksFetch(instance: MysqlInstance, serverStatus: ServerStatus): boolean {
   return (
-    instance.isReplica ||
+    instance.isReadReplica ||
     Boolean(serverStatus.channel?.delay) ||
     !hasExecutedAll(instance, serverStatus)
   );

@@ -48,13 +48,13 @@ export async function startStandby(server: MysqlServer, task: Task): Promise<voi
   await launchServer(server, rollsBackUnconfirmed, task);
   if (role === 'copied') await server.adoptData('copy');
   await instance.changeRole({ role: 'standby' });
-  const { isReplica } = instance;
-  if (isReplica && isPauseNoted(instance)) await server.keepRelayLog(task);
+  const { isReadReplica } = instance;
+  if (isReadReplica && isPauseNoted(instance)) await server.keepRelayLog(task);
   // The standby may have confirmed transactions that it has not executed yet.
   else await server.executeRelayLog(await instance.serverStatus(), task);
   instance.flags.set('isUnprepared', false);
   instance.flags.set('isChangingSource', false);
-  if (!isReplica) await awaitExecution(instance, EXECUTION_MAX, task);
+  if (!isReadReplica) await awaitExecution(instance, EXECUTION_MAX, task);
 }
 
 /**

@@ -93,7 +93,7 @@ export async function callAgent(
  */
 async function endAfterStop(connection: AgentConnection, runningFile: string): Promise<void> {
   if (runningFile !== '') connection.directory.noteStopped(runningFile);
-  connection.directory.noteDismissed();
+  connection.directory.noteIntendedEnd();
   connection.kill();
   const { promise, resolve } = Promise.withResolvers<void>();
   const isGone = () => findLiving(connection.process) === undefined;

@@ -110,7 +110,7 @@ export class AgentDirectory {
   }
 
   /** Records that koi ends the agent on purpose, so that its end does not count as unexpected. */
-  noteDismissed(): void {
+  noteIntendedEnd(): void {
     rmSync(join(this.path, 'needed'), { force: true });
   }
 

@@ -91,7 +91,7 @@ export class ResidentAgents {
     const { process } = directory;
     if (process === undefined) return;
     directory.kill(process);
-    directory.noteDismissed();
+    directory.noteIntendedEnd();
   }
 
   killAll(): void {
