@@ -54,9 +54,9 @@ export interface ServiceDefinition {
   /**
    * Why the service is not promoted, as a sentence: its demote or stop script cannot be run, its koi-service.yaml or
    * agent is wrong and the previous settings are in force, another group has it too, or the host has too many services.
-   * Absent: it may be promoted.
+   * Absent: it may be promoted. The name has to stay, since the runner's record stores it.
    */
-  readonly whyNotPromoted?: string | undefined;
+  readonly noWayDown?: string | undefined;
   /**
    * A warning about something in its directory that looks like a mistake, but blocks nothing. Absent: there is none.
    */

@@ -111,7 +111,7 @@ export async function withScriptFlaws(
   entry: FolderEntry,
   { absent, interpreters, problems }: FolderReading,
 ): Promise<FolderEntry> {
-  const { objection, place, whyNotPromoted: mistake } = entry;
+  const { objection, place, noWayDown: mistake } = entry;
   if (objection !== undefined) return entry;
   const directory = place.kind === 'executable' ? dirname(place.file) : place.directory;
   const actions = actionsOf(place).filter((action) => !absent.has(scriptFile(place, action)));
@@ -124,11 +124,8 @@ export async function withScriptFlaws(
   // The reason why a service is not promoted is logged when it would be promoted.
   problems.push(...new Set(flaws.filter((flaw) => flaw !== '' && flaw !== down)));
   if (down === undefined) return entry;
-  const whyNotPromoted = `it is not promoted, because it could not be taken down again: ${down}`;
-  return {
-    ...entry,
-    whyNotPromoted: mistake === undefined ? whyNotPromoted : `${whyNotPromoted}; ${mistake}`,
-  };
+  const noWayDown = `it is not promoted, because it could not be taken down again: ${down}`;
+  return { ...entry, noWayDown: mistake === undefined ? noWayDown : `${noWayDown}; ${mistake}` };
 }
 
 /** Reads a service with a directory, with or without a koi-service.yaml. */
@@ -209,8 +206,8 @@ function settingsInForce(found: SettingsInForce): Partial<ServiceDefinition> {
     ...(onFailure && { onFailure }),
   };
   if (mistake === '') return inForce;
-  const whyNotPromoted = `it is not promoted, ${wrong}, and the previous settings stay in force: ${mistake}`;
-  return { ...inForce, whyNotPromoted };
+  const noWayDown = `it is not promoted, ${wrong}, and the previous settings stay in force: ${mistake}`;
+  return { ...inForce, noWayDown };
 }
 
 /** All files of an agent, since its scripts may read them, and a fingerprint that changes with them. */

@@ -82,8 +82,8 @@ test('a service that is also in a group is promoted in neither place', async (t)
   const refusals = async () => {
     const inGroup = await group.read();
     const both = [...(await read()), ...(inGroup.kind === 'folder' ? inGroup.services : [])];
-    return both.flatMap(({ name, whyNotPromoted }) =>
-      whyNotPromoted === undefined ? [] : [name, whyNotPromoted],
+    return both.flatMap(({ name, noWayDown }) =>
+      noWayDown === undefined ? [] : [name, noWayDown],
     );
   };
   t.deepEqual(await refusals(), []);
@@ -135,7 +135,7 @@ test('a host with too many services to take down in time cannot be master, and o
   const names = Array.from({ length: most + 2 }, (_, index) => `s${1_000 + index}`);
   for (const name of names) await mkdir(join(directory, name));
   const complaints = (services: readonly FolderEntry[]) =>
-    services.flatMap(({ whyNotPromoted }) => whyNotPromoted ?? []);
+    services.flatMap(({ noWayDown }) => noWayDown ?? []);
   const [complaint = '', ...more] = complaints(await read());
   t.regex(complaint, new RegExp(`no more than ${most} of its ${most + 2} services can be taken`));
   t.deepEqual(more, []);
@@ -247,7 +247,7 @@ test('each reading finds the new flaws of scripts, also of those that it has rea
   const { directory, read, script } = await openFolder(t);
   const demote = join(directory, 'web', 'demote');
   const shell = join(directory, 'web', 'sh');
-  const flaw = async () => (await read())[0]?.whyNotPromoted ?? '';
+  const flaw = async () => (await read())[0]?.noWayDown ?? '';
   await mkdir(join(directory, 'web'));
   t.is(await flaw(), '');
   await symlink('nothing', demote);

@@ -162,17 +162,17 @@ export async function servicesIn(
 function notInTwoGroups(entry: FolderEntry, elsewhere: ReadonlyMap<string, string>): FolderEntry {
   const other = elsewhere.get(entry.name);
   if (other === undefined) return entry;
-  const whyNotPromoted = `it is not promoted, because there is a service ${entry.name} in ${other} too: remove one of them`;
-  return { ...entry, whyNotPromoted };
+  const noWayDown = `it is not promoted, because there is a service ${entry.name} in ${other} too: remove one of them`;
+  return { ...entry, noWayDown };
 }
 
 /** Forbids the promotion of the first service above the limit, so that a host with too many cannot be master. */
 function withinLimit(services: readonly FolderEntry[]): readonly FolderEntry[] {
   const most = Math.max(PROMOTABLE_LEAST, PROMOTABLE_PER_PROCESSOR * availableParallelism());
-  const whyNotPromoted =
+  const noWayDown =
     `it is not promoted, and this host cannot be master: no more than ${most} of its ` +
     `${services.length} services can be taken down in time. Combine small services into one`;
-  return services.map((entry, index) => (index === most ? { ...entry, whyNotPromoted } : entry));
+  return services.map((entry, index) => (index === most ? { ...entry, noWayDown } : entry));
 }
 
 function withoutDuplicates(

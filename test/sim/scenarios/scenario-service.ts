@@ -28,7 +28,7 @@ export const SERVICE_COMMANDS: readonly CommandForm[] = [
   }),
   form(`(\\S+) of (${RUNNER}) gets a mistake in its file`, ({ stage }, service, name) => {
     runner(stage, name).edit(service, {
-      whyNotPromoted: 'it is not promoted, because its file is wrong',
+      noWayDown: 'it is not promoted, because its file is wrong',
     });
   }),
   form(`(\\S+) of (${RUNNER}) gets (\\d+) s for (${ACTION})`, ({ stage }, ...words) => {

@@ -61,7 +61,7 @@ export async function checkServices(
       const { name, priority = null, disabled, place } = entry;
       const mistakes = await mistakesIn(entry, agents, surroundings, warn);
       problems.push(...mistakes);
-      const complaint = entry.objection ?? entry.whyNotPromoted;
+      const complaint = entry.objection ?? entry.noWayDown;
       // Errors in koi-service.yaml are reported already.
       if (complaint !== undefined && mistakes.length === 0) warn(`${name}: ${complaint}`);
       if (complaint !== undefined || entry.remark !== undefined) unusable.push(name);

@@ -142,8 +142,8 @@ async function findService(servicesDirectory: string, name: string): Promise<Fol
  * Throws a `TrialRefusal` if the service is disabled or could not be taken down. A dry run skips this check, since it
  * starts nothing.
  */
-function refuseUntriable({ name, place, whyNotPromoted, disabled }: FolderEntry): void {
-  if (whyNotPromoted !== undefined) throw new TrialRefusal(`${name}: ${whyNotPromoted}`);
+function refuseUntriable({ name, place, noWayDown, disabled }: FolderEntry): void {
+  if (noWayDown !== undefined) throw new TrialRefusal(`${name}: ${noWayDown}`);
   if (!disabled || place.kind === 'executable') return;
   const file = join(place.directory, 'disabled');
   throw new TrialRefusal(`${name} is disabled\nremove ${file} to try it`);

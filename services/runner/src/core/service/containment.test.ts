@@ -225,7 +225,7 @@ test('F1: the calm time counts from the failure, also on the clock of the next p
 test('F2: a master leaves out a service that it could not take down, until its files are repaired', (t) => {
   const app = { ...definition('app', 20), onFailure: { failover: false } };
   const mail = definition('mail', 30);
-  const trial = Trial.standby({ ...app, whyNotPromoted: 'its demote is not executable' }, mail);
+  const trial = Trial.standby({ ...app, noWayDown: 'its demote is not executable' }, mail);
   t.deepEqual(
     scriptsAfter(trial, () => trial.promote(1)),
     ['mail promote'],

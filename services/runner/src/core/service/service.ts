@@ -290,7 +290,7 @@ export class Service {
 
   /** Any problem with its scripts, even if they are run. Empty: none. */
   get complaint(): string {
-    return this.objection || (this.definition.whyNotPromoted ?? '');
+    return this.objection || (this.definition.noWayDown ?? '');
   }
 
   /** The level that the service moves to now: `wanted`, unless it has to go down first. */

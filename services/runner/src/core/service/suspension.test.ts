@@ -34,9 +34,7 @@ test("S1: a user's service without a priority prevents no suspension, unlike a l
 test('S4: a suspended primary is killed as soon as its files forbid a promotion', (t) => {
   const trial = suspended();
   t.deepEqual(begun(trial.folder(DATABASE)), []);
-  t.deepEqual(begun(trial.folder({ ...DATABASE, whyNotPromoted: 'its file is wrong' })), [
-    'db demote',
-  ]);
+  t.deepEqual(begun(trial.folder({ ...DATABASE, noWayDown: 'its file is wrong' })), ['db demote']);
   t.like(trial.script('db').environment, { reason: 'lost-lease', suspendFor: undefined });
 });
 

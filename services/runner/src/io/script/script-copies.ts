@@ -106,11 +106,11 @@ export class ScriptCopies {
   }
 
   async #refreshOne(entry: FolderEntry): Promise<void> {
-    const { name, place, whyNotPromoted } = entry;
+    const { name, place, noWayDown } = entry;
     await this.#store(this.#directoryOf(name), await ownFiles(entry), entry);
     const settings = place.kind === 'directory' ? place.settings : undefined;
     // A broken agent must not replace its copy.
-    if (!settings?.isLocalAgent || whyNotPromoted !== undefined) return;
+    if (!settings?.isLocalAgent || noWayDown !== undefined) return;
     const target = this.#agentDirectoryOf(name, settings.agent);
     const files = await agentFiles(settings.agent);
     // The agent may have broken since it was checked, unless its files were the same before that check.

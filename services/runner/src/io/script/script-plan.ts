@@ -137,8 +137,7 @@ export class ScriptPlans {
    */
   #scriptOfLocalAgent(service: string, action: Action, usual: ScriptPlace): AgentScript {
     // The frequent status relies on the last reading of the services directory, since a disk may hang.
-    const isTrusted =
-      action === 'status' && this.#places.get(service)?.whyNotPromoted === undefined;
+    const isTrusted = action === 'status' && this.#places.get(service)?.noWayDown === undefined;
     const copyOf = (file: string) => this.#own.copies?.agentCopyOf(service, file);
     const needed = isTrusted ? [] : [usual.file, join(dirname(usual.file), FALLBACK)];
     const isBroken = needed.some((file) => copyOf(file) !== undefined && !canStart(file));

@@ -169,7 +169,7 @@ test('settings that others could have written are never used, not even after a l
   writeFileSync(file, 'agent: proxy\n');
   chmodSync(file, 0o644);
   const found = await look();
-  t.regex(found?.whyNotPromoted ?? '', /unit: is missing/);
+  t.regex(found?.noWayDown ?? '', /unit: is missing/);
   t.like(found?.place, { settings: { variables: { KOI_SET_UNIT: 'a b' } } });
 });
 
@@ -196,7 +196,7 @@ test('earlier valid settings are also used by the next koi-runner and by koi-dea
   appendFileSync(join(stage.services, 'web/koi-service.yaml'), 'wrong: 1\n');
   const [next] = await read(createFolderReader(stage.services, log, { agents, found }));
   t.like(next, own);
-  t.regex(next?.whyNotPromoted ?? '', /koi-service.yaml:5:1: wrong: is not a known key/);
+  t.regex(next?.noWayDown ?? '', /koi-service.yaml:5:1: wrong: is not a known key/);
   t.is(next?.objection, undefined);
   const plans = new ScriptPlans(
     { cluster: 'shop', node: 'a', workingDirectory: '/' },
