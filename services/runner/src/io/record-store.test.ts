@@ -145,6 +145,23 @@ test('the file has the lease under the key that every release reads and writes',
   t.is(record.mandate.epoch, 1);
 });
 
+test('the file has null in each empty field that ef68232 and older require', async (t) => {
+  const directory = await directoryOf(t);
+  const stored = async (trial: Trial) => {
+    const last = trial.effects.findLast((effect) => effect.kind === 'record');
+    if (last)
+      new RecordStore(directory, { now: () => 0, uptime: () => 0, boot: 'b' }).keep(last.record);
+    return JSON.parse(await readFile(join(directory, 'record.json'), 'utf8')).record;
+  };
+  const unassigned = new Trial();
+  unassigned.folder(definition('web'));
+  t.like(await stored(unassigned), { mandate: { told: null }, recovery: { counter: null } });
+  t.like(await stored(Trial.standby(definition('web'))), {
+    mandate: { told: { master: null } },
+    services: [{ definition: { priority: null }, running: null }],
+  });
+});
+
 test('M4: a record of the first version has no demoteGrace, and gets the lowest one', async (t) => {
   const directory = await directoryOf(t);
   const clocks = { now: () => 0, uptime: () => 0, boot: 'b' };

@@ -92,8 +92,7 @@ export class RecordStore {
   keep(record: RunnerRecord): void {
     this.#writeBootMarker();
     const { boot, now, uptime } = this.#clocks;
-    const { lease, recovery, ...rest } = shiftRecord(record, uptime() - now());
-    const stored = { mandate: encodeTimes(lease), recovery: encodeTimes(recovery), ...rest };
+    const stored = encodeRecord(shiftRecord(record, uptime() - now()));
     writeText(
       join(this.#directory, FILE),
       JSON.stringify({ format: FORMAT, boot, record: stored }),
@@ -165,7 +164,25 @@ const TIMES: ReadonlySet<string> = new Set([
   'forgetAt',
 ]);
 
-/** Replaces infinite times by words. A replacer of JSON.stringify would be called for each field of each service. */
+/**
+ * Returns a record in its stored form. Five fields are null if they have no value: after a downgrade, ef68232 and older
+ * refuse a record that lacks one. A replacer of JSON.stringify would be called for each field of each service.
+ */
+function encodeRecord({ lease, recovery, services, ...rest }: RunnerRecord): object {
+  const told = lease.told && { ...lease.told, master: lease.told.master ?? null };
+  return {
+    mandate: { ...encodeTimes(lease), told: told ?? null },
+    recovery: { ...encodeTimes(recovery), counter: recovery.counter ?? null },
+    ...rest,
+    services: services.map((service) => ({
+      ...service,
+      definition: { ...service.definition, priority: service.definition.priority ?? null },
+      running: service.running ?? null,
+    })),
+  };
+}
+
+/** Replaces infinite times by words. */
 function encodeTimes(part: object): object {
   const words = new Map<unknown, string>([
     [NEVER, 'never'],
@@ -176,9 +193,8 @@ function encodeTimes(part: object): object {
   );
 }
 
-/** A reviver for JSON.parse that undoes `encodeTimes`. */
+/** A reviver for JSON.parse that restores empty fields and infinite times. */
 function decode(key: string, value: unknown): unknown {
-  // Earlier releases wrote null for a field without a value.
   if (value === null) return undefined;
   if (typeof value !== 'string' || !TIMES.has(key)) return value;
   return value === 'never' ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
