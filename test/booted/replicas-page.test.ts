@@ -73,7 +73,7 @@ here('its lines add a read replica and a delayed one', async (t) => {
   t.timeout(600_000);
   await desk.typeLines(page.lines('add'));
   await untilAsPlanned();
-  t.regex((await desk.attempt('koi-setup status')).out, / e +running +read replica, delayed /);
+  t.regex((await desk.attempt('koi-setup status')).out, / e +running +read replica, delayed$/m);
   const { err } = await cluster.guest('a').attempt('koi-admin promote d');
   t.regex(
     err,

@@ -29,8 +29,8 @@ interface Setup {
   readonly homes?: readonly string[];
   /** Typed on each host before koi gets its server. */
   readonly before?: string;
-  /** Further lines of the service. */
-  readonly settings?: string;
+  /** Returns further lines of the service, for the version that the distribution has. */
+  readonly settings?: (version: string) => string;
   readonly times?: string;
 }
 
@@ -71,7 +71,11 @@ export class UpgradeCluster extends PostgresGuests {
     );
   }
 
-  async #install({ before = '', settings = '', homes = [NEWEST_HOME] }: Setup): Promise<void> {
+  async #install({
+    before = '',
+    settings = () => '',
+    homes = [NEWEST_HOME],
+  }: Setup): Promise<void> {
     const { guests } = this;
     await this.installServers('pgbouncer');
     await guests.typeEverywhere(
@@ -86,7 +90,7 @@ export class UpgradeCluster extends PostgresGuests {
     for (const home of homes) await this.addVersion(home);
     guests.untilMax = upgradeMax / 2;
     await guests.guest('a').type('koi-admin promote a --wait');
-    await guests.addService('50-postgresql', `${DATABASE}${settings}`);
+    await guests.addService('50-postgresql', `${DATABASE}${settings(this.packaged)}`);
     await guests.addService('pgbouncer', 'agent: pgbouncer\n');
     await guests.guest('a').type('koi-admin reconfigure --all');
     await this.untilInSync();

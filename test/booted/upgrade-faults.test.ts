@@ -17,7 +17,8 @@ test.before('install', async (t) => {
   t.timeout(900_000);
   cluster = await UpgradeCluster.open({
     before: 'pg_dropcluster --stop $(ls /etc/postgresql) main && install -d -o postgres /srv/pg',
-    settings: `data: ${DATA}\nconfiguration: ${DATA}\n`,
+    // Without a cluster of Debian's, nothing else says which of the two versions is meant.
+    settings: (version) => `cluster: ${version}/main\ndata: ${DATA}\nconfiguration: ${DATA}\n`,
   });
   await cluster.untilInSync();
   await cluster.startClients();
