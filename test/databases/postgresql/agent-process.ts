@@ -3,10 +3,12 @@ import {
   chmodSync,
   existsSync,
   mkdirSync,
+  readdirSync,
   readFileSync,
   renameSync,
   rmSync,
   statSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -14,6 +16,7 @@ import { signalProcess } from '../../daemons/cluster/host-processes.ts';
 import type { Host } from '../../programs/agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
 import { beginServer } from './own-server.ts';
+import { BIN } from './postgres-files.ts';
 import type { PostgresTrial } from './postgres-trial.ts';
 import { killAgentWhen } from './server-process.ts';
 import { settledTrial } from './shared-trial.ts';
@@ -112,6 +115,29 @@ test('a server is not promoted after the lease has ended', async (t) => {
   t.regex(said, /its lease has ended before the promotion/);
   t.is(trial.sql(b, 'select pg_is_in_recovery()'), 't');
   trial.mustPromote(b);
+});
+
+test('a stop also ends a server that has not written its pid file yet', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  const [programs, begun] = [trial.fileOf(b, 'slow-bin'), trial.fileOf(b, 'sockets/begun')];
+  t.teardown(() => {
+    trial.enter(b);
+    for (const path of [programs, begun]) rmSync(path, { recursive: true, force: true });
+  });
+  mkdirSync(programs);
+  for (const name of readdirSync(BIN).filter((one) => one !== 'postgres'))
+    symlinkSync(join(BIN, name), join(programs, name));
+  const slow = `[ "$1" = -D ] && echo $$ >${begun} && sleep 20; exec ${BIN}/postgres "$@"`;
+  writeFileSync(join(programs, 'postgres'), `#!/bin/sh\n${slow}\n`, { mode: 0o755 });
+  trial.run(b, 'stop');
+  const cutShort = `timeout 50 "$@" & until [ -s ${begun} ]; do sleep 0.1; done; kill $!; wait`;
+  trial.enter(b, ['sh', '-c', cutShort, 'sh'], { programs });
+  trial.run(b, 'start');
+  trial.enter(b, [], { programs });
+  t.is(trial.run(b, 'stop').code, 0);
+  t.false(runs(Number(readFileSync(begun, 'utf8'))));
+  trial.enter(b);
+  await trial.untilFollows(b);
 });
 
 test('a stopped service has no process, until somebody starts its server', async (t) => {

@@ -1,4 +1,5 @@
 // Finds the processes of a server, reads their state, and kills them.
+import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
@@ -85,4 +86,21 @@ export async function killAllIn(
   };
   await becomesTrue(areGone, { limit: KILL_MAX, signal });
   return left;
+}
+
+/**
+ * Waits until a server that was just spawned has ended, or can be found by later calls. If the wait ends before that,
+ * it kills the server: the next `stop` would overlook it, and report success. Rejects if the signal aborts.
+ */
+export async function untilFindable(
+  server: ChildProcess,
+  isFindable: () => boolean,
+  wait: { limit: Duration; signal: AbortSignal },
+): Promise<void> {
+  const isSettled = () => server.exitCode !== null || server.signalCode !== null || isFindable();
+  try {
+    await becomesTrue(isSettled, wait);
+  } finally {
+    if (!isSettled()) server.kill('SIGKILL');
+  }
 }

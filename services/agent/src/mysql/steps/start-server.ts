@@ -8,8 +8,8 @@ import type { Task } from '../../io/database.ts';
 import { textOf, writeSynced } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
+import { untilFindable } from '../../io/server-processes.ts';
 import { isSettingLimits, limitedCommand, variablesOfUnit } from '../../io/server-unit.ts';
-import { becomesTrue } from '../../io/waiting.ts';
 import { redactLogLine } from '../core/server-errors.ts';
 import { defaultOptions, logWarning } from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
@@ -178,7 +178,10 @@ export async function launchServer(
   closeSync(output);
   child.once('exit', () => instance.agent.wake()).once('error', (error) => task.say(error.message));
   // koi finds the server by its name.
-  await becomesTrue(() => !isSettingLimits(child.pid), { limit: 10_000, signal: task.signal });
+  await untilFindable(child, () => !isSettingLimits(child.pid), {
+    limit: 10_000,
+    signal: task.signal,
+  });
   await untilAnswers(instance, task);
   run.remove('init.sql');
   instance.accounts.clear();

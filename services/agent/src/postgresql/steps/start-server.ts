@@ -12,8 +12,9 @@ import type { Task } from '../../io/database.ts';
 import { findFullDirectory } from '../../io/disk-probe.ts';
 import { isSameFile, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
+import { untilFindable } from '../../io/server-processes.ts';
 import { limitedCommand } from '../../io/server-unit.ts';
-import { becomesTrue, pause } from '../../io/waiting.ts';
+import { pause } from '../../io/waiting.ts';
 import { fatalMessagesIn } from '../core/harmless-text.ts';
 import {
   DELAY,
@@ -268,17 +269,11 @@ export async function launch(
   // The file is created anew, since its age counts as the server's uptime.
   run.remove('up');
   run.write('up');
-  let hasEnded = false;
-  const onEnd = () => {
-    hasEnded = true;
-    instance.agent.wake();
-  };
+  const onEnd = () => instance.agent.wake();
   server.once('exit', onEnd).once('error', onEnd);
-  await becomesTrue(() => hasEnded || instance.postmaster !== undefined, {
-    limit: APPEAR_MAX,
-    signal: task.signal,
-  });
-  if (instance.postmaster !== undefined) return;
+  const hasPidFile = () => instance.postmaster !== undefined;
+  await untilFindable(server, hasPidFile, { limit: APPEAR_MAX, signal: task.signal });
+  if (hasPidFile()) return;
   run.remove('up');
   const cause = await logServerErrors(instance, task);
   instance.crashes.note(cause);
