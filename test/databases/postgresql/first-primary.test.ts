@@ -3,7 +3,7 @@ import { existsSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync 
 import { join } from 'node:path';
 import { test } from './namespaced-test.ts';
 import { putOwnFiles } from './own-files.ts';
-import { copyServer, makeServer } from './own-server.ts';
+import { beginServer, copyServer, makeServer } from './own-server.ts';
 import { asPostgres, BIN, VERSION } from './postgres-files.ts';
 import { PostgresTrial } from './postgres-trial.ts';
 import { killAgentWhen } from './server-process.ts';
@@ -72,6 +72,43 @@ test('no data are overwritten: a new server is kept aside, and databases are ref
   t.regex(trial.said('b'), /keeps the old data of .*: conf\.d, /);
   const names = readdirSync(join(trial.files.folder, 'b'));
   t.is(names.filter((name) => name.startsWith('data.before-koi.')).length, 1, names.join(' '));
+});
+
+test('a standby that its owner has promoted and rewound does not keep that timeline', async (t) => {
+  const trial = await PostgresTrial.openFor(t);
+  for (const host of ['a', 'b'] as const) {
+    const add = (name: string, text: string) =>
+      writeFileSync(trial.fileOf(host, `configuration/${name}`), text, { flag: 'a' });
+    add('postgresql.conf', "listen_addresses = '*'\nwal_log_hints = on\nwal_keep_size = 1GB\n");
+    add('pg_hba.conf', 'host replication copier all trust\n');
+  }
+  makeServer(trial, 'a');
+  trial.sql('a', 'create role copier login replication');
+  copyServer(trial, 'a', 'b');
+  trial.sql('a', 'create table deed (text text)');
+  await trial.untilSeen(
+    'b has the table',
+    () => trial.sql('b', "select to_regclass('deed')") !== '',
+  );
+  const data = trial.fileOf('b', 'data');
+  const settings = readFileSync(`${data}/postgresql.auto.conf`);
+  for (const action of ['promote', 'stop']) asPostgres(`${BIN}/pg_ctl`, action, '-w', '-D', data);
+  asPostgres(
+    `${BIN}/pg_rewind`,
+    '-R',
+    '-D',
+    data,
+    `--source-server=host=${trial.fileOf('a', 'sockets')}`,
+  );
+  writeFileSync(`${data}/postgresql.auto.conf`, settings);
+  trial.write('a', 'before');
+  beginServer(trial, 'b');
+  for (const host of ['a', 'b'] as const) trial.run(host, 'start');
+  trial.mustPromote('a');
+  await trial.untilInStep('a', 'b');
+  t.regex(trial.dataOf('b') ?? '', /^1\./);
+  t.is(trial.rows('b'), 'before');
+  t.notRegex(trial.said('b'), /copies all data/);
 });
 
 test('standbys made by hand keep their data, and a second primary is left alone', async (t) => {

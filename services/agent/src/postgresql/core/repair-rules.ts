@@ -26,11 +26,11 @@ export interface RepairFacts {
 }
 
 export type RepairMove =
-  /** Runs pg_rewind as a dry run, and adds `trial` to the facts. It may run crash recovery, but discards no commit. */
+  /** Runs pg_rewind as a dry run, and adds `trial` to the facts. It discards no commit. */
   | { readonly kind: 'try-rewind' }
   /** Marks the data as broken, runs pg_rewind, and adds `rewind` to the facts. */
   | { readonly kind: 'rewind' }
-  /** Marks the data as rewound. */
+  /** Removes the segments of a discarded timeline, and marks the data as rewound. */
   | { readonly kind: 'accept' }
   | { readonly kind: 'copy'; readonly why?: string }
   /** The data stay as they are until the next repair. */

@@ -166,8 +166,9 @@ test('only the history files after the last real timeline are spare', (t) => {
   );
 });
 
-test("after a rewind only the segments of timelines above the primary's are spare", (t) => {
+test("after a rewind only the segments of discarded timelines above the primary's are spare", (t) => {
   const later = '000000100000000000000003';
   const others = [SEGMENT, '0000000F0000000000000003', `${later}.saved`, 'archive_status'];
   t.deepEqual(spareSegments([...others, later], 15), [later]);
+  t.deepEqual(spareSegments([later, '00000010.history'], 15), []);
 });

@@ -4,7 +4,7 @@
 import type { MarkState } from '../../core/facts/mark.ts';
 import { listed } from '../../core/rules/differences.ts';
 import { isDataName, isWalName, MADE_IN } from './own-names.ts';
-import { forksIn, SEGMENT_NAME, timelineOf } from './wal-names.ts';
+import { forksIn, historyName, SEGMENT_NAME, timelineOf } from './wal-names.ts';
 
 /** The directories in which koi makes a copy, places it, rewinds, and saves unarchived WAL meanwhile. */
 export const WORK_NAMES = ['koi.new', 'koi.copy', 'koi.rest', 'koi.rewind', 'koi.wal'] as const;
@@ -228,9 +228,10 @@ export function spareHistories(
 }
 
 /**
- * Returns the WAL segments to remove after a rewind to a primary that writes `timeline`: those of later timelines.
- * pg_rewind keeps the segment in which a promotion by hand began one, but the replay never reads it.
+ * Returns the WAL segments that a rewind has left of a timeline above the primary's `timeline`, as from a promotion by
+ * hand. pg_rewind keeps the first of them. It removes their history file, so no server can read them.
  */
 export function spareSegments(names: readonly string[], timeline: number): readonly string[] {
-  return names.filter((name) => SEGMENT_NAME.test(name) && timelineOf(name) > timeline);
+  const isDiscarded = (one: number) => one > timeline && !names.includes(historyName(one));
+  return names.filter((name) => SEGMENT_NAME.test(name) && isDiscarded(timelineOf(name)));
 }

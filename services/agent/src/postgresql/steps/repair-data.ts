@@ -21,7 +21,7 @@ import { archiveRest, keepUnarchivedWal } from './archive.ts';
 import { askMaster, historyOf } from './compare.ts';
 import { writeConfiguration } from './configure.ts';
 import { copyData, placeData } from './copy-data.ts';
-import { findTimelineFacts, rewind, tryRewind } from './rewind.ts';
+import { findTimelineFacts, removeDiscardedWal, rewind, tryRewind } from './rewind.ts';
 import { unstageData } from './rewind-stage.ts';
 import { saveWal } from './saved-wal.ts';
 import { stopForRepair } from './stop-server.ts';
@@ -60,7 +60,7 @@ async function rewindOrCopy(
     logRule(task, rule, move.kind);
     switch (move.kind) {
       case 'try-rewind':
-        // pg_rewind first runs crash recovery, whose checkpoint would remove the WAL that it reads next.
+        // If pg_rewind ran crash recovery, that checkpoint would remove the WAL that it reads next.
         keepUnarchivedWal(instance, true);
         facts = { ...facts, trial: await tryRewind(instance, master, log, task) };
         break;
@@ -68,6 +68,7 @@ async function rewindOrCopy(
         facts = { ...facts, rewind: await rewind(instance, master, task) };
         break;
       case 'accept':
+        await removeDiscardedWal(instance, log);
         return await writeMark(instance.data, { state: 'rewound' }, task);
       case 'copy':
         if (move.why) task.say(move.why);

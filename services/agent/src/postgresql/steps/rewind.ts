@@ -95,8 +95,8 @@ async function runDry(instance: Instance, master: Master, task: JobTask): Promis
 
 /**
  * Finds by a dry run of pg_rewind whether a rewind is needless, possible or impossible, or the master was lost. First
- * lets the master make a checkpoint if necessary, and removes standby.signal and koi.slots here. pg_rewind may run
- * crash recovery on the data.
+ * lets the master make a checkpoint if necessary, and removes standby.signal and koi.slots here. A dry run skips
+ * crash recovery, so a rewind is impossible if the server was killed.
  */
 export async function tryRewind(
   instance: Instance,
@@ -112,8 +112,7 @@ export async function tryRewind(
   await unlessAborted(checkpoint, task.signal).catch((error) => {
     throw new Error(`cannot prepare ${master.name} for a rewind: ${messageOf(error)}`);
   });
-  // pg_rewind may have to run crash recovery first, which needs a server that is not a standby. And it copies the
-  // primary's list of slots.
+  // pg_rewind cannot run crash recovery on a standby. And it copies the primary's list of slots.
   for (const name of ['standby.signal', STANDING_SLOTS])
     await rm(instance.inData(name), { force: true });
   const end = await runDry(instance, master, task);
@@ -123,21 +122,6 @@ export async function tryRewind(
   const isStillThere = (await askMaster(instance, 0, task)).log?.timeline === log.timeline;
   const isLost = !isStillThere || /could not connect|connection to server/.test(end.errors);
   return { finding: isLost ? 'master-lost' : 'impossible', errors };
-}
-
-/**
- * Removes the WAL of a later timeline that the rewind has discarded. koi reads a standby's timeline from the names of
- * its segments, so this host would otherwise outrank one with more commits (D4).
- */
-async function removeDiscardedWal(instance: Instance): Promise<void> {
-  // pg_rewind has stored its source's position here. The master may have changed its timeline since koi asked it.
-  const source = (await readControl(instance.places))?.minimum;
-  if (source === undefined)
-    throw new Error('pg_control has no position to replay to after pg_rewind');
-  const wal = instance.inData('pg_wal');
-  for (const name of spareSegments(namesIn(wal), source.history))
-    await rm(instance.inData('pg_wal', name));
-  await syncPath(wal);
 }
 
 /**
@@ -161,6 +145,16 @@ export async function rewind(
   });
   // pg_rewind copies these, too, but the primary archives its own WAL.
   for (const name of unarchivedFiles(instance)) await unmarkFile(instance, name);
-  if (succeeded) await removeDiscardedWal(instance);
   return { succeeded, errors: rewindMessagesIn(errors) };
+}
+
+/**
+ * Removes the WAL of a later timeline that a rewind has discarded, even if an administrator ran that rewind. koi reads
+ * a standby's timeline from the names of its segments, so this host would otherwise outrank one with more commits (D4).
+ */
+export async function removeDiscardedWal(instance: Instance, log: PrimaryLog): Promise<void> {
+  const wal = instance.inData('pg_wal');
+  for (const name of spareSegments(namesIn(wal), log.timeline))
+    await rm(instance.inData('pg_wal', name));
+  await syncPath(wal);
 }
