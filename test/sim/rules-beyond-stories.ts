@@ -14,6 +14,12 @@ export interface RulesBeyondStories {
 export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
   {
     database: 'PostgreSQL',
+    why: 'A simulated standby has no history files, and so no target timeline.',
+    rules: ['restart-for-an-abandoned-timeline'],
+    test: 'core/synchronous/rules/standby-rules.test.ts',
+  },
+  {
+    database: 'PostgreSQL',
     why: 'A simulated server writes too little for a replay of 15 s.',
     rules: ['unblock-a-long-replay'],
     test: 'core/synchronous/rules/takeover-estimate.test.ts',

@@ -2,6 +2,7 @@
 import { readFileSync, rmSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
+import { historyName } from '../../../services/agent/src/postgresql/core/wal-names.ts';
 import type { Host } from '../../programs/agents/replicated-trial.ts';
 import { test } from './namespaced-test.ts';
 import { asPostgres } from './postgres-files.ts';
@@ -176,6 +177,32 @@ test('a standby that was promoted by hand and rewound does not outrank one with 
   trial.network.passAll();
   t.is(trial.rows(c), 'confirmed');
   await trial.untilFollows(a, b);
+});
+
+test('a standby that knows the timeline of a short-lived primary follows the next one', async (t) => {
+  const { trial, a, b, c } = await settledTrial(t);
+  const before = trial.said(c).length;
+  const timeline = Number.parseInt(trial.dataOf(c) ?? '', 10);
+  trial.run(a, 'demote', { KOI_REASON: 'planned' });
+  // That primary has sent its history file, and has died before any WAL.
+  const fileOf = (one: number) => trial.fileOf(c, `data/pg_wal/${historyName(one)}`);
+  const earlier = timeline === 1 ? '' : readFileSync(fileOf(timeline), 'utf8');
+  const end = trial.sql(c, 'select pg_last_wal_receive_lsn()');
+  trial.files.write(fileOf(timeline + 1), `${earlier}${timeline}\t${end}\tpromoted\n`);
+  await trial.untilSeen('c aims at it', () =>
+    readFileSync(trial.logFileOf(c), 'utf8').includes(`new target timeline is ${timeline + 1}\n`),
+  );
+  trial.epoch += 1;
+  trial.mustPromote(b);
+  await trial.untilSettled();
+  t.is(
+    trial
+      .said(c)
+      .slice(before)
+      .match(/abandoned timeline/g)?.length,
+    1,
+  );
+  t.notRegex(trial.said(c).slice(before), /pg_rewind|copies all data/);
 });
 
 test('a standby that does not follow keeps its data, unless they have diverged or its WAL is gone', async (t) => {

@@ -8,6 +8,7 @@ import { pendingSettings } from './core/configuration-facts.ts';
 import { settingsBelow } from './core/server-settings.ts';
 import type { PostgresStandby } from './core/situation.ts';
 import type { PostgresProbes } from './probes.ts';
+import { findAbandonedTimeline } from './server/abandoned-timeline.ts';
 import { readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
 import type { ServerFacts, ServerStatus } from './server/questions.ts';
@@ -169,6 +170,7 @@ export async function standbyOf(
     isPaused: serverStatus.isPaused,
     isDelaying: serverStatus.isDelaying,
     outdatedStart: settingNeedingRestart(instance),
+    abandonedTimeline: findAbandonedTimeline(instance, serverStatus.timeline),
     lackingSetting: serverStatus.isPaused ? await lackingSettingOf(instance, answered) : undefined,
     archive: archiveUseOf(instance),
     synchronousStandbys: instance.standbyNames.inForce(server, serverStatus),

@@ -12,6 +12,7 @@ import {
   withSetting,
 } from './server-settings.ts';
 import {
+  abandonedBetween,
   commandFor,
   endOfTimeline,
   forkSegments,
@@ -20,6 +21,7 @@ import {
   newestTimeline,
   offsetOf,
   otherFork,
+  SKIPPED_HISTORY,
   segmentName,
   segmentsBefore,
   segmentsFrom,
@@ -223,4 +225,14 @@ test('T3: the WAL on disk ends before the first segment that its timeline lacks'
   const from = (offset: bigint) => segmentsFrom({ history: 3, offset }, names, SEGMENT_BYTES);
   t.deepEqual(from(5n * SEGMENT_BYTES + 40n), run);
   t.deepEqual(from(7n * SEGMENT_BYTES), []);
+});
+
+test("a timeline is abandoned only if it was begun, and the primary's history leaves it out", (t) => {
+  const fork = '3\t0/5000\tpromoted\n';
+  const found = (fourth: string, fifth: string) =>
+    abandonedBetween(3, 5, (one) => (one === 4 ? fourth : fifth));
+  t.is(found(fork, fork), 4);
+  t.is(found(fork, `${fork}4\t0/6000\tpromoted\n`), undefined);
+  t.is(found(SKIPPED_HISTORY, fork), undefined);
+  t.is(found(fork, ''), undefined);
 });

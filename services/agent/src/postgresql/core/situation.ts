@@ -38,6 +38,8 @@ export interface PostgresStandby extends Standby, Recovering {
   readonly lackingSetting: string | undefined;
   /** The setting for which it needs a restart, since it has become a read replica or has ceased to be one. */
   readonly outdatedStart?: string | undefined;
+  /** A timeline whose WAL the replay may wait for, although the primary's history leaves it out. */
+  readonly abandonedTimeline?: number | undefined;
   /** Whether it can fetch WAL from an archive, and whether it does. */
   readonly archive: 'none' | 'unused' | 'used';
 }

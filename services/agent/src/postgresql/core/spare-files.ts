@@ -4,7 +4,7 @@
 import type { MarkState } from '../../core/facts/mark.ts';
 import { listed } from '../../core/rules/differences.ts';
 import { isDataName, isWalName, MADE_IN } from './own-names.ts';
-import { forksIn, historyName, SEGMENT_NAME, timelineOf } from './wal-names.ts';
+import { historyName, isRealHistory, SEGMENT_NAME, timelineOf } from './wal-names.ts';
 
 /** The directories in which koi makes a copy, places it, rewinds, and saves unarchived WAL meanwhile. */
 export const WORK_NAMES = ['koi.new', 'koi.copy', 'koi.rest', 'koi.rewind', 'koi.wal'] as const;
@@ -222,8 +222,7 @@ export function spareHistories(
   textOf: (name: string) => string,
 ): readonly string[] {
   const histories = names.filter((name) => /^[0-9A-F]{8}\.history$/.test(name)).toSorted();
-  // A skipped timeline ends before all data.
-  const isReal = (name: string) => forksIn(textOf(name)).some(({ offset }) => offset > 1n);
+  const isReal = (name: string) => isRealHistory(textOf(name));
   return histories.slice(histories.findLastIndex(isReal) + 1);
 }
 

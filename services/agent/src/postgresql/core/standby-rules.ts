@@ -46,6 +46,11 @@ function tryTheArchive(
   return copyForRemovedLog(situation, master);
 }
 
+/** Whether a restart would neither end a pause nor hold up a takeover. */
+function mayRestart({ server, invocation }: PostgresSituation<PostgresStandby>): boolean {
+  return !server.isPaused && invocation.master !== undefined && !invocation.isSealing;
+}
+
 export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = [
   {
     name: 'restart-for-a-higher-setting',
@@ -60,15 +65,23 @@ export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = 
     },
   },
   {
-    // A restart would end a pause, and hold up a takeover.
     name: 'restart-for-changed-replicas',
     about:
       'A server that has become a read replica, or has ceased to be one, is restarted while there is a master.',
     move: (situation) => {
-      const { server, invocation } = situation;
-      if (server.outdatedStart === undefined || server.isPaused) return undefined;
-      if (invocation.master === undefined || invocation.isSealing) return undefined;
+      const { server } = situation;
+      if (server.outdatedStart === undefined || !mayRestart(situation)) return undefined;
       const why = `koi restarts the server, which needs ${server.outdatedStart}`;
+      return once(situation, stopStep(situation), why);
+    },
+  },
+  {
+    name: 'restart-for-an-abandoned-timeline',
+    about: "A server that waits for a timeline outside the master's history is restarted.",
+    move: (situation) => {
+      const { server } = situation;
+      if (server.abandonedTimeline === undefined || !mayRestart(situation)) return undefined;
+      const why = `koi restarts the server, which may wait for the abandoned timeline ${server.abandonedTimeline}`;
       return once(situation, stopStep(situation), why);
     },
   },

@@ -76,6 +76,27 @@ export function otherFork(
  */
 export const SKIPPED_HISTORY = '# koi has skipped this number\n1\t0/1\tskipped by koi\n';
 
+/** Whether this text of a history file is that of a real timeline. A skipped one ends before all data. */
+export function isRealHistory(history: string): boolean {
+  return forksIn(history).some(({ offset }) => offset > 1n);
+}
+
+/**
+ * Returns a timeline between a standby's and the primary's that some server has begun, and that the primary's history
+ * leaves out. Undefined if there is none. `historyOf` returns the text of the standby's history file, or ''.
+ */
+export function abandonedBetween(
+  own: number,
+  primary: number,
+  historyOf: (timeline: number) => string,
+): number | undefined {
+  const ancestors = forksIn(historyOf(primary)).map(({ history }) => history);
+  if (!ancestors.includes(own)) return undefined;
+  for (let timeline = own + 1; timeline < primary; timeline += 1)
+    if (!ancestors.includes(timeline) && isRealHistory(historyOf(timeline))) return timeline;
+  return undefined;
+}
+
 /** Returns the timeline for a promotion: `wanted`, or a higher unused one if the archive has that number already. */
 export function freeTimeline(wanted: number, archived: ReadonlySet<number>): number {
   let timeline = wanted;

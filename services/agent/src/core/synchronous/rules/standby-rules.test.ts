@@ -67,3 +67,9 @@ test('a former read replica is not restarted during a takeover', (t) => {
   t.like(moveAfter(outdated, { ...ON_B, isSealing: true }), ends('standby'));
   t.like(moveAfter(outdated, { ...ON_B, master: undefined }), ends('standby'));
 });
+
+test('a standby that waits for an abandoned timeline is restarted, except during a takeover', (t) => {
+  const stuck = sealed({ abandonedTimeline: 4 });
+  t.like(moveAfter(stuck, ON_B), step({ kind: 'stop-server' }));
+  t.like(moveAfter(stuck, SEALING), ends('standby'));
+});
