@@ -106,8 +106,9 @@ test('the servers connect by TLS with the configured CA, and authenticate by pas
   trial.files.write(`${folder}/other`, '*:*:*:koi:wrong\n', 0o600);
   trial.enter('c', [], { ...settings, passfile: `${folder}/other` });
   trial.kill('c');
+  const refusal = /a does not answer: .*password authentication failed for user "koi"/;
+  await trial.until('c logs the refusal', () => refusal.test(trial.said('c')), ['c']);
   await trial.untilStatus('c', 93);
-  t.regex(trial.said('c'), /a does not answer: .*password authentication failed for user "koi"/);
   await trial.untilInStep('a', 'b');
   rmSync(`${folder}/other`);
   t.regex(trial.run('c', 'start').said, /^postgres cannot read /);
