@@ -27,7 +27,7 @@ async function play(request: Request): Promise<void> {
   const failed = results.filter(({ faults }) => faults.length > 0);
   if (results.length > 1) for (const result of failed) console.log(`\n${describeResult(result)}`);
   const counts = Object.fromEntries(countsByFailure(results));
-  const file = join(RESULTS, `${first.database}-${first.seed}.json`);
+  const file = join(RESULTS, `${first.database}${first.drill ? '-drills' : ''}-${first.seed}.json`);
   mkdirSync(RESULTS, { recursive: true });
   writeFileSync(file, `${JSON.stringify({ counts, results }, undefined, 2)}\n`);
   console.log(`\n${tableOf(results)}\n`);

@@ -44,9 +44,8 @@ export async function playCombination(
   site: TakeoverSite,
   combination: Combination,
 ): Promise<Played> {
-  const { client } = site;
   const first = await site.view();
-  client.begin(`${combination.number}`);
+  site.client.begin(`${combination.number}`);
   const scene = new ConditionScene(site, first.master);
   for (const { name, place } of combination.conditions) {
     site.note(`${name} on the ${place}`);
@@ -55,10 +54,29 @@ export async function playCombination(
     await within(CONDITION_MAX, name, begin(scene, hostsAt(site, first.master, place)));
   }
   const view = await afterNotice(site, combination);
-  const claim = claimOf(view);
   // A condition may have moved the primary.
   const primary = view.master || first.master;
   const [standby = ''] = hostsAt(site, primary, 'standby');
+  const lift = () => scene.lift();
+  return await playFailure(site, combination, { first, view, primary, standby, lift });
+}
+
+interface Prelude extends Roles {
+  /** The cluster before the client's first write, and just before the failure. */
+  readonly first: Cluster;
+  readonly view: Cluster;
+  /** Ends the conditions. */
+  lift(): Promise<void>;
+}
+
+/** Causes the failure, waits for the client's next write, repairs the failure, and waits until all hosts follow. */
+export async function playFailure(
+  site: TakeoverSite,
+  combination: Combination,
+  { first, view, primary, standby, lift }: Prelude,
+): Promise<Played> {
+  const { client } = site;
+  const claim = claimOf(view);
   site.note(`${combination.failure} of ${primary} and ${standby}, after ${JSON.stringify(claim)}`);
 
   client.isEager = true;
@@ -69,7 +87,7 @@ export async function playCombination(
 
   const liftedAt = performance.now();
   site.note('the conditions are lifted, and the failure is repaired');
-  await scene.lift();
+  await lift();
   struck.repair();
   const { commands, unsettled, lost } = await awaitWayBack(site);
   const writes = [...client.writes];

@@ -8,6 +8,7 @@ import { TRIED_DATABASES } from './databases/tried-databases.ts';
 import { type Fault, isFalseAlarm, judge, outageOf } from './plan/takeover-judge.ts';
 import type { Result } from './plan/takeover-summary.ts';
 import { playCombination } from './play-combination.ts';
+import { playDrill } from './play-drill.ts';
 import { keepTemporaryFilesInMemory } from './site/memory-disks.ts';
 import { TakeoverSite } from './site/takeover-site.ts';
 import { awaitWayBack } from './site/way-back.ts';
@@ -36,14 +37,18 @@ async function closeSite(): Promise<void> {
 
 async function outcomeOf({ combination, judgesTimes }: Order): Promise<Outcome> {
   const tried = TRIED_DATABASES[combination.database];
-  if (site?.access !== tried || site.layout !== combination.layout) {
+  const { drill } = combination;
+  // What a drill finds depends on the cluster's earlier timelines.
+  if (drill || site?.access !== tried || site.layout !== combination.layout) {
     await closeSite();
     site = new TakeoverSite(tried, combination.layout);
     await site.prepare();
     const { unsettled } = await awaitWayBack(site);
     if (unsettled !== undefined) throw new Error(`a new cluster is not healthy: ${unsettled}`);
   }
-  const { seen, commands } = await playCombination(site, combination);
+  const { seen, commands } = drill
+    ? await playDrill(site, combination, drill)
+    : await playCombination(site, combination);
   const faults = judge(combination, seen).filter(({ kind }) => judgesTimes || kind !== 'late');
   const outage = outageOf(combination.failure, seen);
   return {

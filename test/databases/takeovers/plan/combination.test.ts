@@ -2,6 +2,7 @@
 import test from 'ava';
 import { commandFor, drawCombination, FAILURE_NAMES } from './combination.ts';
 import { CONDITIONS, DATABASES, type DatabaseName } from './condition-list.ts';
+import { WORK_NAMES } from './drill.ts';
 import { drawFew } from './small-draw.ts';
 import { readRequest } from './takeover-command-line.ts';
 
@@ -62,6 +63,13 @@ test('the command line of the takeovers selects by words, and refuses mistakes',
   t.throws(() => combinationsOf('--database redis --count 0'), { message: /^--count takes / });
   t.throws(() => combinationsOf('--database redis --only 1,x'), { message: /not "x"$/ });
   t.throws(() => combinationsOf('--database redis --with snow'), { message: /^no combination / });
+});
+
+test('two rounds of drills have each work with and without an outage, and each can be repeated alone', (t) => {
+  const all = combinationsOf(`--database postgresql --drills --count ${2 * WORK_NAMES.length}`);
+  t.is(new Set(all.map(({ drill }) => `${drill?.work} ${drill?.followsOutage}`)).size, all.length);
+  for (const one of all) t.deepEqual(combinationsOf(commandFor(one).split(' -- ')[1] ?? ''), [one]);
+  t.throws(() => combinationsOf('--database redis --drills'), { message: /only for postgresql$/ });
 });
 
 test('the small draw has five combinations in both layouts', (t) => {

@@ -2,6 +2,7 @@
 // alone, so that each can be repeated without the others.
 import { Random } from '../../../sim/simulation/random.ts';
 import { CONDITIONS, type Condition, type DatabaseName } from './condition-list.ts';
+import { type Drill, describeDrill, drawDrill } from './drill.ts';
 
 /** Three hosts with data, or two and a witness. */
 export type Layout = 'three' | 'witness';
@@ -22,6 +23,7 @@ export const FAILURES = {
 } as const;
 export type FailureName = keyof typeof FAILURES;
 export const FAILURE_NAMES = Object.keys(FAILURES) as readonly FailureName[];
+const LOTS = FAILURE_NAMES.flatMap((name) => Array.from({ length: FAILURES[name] }, () => name));
 
 export interface Draw {
   readonly database: DatabaseName;
@@ -34,6 +36,17 @@ export interface Combination extends Draw {
   readonly layout: Layout;
   readonly conditions: readonly { readonly name: string; readonly place: Place }[];
   readonly failure: FailureName;
+  /** Work by hand, instead of conditions. */
+  readonly drill?: Drill;
+}
+
+/** Most drills have three hosts with data, since only there a standby can lack confirmed rows. */
+export function drawWithDrill(draw: Draw): Combination {
+  const random = new Random(draw.seed, `drill ${draw.number}`);
+  const drill = drawDrill(draw.number, random);
+  const layout = random.chance(0.8) ? 'three' : 'witness';
+  const failure = random.pick(LOTS.filter((name) => !name.startsWith('standby'))) ?? 'switchover';
+  return { ...draw, layout, conditions: [], failure, drill };
 }
 
 export function drawCombination(draw: Draw): Combination {
@@ -46,8 +59,7 @@ export function drawCombination(draw: Draw): Combination {
   const conditions = all
     .filter((one) => one === first || one === second)
     .map(([name, condition]) => ({ name, place: drawPlace(condition, layout, random) }));
-  const lots = FAILURE_NAMES.flatMap((name) => Array.from({ length: FAILURES[name] }, () => name));
-  return { ...draw, layout, conditions, failure: random.pick(lots) ?? 'switchover' };
+  return { ...draw, layout, conditions, failure: random.pick(LOTS) ?? 'switchover' };
 }
 
 function drawPlace({ on }: Condition, layout: Layout, random: Random): Place {
@@ -60,11 +72,13 @@ export function conditionsOf({ database, conditions }: Combination): readonly Co
   return conditions.flatMap(({ name }) => CONDITIONS[database][name] ?? []);
 }
 
-export function describeCombination({ layout, conditions, failure }: Combination): string {
-  const placed = conditions.map(({ name, place }) => `${name} on the ${place}`).join(' and ');
+export function describeCombination({ layout, conditions, failure, drill }: Combination): string {
+  const placed = drill
+    ? describeDrill(drill)
+    : conditions.map(({ name, place }) => `${name} on the ${place}`).join(' and ');
   return `${layout === 'three' ? 'three hosts' : 'with a witness'}, ${placed}, then ${failure}`;
 }
 
-export function commandFor({ database, seed, number }: Draw): string {
-  return `npm run takeovers -- --database ${database} --seed ${seed} --only ${number}`;
+export function commandFor({ database, seed, number, drill }: Combination): string {
+  return `npm run takeovers -- --database ${database}${drill ? ' --drills' : ''} --seed ${seed} --only ${number}`;
 }

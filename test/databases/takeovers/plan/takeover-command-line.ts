@@ -1,6 +1,11 @@
 // Reads the command line of `npm run takeovers`.
 import { parseArgs } from 'node:util';
-import { type Combination, describeCombination, drawCombination } from './combination.ts';
+import {
+  type Combination,
+  describeCombination,
+  drawCombination,
+  drawWithDrill,
+} from './combination.ts';
 import { DATABASES } from './condition-list.ts';
 import { BOOT_ALLOWANCE } from './takeover-judge.ts';
 
@@ -9,6 +14,7 @@ export const USAGE = `usage: npm run takeovers -- --database ${DATABASES.join('|
 Combines conditions with failures on real servers, and judges koi by what an application sees. It needs root.
 
   --count N      how many combinations, half of them with a witness (10)
+  --drills       work by hand instead of conditions, mostly on three hosts with data. Only for postgresql
   --seed N       the seed that draws them (KOI_SEED, or 1)
   --only I,J     only the combinations with these numbers
   --with WORDS   only those whose description has these words, such as "report" or "switchover"
@@ -33,6 +39,7 @@ export interface Request {
 const OPTIONS = {
   database: { type: 'string' },
   count: { type: 'string', default: '10' },
+  drills: { type: 'boolean' },
   seed: { type: 'string' },
   only: { type: 'string' },
   with: { type: 'string', default: '' },
@@ -48,12 +55,15 @@ export function readRequest(args: readonly string[], usualSeed: number): Request
   if (values.help === true) return 'help';
   const database = DATABASES.find((name) => name === values.database);
   if (database === undefined) throw new Error(`--database takes one of ${DATABASES.join(', ')}`);
+  if (values.drills && database !== 'postgresql')
+    throw new Error('--drills is only for postgresql');
+  const draw = values.drills ? drawWithDrill : drawCombination;
   const seed = values.seed === undefined ? usualSeed : whole('seed', values.seed, 0);
   const numbers =
     values.only?.split(',').map((text) => whole('only', text)) ??
     Array.from({ length: whole('count', values.count) }, (_, index) => index + 1);
   const combinations = numbers
-    .map((number) => drawCombination({ database, seed, number }))
+    .map((number) => draw({ database, seed, number }))
     .filter((combination) => describeCombination(combination).includes(values.with));
   if (combinations.length === 0) throw new Error(`no combination has "${values.with}"`);
   return {

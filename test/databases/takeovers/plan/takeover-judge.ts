@@ -124,7 +124,8 @@ export function isTakeover(
 }
 
 /** Whether koi was BLOCKED, although the takeover then lost nothing, and was within koi's limit. */
-export function isFalseAlarm({ failure }: Combination, seen: Observation): boolean {
+export function isFalseAlarm({ failure, drill }: Combination, seen: Observation): boolean {
+  if (drill?.isSudden) return false;
   if (seen.claim.isReady || !isTakeover(failure, seen) || seen.lost.length > 0) return false;
   return (outageOf(failure, seen) ?? NEVER) <= TAKEOVER_LIMIT;
 }
@@ -138,8 +139,10 @@ export function judge(combination: Combination, seen: Observation): readonly Fau
   return [
     ...judgeWriters(seen),
     ...judgeLoss(combination, seen),
-    ...judgeClaim(combination, seen),
-    ...judgeDeclined(combination, seen),
+    // koi has had no time to notice what a sudden drill has left.
+    ...(combination.drill?.isSudden ? [] : judgeClaim(combination, seen)),
+    // The lag of a drilled standby may itself stop the client.
+    ...(combination.drill ? [] : judgeDeclined(combination, seen)),
     ...unsettled,
   ];
 }
