@@ -4,6 +4,7 @@ import { agent, common, editorOf, type Mutant } from './mutant.ts';
 
 const sealed = editorOf('services/elector/src/core/choice/sealed-data.ts');
 const keeper = editorOf('services/elector/src/core/mastership/in-sync-keeper.ts');
+const eligibility = editorOf('services/elector/src/core/choice/eligibility.ts');
 const replicas = editorOf('services/elector/src/core/choice/read-replicas.ts');
 const conversation = editorOf('services/elector/src/core/conversation.ts');
 const sets = editorOf('lib/src/protocol/in-sync-set.ts');
@@ -260,5 +261,24 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     ],
     story: 'a-rolling-restart-waits-for-redis',
     promise: { mustHold: 'r-a is master at the end' },
+  },
+  {
+    name: 'the set of a service ends when the master lacks it',
+    rule: 'D12',
+    edits: [
+      keeper(
+        '[...draft.inSync]',
+        'draft.inSync.filter((set) => services.some(({ name }) => name === set.service))',
+      ),
+    ],
+    story: 'a-database-comes-back-on-a-stale-host',
+    promise,
+  },
+  {
+    name: 'a member is elected without the service',
+    rule: 'D6',
+    edits: [eligibility("commits !== 'off' && hasRemoved", "commits === 'off' && hasRemoved")],
+    story: 'a-host-without-the-database-is-not-elected',
+    promise: { mustHold: 'r-e is never promoted' },
   },
 ];

@@ -82,7 +82,8 @@ function checkLineOf(cluster: Cluster | undefined) {
   const reasons = failoverObstacles(cluster);
   const warnings = cluster.warnings.map((text) => `; warning: ${asClause(text)}`).join('');
   if (state === VerdictState.BLOCKED) {
-    return { text: `BLOCKED: ${reasons.map(asClause).join('; ')}${warnings}`, exit: EXIT.REFUSED };
+    const why = reasons.map(asClause).join('; ') || reason;
+    return { text: `BLOCKED: ${why}${warnings}`, exit: EXIT.REFUSED };
   }
   if (state === VerdictState.DOWN) {
     const all = [

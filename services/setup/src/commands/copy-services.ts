@@ -197,6 +197,7 @@ async function planCopy(
   const agents = new Set(copies.flatMap((copy) => copy.agents).toSorted());
   const digest = offer.digest ?? (await executor.digest(via, [source.directory, ...agents]));
   const unwatched = await Promise.all(targets.map((host) => executor.unwatched(host)));
+  const removed = options.delete ? targets.flatMap((host) => surplusOf(host, source, cluster)) : [];
   const names = targets.map(({ name }) => name);
   return [
     ...notes.map(remark),
@@ -215,7 +216,19 @@ async function planCopy(
       }),
     ),
     { kind: 'await-poolers', host: via, names, title: 'checks that no pooler is down' },
+    ...adviceToForget(removed, cluster).map(remark),
   ];
+}
+
+/** D12: names the command that has to follow the removal of each service that replicates its data. */
+function adviceToForget(removed: readonly string[], cluster: Cluster): readonly string[] {
+  return [cluster, ...cluster.groups]
+    .flatMap(({ replicated }) => replicated)
+    .filter(({ service }) => removed.includes(service))
+    .map(
+      ({ service }) =>
+        `there is no failover until you type on a host: koi-admin forget-service ${service}`,
+    );
 }
 
 /** Throws during a major upgrade: the standby that keeps the old data has the old version's settings on purpose. */

@@ -1,7 +1,6 @@
 // D11: an administrator accepts the loss of data and leaves the choice to the leader. This decides whether a loss is
 // needed, whether enough is known to choose, and which host loses least.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
-import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import {
   isReadReplica,
   type Report,
@@ -9,7 +8,7 @@ import {
   type ServiceReport,
 } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
-import { commandFor, type Rejection } from '../facts/charter.ts';
+import { commandFor, lackOfData, type Rejection } from '../facts/charter.ts';
 import { rejection } from './eligibility.ts';
 import { describeUnconfirmed, nobodyElectable, type ObstacleInput, obstacle } from './obstacle.ts';
 import { isCatchingUp, isOnlyMember } from './read-replicas.ts';
@@ -39,7 +38,12 @@ export const ABSENT_AFTER: Duration = 10_000;
 export const SETTLED_AFTER: Duration = 10_000;
 
 /** The rejections that only an administrator can end. */
-const LASTING: ReadonlySet<Rejection['rule']> = new Set(['passive', 'stopped', 'other-times']);
+const LASTING: ReadonlySet<Rejection['rule']> = new Set([
+  'passive',
+  'stopped',
+  'other-times',
+  'lacks-service',
+]);
 
 const notYet = (text: string): LossChoice => ({ kind: 'not-yet', text });
 const refused = (text: string): LossChoice => ({ kind: 'refused', text });
@@ -61,8 +65,7 @@ export function chooseSurvivor(input: LossInput): LossChoice {
   const known = withAllSets(input);
   const awaited = awaitedSeals(input);
   if (awaited?.rule === 'data-awaited') return notYet(awaited.text);
-  if (awaited === undefined && known.charter.inSync.every((set) => hasSuccessor(set, input)))
-    return withoutLoss(known);
+  if (awaited === undefined && hasSuccessor(known)) return withoutLoss(known);
   return awaitRestartingHost(input) ?? awaitUnreportedData(known) ?? bestOf(known);
 }
 
@@ -78,11 +81,14 @@ function withMaster(master: string, { charter, roster, now }: LossInput): LossCh
   return notYet(`${master} is not heard: its lease and grace must be over first`);
 }
 
-/** Whether a member is heard whose settings let it become master. */
-function hasSuccessor({ members }: InSyncSet, input: LossInput): boolean {
+/** Whether a member of all in-sync sets is heard whose settings let it become master. True without sets. */
+function hasSuccessor(input: LossInput): boolean {
+  if (input.charter.inSync.length === 0) return true;
   return survivors(input).some(
     ({ name, report }) =>
-      members.includes(name) && report.mode !== 'passive' && !isReadReplica(report),
+      lackOfData(name, input.charter) === undefined &&
+      report.mode !== 'passive' &&
+      !isReadReplica(report),
   );
 }
 
@@ -192,9 +198,14 @@ function bestOf(input: LossInput): LossChoice {
   return { kind: 'chosen', runner: name, text: reasons.join(', and ') };
 }
 
-/** Returns the heard hosts with the most data. The first service whose data differ decides. */
+/**
+ * Returns the heard hosts with the most data. The first service whose data differ decides, and services with confirmed
+ * commits come first.
+ */
 function withMostData(input: LossInput): readonly ReportedEntry[] {
-  const services = input.charter.inSync.map(({ service }) => service);
+  const services = input.charter.inSync
+    .toSorted((a, b) => Number(a.commits === 'off') - Number(b.commits === 'off'))
+    .map(({ service }) => service);
   let left = survivors(input).filter(({ report }) =>
     services.some((service) => dataOf(report, service, input) !== ''),
   );

@@ -7,6 +7,7 @@ import { lackOfData, type Rejection } from '../facts/charter.ts';
 import { isLeasable } from '../facts/lease-lengths.ts';
 import type { RejectionRule } from '../facts/rule-names.ts';
 import { explainingCheck } from './failed-checks.ts';
+import { describeRemoved, hasRemoved } from './forgotten-service.ts';
 import { describeReplica, isRejectedAsReplica } from './read-replicas.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
@@ -80,6 +81,16 @@ const ELECTABLE: readonly ElectableRule[] = [
     // D4, D6: a promoted runner must be a member of every in-sync set.
     name: 'not-in-sync',
     against: (entry, _report, { charter }) => lackOfData(entry.name, charter),
+  },
+  {
+    // D6: it may have the same data under another name, and would confirm commits that this set does not cover.
+    name: 'lacks-service',
+    against: (entry, _report, { charter }) => {
+      const set = charter.inSync.find(
+        ({ service, commits }) => commits !== 'off' && hasRemoved(entry, service),
+      );
+      return set && describeRemoved(set.service, [entry.name]);
+    },
   },
   {
     name: 'not-standby',

@@ -2,6 +2,7 @@
 // that would run the service without that knowledge.
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import { type Charter, isRemoved, storedServices } from '../facts/charter.ts';
+import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 
 /**
@@ -40,4 +41,17 @@ export function forgottenMembers(sets: readonly InSyncSet[], charter: Charter): 
   return sets
     .flatMap(({ members }) => members)
     .filter((name) => !charter.runners.includes(name) && !isRemoved(name, charter));
+}
+
+/** Whether a runner has shown that the service is not in its services directory. */
+export function hasRemoved(entry: RosterEntry | undefined, service: string): boolean {
+  const { services = [] } = entry?.report ?? {};
+  const isThere = services.some(({ name, removed }) => name === service && !removed);
+  return entry?.hasShownServices === true && !isThere;
+}
+
+/** Says that hosts lack a service that has an in-sync set, and how to end that. */
+export function describeRemoved(service: string, hosts: readonly string[]): string {
+  const remedy = `put it back, or remove or rename it on all hosts and type "koi-admin forget-service ${service}"`;
+  return `${service} is not among the services of ${hosts.join(' and ')}: ${remedy}`;
 }

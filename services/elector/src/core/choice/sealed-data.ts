@@ -9,8 +9,9 @@ import {
 } from '@koi/lib/protocol/in-sync-set';
 import { isReadReplica, type ServiceReport } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
-import { type Charter, commandFor } from '../facts/charter.ts';
+import { type Charter, commandFor, lackOfData } from '../facts/charter.ts';
 import type { Waiting } from '../facts/view.ts';
+import { describeRemoved, hasRemoved } from './forgotten-service.ts';
 import type { Roster, RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import type { SealRequest } from './seal-request.ts';
@@ -70,10 +71,37 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
     const order = commandFor(charter, 'promote --accept-loss');
     const text =
       adviceInUpgrade(set.service, awaited, input) ??
+      adviceAfterRemoval(set.service, awaited, input) ??
       `${describeMissing(set, awaited, input)}. To lose them and continue: ${order}`;
     return { rule: 'data-missing', text, until: NEVER };
   }
-  return undefined;
+  return awaitedCommonMember(input);
+}
+
+/** D12: returns the remedy if awaited hosts cannot seal because they lack the service, or if all heard hosts lack it. */
+function adviceAfterRemoval(service: string, awaited: readonly string[], input: RuleInput) {
+  const heard = input.charter.runners.filter((name) => isHeard(name, input));
+  const without = heard.filter((name) => hasRemoved(input.roster.get(name), service));
+  const hosts = without.filter((name) => without.length === heard.length || awaited.includes(name));
+  return hosts.length === 0 ? undefined : describeRemoved(service, hosts);
+}
+
+/** D6: returns the wait for an administrator if each host that could be master is in only some of the sets. */
+function awaitedCommonMember(input: SealInput): Waiting | undefined {
+  const { charter } = withAllSets(input);
+  const ready = charter.inSync
+    .flatMap(({ members }) => members)
+    .filter((name) => isHeard(name, input))
+    .filter((name) => ['standby', 'master'].includes(input.roster.get(name)?.report?.state ?? ''));
+  if (ready.length === 0 || ready.some((name) => lackOfData(name, charter) === undefined))
+    return undefined;
+  const sets = charter.inSync.map(
+    ({ service, members }) => `${service} on ${members.join(' and ')}`,
+  );
+  const cause = `no host that is ready is in sync for all services (${sets.join(', ')})`;
+  const order = commandFor(charter, 'promote --accept-loss');
+  const text = `${cause}. Bring the last master back, or lose data and continue: ${order}`;
+  return { rule: 'data-missing', text, until: NEVER };
 }
 
 /** Why the last commits may be missing on the hosts that have sealed. */
@@ -235,11 +263,24 @@ export function acceptedLoss(input: SealInput, blocked: Waiting | undefined) {
     roster.heard(entry, now) &&
     // D10: all hosts have the same settings, and only an administrator promotes a read replica.
     !isReadReplica(entry.report) &&
-    replicating(entry).some(({ replication }) => replication?.acceptsLoss);
+    replicating(entry).some(({ replication }) => replication?.acceptsLoss) &&
+    risksOnlyAccepted(entry, input);
   const subject = roster.all().find(accepts)?.name;
   if (subject === undefined) return undefined;
   const text = `the settings of ${subject} accept the loss of data`;
   return { inSync: setsAfterLoss(subject, input), subject, rule: 'accept-loss', text } as const;
+}
+
+/** D7: whether a host has every confirmed commit of the services whose settings accept no loss. */
+function risksOnlyAccepted(entry: RosterEntry, input: SealInput): boolean {
+  return wantedSeals(input).every(({ set, seals }) => {
+    if (set.commits === 'off' || serviceOf(entry, set.service)?.replication?.acceptsLoss)
+      return true;
+    const points = sealedOf(set, input);
+    const own = points.find(({ host }) => host === entry.name);
+    if (own === undefined || points.length < seals) return false;
+    return points.every(({ data }) => compareServiceData(own.data, data) >= 0);
+  });
 }
 
 /** Returns an initial in-sync set, with the number 0, for a service that the charter does not know. */

@@ -37,8 +37,8 @@ export class InSyncKeeper {
   }
 
   /**
-   * Proposes the next change of the in-sync sets, if the master's last report calls for one. Also drops the set of each
-   * service that the master does not report, unless it reports no services at all.
+   * Proposes the next change of the in-sync sets, if the master's last report calls for one. D12: the set of a removed
+   * service stays, since the service may come back on a host with old data.
    */
   review(now: Instant): void {
     const { replication, roster, timeline, peers } = this.#dependencies;
@@ -51,10 +51,7 @@ export class InSyncKeeper {
     // S6: the time without a master is not the standbys' fault, nor is the time in which this leader is cut off.
     if (epoch !== this.#epoch || !peers.hearsMajority(now)) this.#away.clear();
     this.#epoch = epoch;
-    // A runner reports no services before it has read its services directory.
-    const isKept = ({ service }: InSyncSet) =>
-      services.length === 0 || services.some(({ name }) => name === service);
-    const inSync = draft.inSync.filter(isKept);
+    const inSync = [...draft.inSync];
     for (const { name, replication: told } of services) {
       if (told?.commits === undefined) continue;
       // A report with a position is a seal from before the promotion, which may yet be declined.

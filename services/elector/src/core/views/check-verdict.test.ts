@@ -20,6 +20,7 @@ function having(result: CheckResult, names: readonly string[], data?: string): P
 }
 
 const FAILING = having('failed', ['disk']);
+const SOUND = having('failed', []);
 const diskOn = (host: string) => `database on ${host} fails the check disk: repair the disk`;
 
 const IN_SYNC: InSyncSet = {
@@ -103,14 +104,14 @@ test('BLOCKED: each standby has a failed check or cannot be master', (t) => {
 });
 
 test('BLOCKED: a host in sync has a failed check, as long as it is heard', (t) => {
-  const cluster = new Led({ s: FAILING, u: {} }, { inSync: [IN_SYNC] });
+  const cluster = new Led({ r: SOUND, s: FAILING, u: SOUND }, { inSync: [IN_SYNC] });
   t.deepEqual(cluster.blocked, [diskOn('s')]);
-  cluster.run(2_000, { u: {} });
+  cluster.run(2_000, { r: SOUND, u: SOUND });
   t.notRegex(cluster.blocked.join(), /check/);
 });
 
 test('a failed check is named once', (t) => {
-  t.deepEqual(new Led({ s: FAILING, u: FAILING }, { inSync: [IN_SYNC] }).blocked, [
+  t.deepEqual(new Led({ r: SOUND, s: FAILING, u: FAILING }, { inSync: [IN_SYNC] }).blocked, [
     diskOn('s'),
     diskOn('u'),
   ]);

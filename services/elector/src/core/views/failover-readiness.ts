@@ -4,6 +4,7 @@
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
+import { describeRemoved, hasRemoved } from '../choice/forgotten-service.ts';
 import { listenerFailureOf } from '../choice/listener-failure.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { likelySuccessor } from '../choice/rules.ts';
@@ -61,6 +62,7 @@ function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readon
   const successors = successorFindings(input);
   return [
     ...masterFindings(charter, source),
+    ...primaryFindings(input),
     ...successors,
     ...checkFindings(input, successors.length > 0),
     ...(successors.length > 0 ? [] : doubtFindings(input)),
@@ -108,6 +110,19 @@ function absenceFindings(charter: Charter, { roster }: ViewSource): readonly Fin
   const cause = entry === undefined ? 'has not reported yet' : 'has restarted without its lease';
   const text = `the master ${master} ${cause}`;
   return [{ text, short: unplanned(text) }];
+}
+
+/** D12: returns a finding for each service with an in-sync set that the master lacks, or has got back and not promoted. */
+function primaryFindings({ charter: { master, inSync }, roster }: RuleInput): readonly Finding[] {
+  const entry = roster.get(master);
+  if (entry?.report === undefined) return [];
+  const { name: host, report } = entry;
+  const reasons = inSync.flatMap(({ service }) => {
+    if (hasRemoved(entry, service)) return describeRemoved(service, [host]);
+    const { onProbation, state } = report.services.find(({ name }) => name === service) ?? {};
+    return onProbation && state !== 'promoted' ? `${host} has not promoted ${service} yet` : [];
+  });
+  return reasons.map((text) => ({ text, short: unplanned(text) }));
 }
 
 /** The reasons of all other runners, if each of them cannot be master, or would not serve its clients soon. */

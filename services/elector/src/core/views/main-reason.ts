@@ -21,6 +21,7 @@ const PREDICATES: Partial<Record<Rejection['rule'], string>> = {
   'other-times': 'has other time settings than the electors',
   'in-maintenance': 'is still in maintenance',
   declined: 'has declined to be master',
+  'lacks-service': 'cannot run all services of the master',
   'not-in-sync': 'is not in sync with the master',
 };
 

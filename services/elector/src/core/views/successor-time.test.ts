@@ -115,7 +115,10 @@ test('a quick host is preferred to a higher priority, but not to more data', (t)
 });
 
 test('BLOCKED: a slow host is in sync, and may seal with the most data', (t) => {
-  const cluster = new RunningCluster({ s: SLOW, u: needing({}) }, { inSync: [IN_SYNC] });
+  const cluster = new RunningCluster(
+    { r: needing({}), s: SLOW, u: needing({}) },
+    { inSync: [IN_SYNC] },
+  );
   t.deepEqual(cluster.view.blocked, [TOO_LONG]);
 });
 
