@@ -52,10 +52,11 @@ export function judge(cluster: Cluster): Calm | string {
   const main = judgeRole(runners, view);
   if (typeof main === 'string') return main;
   const calm = { leader: leader.name, term, ...main };
-  if (cluster.seconds.length === 0) return calm;
+  const seconds = cluster.seconds.filter(({ isOpen }) => isOpen);
+  if (seconds.length === 0) return calm;
   const group = view.groups?.find(({ name }) => name === GROUP);
   if (group === undefined) return `${leader.name} knows no group ${GROUP}`;
-  const second = judgeRole(cluster.seconds, group);
+  const second = judgeRole(seconds, group);
   return typeof second === 'string' ? `group ${GROUP}: ${second}` : { ...calm, second };
 }
 
@@ -69,6 +70,8 @@ function judgeRole(
     const down = services.find((one) => one.onFailure && !scripts.standing(one.name).up);
     if (down !== undefined) return `${down.name} of ${name} does not run`;
   }
+  if (runners.every(({ services, scripts }) => services.length === 0 && !scripts.promoted))
+    return { epoch, master: runners.find(({ goesBy }) => goesBy === view.master)?.name };
   const able = runners.filter(({ mode }) => mode === 'active');
   const promoted = runners.filter(({ scripts }) => scripts.promoted);
   if (able.length === 0) {

@@ -3,7 +3,7 @@ import type { Input } from '../../../services/runner/src/core/facts/input.ts';
 import type { ServiceDefinition } from '../../../services/runner/src/core/facts/service-definition.ts';
 import type { ServiceAgent } from '../database/sim-agent.ts';
 import { DATABASE } from '../database/sim-database.ts';
-import { type HostPlan, type Plan, PROXY } from '../plan/plan.ts';
+import { ADDRESS, type HostPlan, type Plan, PROXY, type ServicePlan } from '../plan/plan.ts';
 import type { Machine } from './machine.ts';
 import { ServiceSpeech } from './service-speech.ts';
 import type { RunnerKit } from './sim-kit.ts';
@@ -51,9 +51,14 @@ const PRODUCTION_TIMEOUTS = {
 
 const TALKING = ['before-demote', 'master-changed'] as const;
 
+/** Two groups with the same name of a service would have the same service. */
+function renamed(service: ServicePlan): ServicePlan {
+  return { ...service, name: `web-${service.name}` };
+}
+
 /** The service definitions that a runner reads from its services directory. */
 export function definitionsOf(
-  { services, groupServices = services }: NonNullable<HostPlan['runner']>,
+  { services, groupServices = services.map(renamed) }: NonNullable<HostPlan['runner']>,
   { plan, servers }: Pick<RunnerKit<never>, 'plan' | 'servers'>,
   group: string | undefined,
 ): readonly ServiceDefinition[] {
@@ -66,6 +71,7 @@ export function definitionsOf(
     ...service,
     disabled: false,
     fingerprint: '',
+    ...(service.name === ADDRESS && { inSuspension: 'needless' as const }),
     ...(manners.talks && {
       extra: [...new Set([...(service.extra ?? []), ...TALKING])],
       status: { fall },

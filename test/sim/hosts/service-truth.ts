@@ -1,12 +1,29 @@
 // The real state of a simulated service, which its scripts and the core may see differently.
 import type { Action } from '@koi/lib/base/service-action';
+import { ADDRESS, MOUNT } from '../plan/plan.ts';
 
 /** The scripts of a service that go wrong each time. */
 export type Defect = Readonly<Partial<Record<Action, 'fails' | 'hangs' | 'does nothing'>>>;
 
+/** How long the slow scripts of a service take each time. */
+export type Slowness = Readonly<Partial<Record<Action, number>>>;
+
+/** An address and a mount have no process that a kill could end. Only their `demote` or `stop` takes them down. */
+export function outlivesKill(service: string): boolean {
+  return service === ADDRESS || service === MOUNT;
+}
+
+export function newTruth(): Truth {
+  return { up: false, promoted: false, promotions: 0, broken: false, kills: 0, startsUntil: 0 };
+}
+
 export interface Truth {
   up: boolean;
   promoted: boolean;
+  /** The scripts of the group that has promoted it last. A service that has moved is known to two groups. */
+  promotedBy?: object;
+  /** The end of a start by hand. A status waits for that, as the agent of a systemd unit does. */
+  startsUntil: number;
   /** Number of promotions, so that a late kill does not end a newer one. */
   promotions: number;
   /** The service has failed, even if its start script succeeded. */

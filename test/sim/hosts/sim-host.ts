@@ -27,6 +27,28 @@ export class SimHost extends Machine {
     this.second =
       runner && grouped ? new SimRunner(this, kit, runner, undefined, GROUP) : undefined;
     this.startAtBoot([this.elector ?? [], this.runners].flat());
+    if (this.runner !== undefined) this.runner.onFolder = () => this.#openGroup();
+  }
+
+  #openGroup(): void {
+    const { second } = this;
+    if (second === undefined || second.isOpen || second.services.length === 0) return;
+    second.isOpen = true;
+    second.start();
+  }
+
+  /**
+   * Moves a service's directory into the second group, or with `undefined` out of it. Each group notices that when it
+   * next reads its own directory. Returns false if the service is not in the other place.
+   */
+  move(service: string, group: string | undefined): boolean {
+    const [from, to] = group === undefined ? this.runners.toReversed() : this.runners;
+    const moved = from?.services.find(({ name }) => name === service);
+    if (from === undefined || to === undefined || moved === undefined) return false;
+    from.services = from.services.filter((one) => one !== moved);
+    to.services = [...to.services, moved];
+    from.scripts.share(service, to.scripts);
+    return true;
   }
 
   get runners(): readonly SimRunner[] {

@@ -55,6 +55,10 @@ export class SimRunner {
   services: readonly ServiceDefinition[];
   /** The services that a story has moved out of that directory. */
   removed: readonly ServiceDefinition[] = [];
+  /** Whether koi-runner runs this group. It does from the moment at which it has seen the group's directory. */
+  isOpen: boolean;
+  /** Called when the services directory was read, because there may be new groups. */
+  onFolder: (() => void) | undefined;
   readonly mode: 'active' | 'passive';
   /** The protocol times with which the present process was started, or the last one if none runs. */
   times: Times;
@@ -91,6 +95,7 @@ export class SimRunner {
     this.#priority = plan.priority;
     this.#random = kit.draw(`runner ${this.name}`);
     this.services = definitionsOf(plan, kit, group);
+    this.isOpen = group === undefined || this.services.length > 0;
     this.scripts = scriptsOf(this, kit, (input) => {
       const daemon = this.#daemon;
       daemon?.process.deliver(() => daemon.loop.feed(input));
@@ -147,7 +152,7 @@ export class SimRunner {
 
   start(waited = 0): void {
     this.host.whenAwake(() => {
-      if (this.alive) return;
+      if (this.alive || !this.isOpen) return;
       // As in production, a new process waits while the deadman demotes.
       const { demoteGrace } = this.host.times;
       const { life } = this.host;
@@ -250,7 +255,7 @@ export class SimRunner {
         },
         'read-folder': () => {
           sim.after(this.#random.between(0.5, 5), () =>
-            process.deliver(() => feed({ kind: 'folder', services: this.services })),
+            process.deliver(() => this.#readFolder(feed)),
           );
         },
         reconfigure: () => {},
@@ -293,8 +298,18 @@ export class SimRunner {
     this.services = this.services.map((one) =>
       one.name === service ? { ...one, ...change, fingerprint: `${one.fingerprint}+` } : one,
     );
+    this.readFolder();
+  }
+
+  /** Makes the runner read its services directory now. */
+  readFolder(): void {
     const daemon = this.#daemon;
-    daemon?.process.deliver(() => daemon.loop.feed({ kind: 'folder', services: this.services }));
+    daemon?.process.deliver(() => this.#readFolder((input) => daemon.loop.feed(input)));
+  }
+
+  #readFolder(feed: (input: Input) => void): void {
+    feed({ kind: 'folder', services: this.services });
+    this.onFolder?.();
   }
 
   /** Stops the runner cleanly: it stops everything and then exits. */

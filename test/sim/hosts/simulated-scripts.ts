@@ -11,7 +11,14 @@ import type { Random } from '../simulation/random.ts';
 import { ScriptNews } from './script-news.ts';
 import type { ScriptEvents, ScriptOrder } from './script-order.ts';
 import type { ServiceSpeech } from './service-speech.ts';
-import type { Defect, Standing, Truth } from './service-truth.ts';
+import {
+  type Defect,
+  newTruth,
+  outlivesKill,
+  type Slowness,
+  type Standing,
+  type Truth,
+} from './service-truth.ts';
 
 /** The time from SIGTERM to SIGKILL, as in the production code that runs scripts. */
 const TERM_GRACE = 1_000;
@@ -41,7 +48,7 @@ export class SimulatedScripts {
   readonly #timers: Timers;
   readonly #random: Random;
   readonly speech: ServiceSpeech;
-  readonly #agents: ReadonlyMap<string, ServiceAgent>;
+  readonly #agents: Map<string, ServiceAgent>;
   readonly #scale: number;
   #manners: ScriptManners;
   #events: ScriptEvents;
@@ -55,6 +62,7 @@ export class SimulatedScripts {
   onHang: (() => void) | undefined;
   /** By the names of their services. Unlike `break`, these outlast a restart, as a broken deployment does. */
   readonly defects = new Map<string, Defect>();
+  readonly slowness = new Map<string, Slowness>();
   /** Number of crashes of the host: results from before a crash are dropped. */
   #life = 0;
 
@@ -68,7 +76,7 @@ export class SimulatedScripts {
     this.#timers = timers;
     this.#random = random;
     this.speech = speech;
-    this.#agents = agents;
+    this.#agents = new Map(agents);
     for (const [service, agent] of agents) agent.askStatus = () => this.askStatus(service);
     this.#manners = manners;
     this.#scale = scale;
@@ -76,10 +84,33 @@ export class SimulatedScripts {
     this.#news = new ScriptNews(timers, events.tell, manners.batchedFor);
   }
 
-  /** Whether anything on this host is really promoted. */
+  /** Whether anything that this group has promoted still is. */
   get promoted(): boolean {
-    for (const { promoted } of this.#truths.values()) if (promoted) return true;
+    for (const service of this.#truths.keys()) if (this.holds(service)) return true;
     return false;
+  }
+
+  /** Whether this group has promoted a service, and it still is. */
+  holds(service: string): boolean {
+    const truth = this.#truths.get(service);
+    return truth?.promoted === true && truth.promotedBy === this;
+  }
+
+  /** Lets the scripts of another group of this host act on the same service. */
+  share(service: string, other: SimulatedScripts): void {
+    other.#truths.set(service, this.#truth(service));
+    other.slowness.set(service, this.slowness.get(service) ?? {});
+    const agent = this.#agents.get(service);
+    if (agent === undefined) return;
+    other.#agents.set(service, agent);
+    agent.askStatus = () => other.askStatus(service);
+  }
+
+  /** An administrator starts a service as master. It works at once, as in a migration, but shows that only later. */
+  startByHand(service: string, takes: number): void {
+    const startsUntil = this.#timers.now + takes;
+    Object.assign(this.#truth(service), { up: true, broken: false, startsUntil });
+    this.#promote(service);
   }
 
   /** Whether all of these services are really promoted. */
@@ -117,6 +148,7 @@ export class SimulatedScripts {
     this.#manners = { ...this.#manners, slow: 0, hangs: 0, fails: 0, ignoresTerm: 0 };
     this.speech.behave();
     this.defects.clear();
+    this.slowness.clear();
     for (const truth of this.#truths.values()) truth.broken = false;
     for (const running of this.#running.values()) {
       if (running.isAnswering) continue;
@@ -204,7 +236,7 @@ export class SimulatedScripts {
   #truth(service: string): Truth {
     const known = this.#truths.get(service);
     if (known !== undefined) return known;
-    const truth = { up: false, promoted: false, promotions: 0, broken: false, kills: 0 };
+    const truth = newTruth();
     this.#truths.set(service, truth);
     return truth;
   }
@@ -213,7 +245,7 @@ export class SimulatedScripts {
     const random = this.#random;
     const running: Running = {
       order,
-      ignoresTerm: random.chance(this.#manners.ignoresTerm),
+      ignoresTerm: random.chance(this.#manners.ignoresTerm) && !outlivesKill(order.service),
       reason: undefined,
       isAnswering: false,
       deadline: this.#timers.now + order.timeout,
@@ -241,6 +273,13 @@ export class SimulatedScripts {
   #duration({ service, action }: ScriptOrder): number {
     if (this.defects.get(service)?.[action] === 'hangs') return Number.POSITIVE_INFINITY;
     const random = this.#random;
+    const { promoted, startsUntil } = this.#truth(service);
+    const startsFor = startsUntil - this.#timers.now;
+    if (action === 'status' && promoted && startsFor > 0) return startsFor;
+    const slow = this.slowness.get(service)?.[action];
+    if (slow !== undefined) return slow;
+    // The promise of one master assumes that these scripts work, and are as quick as a kill.
+    if (outlivesKill(service)) return random.between(1, KILL_TAKES_MAX);
     const quick = random.between(2, action === 'status' ? 15 : 40) * this.#scale;
     // By chance a status never hangs, since that would only make every run slow. A story can ask for it.
     const mayHang = action !== 'status';
@@ -262,7 +301,8 @@ export class SimulatedScripts {
   #ends(running: Running): void {
     const { service, action } = running.order;
     const truth = this.#truth(service);
-    const fails = action !== 'status' && this.#random.chance(this.#manners.fails);
+    const fails =
+      action !== 'status' && !outlivesKill(service) && this.#random.chance(this.#manners.fails);
     const defect = fails ? 'fails' : this.defects.get(service)?.[action];
     if (defect !== undefined) {
       this.#finish(running, { kind: 'exited', code: defect === 'does nothing' ? 0 : 1 });
@@ -343,6 +383,7 @@ export class SimulatedScripts {
   #promote(service: string): void {
     const truth = this.#truth(service);
     truth.promoted = true;
+    truth.promotedBy = this;
     truth.promotions += 1;
     this.#events.promotionChanged();
   }
@@ -402,8 +443,10 @@ export class SimulatedScripts {
       for (const running of scripts) {
         this.#finish(running, { kind: 'signalled', signal: 'SIGKILL' });
       }
-      if (truth.promotions === promotions) truth.promoted = false;
-      truth.up = false;
+      if (!outlivesKill(service)) {
+        if (truth.promotions === promotions) truth.promoted = false;
+        truth.up = false;
+      }
       this.#agents.get(service)?.kill();
       this.#events.promotionChanged();
       if (onKilled !== undefined) onKilled();

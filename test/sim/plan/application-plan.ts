@@ -37,9 +37,7 @@ function drawApplications(plan: Plan, random: Random): Partial<Plan> {
   const hosts = plan.hosts.map(({ runner, ...host }) => {
     const all = [...(runner?.services.slice(0, 1) ?? []), ...applications];
     const services = earlier.includes(host.name) ? all : all.map(withKeys);
-    // F7: the leader refuses an order for a name that two groups have.
-    const groupServices = services.map((one) => ({ ...one, name: `web-${one.name}` }));
-    return { ...host, runner: runner && { ...runner, services, groupServices } };
+    return { ...host, runner: runner && { ...runner, services } };
   });
   const count = Math.ceil((plan.faultKinds.length * FAULT_SHARE) / (1 - FAULT_SHARE));
   const faultKinds = [...plan.faultKinds, ...Array<FaultKind>(count).fill('spoil-application')];

@@ -116,6 +116,10 @@ export const PROXY: ServicePlan = {
   extra: ['before-switchover', 'master-promoted'],
 };
 
+/** The names of two services without processes: one of the agent `virtual-ip`, and one with a user's scripts. */
+export const ADDRESS = 'address';
+export const MOUNT = 'mount';
+
 export interface RedisPlan {
   /** `save` with Redis' default, `appendonly yes` with it, or `save ""`. */
   readonly persistence: 'dumps' | 'aof' | 'none';
@@ -132,7 +136,7 @@ export interface HostPlan {
         readonly priority: number;
         readonly mode: 'active' | 'passive';
         readonly services: readonly ServicePlan[];
-        /** The services of the second group; absent if they are the same as those in no group. */
+        /** The services of the second group; absent if it has one like each of those in no group. */
         readonly groupServices?: readonly ServicePlan[];
       }
     | undefined;

@@ -60,6 +60,7 @@ const FLAGS = [
   'mysql',
   'pgbouncer',
   'unasked',
+  'later-group',
 ] as const;
 
 const COMMIT_POLICIES: readonly CommitPolicy[] = ['available', 'strict', 'off'];
@@ -116,7 +117,7 @@ export function parseCluster(line: Line): ScenarioPlan {
     orderEvery: 0,
     stormLasts: 0,
     overWire: flags.has('wire'),
-    grouped: wish.list('group').length > 0,
+    grouped: wish.list('group').length > 0 || flags.has('later-group'),
     commits,
     isMysql: flags.has('mysql'),
     hasPoolers: flags.has('pgbouncer'),

@@ -2,9 +2,18 @@
 // addition to exit codes.
 import { ACTIONS } from '@koi/lib/base/service-action';
 import type { ServiceDefinition } from '../../../services/runner/src/core/facts/service-definition.ts';
-import { type CommandForm, form, ImpossibleCommand, runner } from './scenario-form.ts';
+import { GROUP } from '../hosts/sim-host.ts';
+import {
+  type CommandForm,
+  form,
+  host,
+  ImpossibleCommand,
+  milliseconds,
+  runner,
+} from './scenario-form.ts';
 import type { ScenarioStage } from './scenario-stage.ts';
-import { RUNNER } from './scenario-state.ts';
+import { HOST, RUNNER } from './scenario-state.ts';
+import { DURATION } from './scenario-text.ts';
 
 const ACTION = ACTIONS.join('|');
 
@@ -42,6 +51,20 @@ export const SERVICE_COMMANDS: readonly CommandForm[] = [
   form(`add (\\S+) to (${RUNNER})`, ({ stage }, service, name) => {
     const found = runner(stage, name);
     [found.removed, found.services] = moved(service, found.removed, found.services);
+  }),
+  form(`move (\\S+) (into|out of) ${GROUP} on (${HOST})`, ({ stage }, service, way, name) => {
+    if (!host(stage, name).move(service, way === 'into' ? GROUP : undefined))
+      throw new ImpossibleCommand('no such service, or no second group');
+  }),
+  form(`(${RUNNER}) reads its directory`, ({ stage }, name) => runner(stage, name).readFolder()),
+  form(`(\\S+) of (${RUNNER}) takes (${DURATION}) in (${ACTION})`, ({ stage }, ...words) => {
+    const [service = '', name = '', takes = '', action = ''] = words;
+    const { slowness } = scriptsOf(stage, name, service);
+    slowness.set(service, { ...slowness.get(service), [action]: milliseconds(takes) });
+  }),
+  form(`(\\S+) of (${RUNNER}) is started by hand in (${DURATION})`, ({ stage }, ...words) => {
+    const [service = '', name = '', takes = ''] = words;
+    scriptsOf(stage, name, service).startByHand(service, milliseconds(takes));
   }),
   form(`ask (\\S+) of (${RUNNER}) for its status`, ({ stage }, service, name) => {
     scriptsOf(stage, name, service).askStatus(service);

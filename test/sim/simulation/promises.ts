@@ -13,6 +13,7 @@ export const PROMISES = [
   'maintenance is committed before it is told',
   'only committed epochs are released',
   'at most one promoted runner',
+  'one instance in all groups',
   'no confirmed commit is lost',
   "repaired data are the primary's",
   'koi removes only its own data',
