@@ -14,7 +14,7 @@ export function outlivesKill(service: string): boolean {
 }
 
 export function newTruth(): Truth {
-  return { up: false, promoted: false, promotions: 0, broken: false, kills: 0, startsUntil: 0 };
+  return { up: false, promoted: false, promotions: 0, broken: false, kills: [], startsUntil: 0 };
 }
 
 export interface Truth {
@@ -28,8 +28,10 @@ export interface Truth {
   promotions: number;
   /** The service has failed, even if its start script succeeded. */
   broken: boolean;
-  /** Number of SIGKILLs that have been sent to the service's processes and have not taken effect yet. */
-  kills: number;
+  /** The effects of the SIGKILLs that have been sent to the service's processes, until they take place. */
+  kills: (() => void)[];
+  /** No script has run since the last kill, so another one finds no process. */
+  isKilled?: boolean;
 }
 
 /** The state of a service as checkers see it. */

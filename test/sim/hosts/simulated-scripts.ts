@@ -138,9 +138,9 @@ export class SimulatedScripts {
   /** The real state of a service, which its scripts and the core may see differently. */
   standing(service: string): Standing {
     const truth = this.#truths.get(service);
-    const { up = false, promoted = false, broken = false, kills = 0 } = truth ?? {};
+    const { up = false, promoted = false, broken = false, kills = [] } = truth ?? {};
     const works = up && !broken && !this.defects.get(service)?.status && this.#manners.tellsTruth;
-    return { up, promoted, works, dying: kills > 0 };
+    return { up, promoted, works, dying: kills.length > 0 };
   }
 
   /** Makes all scripts fast and successful. Scripts that hang come to their end. */
@@ -182,7 +182,7 @@ export class SimulatedScripts {
       truth.up = false;
       truth.promoted = false;
       truth.broken = false;
-      truth.kills = 0;
+      truth.kills = [];
     }
     this.#events.promotionChanged();
   }
@@ -252,6 +252,7 @@ export class SimulatedScripts {
       callOff: () => {},
     };
     this.#running.set(order.run, running);
+    this.#truth(order.service).isKilled = false;
     this.#events.begins(order);
     this.speech.hear(order.service, order.environment);
     if (order.action === 'promote') this.#promote(order.service);
@@ -429,28 +430,37 @@ export class SimulatedScripts {
     if (running !== undefined) this.#terminate(running, { kind: 'cut-short' });
   }
 
-  /** Kills all processes of a service. `onKilled` is called instead of the daemon. */
+  /**
+   * Kills all processes of a service. `onKilled` is called instead of the daemon. Kills that overlap end together: a
+   * process dies only once.
+   */
   kill(service: string, onKilled?: () => void): void {
     if (onKilled === undefined) this.#events.disturbed(service, 'killed');
-    const truth = this.#truth(service);
-    const { promotions } = truth;
     const life = this.#life;
-    truth.kills += 1;
-    const scripts = [...this.#running.values()].filter(({ order }) => order.service === service);
+    const truth = this.#truth(service);
+    if (!truth.isKilled || truth.up) truth.kills.push(this.#sendKill(service));
     this.#timers.after(this.#random.between(0.5, KILL_TAKES_MAX), () => {
       if (life !== this.#life) return;
-      truth.kills -= 1;
-      for (const running of scripts) {
-        this.#finish(running, { kind: 'signalled', signal: 'SIGKILL' });
-      }
-      if (!outlivesKill(service)) {
-        if (truth.promotions === promotions) truth.promoted = false;
-        truth.up = false;
-      }
-      this.#agents.get(service)?.kill();
-      this.#events.promotionChanged();
+      for (const takeEffect of truth.kills.splice(0)) takeEffect();
       if (onKilled !== undefined) onKilled();
       else this.#news.tellIn(this.#random.between(0, KILL_TAKES_MAX), { kind: 'killed', service });
     });
+  }
+
+  /** Sends SIGKILL to the processes that a service has now. Returns the function that lets them end. */
+  #sendKill(service: string): () => void {
+    const truth = this.#truth(service);
+    const { promotions } = truth;
+    const scripts = [...this.#running.values()].filter(({ order }) => order.service === service);
+    return () => {
+      for (const running of scripts)
+        this.#finish(running, { kind: 'signalled', signal: 'SIGKILL' });
+      truth.isKilled = !this.#runsFor(service);
+      if (outlivesKill(service)) return;
+      if (truth.promotions === promotions) truth.promoted = false;
+      truth.up = false;
+      this.#agents.get(service)?.kill();
+      this.#events.promotionChanged();
+    };
   }
 }

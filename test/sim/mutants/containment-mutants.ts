@@ -2,6 +2,7 @@
 import { editorOf, type Mutant } from './mutant.ts';
 
 const containment = editorOf('services/runner/src/core/service/containment.ts');
+const kills = editorOf('services/runner/src/core/service/kills.ts');
 const restarts = editorOf('services/runner/src/core/service/restarts.ts');
 const service = editorOf('services/runner/src/core/service/service.ts');
 const supervision = editorOf('services/runner/src/core/service/supervision.ts');
@@ -55,6 +56,15 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
     rule: 'F3',
     edits: [containment("state !== 'failing' && !killing", "state !== 'failing'")],
     story: 'a-restart-waits-for-the-kill',
+    promise: 'no restart next to old processes',
+  },
+  {
+    name: 'a repeated kill counts as ended',
+    rule: 'F3',
+    edits: [
+      kills("this.request(service.name, 'the last kill has not ended it')", 'endKill(service)'),
+    ],
+    story: 'a-restart-waits-for-a-repeated-kill',
     promise: 'no restart next to old processes',
   },
   {
