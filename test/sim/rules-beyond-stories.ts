@@ -12,6 +12,18 @@ export interface RulesBeyondStories {
 }
 
 export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
+  ...['PostgreSQL', 'MariaDB and MySQL'].map((database) => ({
+    database,
+    why: "A simulated standby never follows after a start that is not koi's.",
+    rules: ['compare-again'],
+    test: 'core/synchronous/rules/standby-rules.test.ts',
+  })),
+  {
+    database: 'PostgreSQL',
+    why: 'A simulated server has no WAL files that could be lost.',
+    rules: ['fetch-the-wal-for-a-start'],
+    test: 'postgresql/core/sessionless-rules.test.ts',
+  },
   {
     database: 'PostgreSQL',
     why: 'A simulated standby has no history files, and so no target timeline.',
@@ -63,7 +75,7 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
   {
     database: 'PostgreSQL',
     why: 'The story of this rule has a server with a session.',
-    rules: ['later-than-needed-without-a-session'],
+    rules: ['later-than-needed-without-a-session', 'notice-a-foreign-timeline-without-a-session'],
     test: 'postgresql/core/sessionless-rules.test.ts',
   },
   {

@@ -86,7 +86,9 @@ test('commits-wait and configuration-loads: a standby that ignores reloads decli
   trial.kill(c);
   await trial.untilCheck(b, 'commits-wait', 'failed', [a, b]);
   t.regex(declinedTakeover(t, hosts), /waits for .* may exist only there/);
+  t.regex(trial.said(b), /cannot leave the old primary: koi stops it/);
   undo();
+  trial.run(b, 'start');
   await trial.until('b is promoted', () => trial.promote(b).code === 0, []);
 });
 

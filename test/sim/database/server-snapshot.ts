@@ -78,6 +78,11 @@ export function serverOf(server: SimServer, { tree, now }: Servers): PostgresSer
     replayed: tree.positionOf(server.replayed).offset,
     isReceiving: link !== undefined,
     connection: link?.openedAt,
+    hadTimelineAtStart: position.history === server.historyAtStart,
+    keepsOldSource:
+      configuration.hasMistake &&
+      configuration.inForce.source !== undefined &&
+      configuration.inForce.source.host !== configuration.wanted.source?.host,
     isSealed,
     hasReplayedAll: isSealed && server.replayed === data.last,
     isPaused: server.isPaused,

@@ -132,6 +132,7 @@ export class SimServer {
   /** A foreign client that confirms every commit at once, under the name of this host. */
   impostor: string | undefined;
   isPromotedByHand = false;
+  historyAtStart = 0;
   /** By how much it replays late, and when the records that it holds back have arrived. */
   delay = 0;
   #arrivals: { readonly after: number; readonly at: number }[] = [];
@@ -317,6 +318,7 @@ export class SimServer {
     const { tree, now } = this.servers;
     const { last } = this.data;
     this.state = 'standby';
+    this.historyAtStart = tree.historyOf(last);
     this.data = { ...this.data, wereWritable: false, isShutDownInOrder: false };
     this.memory = last;
     this.receivedAt = now;

@@ -2,6 +2,7 @@
 import { agent, type Edit, type Mutant } from './mutant.ts';
 
 const REPAIR = 'postgresql/core/repair-rules.ts';
+const STANDBY = 'postgresql/core/standby-rules.ts';
 const OLD_DATA = 'postgresql/core/old-data-rules.ts';
 const PROMOTION = 'mysql/core/promote-rules.ts';
 
@@ -16,6 +17,20 @@ function without(file: string, table: string, rule: string): readonly Edit[] {
 }
 
 export const REPAIR_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'a timeline that was begun in maintenance counts in a seal',
+    rule: 'D3',
+    edits: [agent(STANDBY)('!server.hadTimelineAtStart', 'server.hadTimelineAtStart')],
+    story: 'the-primary-dies-after-a-drill',
+    promise: LOSS,
+  },
+  {
+    name: 'a standby that ignores reloads keeps its source',
+    rule: 'A8',
+    edits: [agent(STANDBY)('!server.keepsOldSource ||', "server.kind === 'standby' ||")],
+    story: 'two-timelines-begin-together',
+    promise: LOSS,
+  },
   {
     name: 'mixed data are rewound',
     rule: 'A7',

@@ -9,11 +9,6 @@ const RECOVERED_AFTER: Duration = 5_000;
 /** The time between two starts of a server that keeps crashing. */
 const BACK_OFF: Duration = 2_000;
 
-/** Advice for the administrator. koi itself replaces no data for a cause that it does not know (A7). */
-const REMEDY =
-  'If its data are damaged and another host is the primary: ' +
-  'stop this host, move all files of its data directory away, and start it';
-
 export class Crashes {
   #count = 0;
   #cause = '';
@@ -38,9 +33,9 @@ export class Crashes {
   }
 
   /** The failed check `stays-up` from the second crash on, and otherwise no check. */
-  get checks(): readonly Check[] {
+  checks(advice: string): readonly Check[] {
     if (this.#count < 2) return [];
-    const text = `the server ends again and again: ${this.#cause}. ${REMEDY}`;
+    const text = `the server ends again and again: ${this.#cause}. ${advice}`;
     return [checkOf('stays-up', 'failed', text, now())];
   }
 }

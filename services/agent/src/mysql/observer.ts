@@ -26,7 +26,8 @@ import { MysqlUpkeep } from './chores.ts';
 import { MysqlComparison } from './comparison.ts';
 import { afterFailure, confirmingUsers, NO_READING } from './core/account-reading.ts';
 import { dueWriteChore, type WriteFacts } from './core/chore-rules.ts';
-import { highest } from './core/gtid-form.ts';
+import { copyAdvice } from './core/copy-advice.ts';
+import { highest, writersIn } from './core/gtid-form.ts';
 import { type Filtering, nextFiltering } from './core/missed-changes.ts';
 import { flagsAfter, observedMark } from './core/observation-rules.ts';
 import { resourceChecks } from './core/resource-checks.ts';
@@ -142,7 +143,7 @@ export class MysqlObserver {
       hasUnprovedCopy: hasUnprovedCopy(run),
       probes: this.#probes.results,
       checks: [
-        ...instance.crashes.checks,
+        ...instance.crashes.checks(copyAdvice(instance)),
         ...(isTended && view.serverStatus ? this.#checksOf(view.server) : []),
       ],
       chores: [...this.chores.keys()],
@@ -378,6 +379,7 @@ export class MysqlObserver {
       synchronousStandbys: this.#plannedSynchronousStandbys,
       pending: [],
       isReceiving: channel?.receives === 'yes' && !hasFailed,
+      lineage: `${instance.process} ${writersIn(received)}`,
       isSealed,
       // A step that needs the rest restarts the SQL thread. A read replica fetches it from the next primary.
       hasReplayedAll:

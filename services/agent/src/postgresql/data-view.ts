@@ -3,9 +3,7 @@
 import { existsSync } from 'node:fs';
 import { whyUnmounted } from '../io/data-directory.ts';
 import { readMark } from '../io/mark-file.ts';
-import { namesIn } from '../io/owned-files.ts';
 import type { PostgresData } from './core/situation.ts';
-import { newestTimeline } from './core/wal-names.ts';
 import { readControl } from './server/control-data.ts';
 import { readHold } from './server/hold-file.ts';
 import type { Instance } from './server/instance.ts';
@@ -13,6 +11,7 @@ import { identityOf } from './server/origin-file.ts';
 import { hasData, hasDatabases } from './server/places.ts';
 import type { ServerStatus } from './server/questions.ts';
 import { forkOf } from './server/wal-end.ts';
+import { timelineOnDisk } from './server/wal-files.ts';
 
 /** With one of these files a server starts with a recovery, whatever it was before. */
 const RECOVERY_FILES = ['standby.signal', 'recovery.signal', 'backup_label'];
@@ -32,9 +31,7 @@ export async function dataOf(
   // A job changes the files meanwhile.
   const isReadable = isThere && instance.repair.state === undefined;
   const control = serverStatus === undefined && isReadable ? await readControl(places) : undefined;
-  const history =
-    serverStatus?.timeline ??
-    (isReadable ? newestTimeline(namesIn(instance.inData('pg_wal'))) : undefined);
+  const history = serverStatus?.timeline ?? (control && timelineOnDisk(data, control));
   const recovers = () => RECOVERY_FILES.some((name) => existsSync(instance.inData(name)));
   const wereWritable =
     serverStatus === undefined

@@ -1,4 +1,5 @@
 // PostgreSQL for the resident agent: takes snapshots, and dispatches each step to the function that performs it.
+
 import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../core/facts/invocation.ts';
 import type { Findings } from '../core/synchronous/facts/step.ts';
@@ -28,6 +29,7 @@ import { setSynchronousStandbys } from './steps/set-synchronous-standbys.ts';
 import { logServerErrors, startStandby } from './steps/start-server.ts';
 import { stopServer } from './steps/stop-server.ts';
 import { checkHost, checkTakeover, disableDebianStart, otherManager } from './steps/take-over.ts';
+import { tidyWalOfStandby } from './steps/tidy-wal.ts';
 import { endBlockingQueries } from './steps/unblock-replay.ts';
 
 export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findings> {
@@ -79,7 +81,10 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
 
   async perform(step: PostgresStep, task: Task): Promise<Findings | undefined> {
     const { instance } = this.#assigned;
-    if (step.kind === 'compare') return await compare(instance, step, task);
+    if (step.kind === 'compare') {
+      const { serverStatus } = (await this.#observation)?.facts ?? {};
+      return await compare(instance, serverStatus, step, task);
+    }
     if (step.kind === 'ask-master') return await askMaster(instance, 0, task);
     if (step.kind === 'flush') return await flushWhenIdle(instance, step.timeout, task);
     const observation = await this.#observation;
@@ -122,6 +127,8 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
         return;
       }
       case 'follow':
+        if (step.source && serverStatus?.conninfo === '')
+          await tidyWalOfStandby(instance, serverStatus, task);
         return await follow(instance, serverStatus, step.source, task);
       case 'follow-again':
         return await followAgain(instance, serverStatus, step.source, task);

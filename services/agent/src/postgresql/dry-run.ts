@@ -5,7 +5,6 @@ import { clusterIdentityIn } from '../core/stored/stored-value.ts';
 import { requireMounted } from '../io/data-directory.ts';
 import type { Task } from '../io/database.ts';
 import { readMark } from '../io/mark-file.ts';
-import { runProgram } from '../io/programs.ts';
 import { type Connection, parseConnectionString } from './core/connection-string.ts';
 import { harmlessPart } from './core/harmless-text.ts';
 import { endOfTimeline, lsnOf, offsetOf } from './core/wal-names.ts';
@@ -22,6 +21,8 @@ import type { Instance } from './server/instance.ts';
 import { identityOf } from './server/origin-file.ts';
 import { conninfoOf } from './server/peer-connection.ts';
 import { hasData, hasDatabases } from './server/places.ts';
+import { durableEndOf } from './server/wal-end.ts';
+import { reachedIn } from './server/wal-files.ts';
 import {
   checkHost,
   formerSetting,
@@ -32,28 +33,14 @@ import {
 } from './steps/take-over.ts';
 
 /** The end of the WAL here. */
-async function lastPosition(instance: Instance, { checkpoint, redo }: Control): Promise<Position> {
+async function lastPosition(instance: Instance, control: Control): Promise<Position> {
   // If the server does not answer, the WAL files show the position.
   const serverStatus = await instance.tryServerStatus();
   if (serverStatus !== undefined) {
     const [flushed, replayed] = [serverStatus.flushed ?? 0n, serverStatus.replayed ?? 0n];
     return { history: serverStatus.timeline, offset: flushed > replayed ? flushed : replayed };
   }
-  // pg_waldump complains about the first position without a record.
-  const words = [
-    '-q',
-    '-p',
-    instance.inData('pg_wal'),
-    '-t',
-    `${checkpoint.history}`,
-    '-s',
-    lsnOf(redo),
-  ];
-  const { errors } = await runProgram(instance.program('pg_waldump'), words);
-  return {
-    history: checkpoint.history,
-    offset: offsetOf(errors.match(/[0-9A-F]+\/[0-9A-F]+/g)?.at(-1)) ?? redo,
-  };
+  return (await durableEndOf(instance, control)) ?? reachedIn(control);
 }
 
 /** The ways in which this standby reaches its primary before koi. Only libpq understands all of its settings. */

@@ -13,6 +13,7 @@ import { Refusal } from '../io/repeated-probe.ts';
 import { awaitFirstResults } from '../io/takeover-probes.ts';
 import { NoAnswer, now } from '../io/waiting.ts';
 import { type FailoverSlots, lacksFailoverSlots, postgresChecks } from './core/checks.ts';
+import { copyAdvice } from './core/copy-advice.ts';
 import type { PostgresServer, PostgresSilent, PostgresSnapshot } from './core/situation.ts';
 import { dataOf } from './data-view.ts';
 import { LinkWatch } from './link-watch.ts';
@@ -26,7 +27,6 @@ import { PID_FILE, type Postmaster } from './server/postmaster.ts';
 import {
   type Details,
   FILES,
-  SERVER_STATUS,
   type ServerFacts,
   type ServerStatus,
   STATE,
@@ -141,7 +141,10 @@ export class PostgresObserver {
       repair: instance.repair.state,
       hasUnprovedCopy: hasUnprovedCopy(run),
       probes: this.#probes.results,
-      checks: [...instance.crashes.checks, ...(isTended ? this.#checks(facts) : [])],
+      checks: [
+        ...instance.crashes.checks(copyAdvice(instance)),
+        ...(isTended ? this.#checks(facts) : []),
+      ],
       chores: [...chores.keys()],
       log: instance.log,
     };
@@ -225,14 +228,15 @@ export class PostgresObserver {
   async #silentStandby({ id, status }: Postmaster, why: string): Promise<PostgresSilent> {
     const age = Date.now() - writtenAt(this.#instance.run.pathOf('up'));
     const isStarting = (status === '' || status === 'starting') && age < USUAL_START_MAX;
-    const silent = { kind: 'silent', why, servesOthers: false, isStarting } as const;
+    const advice = status === 'starting' ? { advice: copyAdvice(this.#instance) } : {};
+    const silent = { kind: 'silent', why, servesOthers: false, isStarting, ...advice } as const;
     const { action } = this.#instance.invocation;
     const mayMatter = action === 'status' || action === 'master-changed' || action === 'promote';
     if (!mayMatter || now() - (this.#unansweredSince ?? now()) < SESSION_WITHIN) return silent;
     try {
-      const standby = await this.#sessionless.standbyOf(id);
-      this.#isConsistent ||= standby !== undefined;
-      return { ...silent, ...(standby && { standby }) };
+      const seen = await this.#sessionless.recoveryOf(id);
+      this.#isConsistent ||= seen.standby !== undefined;
+      return { ...silent, ...seen };
     } catch (error) {
       return { ...silent, why: `${why}, and koi cannot read its WAL: ${messageOf(error)}` };
     }
@@ -242,7 +246,7 @@ export class PostgresObserver {
     const { local } = this.#instance;
     for (let attempt = 1; ; attempt += 1) {
       try {
-        const serverStatus = await local.ask(SERVER_STATUS, undefined, timeout);
+        const serverStatus = await this.#instance.serverStatus(timeout);
         if (this.#needsDetails(serverStatus, isThorough))
           await this.#readDetails(serverStatus, timeout);
         return serverStatus;

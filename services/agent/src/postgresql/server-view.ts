@@ -1,4 +1,5 @@
 // Converts the answers of a PostgreSQL server into the form that the rules use.
+
 import { hasFixedDelay } from '../core/earlier/earlier-postgres.ts';
 import { isNamedReplica, isReadReplica, wantedDelay } from '../core/rules/read-replica.ts';
 import type { Follower, Primary } from '../core/synchronous/facts/snapshot.ts';
@@ -13,6 +14,8 @@ import { readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
 import type { ServerFacts, ServerStatus } from './server/questions.ts';
 import { USES_ARCHIVE } from './server/run-files.ts';
+import { mayHaveWritten, signalledAt } from './server/standby-signal.ts';
+import { hadTimelineAtStart } from './server/wal-end.ts';
 import { wantedConninfo } from './steps/configure.ts';
 import { ownSlot } from './steps/slots.ts';
 
@@ -165,12 +168,20 @@ export async function standbyOf(
     replayed,
     isReceiving: serverStatus.receiver?.isStreaming === true,
     connection: serverStatus.receiver?.isStreaming ? serverStatus.receiver.id : undefined,
+    lineage: `${serverStatus.startedAt} ${serverStatus.timeline} ${signalledAt(instance)}`,
+    mayHaveWritten: mayHaveWritten(instance),
+    hadTimelineAtStart:
+      instance.invocation.isSealing && hadTimelineAtStart(instance, serverStatus.timeline),
+    keepsOldSource:
+      answered.details?.configuration.loads === false &&
+      serverStatus.conninfo !== '' &&
+      serverStatus.conninfo !== wantedConninfo(instance),
     isSealed,
     hasReplayedAll: isSealed && (replayed >= received || serverStatus.looksForMore),
     isPaused: serverStatus.isPaused,
     isDelaying: serverStatus.isDelaying,
     outdatedStart: settingNeedingRestart(instance),
-    abandonedTimeline: findAbandonedTimeline(instance, serverStatus.timeline),
+    abandonedTimeline: findAbandonedTimeline(instance, serverStatus),
     lackingSetting: serverStatus.isPaused ? await lackingSettingOf(instance, answered) : undefined,
     archive: archiveUseOf(instance),
     synchronousStandbys: instance.standbyNames.inForce(server, serverStatus),

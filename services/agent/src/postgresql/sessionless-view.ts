@@ -1,4 +1,5 @@
 // T3: what the files and processes of a server show while it gives koi no session.
+
 import { existsSync } from 'node:fs';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Position } from '../core/facts/position.ts';
@@ -15,7 +16,9 @@ import {
   connectionsOf,
   openSegmentOf,
 } from './server/server-processes.ts';
-import { durableEndOf } from './server/wal-end.ts';
+import { mayHaveWritten } from './server/standby-signal.ts';
+import { durableEndOf, hadTimelineAtStart } from './server/wal-end.ts';
+import { reachedIn } from './server/wal-files.ts';
 import { archiveUseOf, settingNeedingRestart } from './server-view.ts';
 import { sourceOf, valueAfterReload } from './steps/configure.ts';
 
@@ -29,7 +32,7 @@ interface Reading {
   /** The state of the files and the seal at its start. */
   readonly circumstances: string;
   readonly since: Instant;
-  readonly end: Promise<Position>;
+  readonly end: Promise<Position | undefined>;
   isOver: boolean;
 }
 
@@ -72,34 +75,44 @@ export class SessionlessView {
   /** The server and the state of its files for which the seal is proved. */
   #sealed: string | undefined;
   #reading: Reading | undefined;
+  /** The server and the state of its WAL with which the replay was seen to wait, and since when. */
+  #waiting: { readonly circumstances: string; readonly since: Instant } | undefined;
 
   constructor(instance: Instance) {
     this.#instance = instance;
   }
 
   /**
-   * Describes the standby from its files and processes. Returns undefined if it is not a standby with consistent data,
-   * or follows the master. Rejects if its WAL is unreadable.
+   * Describes the server from its files and processes: as a `standby` if its data are consistent, or by the WAL that
+   * it lacks for that. Empty if it follows the master, or is still busy. Rejects if its WAL is unreadable.
    */
-  async standbyOf(server: number): Promise<Sessionless | undefined> {
+  async recoveryOf(server: number): Promise<Pick<PostgresSilent, 'standby' | 'lackedWal'>> {
     const instance = this.#instance;
     const { master, isSealing } = instance.invocation;
     const receiver = backgroundProcessOf(server, 'walreceiver')?.id;
     const follows =
       master !== undefined && !isSealing && sourceOf(instance)?.epoch === master.epoch;
     // No rule needs its position then, and each observation would have to read the WAL again.
-    if (follows && receiver !== undefined) return undefined;
+    if (follows && receiver !== undefined) return {};
     const control = await readControl(instance.places);
-    if (control === undefined || !this.#replaysOwnData(server, control)) return undefined;
+    if (control === undefined || backgroundProcessOf(server, 'startup') === undefined) return {};
+    if (!existsSync(instance.inData('standby.signal'))) return {};
+    // Before the end of a copy or rewind, the data are not a database.
+    if (control.isInBackup || existsSync(instance.inData('backup_label')))
+      return this.#lackOf(server, control);
     const isSealed = await this.#isSealed(server);
     const reading = this.#read(control, `${server} ${this.#sealed}`);
     const position = await within(READING_MAX, reading.end);
+    if (position === undefined) return this.#lackOf(server, control);
     const { minimum = position, redo } = control;
-    if (position.history < minimum.history || position.offset < minimum.offset) return undefined;
+    if (position.history < minimum.history || position.offset < minimum.offset)
+      return this.#lackOf(server, control);
     const isAtEnd = isSealed || awaitsSource(server) || awaitsReceiver(server, position, control);
-    return {
+    const standby: Sessionless = {
       kind: 'standby',
       position,
+      mayHaveWritten: mayHaveWritten(instance),
+      hadTimelineAtStart: hadTimelineAtStart(instance, position.history),
       replayed: isAtEnd ? position.offset : redo,
       isReceiving: receiver !== undefined,
       connection: receiver,
@@ -113,20 +126,27 @@ export class SessionlessView {
       pending: [],
       stillFor: now() - reading.since,
     };
+    return { standby };
   }
 
-  /**
-   * Whether the server replays as a standby, and has passed the end of any copy or rewind. Before that its data are not
-   * a database.
-   */
-  #replaysOwnData(server: number, control: Control): boolean {
+  /** For data that are not consistent: returns what they need, once the replay has run out of WAL. */
+  #lackOf(server: number, control: Control): Pick<PostgresSilent, 'lackedWal'> {
+    const archive = archiveUseOf(this.#instance);
+    const circumstances = `${server} ${sourceOf(this.#instance)?.epoch} ${archive} ${this.#lastWrite()}`;
+    if (this.#waiting?.circumstances !== circumstances) {
+      if (!awaitsSource(server)) return {};
+      this.#waiting = { circumstances, since: now() };
+    }
+    const stillFor = now() - this.#waiting.since;
+    return { lackedWal: { from: control.redo, to: reachedIn(control), archive, stillFor } };
+  }
+
+  /** Returns when a segment was last written. */
+  #lastWrite(): number {
     const instance = this.#instance;
-    return (
-      existsSync(instance.inData('standby.signal')) &&
-      backgroundProcessOf(server, 'startup') !== undefined &&
-      !control.isInBackup &&
-      !existsSync(instance.inData('backup_label'))
-    );
+    return namesIn(instance.inData('pg_wal'))
+      .filter((name) => SEGMENT_NAME.test(name))
+      .reduce((last, name) => Math.max(last, writtenAt(instance.inData('pg_wal', name))), 0);
   }
 
   /**
@@ -157,10 +177,7 @@ export class SessionlessView {
    */
   #read(control: Control, seal: string): Reading {
     const instance = this.#instance;
-    const written = namesIn(instance.inData('pg_wal'))
-      .filter((name) => SEGMENT_NAME.test(name))
-      .reduce((last, name) => Math.max(last, writtenAt(instance.inData('pg_wal', name))), 0);
-    const circumstances = `${seal} ${written}`;
+    const circumstances = `${seal} ${this.#lastWrite()}`;
     const before = this.#reading;
     if (before?.circumstances === circumstances) return before;
     if (before?.isOver === false) throw new Error('an earlier reading has not ended yet');

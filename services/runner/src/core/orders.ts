@@ -58,6 +58,8 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
       members: subscriber.members,
       masterEpoch,
       ...(isResumed && { masterPromotedIn: told?.resumableFrom }),
+      ...(told &&
+        supervision.replicas.sealing && { lastPromotion: told.resumableFrom ?? told.release + 1 }),
     },
   };
 }

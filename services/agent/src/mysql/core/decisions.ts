@@ -20,6 +20,7 @@ import {
 } from '../../core/synchronous/rules/promote-rules.ts';
 import { checksOf } from '../../core/synchronous/rules/readiness.ts';
 import {
+  COMPARE_AGAIN,
   COUNT_THE_COPY,
   copyForRemovedLog,
   END_A_PAUSE,
@@ -87,6 +88,7 @@ const TABLES: Tables<Situation, MysqlStep> = {
       UNBLOCK_BEFORE_FOLLOWING,
       ...FOLLOW_RULES,
       WAIT_FOR_THE_CONNECTION,
+      COMPARE_AGAIN,
       findOutWhyLost(copyForRemovedLog),
       ...STAND_BY_RULES,
     ),

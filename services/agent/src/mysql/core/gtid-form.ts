@@ -52,3 +52,8 @@ export interface GtidForm {
 export function highest(numbers: readonly bigint[]): bigint {
   return numbers.reduce((one, other) => (other > one ? other : one), 0n);
 }
+
+/** Returns the servers that have written the transactions in a merged list of either form. */
+export function writersIn(list: string): string {
+  return list.replace(/(:[^,]*|-\d+)(?=,|$)/g, '');
+}

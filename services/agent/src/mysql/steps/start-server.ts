@@ -1,4 +1,5 @@
 // Starts the server as a standby that follows nobody. It gets a session of its own, and outlives the agent.
+
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -10,6 +11,7 @@ import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { untilFindable } from '../../io/server-processes.ts';
 import { isSettingLimits, limitedCommand, variablesOfUnit } from '../../io/server-unit.ts';
+import { copyAdvice } from '../core/copy-advice.ts';
 import { redactLogLine } from '../core/server-errors.ts';
 import { defaultOptions, logWarning } from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
@@ -125,7 +127,7 @@ async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> 
     throw new Error(`the server does not answer: ${messageOf(trouble)}. ${cause}`);
   instance.flags.set('isStarted', false);
   instance.crashes.note(cause);
-  throw new Error(`the server does not start: ${cause}`);
+  throw new Error(`the server does not start: ${cause}. ${copyAdvice(instance)}`);
 }
 
 /**

@@ -43,6 +43,7 @@ import { FOLLOW_AFTER_A_SHUTDOWN, LET_THE_NEXT_PRIMARY_GO_FIRST } from './handov
 import { HELD_AT_PROMOTE, HELD_AT_START, HELD_AT_STATUS } from './hold-rules.ts';
 import {
   CONTINUE_ALONE,
+  FETCH_LACKED_WAL,
   FOLLOW_AFTER_A_REWIND,
   REPLAY_FIRST,
   RESTART_A_DEAD_RECOVERY,
@@ -97,7 +98,13 @@ const TABLES: Tables<PostgresSituation, PostgresStep> = {
     ...STATUS_RULES,
     RESTART_A_DEAD_RECOVERY,
     ...withoutSession(SESSIONLESS_RULES),
-    ...ofSilent(FOLLOW_AFTER_A_REWIND, SILENT_STANDBY, CONTINUE_ALONE, ...SILENT_PRIMARY_RULES),
+    ...ofSilent(
+      FOLLOW_AFTER_A_REWIND,
+      FETCH_LACKED_WAL,
+      SILENT_STANDBY,
+      CONTINUE_ALONE,
+      ...SILENT_PRIMARY_RULES,
+    ),
     ...ofServer('primary', PRIMARY_RULES),
     ...ofStandby(...POSTGRES_STANDBY_RULES),
   ],

@@ -12,16 +12,13 @@ import {
   withSetting,
 } from './server-settings.ts';
 import {
-  abandonedBetween,
   commandFor,
   endOfTimeline,
   forkSegments,
   freeTimeline,
   lsnOf,
-  newestTimeline,
   offsetOf,
   otherFork,
-  SKIPPED_HISTORY,
   segmentName,
   segmentsBefore,
   segmentsFrom,
@@ -214,25 +211,10 @@ test('synchronous_standby_names is empty only if commits wait for nobody', (t) =
 const SEGMENT_BYTES = 16n << 20n;
 const segment = (timeline: number, number: bigint) => segmentName(timeline, number, SEGMENT_BYTES);
 
-test('only segments show which timeline the data have', (t) => {
-  t.is(newestTimeline(['00000004.history']), undefined);
-  t.is(newestTimeline(['00000004.history', segment(3, 5n), segment(2, 6n)]), 3);
-});
-
 test('T3: the WAL on disk ends before the first segment that its timeline lacks', (t) => {
   const run = [segment(3, 5n), segment(3, 6n)];
   const names = [segment(3, 4n), ...run, segment(2, 7n), segment(3, 8n)];
   const from = (offset: bigint) => segmentsFrom({ history: 3, offset }, names, SEGMENT_BYTES);
   t.deepEqual(from(5n * SEGMENT_BYTES + 40n), run);
   t.deepEqual(from(7n * SEGMENT_BYTES), []);
-});
-
-test("a timeline is abandoned only if it was begun, and the primary's history leaves it out", (t) => {
-  const fork = '3\t0/5000\tpromoted\n';
-  const found = (fourth: string, fifth: string) =>
-    abandonedBetween(3, 5, (one) => (one === 4 ? fourth : fifth));
-  t.is(found(fork, fork), 4);
-  t.is(found(fork, `${fork}4\t0/6000\tpromoted\n`), undefined);
-  t.is(found(SKIPPED_HISTORY, fork), undefined);
-  t.is(found(fork, ''), undefined);
 });

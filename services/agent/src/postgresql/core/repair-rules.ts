@@ -30,7 +30,7 @@ export type RepairMove =
   | { readonly kind: 'try-rewind' }
   /** Marks the data as broken, runs pg_rewind, and adds `rewind` to the facts. */
   | { readonly kind: 'rewind' }
-  /** Removes the segments of a discarded timeline, and marks the data as rewound. */
+  /** Marks the data as rewound. */
   | { readonly kind: 'accept' }
   | { readonly kind: 'copy'; readonly why?: string }
   /** The data stay as they are until the next repair. */

@@ -49,7 +49,84 @@ const REWOUND: PostgresSnapshot = {
   server: SILENT,
 };
 
+function lacking(archive: Sessionless['archive'], stillFor: number): PostgresSnapshot {
+  const lackedWal = { from: 4_000n, to: AT, archive, stillFor };
+  return { ...following({}), server: { ...SILENT, lackedWal } };
+}
+
+const found = (finding: 'follows' | 'removed' | 'diverged' | 'silent') => ({
+  outcomes: [{ finding }],
+});
+
 const ROWS: readonly Row[] = [
+  [
+    'fetches the WAL for its start',
+    { ...lacking('none', 0), source: undefined },
+    ON_B,
+    step({ kind: 'follow' }),
+    found('follows'),
+  ],
+  [
+    'is restarted to fetch WAL after a start by hand',
+    { ...lacking('none', 0), isStartedByKoi: false },
+    ON_B,
+    step({ kind: 'stop-server' }),
+    found('follows'),
+  ],
+  [
+    'is not copied for WAL that the master has',
+    lacking('none', 9_000),
+    ON_B,
+    ends('live'),
+    found('follows'),
+  ],
+  [
+    'is not copied for its WAL if the master is dead',
+    lacking('none', 9_000),
+    ON_B,
+    ends('live'),
+    found('silent'),
+  ],
+  [
+    'asks the archive for the WAL for its start',
+    lacking('unused', 9_000),
+    ON_B,
+    step({ kind: 'use-archive' }),
+    found('removed'),
+  ],
+  [
+    'gives the archive time for its start',
+    lacking('used', 9_000),
+    ON_B,
+    ends('live'),
+    found('removed'),
+  ],
+  [
+    'is copied if the WAL for its start is gone',
+    lacking('none', 9_000),
+    ON_B,
+    step({ mark: { state: 'outdated' } }),
+    found('removed'),
+  ],
+  [
+    'is copied if its start needs foreign WAL',
+    lacking('none', 0),
+    ON_B,
+    step({ mark: { state: 'broken' } }),
+    found('diverged'),
+  ],
+  [
+    'does not seal with a foreign timeline',
+    closed({ position: { ...AT, history: 4 }, hadTimelineAtStart: true }),
+    { ...SEALING, lastPromotion: 7 },
+    step({ mark: { role: 'by-hand' } }),
+  ],
+  [
+    'does not seal if it may have written',
+    closed({ mayHaveWritten: true }),
+    SEALING,
+    ends('live', { position: undefined }),
+  ],
   ['may recover for long', { ...DEAD, server: SILENT }, ON_B, ends('live')],
   [
     'is stopped if its recovery is dead',

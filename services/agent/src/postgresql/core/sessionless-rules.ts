@@ -1,11 +1,13 @@
 // T3: the rules for a server that gives koi no session. PostgreSQL opens none while the log ends within a transaction
 // that has many savepoints, and a session may wait for a lock that the replay holds. Only further log or a promotion
 // ends that, so neither may need a session.
+
 import type { Duration } from '@koi/lib/base/time';
 import { outcomeOf } from '../../core/facts/call-memory.ts';
 import { isMaster } from '../../core/facts/invocation.ts';
 import { isBarredFromPromotion, isReadReplica } from '../../core/rules/read-replica.ts';
 import { end, once } from '../../core/rules/rule-moves.ts';
+import { awaitsComparison, isChangedByHand } from '../../core/synchronous/facts/agent-situation.ts';
 import { type CommonMove, stopStep } from '../../core/synchronous/rules/agent-rule.ts';
 import {
   compareStep,
@@ -25,6 +27,7 @@ import {
 import { synchronousStandbysFor } from '../../core/synchronous/rules/synchronous-standbys.ts';
 import { FOLLOW_AFTER_A_SHUTDOWN } from './handover-rules.ts';
 import type { PostgresRule, PostgresSilent, PostgresSituation, Sessionless } from './situation.ts';
+import { NOTICE_A_FOREIGN_TIMELINE } from './standby-rules.ts';
 
 /** A standby that has got no log for so long has tried its source, and also the archive. */
 const STILL_MAX: Duration = 3_000;
@@ -79,6 +82,7 @@ export const SESSIONLESS_FOLLOW_RULES: readonly PostgresRule<Sessionless>[] = [
 ];
 
 export const SESSIONLESS_RULES: readonly PostgresRule<Sessionless>[] = [
+  NOTICE_A_FOREIGN_TIMELINE,
   {
     name: 'restart',
     about:
@@ -118,6 +122,7 @@ export const SESSIONLESS_RULES: readonly PostgresRule<Sessionless>[] = [
       const hasMaster = invocation.master !== undefined && !invocation.isSealing;
       if (hasMaster || invocation.isPromoted) return undefined;
       const mayRise =
+        !awaitsComparison(situation) &&
         server.hasReplayedAll &&
         diskHangsSince(situation) === undefined &&
         !isReadReplica(invocation) &&
@@ -171,6 +176,33 @@ export const FOLLOW_AFTER_A_REWIND: PostgresRule<PostgresSilent> = {
     if (finding === 'follows' || finding === 'removed') return once(situation, followStep(master));
     if (finding !== 'diverged') return once(situation, step);
     return markForRepair(situation, 'broken', `${master.name} lacks WAL that this server needs`);
+  },
+};
+
+/** This happens after a rewind or a restore by hand, and if WAL files are lost or damaged. */
+export const FETCH_LACKED_WAL: PostgresRule<PostgresSilent> = {
+  name: 'fetch-the-wal-for-a-start',
+  about:
+    'A server that cannot start on its own WAL gets that from the master or the archive, or is marked for a copy.',
+  move: (situation) => {
+    const { server, invocation, isStartedByKoi } = situation;
+    const { lackedWal } = server;
+    const { master, isSealing } = invocation;
+    if (lackedWal === undefined || master === undefined || isSealing) return undefined;
+    const step = compareStep(situation, lackedWal.to, lackedWal.from);
+    const finding = outcomeOf(situation, step)?.finding;
+    if (finding !== 'follows' && finding !== 'removed' && finding !== 'diverged')
+      return once(situation, step);
+    if (finding === 'diverged' || isChangedByHand(situation))
+      return markForRepair(situation, 'broken', `${master.name} lacks WAL that this server needs`);
+    if (!isStartedByKoi) return once(situation, stopStep(situation));
+    const why = `the server cannot start on its own WAL, and asks ${master.name} for that`;
+    if (undecidedMaster(situation)) return once(situation, followStep(master), why);
+    const limit = lackedWal.archive === 'used' ? STILL_MAX_WITH_ARCHIVE : STILL_MAX;
+    if (finding === 'follows' || lackedWal.stillFor < limit) return undefined;
+    return lackedWal.archive === 'unused'
+      ? once(situation, { kind: 'use-archive' })
+      : copyForRemovedLog(situation, master);
   },
 };
 

@@ -40,6 +40,10 @@ export interface PostgresStandby extends Standby, Recovering {
   readonly outdatedStart?: string | undefined;
   /** A timeline whose WAL the replay may wait for, although the primary's history leaves it out. */
   readonly abandonedTimeline?: number | undefined;
+  /** It had its present timeline when it started, so no source has led it there since. */
+  readonly hadTimelineAtStart?: boolean;
+  /** It ignores reloads, and so keeps a source that koi has told it to leave. */
+  readonly keepsOldSource?: boolean;
   /** Whether it can fetch WAL from an archive, and whether it does. */
   readonly archive: 'none' | 'unused' | 'used';
 }
@@ -53,7 +57,14 @@ export interface Sessionless extends PostgresStandby {
   readonly stillFor: Duration;
 }
 
+/** The WAL that a server has to replay before its data are consistent. Its replay waits for a part of it. */
+interface LackedWal extends Pick<Sessionless, 'archive' | 'stillFor'> {
+  readonly from: bigint;
+  readonly to: Position;
+}
+
 export interface PostgresSilent extends Silent, Recovering {
+  readonly lackedWal?: LackedWal;
   readonly standby?: Sessionless;
 }
 

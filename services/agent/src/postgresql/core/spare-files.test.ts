@@ -3,6 +3,7 @@ import test from 'ava';
 import {
   type CopyTarget,
   classifyFiles,
+  discardedFiles,
   displacedFiles,
   isOwnWorkDirectory,
   isTablespaceName,
@@ -10,7 +11,6 @@ import {
   obstacleToRewind,
   type RewindTarget,
   spareHistories,
-  spareSegments,
   type WorkDirectory,
 } from './spare-files.ts';
 import { SKIPPED_HISTORY } from './wal-names.ts';
@@ -166,9 +166,12 @@ test('only the history files after the last real timeline are spare', (t) => {
   );
 });
 
-test("after a rewind only the segments of discarded timelines above the primary's are spare", (t) => {
-  const later = '000000100000000000000003';
-  const others = [SEGMENT, '0000000F0000000000000003', `${later}.saved`, 'archive_status'];
-  t.deepEqual(spareSegments([...others, later], 15), [later]);
-  t.deepEqual(spareSegments([later, '00000010.history'], 15), []);
+test('only the files above the last timeline that a server may enter are discarded', (t) => {
+  const later = ['000000100000000000000003', '00000011.history'];
+  const others = [SEGMENT, '0000000F0000000000000003', `${later[0]}.saved`, 'archive_status'];
+  const discarded = (entered: number) =>
+    discardedFiles([...others, ...later], 15, (one) => one === entered);
+  t.deepEqual(discarded(0), later);
+  t.deepEqual(discarded(16), later.slice(1));
+  t.deepEqual(discarded(17), []);
 });

@@ -227,10 +227,18 @@ export function spareHistories(
 }
 
 /**
- * Returns the WAL segments that a rewind has left of a timeline above the primary's `timeline`, as from a promotion by
- * hand. pg_rewind keeps the first of them. It removes their history file, so no server can read them.
+ * Returns the history files and segments of the timelines above the server's `own` one, and above the last one that it
+ * `mayEnter`. A later primary may get such a number, and the server would take these files for that primary's.
  */
-export function spareSegments(names: readonly string[], timeline: number): readonly string[] {
-  const isDiscarded = (one: number) => one > timeline && !names.includes(historyName(one));
-  return names.filter((name) => SEGMENT_NAME.test(name) && isDiscarded(timelineOf(name)));
+export function discardedFiles(
+  names: readonly string[],
+  own: number,
+  mayEnter: (timeline: number) => boolean,
+): readonly string[] {
+  const later = names.filter(
+    (name) =>
+      timelineOf(name) > own && (SEGMENT_NAME.test(name) || name === historyName(timelineOf(name))),
+  );
+  const last = Math.max(own, ...[...new Set(later.map(timelineOf))].filter(mayEnter));
+  return later.filter((name) => timelineOf(name) > last);
 }

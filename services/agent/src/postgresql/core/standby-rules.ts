@@ -1,15 +1,18 @@
 // The status of a PostgreSQL standby: the common rules, and those about its settings and its archive.
+
 import type { Duration } from '@koi/lib/base/time';
 import type { Master } from '../../core/facts/invocation.ts';
-import { once } from '../../core/rules/rule-moves.ts';
-import { lastOutcome } from '../../core/synchronous/facts/agent-situation.ts';
-import { stopStep } from '../../core/synchronous/rules/agent-rule.ts';
+import { isReadReplica } from '../../core/rules/read-replica.ts';
+import { end, once } from '../../core/rules/rule-moves.ts';
+import { isChangedByHand, lastOutcome } from '../../core/synchronous/facts/agent-situation.ts';
+import { markAsChangedByHand, stopStep } from '../../core/synchronous/rules/agent-rule.ts';
 import {
   FOLLOW_A_RESUMED_PRIMARY,
   FOLLOW_RULES,
 } from '../../core/synchronous/rules/follow-rules.ts';
 import { isFollowing } from '../../core/synchronous/rules/replication-progress.ts';
 import {
+  COMPARE_AGAIN,
   COUNT_THE_COPY,
   copyForRemovedLog,
   END_A_PAUSE,
@@ -51,7 +54,43 @@ function mayRestart({ server, invocation }: PostgresSituation<PostgresStandby>):
   return !server.isPaused && invocation.master !== undefined && !invocation.isSealing;
 }
 
+/**
+ * D3: somebody may have promoted the server and made it a standby again while koi did not look. Its timeline would
+ * outrank the confirmed commits, and no master is left to compare it with. The request may be outdated, so a timeline
+ * that the running server has received proves nothing.
+ */
+export const NOTICE_A_FOREIGN_TIMELINE: PostgresRule<PostgresStandby> = {
+  name: 'notice-a-foreign-timeline',
+  about:
+    "If it has to seal with a later timeline than that of koi's last promotion, its data count as changed by hand.",
+  move: (situation) => {
+    const { server, invocation, clusterIdentity } = situation;
+    if (!invocation.isSealing || !server.hadTimelineAtStart || isChangedByHand(situation))
+      return undefined;
+    if (clusterIdentity === undefined || clusterIdentity.epoch !== invocation.lastPromotion)
+      return undefined;
+    if (server.position.history <= clusterIdentity.history) return undefined;
+    return (
+      markAsChangedByHand(situation) ??
+      end('live', 'its data have a timeline that koi has not begun')
+    );
+  },
+};
+
 export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = [
+  NOTICE_A_FOREIGN_TIMELINE,
+  {
+    // It would follow that host into a timeline begun by hand, and later confirm commits that it cannot replay.
+    name: 'stop-what-cannot-leave-its-source',
+    about: 'A standby that ignores reloads is stopped once it has to leave its source.',
+    move: (situation) => {
+      const { server, invocation } = situation;
+      if (!server.keepsOldSource || isReadReplica(invocation)) return undefined;
+      const why =
+        'its configuration has a mistake, so the server cannot leave the old primary: koi stops it';
+      return once(situation, stopStep(situation), why);
+    },
+  },
   {
     name: 'restart-for-a-higher-setting',
     about:
@@ -109,6 +148,7 @@ export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = 
   FOLLOW_AFTER_A_SHUTDOWN,
   ...FOLLOW_RULES,
   WAIT_FOR_THE_CONNECTION,
+  COMPARE_AGAIN,
   findOutWhyLost(tryTheArchive),
   ...STAND_BY_RULES,
 ];

@@ -26,15 +26,6 @@ export function historyName(timeline: number): string {
   return `${hex(timeline)}.history`;
 }
 
-/** Returns the highest timeline among the WAL segments in these file names, or undefined if there is no segment. */
-export function newestTimeline(names: readonly string[]): number | undefined {
-  const last = names.reduce(
-    (most, name) => (SEGMENT_NAME.test(name) && name > most ? name : most),
-    '',
-  );
-  return last === '' ? undefined : timelineOf(last);
-}
-
 /** Parses the text of a timeline's history file. Returns where each earlier timeline ends, the oldest first. */
 export function forksIn(history: string): readonly Position[] {
   return [...history.matchAll(/^[ \t]*(\d{1,10})\s+(\S+)/gm)].flatMap(([, timeline, end]) => {
@@ -79,22 +70,6 @@ export const SKIPPED_HISTORY = '# koi has skipped this number\n1\t0/1\tskipped b
 /** Whether this text of a history file is that of a real timeline. A skipped one ends before all data. */
 export function isRealHistory(history: string): boolean {
   return forksIn(history).some(({ offset }) => offset > 1n);
-}
-
-/**
- * Returns a timeline between a standby's and the primary's that some server has begun, and that the primary's history
- * leaves out. Undefined if there is none. `historyOf` returns the text of the standby's history file, or ''.
- */
-export function abandonedBetween(
-  own: number,
-  primary: number,
-  historyOf: (timeline: number) => string,
-): number | undefined {
-  const ancestors = forksIn(historyOf(primary)).map(({ history }) => history);
-  if (!ancestors.includes(own)) return undefined;
-  for (let timeline = own + 1; timeline < primary; timeline += 1)
-    if (!ancestors.includes(timeline) && isRealHistory(historyOf(timeline))) return timeline;
-  return undefined;
 }
 
 /** Returns the timeline for a promotion: `wanted`, or a higher unused one if the archive has that number already. */

@@ -25,6 +25,7 @@ export interface Control {
   readonly canBeRewound: boolean;
   readonly hasChecksums: boolean;
   readonly segmentBytes: number;
+  readonly pageBytes: number;
 }
 
 /** Parses the output of pg_controldata. Returns undefined if it lacks the system identifier or the last checkpoint. */
@@ -61,6 +62,7 @@ export function parseControlData(text: string): Control | undefined {
     canBeRewound: hasChecksums || fields.get('wal_log_hints setting') === 'on',
     hasChecksums,
     segmentBytes: Number(fields.get('Bytes per WAL segment')),
+    pageBytes: Number(fields.get('WAL block size')),
   };
 }
 

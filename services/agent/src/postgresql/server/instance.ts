@@ -1,4 +1,5 @@
 // This host's server: where it is, what koi has last asked of it, and the ways to reach it and its peers.
+
 import { homedir } from 'node:os';
 import { dirname, isAbsolute, join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
@@ -24,6 +25,7 @@ import type { RunFiles } from './run-files.ts';
 import type { Session } from './session.ts';
 import { StandIn } from './stand-in-standby.ts';
 import { StandbyNamesProof } from './standby-names-proof.ts';
+import { TimelineWatch } from './wal-files.ts';
 
 /** The mode of the server's log file. Its output has statements and commands, and so may have secrets. */
 export const OUTPUT_MODE = 0o640;
@@ -38,6 +40,7 @@ export interface Orders {
 
 /** This host's PostgreSQL server, with the paths, connections and jobs that the observer and all steps share. */
 export class Instance {
+  readonly #timeline = new TimelineWatch();
   readonly agent: Agent;
   readonly run: RunFiles;
   readonly local: LocalSession;
@@ -155,7 +158,14 @@ export class Instance {
    * a status call reports.
    */
   async tryServerStatus(): Promise<ServerStatus | undefined> {
-    return this.postmaster && (await this.local.ask(SERVER_STATUS).catch(() => undefined));
+    return this.postmaster && (await this.serverStatus().catch(() => undefined));
+  }
+
+  async serverStatus(limit?: Duration): Promise<ServerStatus> {
+    return this.#timeline.statusAfter(
+      await this.local.ask(SERVER_STATUS, undefined, limit),
+      this.data,
+    );
   }
 
   /** Uses a connection of its own to this host's server, for a statement that may take long. */

@@ -32,7 +32,7 @@ const Sender = v.object({
   replayed: v.nullable(Offset),
 });
 
-const ServerStatus = v.object({
+const StatusAnswer = v.object({
   // It is a signed number in SQL, and an unsigned one everywhere else.
   identity: v.pipe(
     v.string(),
@@ -40,7 +40,11 @@ const ServerStatus = v.object({
     v.transform((text) => `${BigInt.asUintN(64, BigInt(text))}`),
   ),
   isStandby: v.boolean(),
-  timeline: v.number(),
+  /** The latest position in pg_control. On a primary, it has the timeline that the server writes. */
+  reached: v.object({ history: v.number(), offset: Offset }),
+  segmentBytes: v.number(),
+  /** When the main process has started, by the wall clock. */
+  startedAt: v.number(),
   flushed: v.nullable(Offset),
   replayed: v.nullable(Offset),
   checkpoint: Offset,
@@ -49,7 +53,9 @@ const ServerStatus = v.object({
   /** The replay has WAL left, and waits neither for a query nor for the rest of a record. */
   isReplaying: v.boolean(),
   isReplayBlocked: v.boolean(),
-  receiver: v.nullable(v.object({ id: v.number(), isStreaming: v.boolean() })),
+  receiver: v.nullable(
+    v.object({ id: v.number(), isStreaming: v.boolean(), timeline: v.number() }),
+  ),
   /** A standby has replayed all WAL that it could find. */
   looksForMore: v.boolean(),
   /** When the configuration was last loaded. */
@@ -63,7 +69,12 @@ const ServerStatus = v.object({
 });
 
 /** The server's answer to the status query: its role, its WAL positions and its replication connections. */
-export type ServerStatus = v.InferOutput<typeof ServerStatus>;
+export type StatusAnswer = v.InferOutput<typeof StatusAnswer>;
+
+export interface ServerStatus extends StatusAnswer {
+  /** The timeline in which its WAL ends. */
+  readonly timeline: number;
+}
 
 /** New sessions and new statements read these, so a lock on one must block koi's prepared statement, too. */
 const CATALOGS = ['pg_class', 'pg_attribute', 'pg_namespace', 'pg_type', 'pg_proc', 'pg_operator'];
@@ -71,16 +82,24 @@ const READS_CATALOGS = CATALOGS.map((name) => `not exists (select from ${name} l
   ' and ',
 );
 
-/** The status query, which the agent sends to its own server each second. */
-export const SERVER_STATUS: Question<ServerStatus> = {
+/**
+ * The status query, which the agent sends to its own server each second. The server moves on meanwhile, so `reached`
+ * has to come before `replayed`, and that before `receiver`.
+ */
+export const SERVER_STATUS: Question<StatusAnswer> = {
   name: 'look',
-  answer: ServerStatus,
-  text: `with receiver as (select pid as id, status = 'streaming' as "isStreaming" from pg_stat_wal_receiver)
+  answer: StatusAnswer,
+  text: `with receiver as (select pid as id, status = 'streaming' as "isStreaming", received_tli as timeline
+      from pg_stat_wal_receiver)
     select json_build_object(
       'identity', (select system_identifier::text from pg_control_system()),
       'isStandby', standby,
-      'timeline', case when standby then (select ('x' || left(max(name), 8))::bit(32)::int
-        from pg_ls_dir('pg_wal') as name where length(name) = 24) else ${TIMELINE} end,
+      'reached', (select json_build_object(
+        'history', case when standby then greatest(timeline_id, min_recovery_end_timeline) else ${TIMELINE} end,
+        'offset', (greatest(checkpoint_lsn, min_recovery_end_lsn) - '0/0')::text)
+        from pg_control_checkpoint(), pg_control_recovery()),
+      'segmentBytes', pg_size_bytes(current_setting('wal_segment_size')),
+      'startedAt', extract(epoch from pg_postmaster_start_time()) * 1000,
       'replayed', (pg_last_wal_replay_lsn() - '0/0')::text,
       'receiver', (select to_json(receiver) from receiver),
       'looksForMore', case when standby and not exists (select from receiver) then

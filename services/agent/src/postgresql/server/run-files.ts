@@ -48,6 +48,10 @@ const Flags = v.object({
   hostSettings: v.record(v.string(), v.string()),
   /** Why the last copy has failed. */
   copyError: v.optional(v.string()),
+  /** The data that were last compared with the master: standby-signal.ts. */
+  compared: v.optional(
+    v.object({ data: v.string(), version: v.number(), signalledAt: v.number() }),
+  ),
   /** The slot that this standby used before koi. */
   formerSlot: v.optional(v.string()),
   // The next five are the `BacklogNotes` of archive-backlog.ts.

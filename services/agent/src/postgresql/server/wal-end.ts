@@ -1,17 +1,13 @@
 // Finds the end of a standby's WAL by reading it, as its replay would.
+
 import type { Position } from '../../core/facts/position.ts';
-import { namesIn, syncPath, textOf } from '../../io/owned-files.ts';
+import { namesIn, syncPath, textOf, writtenAt } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
-import {
-  forksIn,
-  historyName,
-  lsnOf,
-  newestTimeline,
-  offsetOf,
-  segmentsFrom,
-} from '../core/wal-names.ts';
+import { timelinesAhead } from '../core/replay-path.ts';
+import { forksIn, historyName, lsnOf, offsetOf, segmentsFrom } from '../core/wal-names.ts';
 import type { Control } from './control-data.ts';
 import type { Instance } from './instance.ts';
+import { reachedIn, walFilesIn } from './wal-files.ts';
 
 /** The second position is the end of the last complete record. */
 const RANGE = /^WAL statistics between \S+ and (\S+):$/m;
@@ -19,6 +15,12 @@ const RANGE = /^WAL statistics between \S+ and (\S+):$/m;
 /** Returns where a timeline has branched off from its parent, or undefined if pg_wal lacks its history file. */
 export function forkOf(instance: Instance, timeline: number): Position | undefined {
   return forksIn(textOf(instance.inData('pg_wal', historyName(timeline))) ?? '').at(-1);
+}
+
+/** Whether the server already had this timeline's history file when it started, by koi or by hand. */
+export function hadTimelineAtStart(instance: Instance, timeline: number): boolean {
+  const learnedAt = writtenAt(instance.inData('pg_wal', historyName(timeline)));
+  return learnedAt <= writtenAt(instance.inData('postmaster.opts'));
 }
 
 /**
@@ -33,26 +35,47 @@ function startIn(instance: Instance, timeline: number, control: Control): bigint
   return isBefore && checkpoint.offset > first ? checkpoint.offset : first;
 }
 
-/**
- * Reads the WAL with pg_waldump, and returns the end of the last complete record (D3). Everything before it is synced
- * to disk when this resolves. Rejects if it finds no record.
- */
-export async function durableEndOf(instance: Instance, control: Control): Promise<Position> {
+/** Returns the end of a timeline's last complete record, or undefined if pg_waldump finds none. */
+async function readTimeline(
+  instance: Instance,
+  history: number,
+  control: Control,
+): Promise<Position | undefined> {
   const wal = instance.inData('pg_wal');
-  const names = namesIn(wal);
-  const history = newestTimeline(names) ?? control.checkpoint.history;
+  const files = walFilesIn(instance.data, control.segmentBytes);
   const start = { history, offset: startIn(instance, history, control) };
-  const segments = segmentsFrom(start, names, BigInt(control.segmentBytes));
+  if (!files.hasSegment(start)) return undefined;
+  const segments = segmentsFrom(start, namesIn(wal), BigInt(control.segmentBytes));
   const [first, last] = [segments[0], segments.at(-1)];
-  if (first === undefined || last === undefined)
-    throw new Error(`${wal} lacks the WAL at ${lsnOf(start.offset)}`);
+  if (first === undefined || last === undefined) return undefined;
   // Without the last segment it would wait for a further one, and then print nothing.
   const words = ['--stats', '--path', wal, '--start', lsnOf(start.offset), first, last];
   // pg_waldump fails at the first invalid record, which is how all WAL ends.
   const { out, errors } = await runProgram(instance.program('pg_waldump'), words);
   const offset = offsetOf(RANGE.exec(out)?.[1]);
-  if (offset === undefined) throw new Error(`pg_waldump finds no record: ${errors}`);
+  if (offset === undefined && errors.includes('could not find a valid record')) return undefined;
+  if (offset === undefined) throw new Error(`pg_waldump has failed: ${errors}`);
   for (const name of segments) await syncPath(instance.inData('pg_wal', name));
   await syncPath(wal);
   return { history, offset };
+}
+
+/**
+ * Reads the WAL with pg_waldump, and returns the end of the last complete record (D3). Everything before it is synced
+ * to disk when this resolves. Returns undefined if the WAL of the last checkpoint is missing or damaged.
+ */
+export async function durableEndOf(
+  instance: Instance,
+  control: Control,
+): Promise<Position | undefined> {
+  const reached = reachedIn(control);
+  for (const beginning of timelinesAhead(
+    reached,
+    walFilesIn(instance.data, control.segmentBytes),
+  )) {
+    const end = await readTimeline(instance, beginning.history, control);
+    // A timeline's first segment may have arrived only in part.
+    if (end !== undefined && end.offset > beginning.offset) return end;
+  }
+  return await readTimeline(instance, reached.history, control);
 }

@@ -1,4 +1,5 @@
 // Asks the master what it has, and compares that with the data here.
+
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Position } from '../../core/facts/position.ts';
@@ -6,16 +7,21 @@ import type { Finding, Findings } from '../../core/synchronous/facts/step.ts';
 import type { Task } from '../../io/database.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { now, pause, unlessAborted } from '../../io/waiting.ts';
+import { placesOfRedo } from '../core/checkpoint-record.ts';
 import { endOfTimeline, forksIn, otherFork, segmentName } from '../core/wal-names.ts';
+import { readControl } from '../server/control-data.ts';
 import type { Instance } from '../server/instance.ts';
 import {
   numberFrom,
   PRIMARY_LOG,
   type PrimaryLog,
   type ServerStatus,
+  textsFrom,
 } from '../server/questions.ts';
+import { hasStayedStandby, noteComparison } from '../server/standby-signal.ts';
 import { forkOf } from '../server/wal-end.ts';
 import { follow } from './configure.ts';
+import { tidyWalOfStandby } from './tidy-wal.ts';
 
 const ANSWER_MAX: Duration = 2_000;
 
@@ -77,13 +83,34 @@ export function otherForkOf(
   return otherFork(timeline, forkOf(instance, timeline), ends);
 }
 
+/** Single bytes of WAL files, in hexadecimal. That of a missing file is empty. */
+const WAL_BYTES =
+  textsFrom(`select coalesce(encode(pg_read_binary_file('pg_wal/' || name, at, 1, true), 'hex'), '')
+  from unnest($1::text[], $2::bigint[]) with ordinality as place (name, at, number) order by number`);
+
+/** Whether the master's WAL has something else where this server has its last checkpoint. False if that WAL is gone. */
+async function hasOwnCheckpoint(instance: Instance, log: PrimaryLog, task: Task): Promise<boolean> {
+  const control = await readControl(instance.places);
+  if (control === undefined) return false;
+  const layout = { ...log, forks: forksIn(historyOf(log)), pageBytes: BigInt(control.pageBytes) };
+  const places = placesOfRedo(control.checkpoint.offset, layout);
+  const values = [`{${places.map(({ name }) => name)}}`, `{${places.map(({ offset }) => offset)}}`];
+  const asking = instance.withPeer(instance.invocation.master?.name ?? '', ANSWER_MAX, (session) =>
+    session.ask(WAL_BYTES, values),
+  );
+  const theirs = await unlessAborted(asking, task.signal);
+  const own = Buffer.from(BigUint64Array.of(control.redo).buffer).toString('hex');
+  return !theirs.includes('') && theirs.join('') !== own;
+}
+
 /**
  * Asks the master whether a standby at `position` can follow it. The finding is `follows`, `diverged` if the position
  * is not in the master's history, or `removed` if the master no longer has the WAL at `next`. `early`, `refused` and
- * `silent` mean that no comparison was possible.
+ * `silent` mean that no comparison was possible. A standby in the master's timeline loses the files of discarded ones.
  */
 export async function compare(
   instance: Instance,
+  serverStatus: ServerStatus | undefined,
   { position, next, timeout }: { position: Position; next: bigint; timeout: Duration },
   task: Task,
 ): Promise<MasterAnswer> {
@@ -102,12 +129,19 @@ export async function compare(
   const start = otherForkOf(instance, position.history, log)?.offset ?? 0n;
   if (end === undefined || position.offset > end || position.offset < start)
     return { finding: 'diverged' };
+  if (!hasStayedStandby(instance)) {
+    if (await hasOwnCheckpoint(instance, log, task)) return { finding: 'diverged' };
+    noteComparison(instance);
+  }
+  if (position.history === log.timeline) await tidyWalOfStandby(instance, serverStatus, task);
   const needed = segmentName(position.history, next / log.segmentBytes, log.segmentBytes).slice(8);
   return { finding: needed < log.oldest ? 'removed' : 'follows' };
 }
 
-const NEWEST_TIMELINE = numberFrom(`select ('x' || left(max(name), 8))::bit(32)::int
-  from pg_ls_waldir() where name ~ '^[0-9A-F]{24}$'`);
+/** A timeline above which another host leads no follower. A server enters none without its history file and its WAL. */
+const TIMELINE_LIMIT = numberFrom(`with wal as (select name from pg_ls_waldir())
+  select greatest((select timeline_id from pg_control_checkpoint()), ('x' || left(max(name), 8))::bit(32)::int)
+  from wal where name ~ '^[0-9A-F]{24}$' and left(name, 8) || '.history' in (select name from wal)`);
 
 /**
  * Points this standby at `host` to fetch missing WAL, without waiting for it. Rejects if that host has a newer timeline
@@ -119,7 +153,7 @@ export async function fetchFrom(
   { host, position }: { host: string; position: Position },
   task: Task,
 ): Promise<void> {
-  const asking = instance.withPeer(host, ANSWER_MAX, (session) => session.ask(NEWEST_TIMELINE));
+  const asking = instance.withPeer(host, ANSWER_MAX, (session) => session.ask(TIMELINE_LIMIT));
   if ((await unlessAborted(asking, task.signal)) > position.history) {
     throw new Error('it has begun a timeline of its own after them');
   }

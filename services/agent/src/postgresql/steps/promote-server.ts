@@ -6,19 +6,21 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { Declined, type Task } from '../../io/database.ts';
-import { namesIn, textOf } from '../../io/owned-files.ts';
+import { textOf } from '../../io/owned-files.ts';
 import { signalQuietly, worksIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { refusesStandbys } from '../core/access-rules.ts';
 import { notesAfterPromotion } from '../core/archive-backlog.ts';
 import { runningValue, segmentBytesOf } from '../core/configuration-facts.ts';
 import { type ServerSettings, settingsBelow } from '../core/server-settings.ts';
-import { freeTimeline, historyName, newestTimeline, SKIPPED_HISTORY } from '../core/wal-names.ts';
+import { freeTimeline, historyName, SKIPPED_HISTORY } from '../core/wal-names.ts';
 import { markStraySegments } from '../server/archive-marks.ts';
 import type { Instance } from '../server/instance.ts';
 import type { Details, ServerFacts, ServerStatus } from '../server/questions.ts';
 import type { Flags } from '../server/run-files.ts';
 import { backgroundProcessOf } from '../server/server-processes.ts';
+import { forgetComparison } from '../server/standby-signal.ts';
+import { readTimelineOnDisk } from '../server/wal-files.ts';
 import { admitPeers } from './admit.ts';
 import { archivedTimelines, archiveSettingsOf } from './archive-commands.ts';
 import { valueAfterReload } from './configure.ts';
@@ -202,12 +204,13 @@ async function prepare(
 ): Promise<void> {
   await lowerSettings(instance, serverStatus, task);
   try {
-    const present = serverStatus?.timeline ?? newestTimeline(namesIn(instance.inData('pg_wal')));
+    const present = serverStatus?.timeline ?? (await readTimelineOnDisk(instance.places));
     if (timeline !== undefined && present !== undefined)
       await skipTimelines(instance, details, present, timeline, task);
     // Data that were changed by hand admit no standby until they are chosen.
     if (refusesStandbys(textOf(instance.places.rules, 'latin1') ?? ''))
       await admitPeers(instance, task);
+    forgetComparison(instance);
     // The promotion ends the server if somebody has removed this file.
     await writeFile(instance.inData('standby.signal'), '');
   } catch (error) {

@@ -6,22 +6,22 @@ import type { Master } from '../../core/facts/invocation.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { isHalfPlaced, requireMounted } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
-import { namesIn } from '../../io/owned-files.ts';
 import { logRule } from '../../io/rule-log.ts';
 import { now, pause } from '../../io/waiting.ts';
 import { filesOnHistory } from '../core/archive-backlog.ts';
 import { decideRepair, type RepairFacts } from '../core/repair-rules.ts';
-import { forksIn, newestTimeline, SEGMENT_NAME } from '../core/wal-names.ts';
+import { forksIn, SEGMENT_NAME } from '../core/wal-names.ts';
 import { unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import type { PrimaryLog } from '../server/questions.ts';
+import { readTimelineOnDisk } from '../server/wal-files.ts';
 import { admitPeers } from './admit.ts';
 import { archiveRest, keepUnarchivedWal } from './archive.ts';
 import { askMaster, historyOf } from './compare.ts';
 import { writeConfiguration } from './configure.ts';
 import { copyData, placeData } from './copy-data.ts';
-import { findTimelineFacts, removeDiscardedWal, rewind, tryRewind } from './rewind.ts';
+import { findTimelineFacts, rewind, tryRewind } from './rewind.ts';
 import { unstageData } from './rewind-stage.ts';
 import { saveWal } from './saved-wal.ts';
 import { stopForRepair } from './stop-server.ts';
@@ -68,7 +68,6 @@ async function rewindOrCopy(
         facts = { ...facts, rewind: await rewind(instance, master, task) };
         break;
       case 'accept':
-        await removeDiscardedWal(instance, log);
         return await writeMark(instance.data, { state: 'rewound' }, task);
       case 'copy':
         if (move.why) task.say(move.why);
@@ -86,7 +85,7 @@ async function rescueWal(
   { isTimelineReused }: RepairFacts,
   task: JobTask,
 ): Promise<void> {
-  const reused = isTimelineReused && newestTimeline(namesIn(instance.inData('pg_wal')));
+  const reused = isTimelineReused && (await readTimelineOnDisk(instance.places));
   const forks = forksIn(historyOf(log)).filter(({ history }) => history !== reused);
   const needed = () =>
     filesOnHistory(unarchivedFiles(instance), { forks, segmentBytes: log.segmentBytes });

@@ -1,23 +1,23 @@
 // Runs pg_rewind, and finds the facts by which repair-rules.ts decides about that.
+
 import { rm } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Master } from '../../core/facts/invocation.ts';
 import type { JobTask } from '../../io/background-job.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
-import { namesIn, syncPath } from '../../io/owned-files.ts';
 import type { ProgramEnd } from '../../io/programs.ts';
 import { unlessAborted } from '../../io/waiting.ts';
 import { rewindMessagesIn } from '../core/harmless-text.ts';
 import type { RepairFacts, RewindTrial } from '../core/repair-rules.ts';
-import { spareSegments } from '../core/spare-files.ts';
-import { newestTimeline } from '../core/wal-names.ts';
 import { unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
 import { readControl } from '../server/control-data.ts';
 import { findRewindObstacle, logForeignFiles, surveyData } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { booleanFrom, numberFrom, type PrimaryLog } from '../server/questions.ts';
+import { mayHaveWritten } from '../server/standby-signal.ts';
+import { timelineOnDisk } from '../server/wal-files.ts';
 import { askMaster, masterEndOf, otherForkOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';
 import { STANDING_SLOTS } from './slots.ts';
@@ -53,8 +53,8 @@ export async function findTimelineFacts(
   log: PrimaryLog,
 ): Promise<Pick<RepairFacts, 'isPromotionUnfinished' | 'isTimelineReused'>> {
   const control = await readControl(instance.places);
-  const timeline = newestTimeline(namesIn(instance.inData('pg_wal'))) ?? 0;
-  const isByHand = readMark(instance.data, false).role === 'by-hand';
+  const timeline = control === undefined ? 0 : timelineOnDisk(instance.data, control);
+  const isByHand = readMark(instance.data, false).role === 'by-hand' || mayHaveWritten(instance);
   return {
     isPromotionUnfinished:
       control?.minimum !== undefined && control.minimum.history !== control.checkpoint.history,
@@ -146,15 +146,4 @@ export async function rewind(
   // pg_rewind copies these, too, but the primary archives its own WAL.
   for (const name of unarchivedFiles(instance)) await unmarkFile(instance, name);
   return { succeeded, errors: rewindMessagesIn(errors) };
-}
-
-/**
- * Removes the WAL of a later timeline that a rewind has discarded, even if an administrator ran that rewind. koi reads
- * a standby's timeline from the names of its segments, so this host would otherwise outrank one with more commits (D4).
- */
-export async function removeDiscardedWal(instance: Instance, log: PrimaryLog): Promise<void> {
-  const wal = instance.inData('pg_wal');
-  for (const name of spareSegments(namesIn(wal), log.timeline))
-    await rm(instance.inData('pg_wal', name));
-  await syncPath(wal);
 }

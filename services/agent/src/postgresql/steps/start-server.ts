@@ -15,6 +15,7 @@ import { runProgram } from '../../io/programs.ts';
 import { untilFindable } from '../../io/server-processes.ts';
 import { limitedCommand } from '../../io/server-unit.ts';
 import { pause } from '../../io/waiting.ts';
+import { copyAdvice } from '../core/copy-advice.ts';
 import { fatalMessagesIn } from '../core/harmless-text.ts';
 import {
   DELAY,
@@ -36,11 +37,13 @@ import { askSetting, type Places } from '../server/places.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import { conninfoPrefix, serverVariables } from '../server/server-variables.ts';
 import { socketOf } from '../server/settings.ts';
+import { forgetComparison } from '../server/standby-signal.ts';
 import { admitPeers } from './admit.ts';
 import { keepUnarchivedWal } from './archive.ts';
 import { follow, writeConfiguration } from './configure.ts';
 import { returnSavedWal } from './saved-wal.ts';
 import { killServer, removePidFile } from './stop-server.ts';
+import { tidyWalOnDisk } from './tidy-wal.ts';
 import { removeUnfinishedCopy } from './unfinished-copy.ts';
 
 /** How long a start waits for the pid file. The main process writes it before it reads any data. */
@@ -277,7 +280,7 @@ export async function launch(
   run.remove('up');
   const cause = await logServerErrors(instance, task);
   instance.crashes.note(cause);
-  throw new Error(`the server does not start: ${cause}`);
+  throw new Error(`the server does not start: ${cause}. ${copyAdvice(instance)}`);
 }
 
 /**
@@ -291,12 +294,16 @@ export async function startStandby(
 ): Promise<void> {
   await pause(instance.crashes.delay, task.signal);
   const settings = await prepareStart(instance, task);
+  await tidyWalOnDisk(instance, task);
   await returnSavedWal(instance, task);
   // A chore releases this WAL, even if koi cannot archive it.
   keepUnarchivedWal(instance, unarchivedFiles(instance).length > 0);
   await follow(instance, undefined, source, task);
   const signal = instance.inData('standby.signal');
-  if (!existsSync(signal)) await writeFile(signal, '');
+  if (!existsSync(signal)) {
+    forgetComparison(instance);
+    await writeFile(signal, '');
+  }
   // A restored backup has this file, which would take effect again after a promotion.
   await rm(instance.inData('recovery.signal'), { force: true });
   await launch(

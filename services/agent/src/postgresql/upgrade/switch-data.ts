@@ -10,7 +10,7 @@ import { createDurably, namesIn, removeDurably, syncPath } from '../../io/owned-
 import { killAllIn } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { isAnotherDatabase, whyNoWayBack } from '../core/upgrade-removal.ts';
-import { newestTimeline } from '../core/wal-names.ts';
+import { SEGMENT_NAME } from '../core/wal-names.ts';
 import { readControl } from '../server/control-data.ts';
 import { readHold, removeHold, writeHold } from '../server/hold-file.ts';
 import { hasData, parsePlaces } from '../server/places.ts';
@@ -106,7 +106,7 @@ export async function checkWayBack({ old }: UpgradedHost, end: string | undefine
     isUsable:
       (await readControl(old)) !== undefined && readMark(old.data, false).state !== 'broken',
     emptied: [
-      ...(newestTimeline(namesIn(wal)) === undefined ? [wal] : []),
+      ...(namesIn(wal).some((name) => SEGMENT_NAME.test(name)) ? [] : [wal]),
       ...spaces.filter((space) => partsInTablespaces([space], old).length === 0).map(decodePath),
     ],
   });

@@ -76,6 +76,7 @@ export async function assignmentOf(
     value: text('KOI_VALUE'),
     valueKept: text('KOI_KEPT') === '1',
     seal: text('KOI_SEAL') === '1',
+    lastPromotion: BigInt(text('KOI_LAST_PROMOTION')),
     inSync:
       text('KOI_IN_SYNC_NUMBER') === ''
         ? undefined

@@ -225,6 +225,7 @@ export function scriptVariablesOf(
     KOI_VALUE: value,
     KOI_KEPT: kept ? '1' : '0',
     KOI_SEAL: seal ? '1' : '0',
+    ...(told.lastPromotion && { KOI_LAST_PROMOTION: String(told.lastPromotion) }),
     KOI_IN_SYNC_NUMBER: String(inSync?.number ?? ''),
     KOI_IN_SYNC: (inSync?.members ?? []).join(' '),
     KOI_IN_SYNC_NEXT: (inSync?.next ?? []).join(' '),

@@ -57,6 +57,8 @@ export interface CommonMemory extends CallMemory<StepOutcome> {
   /** Only on a standby: the progress of its replication and of its replay. */
   readonly following: FollowingMemory | undefined;
   readonly replay: ReplayMemory | undefined;
+  /** The standby's `lineage` when the master was last found to have all its data. */
+  readonly compared?: string | undefined;
   /** Only on a primary: the progress of its standbys, by host. */
   readonly followers: ReadonlyMap<string, FollowerMemory>;
   /** The primary's position when commits began to wait for these hosts: they have to get that far (D2). */

@@ -53,6 +53,15 @@ export function isChangedByHand({ data }: Situation): boolean {
   return history !== undefined && data.history !== undefined && data.history > history;
 }
 
+/** Whether a standby's position may hide writes of its own. After an accepted loss, its data count as they are. */
+export function awaitsComparison(situation: Situation): boolean {
+  const { server, inSync, invocation } = situation;
+  const standby = server.kind === 'silent' ? server.standby : server;
+  if (standby?.kind !== 'standby' || !standby.mayHaveWritten || isChangedByHand(situation))
+    return false;
+  return inSync.members.some((member) => member !== invocation.host);
+}
+
 /**
  * Whether the data are due for a rewind: somebody other than koi has made them writable, and another host is master.
  */

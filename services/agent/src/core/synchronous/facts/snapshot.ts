@@ -106,6 +106,10 @@ export interface Standby extends Answering {
   readonly isReceiving: boolean;
   /** Identifies the replication connection, so that a reconnection is noticed. */
   readonly connection?: number | undefined;
+  /** Identifies the server's process and the writers of its log. A comparison with the master holds until it changes. */
+  readonly lineage?: string | undefined;
+  /** It may have run as a primary without koi, and only a comparison with the master can tell. */
+  readonly mayHaveWritten?: boolean;
   /** It follows nobody, and `position` is final. */
   readonly isSealed: boolean;
   /** It is sealed, and has replayed every complete record. */
@@ -126,6 +130,8 @@ export interface Standby extends Answering {
 export interface Silent {
   readonly kind: 'silent';
   readonly why: string;
+  /** What an administrator can do if this lasts. */
+  readonly advice?: string;
   /** koi has only just started it, so no answer is due yet. */
   readonly isStarting?: boolean;
   /** The server answers other clients, and only koi gets no answer. */

@@ -23,13 +23,17 @@ export function stopStep({ invocation }: Situation, leavesRemains = false): Comm
 export const CHANGED_BY_HAND =
   'somebody has promoted, restored or written to this server without koi: its changes since then do not count';
 
+export function markAsChangedByHand(situation: Situation): CommonMove | undefined {
+  const mark = { state: 'diverged', role: 'by-hand' } as const;
+  return once(situation, { kind: 'mark', mark }, CHANGED_BY_HAND);
+}
+
 /** Records in the mark that somebody else has made the data writable. A start as a standby would hide the evidence. */
 export const NOTICE_CHANGES_BY_HAND: CommonRule = {
   name: 'notice-changes-by-hand',
   about: 'If somebody else has made the data writable, koi marks them as diverged.',
   move: (situation) => {
     if (!isChangedByHand(situation) || situation.data.mark.role === 'by-hand') return undefined;
-    const mark = { state: 'diverged', role: 'by-hand' } as const;
-    return once(situation, { kind: 'mark', mark }, CHANGED_BY_HAND);
+    return markAsChangedByHand(situation);
   },
 };

@@ -7,6 +7,7 @@ import { whyNotFirst } from '../../rules/first-host.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
 import {
   acceptsLoss,
+  awaitsComparison,
   isChangedByHand,
   isStandby,
   lastOutcome,
@@ -257,6 +258,8 @@ export const ELIGIBILITY_RULES: readonly CommonRule[] = [
       const { state } = situation.data.mark;
       if (state === 'none' || state === 'broken')
         return end('declined', whyNotFirst(situation.invocation) ?? 'it has no usable data');
+      if (awaitsComparison(situation))
+        return end('declined', 'its server may have run as a primary without koi');
       if (state !== 'diverged' && !isChangedByHand(situation)) return undefined;
       if (countsAlone(situation) && isStandby(situation)) return undefined;
       return end('declined', 'its data have changes that the cluster has not made');

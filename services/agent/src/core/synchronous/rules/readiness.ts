@@ -13,6 +13,7 @@ import {
 } from '../../rules/check-table.ts';
 import { isReadReplica } from '../../rules/read-replica.ts';
 import {
+  awaitsComparison,
   isChangedByHand,
   lastOutcome,
   outcomesOf,
@@ -64,7 +65,8 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       if (server.kind === 'stopped') return undefined;
       if (server.kind !== 'silent') return { failure: undefined };
       if (server.isStarting) return { failure: 'the server is starting', untried: true };
-      return { failure: `the server does not answer koi: ${server.why}. See ${log}` };
+      const advice = server.advice === undefined ? '' : `. ${server.advice}`;
+      return { failure: `the server does not answer koi: ${server.why}. See ${log}${advice}` };
     },
   },
   {
@@ -168,6 +170,11 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     name: 'own-history',
     applies: ({ server }) => server.kind !== 'stopped',
     failure: (situation) => {
+      if (awaitsComparison(situation))
+        return (
+          'this server may have run as a primary without koi, and counts when koi has compared it with a master. ' +
+          'If the last one is lost, choose the data to keep: koi-admin promote HOST --accept-loss'
+        );
       const text =
         'this server was promoted or restored without koi. koi removes its changes as soon as another host is ' +
         `master. To keep them instead: koi-admin promote ${situation.invocation.host} --accept-loss`;

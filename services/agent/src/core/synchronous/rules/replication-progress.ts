@@ -2,7 +2,7 @@
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
 import type { CommonMemory, FollowerMemory, FollowingMemory } from '../facts/agent-memory.ts';
-import type { Situation } from '../facts/agent-situation.ts';
+import { lastOutcome, type Situation } from '../facts/agent-situation.ts';
 import { type Amount, lagOf } from '../facts/lag.ts';
 import type { Follower, Primary, Standby } from '../facts/snapshot.ts';
 import { areSynchronousStandbysInForce } from './synchronous-standbys.ts';
@@ -85,6 +85,9 @@ export function rememberProgress(situation: Situation): CommonMemory {
         ...withoutPrimary,
         following: followingOf({ ...situation, server }),
         replay: measureReplay({ ...situation, server }),
+        ...(lastOutcome(situation, 'compare')?.finding === 'follows' && {
+          compared: server.lineage,
+        }),
       };
     case 'silent':
       return { ...memory, barrier: undefined };

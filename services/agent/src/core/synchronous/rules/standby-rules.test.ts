@@ -1,6 +1,15 @@
 // Tests whom a standby follows, and whether it offers to take over.
 import test from 'ava';
-import { ends, inSync, moveAfter, ON_B, sealed, standby, step } from '../snapshots.fixture.ts';
+import {
+  ends,
+  inSync,
+  moveAfter,
+  mysqlMoveAfter,
+  ON_B,
+  sealed,
+  standby,
+  step,
+} from '../snapshots.fixture.ts';
 
 const SEALING = { ...ON_B, isSealing: true, master: undefined };
 const RESUMED = { ...ON_B, master: { name: 'a', address: '192.0.2.1', epoch: 8, promotedIn: 7 } };
@@ -72,4 +81,46 @@ test('a standby that waits for an abandoned timeline is restarted, except during
   const stuck = sealed({ abandonedTimeline: 4 });
   t.like(moveAfter(stuck, ON_B), step({ kind: 'stop-server' }));
   t.like(moveAfter(stuck, SEALING), ends('standby'));
+});
+
+test('a standby that follows is compared after a restart, and a dead master does not hold it back', (t) => {
+  const restarted = standby({ lineage: 'new' });
+  for (const play of [moveAfter, mysqlMoveAfter]) {
+    const after = (finding: 'follows' | 'diverged' | 'silent') =>
+      play(restarted, ON_B, { outcomes: [{ finding }] });
+    t.like(play(restarted, ON_B), step({ kind: 'compare' }));
+    t.like(after('diverged'), step({ kind: 'mark', mark: { state: 'diverged' } }));
+    t.like(after('follows'), ends('standby'));
+    t.like(after('silent'), ends('standby'));
+  }
+});
+
+test("D3: a later timeline is foreign only if it cannot be that of koi's last promotion", (t) => {
+  const position = { history: 4, offset: 5_000n };
+  const move = (lastPromotion: number, hadTimelineAtStart: boolean, course = {}) =>
+    moveAfter(sealed({ position, hadTimelineAtStart }), { ...SEALING, lastPromotion }, course);
+  t.like(move(7, true), step({ mark: { role: 'by-hand' } }));
+  t.like(
+    move(7, true, { outcomes: [{ failure: 'no space' }] }),
+    ends('live', { position: undefined }),
+  );
+  t.like(move(8, true), ends('standby', { position: '4.5000' }));
+  t.like(move(7, false), ends('standby', { position: '4.5000' }));
+});
+
+test('D3: a standby that may have written counts only after a comparison or an accepted loss', (t) => {
+  const doubted = sealed({ mayHaveWritten: true });
+  t.like(moveAfter(doubted, SEALING), ends('live', { position: undefined }));
+  t.regex(JSON.stringify(moveAfter(doubted, SEALING)), /promote HOST --accept-loss/);
+  t.like(moveAfter(doubted, { ...ON_B, action: 'promote', epoch: 8 }), ends('declined'));
+  for (const [offset, isLast] of [
+    [6_000n, false],
+    [4_000n, true],
+  ] as const) {
+    const needed = { host: 'a', position: { history: 3, offset }, isLast };
+    t.like(moveAfter(doubted, { ...ON_B, needed }), step({ kind: 'compare' }));
+  }
+  t.like(moveAfter(doubted, RESUMED, { before: [[0, standby()]] }), step({ kind: 'compare' }));
+  const alone = sealed({ mayHaveWritten: true, synchronousStandbys: { needed: 0, hosts: [] } });
+  t.like(moveAfter(alone, { ...SEALING, ...inSync('b') }), ends('standby', { position: '3.5000' }));
 });

@@ -10,6 +10,7 @@ import type { Rule } from '../../rules/rule-table.ts';
 import { listedReplicas } from '../../stored/stored-value.ts';
 import {
   acceptsLoss,
+  awaitsComparison,
   awaitsRewind,
   isChangedByHand,
   isHeldBack,
@@ -61,6 +62,7 @@ function lostMaster(situation: Situation<Standby>): Master | undefined {
  */
 function trustedPosition(situation: Situation<Standby>): Position | undefined {
   const { server, data, clusterIdentity, inSync, invocation } = situation;
+  if (awaitsComparison(situation)) return undefined;
   // Only with `off` does such a server seal. History 0 tells koi that others may have much more.
   if (invocation.isSealing && server.mayLackFrom !== undefined && !isChangedByHand(situation))
     return { ...server.position, history: 0 };
@@ -187,6 +189,24 @@ export function findOutWhyLost<Own extends Situation<Standby>, Step extends AnyS
     },
   };
 }
+
+/** A connection to the master proves too little: in maintenance, somebody may have given the server other data. */
+export const COMPARE_AGAIN: CommonRule<Standby> = {
+  name: 'compare-again',
+  about:
+    'A standby that follows is compared again after any restart, and if it has changes of a new writer.',
+  move: (situation) => {
+    const { server, memory, invocation } = situation;
+    const { master, isSealing } = invocation;
+    if (master === undefined || isSealing || isChangedByHand(situation)) return undefined;
+    if (!server.isReceiving || server.lineage === memory.compared) return undefined;
+    const outcome = lastOutcome(situation, 'compare');
+    if (outcome === undefined) return once(situation, compareReplayed(situation));
+    return outcome.finding === 'diverged'
+      ? markAsDiverged(situation, master, outcome.detail)
+      : undefined;
+  },
+};
 
 export const COUNT_THE_COPY: CommonRule<Standby> = {
   name: 'count-the-copy-as-good',
@@ -317,6 +337,7 @@ export const STAND_BY_RULES: readonly CommonRule<Standby>[] = [
       if (lost !== undefined) return end('live', lost, { ...reports, checks: [check] });
       if (server.isPaused) return end('live', PAUSED, reports);
       const isReady =
+        !awaitsComparison(situation) &&
         !awaitsRewind(situation) &&
         !isFarBehind(situation) &&
         diskHangsSince(situation) === undefined;

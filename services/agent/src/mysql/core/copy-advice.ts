@@ -1,0 +1,15 @@
+// Tells an administrator how to order a copy. koi itself replaces no data for a cause that it does not know (A7).
+import type { Invocation } from '../../core/facts/invocation.ts';
+
+export function copyAdvice({
+  invocation: { host },
+  data,
+}: {
+  invocation: Invocation;
+  data: string;
+}): string {
+  return (
+    'If its data are damaged and another host is the primary, order a copy: ' +
+    `koi-admin stop ${host} --wait; move all files in ${data} away; koi-admin start ${host}`
+  );
+}
