@@ -28,7 +28,9 @@ export function patience({ plan, pastTimes }: Cluster): number {
   const { fall = 1 } = plan.manners.talks ?? {};
   const doubtful = (fall - 1) * plan.statusInterval;
   const pause = plan.hasApplications ? PAUSE_MAX : 0;
-  return 12_000 * scale + pause + doubtful + plan.initialPromotion + plan.recoveryDelay;
+  // The last move shows only when the services directory is read again.
+  const unnoticed = plan.stack === 'moves' ? plan.statusInterval : 0;
+  return 12_000 * scale + unnoticed + pause + doubtful + plan.initialPromotion + plan.recoveryDelay;
 }
 
 /** How long a recovered cluster is checked for further changes. */

@@ -2,7 +2,7 @@
 // decision about data, an administrator gives the command that koi names.
 import type { Cluster } from '../cluster/cluster.ts';
 import type { RedisCluster } from '../redis/redis-cluster.ts';
-import { judge } from './liveness.ts';
+import { judge, watch } from './liveness.ts';
 
 /** The agent waits a minute for other hosts, and so does Redis for a link that is dead. */
 const PATIENCE = 80_000;
@@ -24,6 +24,25 @@ function acceptLossOfReplicas({ leaders }: Cluster, redis: RedisCluster): void {
     redis.writes.acceptLoss();
     settings.acceptedLoss = Number(epoch);
   }
+}
+
+/**
+ * Checks that two databases get a master. The administrator accepts a loss only if Redis alone would wait too, because
+ * its last writes are on no host. No confirmed commit may be missing even then.
+ */
+export function checkTwoDatabases(cluster: Cluster): void {
+  let troubledAt = cluster.sim.now;
+  const hasLastingMaster = () => {
+    const [leader] = cluster.leaders;
+    if (leader?.view()?.waiting.includes('where the data are gone')) {
+      cluster.redis?.writes.acceptLoss();
+      leader.order({ kind: 'accept-loss' }, () => {});
+    }
+    if (typeof judge(cluster) === 'string') troubledAt = cluster.sim.now;
+    return cluster.sim.now >= troubledAt + watch(cluster);
+  };
+  if (runUntil(cluster, hasLastingMaster)) return;
+  cluster.sim.violate('two databases never block each other', JSON.stringify(judge(cluster)));
 }
 
 export function checkRedisRecovery(cluster: Cluster, redis: RedisCluster): void {

@@ -12,6 +12,11 @@ const TAKING_DOWN: readonly Action[] = ['demote', 'failed', 'stop'];
 
 type Reached = 'down' | 'started' | 'promoted';
 
+/** A service that moves between groups leaves one order and joins another, whatever the other services do then. */
+function orderedServices({ services, scripts }: SimRunner) {
+  return services.filter(({ name }) => !scripts.standing(name).hasMoved);
+}
+
 export class ScriptChecker implements Observer {
   readonly #sim: Simulation;
   readonly #reached = new Map<string, Reached>();
@@ -50,9 +55,9 @@ export class ScriptChecker implements Observer {
   }
 
   #checkRise(runner: SimRunner, service: string, action: 'start' | 'promote'): void {
-    const own = runner.services.find(({ name }) => name === service)?.priority;
+    const own = orderedServices(runner).find(({ name }) => name === service)?.priority;
     if (own === undefined) return;
-    for (const lower of runner.services) {
+    for (const lower of orderedServices(runner)) {
       const { name, priority } = lower;
       if (priority === undefined || priority >= own || isLeftBehind(runner, lower)) continue;
       const reached = this.#reached.get(`${runner.name}/${name}`) ?? 'down';
@@ -66,10 +71,10 @@ export class ScriptChecker implements Observer {
    * Checks that every service of a higher priority is really down or about to be killed. A SIGKILL follows no order.
    */
   #checkFall(runner: SimRunner, service: string, action: 'demote' | 'stop'): void {
-    const own = runner.services.find(({ name }) => name === service)?.priority;
+    const own = orderedServices(runner).find(({ name }) => name === service)?.priority;
     if (own === undefined || runner.deadman.killing) return;
     if (this.#excuses.mayFallAlone(runner, service, action)) return;
-    const above = runner.services.filter(
+    const above = orderedServices(runner).filter(
       ({ name, priority = own }) => priority > own && !runner.deadman.freezes(name),
     );
     for (const { name } of above) {
@@ -108,9 +113,8 @@ export class ScriptChecker implements Observer {
 
   promotionChanged(runner: SimRunner): void {
     if (runner.host.up) return;
-    for (const { name } of runner.services) {
-      this.#reached.delete(`${runner.name}/${name}`);
-      this.#running.delete(`${runner.name}/${name}`);
+    for (const known of [this.#reached, this.#running]) {
+      for (const key of known.keys()) if (key.startsWith(`${runner.name}/`)) known.delete(key);
     }
   }
 }

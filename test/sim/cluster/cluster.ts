@@ -21,6 +21,13 @@ import { observeAll } from './observer.ts';
 /** Closed streams are forgotten once there are more streams than this. */
 const CONNECTIONS_KEPT = 200;
 
+/** The second SQL database has another seed, or its standbys would hang together with those of the first. */
+function secondServersOf(plan: Plan, sim: Simulation, network: Network) {
+  const { commits, hasSecondDatabase, seed } = plan;
+  if (commits === undefined || !hasSecondDatabase) return undefined;
+  return new ServerCluster({ ...plan, seed: seed + 1, isMysql: false }, commits, sim, network);
+}
+
 export class Cluster {
   readonly plan: Plan;
   readonly sim: Simulation;
@@ -45,6 +52,10 @@ export class Cluster {
   powerCuts = 0;
   /** The databases of the service that replicates its data; absent if there is none. */
   readonly servers: ServerCluster | undefined;
+  /** Those, and the databases of a second such service. */
+  readonly sqlClusters: readonly ServerCluster[];
+  /** The services that an administrator wants in the second group. Some hosts may not have the change yet. */
+  readonly movedIntoGroup = new Set<string>();
   readonly redis: RedisCluster | undefined;
   readonly poolers: PoolerCluster | undefined;
   readonly #kit: HostKit;
@@ -61,6 +72,8 @@ export class Cluster {
     this.sim = sim;
     this.network = new Network(sim, plan.weather, draw('network'));
     this.servers = plan.commits && new ServerCluster(plan, plan.commits, sim, this.network);
+    const secondServers = secondServersOf(plan, sim, this.network);
+    this.sqlClusters = [this.servers ?? [], secondServers ?? []].flat();
     this.redis = plan.redis && new RedisCluster(plan, plan.redis, sim, this.network);
     this.poolers =
       this.servers && plan.hasPoolers
@@ -74,6 +87,7 @@ export class Cluster {
       flow: plan.overWire ? drawFlowControl(draw('flow control')) : UNLIMITED,
       observer: observeAll(this.poolers ? [...observers, this.poolers] : observers),
       servers: this.servers,
+      secondServers,
       redis: this.redis,
       poolers: this.poolers,
       draw,

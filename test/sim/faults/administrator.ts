@@ -26,7 +26,8 @@ export class Administrator {
     this.#cluster = cluster;
     this.#selection = selection;
     const impatience = new Random(cluster.plan.seed, 'impatience');
-    this.#isImpatient = cluster.servers !== undefined && impatience.chance(0.5);
+    const mayAcceptLoss = cluster.servers !== undefined && cluster.plan.stack !== 'two-databases';
+    this.#isImpatient = mayAcceptLoss && impatience.chance(0.5);
   }
 
   /**

@@ -1,7 +1,7 @@
 // An application crashes, or its scripts go wrong on one host or on all, as after a broken deployment. In the middle of
 // its restart the lease may end, koi-runner may die, its keys may change, or an administrator may restart it.
 import { ACTIONS } from '@koi/lib/base/service-action';
-import type { Defect } from '../hosts/service-truth.ts';
+import { type Defect, outlivesKill } from '../hosts/service-truth.ts';
 import type { SimRunner } from '../hosts/sim-runner.ts';
 import { drawPolicy } from '../plan/application-plan.ts';
 import { isolateMaster } from './network-faults.ts';
@@ -11,12 +11,17 @@ import type { Storm } from './storm.ts';
 
 const SECOND_FAULTS = [isolateMaster, outage, killRunner, killInStep, detachRunner, restartRunner];
 
+/** The services whose scripts may go wrong in any way, since a kill ends them. */
+export function applicationsOf({ services, scripts }: SimRunner) {
+  return services.filter(({ name }) => !scripts.hasAgent(name) && !outlivesKill(name));
+}
+
 export function spoilApplication(storm: Storm): void {
   const { random, cluster } = storm;
   const runner = storm.runner();
   if (runner === undefined) return;
-  const { scripts, services } = runner;
-  const service = random.pick(services.filter(({ name }) => !scripts.hasAgent(name)))?.name;
+  const { scripts } = runner;
+  const service = random.pick(applicationsOf(runner))?.name;
   if (service === undefined) return;
   const soon = (strike: () => void) =>
     storm.later(random.between(0, cluster.times.heartbeat), strike);

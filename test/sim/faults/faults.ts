@@ -22,6 +22,7 @@ import { disturbRedis } from './redis-faults.ts';
 import { twinRunner } from './second-runner-faults.ts';
 import * as databases from './server-faults.ts';
 import * as services from './service-faults.ts';
+import * as stacks from './stack-faults.ts';
 import { Storm } from './storm.ts';
 
 /** The most additional faults in a burst, and their average distance in heartbeats. */
@@ -98,6 +99,11 @@ const STRIKES: Readonly<Record<FaultKind, (storm: Storm) => void>> = {
   'break-service': services.breakService,
   'hang-scripts': services.hangScripts,
   'spoil-application': spoilApplication,
+  'slow-application': stacks.slowApplication,
+  'deploy-in-pause': stacks.deployInPause,
+  'crash-below-application': stacks.crashBelowApplication,
+  'split-data': stacks.splitData,
+  'move-service': stacks.moveService,
   'lose-master': loseMaster,
   'freeze-host': clocks.freezeHost,
   'distant-host': network.moveAway,
@@ -157,6 +163,11 @@ const TARGETS: Readonly<Partial<Record<FaultKind, Target>>> = {
   'break-service': 'master',
   'hang-scripts': 'master',
   'spoil-application': 'master',
+  'slow-application': 'master',
+  'deploy-in-pause': 'master',
+  'crash-below-application': 'master',
+  'split-data': 'master',
+  'move-service': 'master',
   'lose-master': 'master',
   'set-back-disk': 'master',
   'promote-by-hand': 'master',
@@ -171,6 +182,10 @@ const ALWAYS_AIMED: ReadonlySet<FaultKind> = new Set([
   'isolate-leader',
   'isolate-master',
   'outage',
+  'slow-application',
+  'deploy-in-pause',
+  'crash-below-application',
+  'split-data',
   'lose-master',
   'outpace-standby',
   'outpace-after-loss',
@@ -267,7 +282,7 @@ export class Faults {
   end(): void {
     this.openFaults.end();
     this.#cluster.network.calm = true;
-    this.#cluster.servers?.behave();
+    for (const servers of this.#cluster.sqlClusters) servers.behave();
     const { runners, seconds } = this.#cluster;
     for (const { scripts } of [...runners, ...seconds]) scripts.behave();
   }

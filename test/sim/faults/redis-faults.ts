@@ -2,7 +2,7 @@
 import type { Cluster } from '../cluster/cluster.ts';
 import type { RedisCluster } from '../redis/redis-cluster.ts';
 import { type Files, NO_FILES } from '../redis/redis-disk.ts';
-import type { Blockage } from '../redis/redis-server.ts';
+import type { Blockage, RedisServer } from '../redis/redis-server.ts';
 import type { SimRedis, Upset } from '../redis/sim-redis.ts';
 import { cutFor } from './network-faults.ts';
 import { powerCut } from './process-faults.ts';
@@ -24,11 +24,19 @@ function longTime({ random }: Storm): number {
 }
 
 function block({ storm, service }: Victim, blockage: Blockage): void {
-  const { server } = service.host;
+  blockFor(storm, service.host.server, blockage, storm.random.exponential(5_000));
+}
+
+export function blockFor(
+  storm: Storm,
+  server: RedisServer,
+  blockage: Blockage,
+  lasts: number,
+): void {
   const { life } = server;
   if (!server.isListening) return;
   server.blockage = blockage;
-  storm.until(storm.random.exponential(5_000), () => {
+  storm.until(lasts, () => {
     if (server.life === life) server.unblock();
   });
 }

@@ -18,18 +18,26 @@ interface DatabaseHost {
   readonly services: readonly ServiceDefinition[];
 }
 
+const SECOND_DATABASE = 's2';
+
+function isSql({ hasSecondDatabase }: Plan, service: string): boolean {
+  return service === DATABASE || (service === SECOND_DATABASE && hasSecondDatabase === true);
+}
+
 /** Redis is the first service, or the second one next to an SQL database. */
 function redisServiceOf({ commits }: Plan): string {
-  return commits === undefined ? DATABASE : 's2';
+  return commits === undefined ? DATABASE : SECOND_DATABASE;
 }
 
 function agentsOf(
   { name, goesBy, group, host, services }: DatabaseHost,
-  { plan, servers, redis, poolers, draw }: RunnerKit<never>,
+  { plan, servers, secondServers, redis, poolers, draw }: RunnerKit<never>,
 ): ReadonlyMap<string, ServiceAgent> {
   const agents = new Map<string, ServiceAgent>();
   if (group !== undefined) return agents;
   if (servers) agents.set(DATABASE, servers.add(goesBy, host, draw(`server ${name}`)));
+  if (secondServers)
+    agents.set(SECOND_DATABASE, secondServers.add(goesBy, host, draw(`second server ${name}`)));
   if (redis) agents.set(redisServiceOf(plan), redis.add(goesBy, host, draw(`server ${name}`)));
   if (poolers && services.some((service) => service.name === PROXY.name))
     agents.set(PROXY.name, poolers.add(goesBy, host, draw(`pooler ${name}`)));
@@ -78,7 +86,7 @@ export function definitionsOf(
     }),
     ...(servers &&
       group === undefined &&
-      service.name === DATABASE && {
+      isSql(plan, service.name) && {
         extra: TALKING,
         status: { every, fall, ...service.status },
         timeouts: { status: timeout, promote: timeout },

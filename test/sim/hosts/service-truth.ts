@@ -22,6 +22,7 @@ export interface Truth {
   promoted: boolean;
   /** The scripts of the group that has promoted it last. A service that has moved is known to two groups. */
   promotedBy?: object;
+  hasMoved?: boolean;
   /** The end of a start by hand. A status waits for that, as the agent of a systemd unit does. */
   startsUntil: number;
   /** Number of promotions, so that a late kill does not end a newer one. */
@@ -42,4 +43,6 @@ export interface Standing {
   readonly works: boolean;
   /** A SIGKILL has been sent to all of its processes. */
   readonly dying: boolean;
+  /** Its directory has moved from one group to another. */
+  readonly hasMoved: boolean;
 }

@@ -22,6 +22,7 @@ export interface SimKit {
   readonly codec: Codec;
   /** Absent if no service replicates its data. */
   readonly servers?: ServerCluster | undefined;
+  readonly secondServers?: ServerCluster | undefined;
   readonly redis?: RedisCluster | undefined;
   readonly poolers?: PoolerCluster | undefined;
   readonly flow: FlowControl;

@@ -98,6 +98,7 @@ export class SimulatedScripts {
 
   /** Lets the scripts of another group of this host act on the same service. */
   share(service: string, other: SimulatedScripts): void {
+    this.#truth(service).hasMoved = true;
     other.#truths.set(service, this.#truth(service));
     other.slowness.set(service, this.slowness.get(service) ?? {});
     const agent = this.#agents.get(service);
@@ -109,8 +110,8 @@ export class SimulatedScripts {
   /** An administrator starts a service as master. It works at once, as in a migration, but shows that only later. */
   startByHand(service: string, takes: number): void {
     const startsUntil = this.#timers.now + takes;
-    Object.assign(this.#truth(service), { up: true, broken: false, startsUntil });
     this.#promote(service);
+    Object.assign(this.#truth(service), { up: true, broken: false, startsUntil });
   }
 
   /** Whether all of these services are really promoted. */
@@ -140,7 +141,7 @@ export class SimulatedScripts {
     const truth = this.#truths.get(service);
     const { up = false, promoted = false, broken = false, kills = [] } = truth ?? {};
     const works = up && !broken && !this.defects.get(service)?.status && this.#manners.tellsTruth;
-    return { up, promoted, works, dying: kills.length > 0 };
+    return { up, promoted, works, dying: kills.length > 0, hasMoved: truth?.hasMoved === true };
   }
 
   /** Makes all scripts fast and successful. Scripts that hang come to their end. */
@@ -149,7 +150,8 @@ export class SimulatedScripts {
     this.speech.behave();
     this.defects.clear();
     this.slowness.clear();
-    for (const truth of this.#truths.values()) truth.broken = false;
+    for (const truth of this.#truths.values())
+      Object.assign(truth, { broken: false, startsUntil: 0 });
     for (const running of this.#running.values()) {
       if (running.isAnswering) continue;
       running.callOff();
@@ -266,7 +268,11 @@ export class SimulatedScripts {
     }
     const timeOut = { kind: 'timed-out', after: order.timeout } as const;
     const takes = this.#duration(order);
-    if (takes < order.timeout) this.#endsBy(running, takes);
+    const { promoted, startsUntil } = this.#truth(order.service);
+    const startsFor = startsUntil - this.#timers.now;
+    // Such a status asks for more time, so it does not time out.
+    if (order.action === 'status' && promoted && startsFor > 0) this.#endsBy(running, startsFor);
+    else if (takes < order.timeout) this.#endsBy(running, takes);
     else
       running.callOff = this.#timers.after(order.timeout, () => this.#terminate(running, timeOut));
   }
@@ -274,9 +280,6 @@ export class SimulatedScripts {
   #duration({ service, action }: ScriptOrder): number {
     if (this.defects.get(service)?.[action] === 'hangs') return Number.POSITIVE_INFINITY;
     const random = this.#random;
-    const { promoted, startsUntil } = this.#truth(service);
-    const startsFor = startsUntil - this.#timers.now;
-    if (action === 'status' && promoted && startsFor > 0) return startsFor;
     const slow = this.slowness.get(service)?.[action];
     if (slow !== undefined) return slow;
     // The promise of one master assumes that these scripts work, and are as quick as a kill.
@@ -385,6 +388,7 @@ export class SimulatedScripts {
     const truth = this.#truth(service);
     truth.promoted = true;
     truth.promotedBy = this;
+    truth.startsUntil = 0;
     truth.promotions += 1;
     this.#events.promotionChanged();
   }

@@ -22,7 +22,7 @@ export function withApplications(plan: Plan): Plan {
   return { ...plan, manners, ...(random.chance(0.4) && drawApplications(plan, random)) };
 }
 
-function drawApplications(plan: Plan, random: Random): Partial<Plan> {
+export function drawApplications(plan: Plan, random: Random): Partial<Plan> {
   const earlierShare = random.oneOf(0, 0, 0.4);
   const earlier =
     plan.earlier ?? plan.hosts.filter(() => random.chance(earlierShare)).map(({ name }) => name);

@@ -75,7 +75,22 @@ const DATABASE_FAULT_KINDS = [
   'disturb-redis',
 ] as const;
 
+/** The kinds of storms over a stack (`stack-plan.ts`). */
+export const STACK_KINDS = [
+  'slow-applications',
+  'database-crashes',
+  'moves',
+  'two-databases',
+] as const;
+
+export type StackKind = (typeof STACK_KINDS)[number];
+
 export type FaultKind =
+  | 'slow-application'
+  | 'deploy-in-pause'
+  | 'crash-below-application'
+  | 'move-service'
+  | 'split-data'
   | 'spoil-application'
   | (typeof FAULT_KINDS)[number]
   | (typeof RARE_FAULT_KINDS)[number]
@@ -193,6 +208,9 @@ export interface Plan {
   readonly commits?: CommitPolicy | undefined;
   /** Whether that service behaves as MariaDB and MySQL do. Absent: as PostgreSQL does. */
   readonly isMysql?: boolean;
+  /** Whether the second service is another such database, which behaves as PostgreSQL does. */
+  readonly hasSecondDatabase?: boolean;
+  readonly stack?: StackKind;
   /** Whether the proxy is PgBouncer, in front of that service. */
   readonly hasPoolers?: boolean;
   /** F1, F2: whether a storm's services have keys for their failures. */

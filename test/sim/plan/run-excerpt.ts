@@ -5,6 +5,7 @@ import { isDatabaseStorm, withDatabase } from './database-plan.ts';
 import { drawPlan, type Plan } from './plan.ts';
 import { vary, withProxies } from './plan-variety.ts';
 import { isRedisStorm, redisStorm } from './redis-plan.ts';
+import { stackKindOf, stackStorm } from './stack-plan.ts';
 
 /** Permanent disturbances that can be switched off by name. */
 export const TROUBLES = [
@@ -62,6 +63,8 @@ export function countStrikes(ids: readonly string[]): number {
 function variedPlanOf(seed: number, without: readonly Trouble[]): Plan {
   const drawn = drawPlan(seed);
   if (without.includes('variety')) return drawn;
+  const stack = stackKindOf(seed);
+  if (stack !== undefined) return stackStorm(drawn, stack);
   const complete = (plan: Plan) =>
     without.includes('applications') ? plan : withApplications(plan);
   if (isRedisStorm(seed) && !without.includes('database')) return complete(redisStorm(drawn));

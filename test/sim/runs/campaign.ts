@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { hasAdministrator, hasMysql, hasPauses, isDatabaseStorm } from '../plan/database-plan.ts';
 import { drawPlan } from '../plan/plan.ts';
 import { isRedisStorm } from '../plan/redis-plan.ts';
+import { stackKindOf } from '../plan/stack-plan.ts';
 import type { Campaign } from './command-line.ts';
 import type { Summary, Tally } from './tally.ts';
 
@@ -40,9 +41,10 @@ export interface CampaignOptions {
 }
 
 function isWanted(
-  { database, administrator, mysql, pauses, redis }: Campaign,
+  { database, administrator, mysql, pauses, redis, stack }: Campaign,
   seed: number,
 ): boolean {
+  if (stack !== undefined) return stackKindOf(seed) === stack;
   if (redis) return isRedisStorm(seed);
   const plan = drawPlan(seed);
   if (database && !isDatabaseStorm(plan)) return false;

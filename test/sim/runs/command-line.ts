@@ -2,11 +2,12 @@
 // invalid option gets an error message.
 import { availableParallelism } from 'node:os';
 import { parseArgs } from 'node:util';
+import { STACK_KINDS, type StackKind } from '../plan/plan.ts';
 import { type Excerpt, TROUBLES, type Trouble } from '../plan/run-excerpt.ts';
 
 export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --seconds S
                       [--from N] [--workers COUNT] [--failures COUNT] [--database | --administrator] [--mysql]
-                      [--pauses] [--redis]
+                      [--pauses] [--redis] [--stack KIND]
        npm run sim -- --seed N [--trace | --shrink] [--only LIST] [--without LIST] [--storm MS]
 
   --hours H        run seeds until H cluster-hours are simulated
@@ -20,6 +21,7 @@ export const USAGE = `usage: npm run sim -- --hours H | --seeds COUNT | --second
   --mysql          only those of them whose servers behave as MariaDB and MySQL do
   --pauses         only those of them in which whole hosts are paused
   --redis          only storms over Redis
+  --stack KIND     only storms over a stack: ${STACK_KINDS.join(', ')}
 
   --seed N         run this seed
   --trace          print the events with their simulated time
@@ -45,6 +47,7 @@ export interface Campaign {
   readonly mysql: boolean;
   readonly pauses: boolean;
   readonly redis: boolean;
+  readonly stack?: StackKind;
 }
 
 export type Request =
@@ -74,6 +77,7 @@ const OPTIONS = {
   mysql: { type: 'boolean' },
   pauses: { type: 'boolean' },
   redis: { type: 'boolean' },
+  stack: { type: 'string' },
   seed: { type: 'string' },
   trace: { type: 'boolean' },
   shrink: { type: 'boolean' },
@@ -122,6 +126,7 @@ function requestOf(values: Values): Request {
       'mysql',
       'pauses',
       'redis',
+      'stack',
     ] as const;
     refuseBeside(values, '--seed', ofMany);
     const traced = values.trace === true;
@@ -147,6 +152,7 @@ function requestOf(values: Values): Request {
     mysql: values.mysql === true,
     pauses: values.pauses === true,
     redis: values.redis === true,
+    ...(values.stack !== undefined && { stack: stackOf(values.stack) }),
   };
   return { kind: 'campaign', campaign };
 }
@@ -177,6 +183,12 @@ function troubleOf(text: string): Trouble {
   const trouble = TROUBLES.find((one) => one === text);
   if (trouble !== undefined) return trouble;
   throw new Refusal(`--without takes some of ${TROUBLES.join(', ')}, not "${text}"`);
+}
+
+function stackOf(text: string): StackKind {
+  const stack = STACK_KINDS.find((one) => one === text);
+  if (stack !== undefined) return stack;
+  throw new Refusal(`--stack takes one of ${STACK_KINDS.join(', ')}, not "${text}"`);
 }
 
 function seedOf(name: string, text: string): number {

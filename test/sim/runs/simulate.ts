@@ -6,6 +6,7 @@ import { CalmChecker } from '../checkers/calm.ts';
 import { CharterChecker } from '../checkers/charter-checker.ts';
 import { ContainmentChecker } from '../checkers/containment-checker.ts';
 import { DurabilityChecker } from '../checkers/durability-checker.ts';
+import { FailoverDelayChecker } from '../checkers/failover-delay-checker.ts';
 import { checkersOfGroup } from '../checkers/group-checkers.ts';
 import { LeaderChecker } from '../checkers/leader-checker.ts';
 import { LeaseEndChecker } from '../checkers/lease-end-checker.ts';
@@ -13,7 +14,7 @@ import { judge, patience, watch } from '../checkers/liveness.ts';
 import { MasterChecker } from '../checkers/master-checker.ts';
 import { ProxyRecovery } from '../checkers/proxy-recovery.ts';
 import { PublicRoleChecker } from '../checkers/public-role-checker.ts';
-import { checkRedisRecovery } from '../checkers/redis-recovery.ts';
+import { checkRedisRecovery, checkTwoDatabases } from '../checkers/redis-recovery.ts';
 import { ScriptChecker } from '../checkers/script-checker.ts';
 import { Cluster } from '../cluster/cluster.ts';
 import { type Observer, onlyOf } from '../cluster/observer.ts';
@@ -112,6 +113,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
   ];
   const others = new MasterChecker(sim, plan.gentle);
   if (plan.grouped === true) observers.push(...checkersOfGroup(sim, others));
+  if (plan.stack === 'database-crashes') observers.push(new FailoverDelayChecker(sim));
   if (alsoWatch !== undefined) observers.push(alsoWatch(sim));
   const cluster = new Cluster(plan, sim, observers);
   const selection = new Selection(excerpt);
@@ -128,6 +130,7 @@ export function simulate(seed: number, options: SimulateOptions): Result {
     sim.say('storm', 'is over');
     faults.end();
     administrator.putToWork();
+    if (plan.stack === 'two-databases') checkTwoDatabases(cluster);
     if (cluster.redis !== undefined) checkRedisRecovery(cluster, cluster.redis);
     checkRecovery(cluster);
     proxies.check(cluster);
@@ -188,7 +191,9 @@ function sayPlan(plan: Plan, sim: Simulation): void {
   });
   sim.say('plan', `${presetOf(times) ?? JSON.stringify(times)} times, ${names.join('; ')}`);
   sim.say('plan', JSON.stringify({ weather, manners, initialPromotion, overWire }));
-  for (const { runner } of plan.hasApplications ? hosts : [])
+  const { stack, commits, isMysql, redis, suspendFor } = plan;
+  if (stack) sim.say('plan', JSON.stringify({ stack, commits, isMysql, redis, suspendFor }));
+  for (const { runner } of plan.hasApplications || plan.stack ? hosts : [])
     if (runner) sim.say('plan', `${runner.name} has ${JSON.stringify(runner.services)}`);
   sim.say('plan', `${describeFaults(plan)}; for ${Math.round(plan.stormLasts)} ms`);
 }

@@ -80,7 +80,7 @@ export class ScenarioStage {
     ];
     this.cluster = new Cluster(plan, sim, [...observers, this.#toSpectators()]);
     // Only the story makes a connection hang.
-    if (this.cluster.servers !== undefined) this.cluster.servers.isCalm = true;
+    for (const servers of this.cluster.sqlClusters) servers.isCalm = true;
     this.cluster.network.unsentLost = unsentArrives ? 0 : 1;
     this.leases = new LeaseWatch(this.cluster, this.chronicle);
     this.chronicle.open(sim, this.charters);

@@ -30,6 +30,8 @@ export const PROMISES = [
   'priorities are honoured',
   'no host fails for a service without failover',
   'no restart next to old processes',
+  'no application holds up a failover',
+  'two databases never block each other',
   'a lone failure is over in time',
   'what is READY takes over',
   'a cluster comes back',
