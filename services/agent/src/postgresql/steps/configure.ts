@@ -1,5 +1,6 @@
 // koi's part of the server's configuration: writes it, and compares it with what is in force (A3).
 
+import { statSync } from 'node:fs';
 import { join } from 'node:path';
 import { commandLineIn, hasFixedDelay, sourceIn } from '../../core/earlier/earlier-postgres.ts';
 import { wantedDelay } from '../../core/rules/read-replica.ts';
@@ -22,6 +23,7 @@ import {
   slotOf,
   waitsForDisks,
 } from '../core/server-settings.ts';
+import { SEGMENT_NAME } from '../core/wal-names.ts';
 import { autoSetting, editAutoSetting } from '../server/auto-settings.ts';
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
@@ -51,7 +53,13 @@ const MEGABYTE = 1024 * 1024;
 export function walMax(data: string): string {
   const wal = join(data, 'pg_wal');
   const names = namesIn(wal);
-  return `${names.length === 0 ? 0 : Math.floor(names.length * 16 + freeBytesIn(wal) / MEGABYTE / 2)}MB`;
+  if (names.length === 0) return '0MB';
+  const sizeOf = (name: string) => statSync(join(wal, name), { throwIfNoEntry: false })?.size ?? 0;
+  const segments = names.filter((name) => SEGMENT_NAME.test(name));
+  // All have one size, but the server may remove some meanwhile.
+  const sample = segments.findLast((name) => sizeOf(name) > 0);
+  const present = sample === undefined ? 0 : segments.length * sizeOf(sample);
+  return `${Math.floor((present + freeBytesIn(wal) / 2) / MEGABYTE)}MB`;
 }
 
 /**
