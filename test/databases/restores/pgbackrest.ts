@@ -37,7 +37,6 @@ export function pgBackRest({ isAsync }: { readonly isAsync: boolean }): BackupTo
 function fileOf(home: string, settings: string): string {
   return `[global]
 ${settings}
-archive-push-queue-max=10GiB
 compress-type=none
 repo1-bundle=y
 lock-path=${home}/locks
