@@ -1,5 +1,13 @@
 // Tests that the WAL which one primary has not archived reaches the archive through the other hosts.
-import { appendFileSync, existsSync, readFileSync, rmSync, statSync } from 'node:fs';
+import {
+  appendFileSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ExecutionContext } from 'ava';
@@ -19,10 +27,14 @@ const COMMANDS = {
 };
 
 /** A cluster whose archive is away, and lacks three segments of the primary a. */
-async function clusterWithBacklog(t: ExecutionContext, command: keyof typeof COMMANDS) {
+async function clusterWithBacklog(
+  t: ExecutionContext,
+  command: keyof typeof COMMANDS,
+  mode = 'on',
+) {
   const trial = await PostgresTrial.openFor(t);
   const [archive, away] = [trial.fileOf('a', 'sockets'), trial.fileOf('a', 'away')];
-  const lines = `archive_mode = on
+  const lines = `archive_mode = ${mode}
 archive_command = 'test ! -e ${away} && ${COMMANDS[command].replaceAll('DIR', archive)}'
 wal_keep_size = 0
 `;
@@ -175,4 +187,63 @@ test('a new primary does not queue the segments that its copy has left unmarked'
   trial.run('a', 'demote', { KOI_REASON: 'planned' });
   trial.mustPromote('b');
   t.true(existsSync(mark));
+});
+
+for (const mode of ['on', 'always'])
+  test(`old bytes behind a WAL switch do not stop the archive, with archive_mode = ${mode}`, async (t) => {
+    const { trial, segments, store, mend, untilStored } = await clusterWithBacklog(
+      t,
+      'comparing',
+      mode,
+    );
+    const fileOn = (host: Host) => trial.fileOf(host, `data/pg_wal/${segments[2]}`);
+    await trial.untilInStep('a', 'b', 'c');
+    store(segments[2]);
+    const stale = readFileSync(fileOn('a')).fill('old', 1_000_001);
+    for (const host of ['b', 'c'] as const) writeFileSync(fileOn(host), stale);
+    trial.kill('a');
+    trial.mustPromote('b');
+    await trial.untilFollows('c');
+    await trial.untilSaid('b', /lets the server archive/);
+    t.true(readFileSync(fileOn('a')).equals(readFileSync(fileOn('b'))));
+    // The second failover comes before the archive is back.
+    trial.kill('b');
+    await trial.untilStatus('a', 91);
+    trial.mustPromote('c');
+    await trial.untilInStep('a', 'c');
+    await untilStored([...segments, mend('c')], 'a', 'c');
+    await trial.untilCheck('c', 'archives', 'passed');
+    t.is(complaintsOf(trial, 'c'), '');
+  });
+
+test('the .partial and the history file of a promotion by hand do not stop the archive', async (t) => {
+  const { trial, archive, segments, mend, untilStored } = await clusterWithBacklog(t, 'refusing');
+  const present = trial.sql('a', 'select pg_walfile_name(pg_current_wal_lsn())');
+  trial.files.write(join(archive, `${present}.partial`), 'fewer records');
+  trial.files.write(join(archive, '00000002.history'), '1\t0/2000000\tby hand\n');
+  // Nobody is promoted in epoch 2, so b skips that timeline.
+  trial.kill('a');
+  trial.epoch += 1;
+  trial.mustPromote('b');
+  await trial.untilFollows('c');
+  await untilStored([...segments, mend('b')], 'b');
+  await trial.untilCheck('b', 'archives', 'passed');
+  t.is(complaintsOf(trial, 'b'), '');
+  t.true(existsSync(join(archive, '00000003.history')));
+});
+
+test('unarchived WAL that a new primary lacks is a gap, also after a power cut of all hosts', async (t) => {
+  const { trial, segments } = await clusterWithBacklog(t, 'comparing');
+  trial.sql('a', 'checkpoint');
+  trial.write('a', 'row');
+  await trial.untilInStep('a', 'b', 'c');
+  await runFor(trial, 8, 'b');
+  trial.sql('b', 'checkpoint');
+  for (const host of HOSTS) trial.cutPower(host);
+  const wal = trial.fileOf('b', 'data/pg_wal');
+  for (const name of readdirSync(wal)) if (name <= segments[0]) rmSync(join(wal, name));
+  for (const host of ['b', 'c'] as const) await trial.untilStatus(host, 91);
+  trial.mustPromote('b');
+  const warning = await trial.untilCheck('b', 'archive-has-no-gap', 'warning');
+  t.true(warning.includes(`${segments[0]}. Take a new base backup`), warning);
 });

@@ -24,6 +24,7 @@ import { type ServerSettings, STANDBY_NAMES_SETTING, slotOf } from './core/serve
 import { isWalSlot } from './core/wal-slots.ts';
 import { COMPARED, keptSettings } from './released-settings.ts';
 import { editAutoSetting } from './server/auto-settings.ts';
+import { BACKLOG_FILE } from './server/backlog-file.ts';
 import { withShortSession } from './server/database-usage.ts';
 import { conninfoOf } from './server/peer-connection.ts';
 import { askSetting, debianLayout, hasData, type Places, parsePlaces } from './server/places.ts';
@@ -171,7 +172,8 @@ export class PostgresRelease implements ReleasedServer {
     if (role !== 'parked' || (state !== 'none' && hasData(data))) await this.#writeRole();
     if (role === 'parked') await this.#files.edit(rules, withoutOwnRules);
     await removeWalSlots(data);
-    for (const name of [STANDING_SLOTS, PROFILE_FILE]) await this.#files.remove(join(data, name));
+    for (const name of [STANDING_SLOTS, BACKLOG_FILE, PROFILE_FILE])
+      await this.#files.remove(join(data, name));
     // Any other mark stays: it keeps koi from ever taking such data for complete.
     if (state === 'good' || state === 'first') await this.#files.remove(`${data}.koi`);
     if (findings.units[0]?.includes('@')) await this.#files.write(this.#startFile, 'auto\n');

@@ -24,7 +24,7 @@ const HISTORY = {
   segmentBytes: BYTES,
 };
 const FOLLOWING = { toldBy: 'a', unarchived: segment(1, 3), histories: [] };
-const FAILOVER = { isPlanned: false, wasPrimary: false };
+const FAILOVER = { isPlanned: false, wasPrimary: false, hasBacklog: false };
 const OLD_PRIMARY = { isMaster: false, isStandby: true };
 
 function hearing(notes: BacklogNotes, told: Partial<ReportedBacklog>, now = 0): BacklogNotes {
@@ -51,6 +51,8 @@ test('after a failover the backlog is inherited at once, and kept until then', (
   t.is(notesAfterPromotion(notes, FAILOVER, 0).inherited, segment(1, 3), 'a second attempt');
   t.is(notesAfterPromotion({}, FAILOVER, 0).inherited, '', 'after a boot');
   t.is(notesAfterPromotion({}, { ...FAILOVER, wasPrimary: true }, 0).inherited, undefined);
+  const interrupted = { ...FAILOVER, wasPrimary: true, hasBacklog: true };
+  t.is(notesAfterPromotion({}, interrupted, 0).inherited, '', 'a boot before it was queued');
   t.is(notesAfterPromotion({ toldBy: 'a' }, FAILOVER, 0).inherited, undefined);
 });
 
@@ -90,4 +92,13 @@ test('a standby without notes keeps the backlog of a new primary', (t) => {
 test('a primary that has inherited an unknown backlog keeps all WAL', (t) => {
   t.is(archiveNeedsFrom({ inherited: '' }, false, BYTES), 0n);
   t.is(archiveNeedsFrom({ inherited: segment(1, 3) }, false, BYTES), 3n * BYTES);
+});
+
+test('after a boot, the stored name tells which unarchived segments a new primary lacks', (t) => {
+  const names = [segment(1, 4), segment(3, 5), segment(3, 6)];
+  const missing = (inherited: string, stored: string) =>
+    inheritedFiles({ inherited }, names, HISTORY, stored).missing;
+  t.deepEqual(missing('', segment(1, 2)), [segment(1, 2), segment(1, 3)]);
+  t.deepEqual(missing('', segment(3, 5)), []);
+  t.deepEqual(missing(segment(1, 4), segment(1, 2)), [], 'the notes are newer');
 });

@@ -69,6 +69,8 @@ export interface Promotion {
   readonly isPlanned: boolean;
   /** This server has followed nobody since it was the primary, so its own files in archive_status are right. */
   readonly wasPrimary: boolean;
+  /** Its disk names unarchived WAL of other hosts. A primary then had not queued that WAL yet. */
+  readonly hasBacklog: boolean;
 }
 
 /**
@@ -77,11 +79,11 @@ export interface Promotion {
  */
 export function notesAfterPromotion(
   { toldBy, unarchived, inherited }: BacklogNotes,
-  { isPlanned, wasPrimary }: Promotion,
+  { isPlanned, wasPrimary, hasBacklog }: Promotion,
   now: WallTime,
 ): BacklogNotes {
   // A boot has removed the notes.
-  const isUnknown = toldBy === undefined && !isPlanned && !wasPrimary;
+  const isUnknown = toldBy === undefined && (wasPrimary ? hasBacklog : !isPlanned);
   const isAwaited = isPlanned && toldBy && unarchived && inherited === undefined;
   return {
     toldBy: undefined,
@@ -100,17 +102,25 @@ export function isInheritanceDue({ inherited, awaited }: BacklogNotes, now: Wall
   return awaited === undefined || Math.abs(now - awaited.since) > PROGRESS_MAX;
 }
 
+/** Returns the first segment of other hosts that the archive may lack: empty if unknown, undefined if there is none. */
+export function firstUnarchived(
+  { toldBy, unarchived, inherited }: BacklogNotes,
+  isStandby: boolean,
+): string | undefined {
+  if (isStandby && toldBy === undefined) return '';
+  return inherited ?? (isStandby ? unarchived : undefined);
+}
+
 /**
  * Returns the offset from which this server must keep other hosts' WAL, because the archive may lack it. Returns 0
  * (keep all) if that is not known yet, and undefined if the archive needs none.
  */
 export function archiveNeedsFrom(
-  { toldBy, unarchived, inherited }: BacklogNotes,
+  notes: BacklogNotes,
   isStandby: boolean,
   segmentBytes: bigint,
 ): bigint | undefined {
-  if (isStandby && toldBy === undefined) return 0n;
-  const first = inherited ?? (isStandby ? unarchived : undefined);
+  const first = firstUnarchived(notes, isStandby);
   if (first === undefined) return undefined;
   return first && segmentBytes ? segmentNumber(first, segmentBytes) * segmentBytes : 0n;
 }
@@ -129,22 +139,34 @@ function earlierHistories(names: readonly string[], forks: readonly Position[]):
 
 /**
  * Returns the WAL and history files that a new primary has to archive for its predecessors: those `present` among
- * `names`, the files in pg_wal, and the segments that are `missing` there.
+ * `names`, the files in pg_wal, and the segments that are `missing` there. `stored` is the first unarchived segment
+ * that this host knew before its boot.
  */
 export function inheritedFiles(
   { inherited, histories = [] }: BacklogNotes,
   names: readonly string[],
   { forks, segmentBytes }: WalHistory,
+  stored?: string,
 ): { readonly present: readonly string[]; readonly missing: readonly string[] } {
   const first = inherited || names.filter((name) => SEGMENT_NAME.test(name)).toSorted()[0];
   const segments = first === undefined ? [] : segmentsBefore(forks, first, segmentBytes);
   const here = new Set(names);
   const recent = (name: string) => timelineOf(name) >= timelineOf(first ?? '');
   const doubted = inherited ? histories : earlierHistories(names, forks).filter(recent);
+  const known = inherited || stored;
+  const needed = known === undefined ? [] : segmentsBefore(forks, known, segmentBytes);
   return {
     present: [...doubted, ...segments].filter((name) => here.has(name)),
-    missing: inherited ? segments.filter((name) => !here.has(name)) : [],
+    missing: needed.filter((name) => !here.has(name)),
   };
+}
+
+/**
+ * Whether this is the unfinished last segment of a timeline, which a promotion leaves. No restore reads it: the next
+ * timeline's first segment has the same records. Two promotions within one segment leave different files of one name.
+ */
+export function isPartial(name: string): boolean {
+  return name.endsWith('.partial');
 }
 
 /** Returns those of an old primary's files that a restore of the master's history needs. */

@@ -99,3 +99,12 @@ for (const [title, wanted, lacks] of [
     );
   });
 }
+
+test('the advice for a file that the archive refuses depends on its kind', (t) => {
+  t.regex(unpassed({ unarchived: 'X' }), /has X incomplete, move that copy away$/);
+  t.regex(unpassed({ unarchived: 'X.partial' }), /koi skips it$/);
+  t.regex(
+    unpassed({ unarchived: 'X.history' }),
+    /a different X.history, as after a promotion by hand/,
+  );
+});

@@ -3,6 +3,7 @@ import type { Instant } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
 import type { Check } from '../../core/facts/check.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
+import { isPartial } from './archive-backlog.ts';
 import { type Configuration, firstMistake, isOn, serverValue } from './configuration-facts.ts';
 import { waitsForDisks } from './server-settings.ts';
 
@@ -55,8 +56,11 @@ export function gapWarning(files: string): string {
   return `the archive may have a gap at ${files}. ${remedy}`;
 }
 
-/** Returns the advice for a file that a crash may have cut short. Most commands never replace a file in the archive. */
-function cutFileRemedy(name: string): string {
+/** Returns the advice for a refused file. Most commands never replace one in the archive, even if a crash has cut it. */
+function archiveRemedy(name: string): string {
+  if (isPartial(name)) return 'No restore needs that file, so koi skips it';
+  if (name.endsWith('.history'))
+    return `Only if the archive has a different ${name}, as after a promotion by hand, move that timeline's files out of the archive`;
   return `Only if the archive has ${name} incomplete, move that copy away`;
 }
 
@@ -198,10 +202,10 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
       (!isStandby && serverValue(configuration, 'archive_mode') !== 'off'),
     failure: ({ configuration: { unarchived }, refusedFile, log }) => {
       if (refusedFile !== undefined)
-        return `koi cannot archive ${refusedFile} of the old primary. ${cutFileRemedy(refusedFile)}`;
+        return `koi cannot archive ${refusedFile} of the old primary. ${archiveRemedy(refusedFile)}`;
       if (unarchived === null) return undefined;
       const cause = `${log} says why, unless its command hangs`;
-      return `the server cannot archive ${unarchived}: ${cause}. ${cutFileRemedy(unarchived)}`;
+      return `the server cannot archive ${unarchived}: ${cause}. ${archiveRemedy(unarchived)}`;
     },
   },
 ];

@@ -72,6 +72,7 @@ const ROWS: readonly (readonly [Partial<ChoreFacts>, Partial<ChoreArguments>])[]
   [REST, { 'archives-the-rest': 'own' }],
   [{ ...MASTER, ...REST }, { 'archives-the-rest': 'refused' }],
   [{ ...MASTER, ...HEIR }, { 'archives-the-rest': 'inherited' }],
+  [{ unarchived: { ...REST.unarchived, own: false } }, { 'archives-the-rest': 'refused' }],
   [HEIR, { 'archives-the-rest': 'inherited' }],
   [{ ...HEIR, receiver: undefined }, {}],
   [{ ...REST, isArchiving: true, keepsUnarchived: true }, {}],

@@ -115,9 +115,10 @@ export const CHORE_RULES = {
     const { isArchiving, unarchived } = facts;
     if (isArchiving) return undefined;
     // During a promotion the server has no history yet. After a very short one, it may follow again already.
-    if (unarchived?.inherited && (isMaster(facts) || followedMaster(facts))) return 'inherited';
-    const which = isMaster(facts) ? 'refused' : 'own';
-    return unarchived?.[which] && which;
+    const hasRole = isMaster(facts) || followedMaster(facts) !== undefined;
+    if (unarchived?.inherited && hasRole) return 'inherited';
+    if (unarchived?.own && !isMaster(facts)) return 'own';
+    return unarchived?.refused && hasRole && 'refused';
   },
   'releases-archived-wal': ({ keepsUnarchived, unarchived }) =>
     keepsUnarchived && unarchived?.own === false,

@@ -1,4 +1,5 @@
 // The marks in pg_wal/archive_status. The server's archiver goes by them, and so do pgBackRest and WAL-G.
+import { existsSync } from 'node:fs';
 import { rename, rm, writeFile } from 'node:fs/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { namesIn, syncPath } from '../../io/owned-files.ts';
@@ -16,6 +17,11 @@ const MARKS = 'pg_wal/archive_status';
 export function unarchivedFiles(instance: Instance): readonly string[] {
   const names = namesIn(instance.inData(MARKS)).map((name) => /^([\w.]+)\.ready$/.exec(name)?.[1]);
   return names.filter((name) => name !== undefined).toSorted();
+}
+
+/** Whether a WAL file is marked as done. */
+export function isMarkedDone(instance: Instance, name: string): boolean {
+  return existsSync(instance.inData(MARKS, `${name}.done`));
 }
 
 /**

@@ -1,6 +1,4 @@
 // Runs the host's archive_command and restore_command as the server would.
-import { createHash } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
@@ -8,10 +6,11 @@ import { textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import { now, unlessAborted } from '../../io/waiting.ts';
 import { type Configuration, fileValue, runningValue } from '../core/configuration-facts.ts';
-import { commandFor, historyName } from '../core/wal-names.ts';
+import { commandFor, historyName, SKIPPED_HISTORY } from '../core/wal-names.ts';
 import type { Instance } from '../server/instance.ts';
 import { askSetting } from '../server/places.ts';
 import { serverVariables } from '../server/server-variables.ts';
+import { digestOfRecords } from '../server/switched-segment.ts';
 import { valueAfterReload } from './configure.ts';
 
 /**
@@ -27,17 +26,20 @@ const TIMELINE_SEARCH_MAX: Duration = 1_000;
 const COMPARISON_MAX: Duration = 20_000;
 
 /**
- * Returns the archive_command for koi to run, which may be empty. Undefined if archive_mode is `off`, or `always`, with
- * which a standby archives by itself.
+ * Returns the archive_command for koi to run, which may be empty. Undefined unless archive_mode is `mode`. With
+ * `always`, a standby archives by itself.
  */
-export async function archiveCommand({ places, run }: Instance): Promise<string | undefined> {
+export async function archiveCommand(
+  { places, run }: Instance,
+  mode = 'on',
+): Promise<string | undefined> {
   const ask = async (name: string) => {
     const file = run.pathOf('postgresql.conf');
     const { succeeded, out, errors } = await askSetting(places.bin, name, places.data, file);
     if (!succeeded) throw new Error(`cannot read ${name}: ${errors}`);
     return out;
   };
-  return (await ask('archive_mode')) === 'on' ? await ask('archive_command') : undefined;
+  return (await ask('archive_mode')) === mode ? await ask('archive_command') : undefined;
 }
 
 /**
@@ -87,24 +89,26 @@ async function withFetched<Value>(
   }
 }
 
-/** Whether restore_command can fetch this WAL file from the archive. False if there is no such command. */
+/**
+ * Returns a command that fetches a file from the archive, or an empty text: restore_command, or a copy from the place
+ * to which the command `archiving` copies, as the example in PostgreSQL's manual does.
+ */
+async function fetchCommand(instance: Instance, archiving: string): Promise<string> {
+  const [, place] = /(?:^|&& *)cp +"?%p"? +"?(\/[\w./-]+%f)"? *$/.exec(archiving) ?? [];
+  return place ? `cp ${place} %p` : ((await valueAfterReload(instance, 'restore_command')) ?? '');
+}
+
+/** Whether koi can fetch this WAL file from the archive. */
 export async function isRestorable(instance: Instance, name: string, task: Task): Promise<boolean> {
-  const command = await valueAfterReload(instance, 'restore_command');
+  const command = await fetchCommand(instance, (await archiveCommand(instance)) ?? '');
   if (!command) return false;
   const fetch = { command, name, limit: COMPARISON_MAX };
   return (await withFetched(instance, fetch, task, () => true)) ?? false;
 }
 
-async function digestOf(file: string): Promise<string> {
-  const hash = createHash('sha256');
-  for await (const bytes of createReadStream(file)) hash.update(bytes);
-  return hash.digest('hex');
-}
-
 /**
- * Whether the archive has a file with the same name and contents as this one in pg_wal. Undefined if koi has no way to
- * read the archive: neither by restore_command, nor at the place to which the command `archiving` copies, as the
- * example in PostgreSQL's manual does.
+ * Whether the archive has a file that serves a restore as well as this one in pg_wal: one of the same name and with
+ * the same records. Undefined if koi has no way to read the archive.
  */
 export async function equalsArchived(
   instance: Instance,
@@ -112,11 +116,13 @@ export async function equalsArchived(
   name: string,
   task: Pick<Task, 'signal'>,
 ): Promise<boolean | undefined> {
-  const [, place] = /(?:^|&& *)cp +"?%p"? +"?(\/[\w./-]+%f)"? *$/.exec(archiving) ?? [];
-  const command = place ? `cp ${place} %p` : await valueAfterReload(instance, 'restore_command');
+  const command = await fetchCommand(instance, archiving);
   if (!command) return undefined;
+  const own = instance.inData('pg_wal', name);
+  // The history file of a skipped number only lets a restore look further. Any other one does that too.
+  const isPlaceholder = name.endsWith('.history') && textOf(own) === SKIPPED_HISTORY;
   const compare = async (path: string) =>
-    (await digestOf(path)) === (await digestOf(instance.inData('pg_wal', name)));
+    isPlaceholder || (await digestOfRecords(path, name)) === (await digestOfRecords(own, name));
   const fetch = { command, name, limit: COMPARISON_MAX };
   return (await withFetched(instance, fetch, task, compare)) ?? false;
 }

@@ -4,6 +4,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { NoAnswer, now, pause, unlessAborted, within } from '../../io/waiting.ts';
+import { isPartial } from '../core/archive-backlog.ts';
 import { settingLines } from '../core/server-settings.ts';
 import { SEGMENT_NAME } from '../core/wal-names.ts';
 import { markFiles, unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
@@ -45,9 +46,9 @@ export async function archiveRest(
     const isStored =
       (await archiveFile(instance, command, name, task)) ||
       (await equalsArchived(instance, command, name, task));
-    instance.refusedFile = isStored ? undefined : name;
-    if (!isStored) return name;
-    task.say(`has archived ${name} of the old primary`);
+    instance.refusedFile = isStored || isPartial(name) ? undefined : name;
+    if (instance.refusedFile !== undefined) return name;
+    task.say(`has ${isStored ? 'archived' : 'skipped'} ${name} of the old primary`);
     await markFiles(instance, [name], 'done');
   }
   return undefined;

@@ -19,7 +19,7 @@ import { USES_ARCHIVE } from '../server/run-files.ts';
 import { admitPeers, dueRewrite } from './admit.ts';
 import { archiveAsStandby, keepUnarchivedWal } from './archive.ts';
 import { correctConfiguration, dueCorrection, sourceOf } from './configure.ts';
-import { inheritWal, skipDuplicates } from './inherit-wal.ts';
+import { freeArchiver, inheritWal } from './inherit-wal.ts';
 import { disconnect, makeRole, roleCorrection, sendersOfOtherRoles } from './koi-role.ts';
 import { isStandInSpare, setSynchronousStandbys } from './set-synchronous-standbys.ts';
 import {
@@ -43,13 +43,14 @@ function unarchivedOf(
   { serverStatus, details }: ObservedFacts,
 ): ChoreFacts['unarchived'] {
   if (serverStatus === undefined || details === undefined) return undefined;
-  const isOn = runningValue(details.configuration, 'archive_mode') === 'on';
-  const hasCommand = isOn && runningValue(details.configuration, 'archive_command') !== '';
+  const mode = runningValue(details.configuration, 'archive_mode');
+  const hasArchiver = mode === 'always' || (mode === 'on' && !serverStatus.isStandby);
+  const hasCommand = mode === 'on' && runningValue(details.configuration, 'archive_command') !== '';
   const failing = details.configuration.unarchived;
   return {
     own: serverStatus.isStandby && hasCommand && unarchivedFiles(instance).length > 0,
     inherited: isInheritanceDue(instance.run.flags, Date.now()),
-    refused: hasCommand && failing !== null && timelineOf(failing) < serverStatus.timeline,
+    refused: hasArchiver && failing !== null && timelineOf(failing) < serverStatus.timeline,
   };
 }
 
@@ -120,12 +121,12 @@ function choreHandlersOf(
     timeline: serverStatus?.timeline ?? 0,
     segmentBytes: segmentBytesOf(details?.configuration),
     isStandby: serverStatus?.isStandby === true,
-    isModeOn: details !== undefined && runningValue(details.configuration, 'archive_mode') === 'on',
+    mode: details && runningValue(details.configuration, 'archive_mode'),
   };
   const archiving = {
     own: (job: Task) => archiveAsStandby(instance, job),
     inherited: (job: Task) => inheritWal(instance, heir, job),
-    refused: (job: Task) => skipDuplicates(instance, heir, job),
+    refused: (job: Task) => freeArchiver(instance, heir, job),
   };
   return {
     'admits-peers': (task) => admitPeers(instance, task, serverStatus?.isStandby === false),

@@ -1,15 +1,24 @@
 // Lets a new primary's archiver store the WAL that its predecessor has left, since that may never come back.
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Task } from '../../io/database.ts';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { becomesTrue, pause } from '../../io/waiting.ts';
-import { inheritedFiles } from '../core/archive-backlog.ts';
+import { inheritedFiles, isPartial } from '../core/archive-backlog.ts';
 import { GAP_SETTING, gapWarning } from '../core/checks.ts';
 import { quoted } from '../core/server-settings.ts';
 import { forksIn, historyName, timelineOf } from '../core/wal-names.ts';
-import { markFiles, unarchivedFiles, unmarkFile, wakeArchiver } from '../server/archive-marks.ts';
+import {
+  isMarkedDone,
+  markFiles,
+  unarchivedFiles,
+  unmarkFile,
+  wakeArchiver,
+} from '../server/archive-marks.ts';
+import { storedBacklog } from '../server/backlog-file.ts';
 import type { Instance } from '../server/instance.ts';
 import { textsFrom } from '../server/questions.ts';
+import { padSegment } from '../server/switched-segment.ts';
 import { archiveCommand, archiveFile, equalsArchived, isRestorable } from './archive-commands.ts';
 
 const RETRY_AFTER: Duration = 15_000;
@@ -28,8 +37,8 @@ export interface InheritingServer {
   readonly timeline: number;
   readonly segmentBytes: number;
   readonly isStandby: boolean;
-  /** Whether archive_mode is `on`. With `always`, a standby has archived all WAL itself. */
-  readonly isModeOn: boolean;
+  /** Its archive_mode. With `always`, a standby has itself archived each segment that it has received to the end. */
+  readonly mode: string | undefined;
 }
 
 /** Notes a gap in the database itself, so that every later primary warns of it. */
@@ -42,6 +51,18 @@ async function noteGap(instance: Instance, names: readonly string[], task: Task)
   );
 }
 
+/** Makes a segment equal to the old primary's, and resolves with whether it differed. It is valid WAL either way. */
+async function pad(instance: Instance, name: string, task: Task): Promise<boolean> {
+  try {
+    const hasChanged = await padSegment(instance.inData('pg_wal', name));
+    if (hasChanged) task.say(`has added the zeros behind the WAL switch in ${name}`);
+    return hasChanged;
+  } catch (error) {
+    task.say(`cannot check the end of ${name}, so the archive may refuse it: ${messageOf(error)}`);
+    return false;
+  }
+}
+
 /**
  * Marks the WAL that the old primary has not archived as ready for this server's archiver. Records a gap in the archive
  * if some of it is neither here nor restorable.
@@ -52,15 +73,22 @@ export async function inheritWal(
   task: Task,
 ): Promise<void> {
   const { run } = instance;
-  if (heir.isModeOn) {
-    const { present, missing } = inheritedFiles(run.flags, namesIn(instance.inData('pg_wal')), {
+  if (heir.mode === 'on' || heir.mode === 'always') {
+    const history = {
       forks: forksIn(textOf(instance.inData('pg_wal', historyName(heir.timeline))) ?? ''),
       segmentBytes: BigInt(heir.segmentBytes),
-    });
-    await markFiles(instance, present, 'ready');
+    };
+    const names = namesIn(instance.inData('pg_wal'));
+    const { present, missing } = inheritedFiles(run.flags, names, history, storedBacklog(instance));
+    const due = present.filter((name) => heir.mode === 'on' || !isMarkedDone(instance, name));
+    for (const name of due) {
+      task.signal.throwIfAborted();
+      await pad(instance, name, task);
+      await markFiles(instance, [name], 'ready');
+    }
     wakeArchiver(instance);
-    if (present.length > 0)
-      task.say(`lets the server archive the last WAL of the old primary, from ${present[0]} on`);
+    if (due.length > 0)
+      task.say(`lets the server archive the last WAL of the old primary, from ${due[0]} on`);
     const last = missing.at(-1);
     if (last !== undefined && !heir.isStandby && !(await isRestorable(instance, last, task)))
       await noteGap(instance, missing, task);
@@ -123,34 +151,50 @@ async function skipUnseen(
 }
 
 /**
- * Frees an archiver that fails for an inherited file which the old primary has stored already, by marking such files as
- * done. Many commands refuse them, like the example in PostgreSQL's manual. A file that differs in the archive stays in
- * the way. If koi cannot read the archive, it skips the apparent duplicates unchecked, and may record a gap. Ends with
- * a pause before the next attempt.
+ * Marks the first of these files as done if the old primary has stored them already. Many commands refuse such files,
+ * like the example in PostgreSQL's manual. A file with other records in the archive stays in the way. If koi cannot
+ * read the archive, a primary skips the apparent duplicates unchecked, and may record a gap.
  */
-export async function skipDuplicates(
+async function skipDuplicates(
   instance: Instance,
-  { timeline }: InheritingServer,
+  heir: InheritingServer,
+  inherited: readonly string[],
   task: Task,
 ): Promise<void> {
-  const command = await archiveCommand(instance);
-  const [failing] = await instance.local.ask(FAILING_FILE);
-  // The archiver takes history files first, and repeats a file until it is stored.
-  const waiting = unarchivedFiles(instance).filter((name) => timelineOf(name) < timeline);
-  const inherited = [...new Set([...waiting.filter((name) => name === failing), ...waiting])];
-  if (command && failing !== undefined && inherited[0] === failing) {
-    const equal: string[] = [];
-    let isEqual: boolean | undefined;
-    for (const name of inherited) {
-      isEqual = await equalsArchived(instance, command, name, task);
-      if (!isEqual) break;
-      equal.push(name);
+  const command = (await archiveCommand(instance, heir.mode)) ?? '';
+  const equal: string[] = [];
+  let isEqual: boolean | undefined;
+  for (const name of inherited) {
+    isEqual = await equalsArchived(instance, command, name, task);
+    if (!isEqual) break;
+    equal.push(name);
+  }
+  await markFiles(instance, equal, 'done');
+  if (command && !heir.isStandby && equal.length === 0 && isEqual === undefined) {
+    const refused = await refusedAsDuplicates(instance, command, inherited, task);
+    await skipUnseen(instance, command, refused, task);
+  }
+}
+
+/** Frees an archiver that fails for a file of an earlier timeline. Ends with a pause before the next attempt. */
+export async function freeArchiver(
+  instance: Instance,
+  heir: InheritingServer,
+  task: Task,
+): Promise<void> {
+  const [failing = ''] = await instance.local.ask(FAILING_FILE);
+  const waiting = unarchivedFiles(instance).filter((name) => timelineOf(name) < heir.timeline);
+  if (waiting.includes(failing)) {
+    if (isPartial(failing)) {
+      task.say(`the archive does not take ${failing}. koi skips it, since no restore needs it`);
+      await markFiles(instance, [failing], 'done');
+    } else if (!(await pad(instance, failing, task))) {
+      // The archiver takes history files first, and repeats a file until it is stored.
+      await skipDuplicates(instance, heir, [...new Set([failing, ...waiting])], task);
     }
-    await markFiles(instance, equal, 'done');
-    if (equal.length === 0 && isEqual === undefined) {
-      const refused = await refusedAsDuplicates(instance, command, inherited, task);
-      await skipUnseen(instance, command, refused, task);
-    }
+    // The next segment has the records of a skipped .partial. And only a stored file ends the archiver's failure.
+    if (!heir.isStandby && unarchivedFiles(instance).length === 0)
+      await instance.withServer(5_000, (session) => session.run('select pg_switch_wal()'));
     wakeArchiver(instance);
   }
   await pause(RETRY_AFTER, task.signal);

@@ -1,5 +1,6 @@
 // Moves the slots as wal-slots.ts plans. It is no chore: a takeover must not wait for it, and in maintenance a slot
 // that stood still would keep all WAL.
+import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { inSyncOf } from '../../core/stored/stored-value.ts';
@@ -8,6 +9,7 @@ import { archiveNeedsFrom } from '../core/archive-backlog.ts';
 import { slotWarnings } from '../core/slot-rules.ts';
 import { lsnOf } from '../core/wal-names.ts';
 import { planWalSlots, type SlotChange, walSlotOf } from '../core/wal-slots.ts';
+import { storeBacklog } from '../server/backlog-file.ts';
 import type { Instance } from '../server/instance.ts';
 import { type Receivers, type ServerStatus, SLOTS } from '../server/questions.ts';
 import { ownSlot } from './slots.ts';
@@ -67,6 +69,10 @@ export async function keepWal(
   });
   if (!serverStatus.isStandby)
     warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
+  // On a full disk, the slots must still advance.
+  await storeBacklog(instance, serverStatus.isStandby).catch((error) =>
+    warnings.push(`koi cannot note which WAL the archive lacks: ${messageOf(error)}`),
+  );
   if (changes.length === 0) return warnings;
   // These statements wait for the disk, and the status queries must not wait behind them.
   await instance.withServer(CHANGE_MAX, async (session) => {

@@ -15,6 +15,7 @@ import { runningValue, segmentBytesOf } from '../core/configuration-facts.ts';
 import { type ServerSettings, settingsBelow } from '../core/server-settings.ts';
 import { freeTimeline, historyName, SKIPPED_HISTORY } from '../core/wal-names.ts';
 import { markStraySegments } from '../server/archive-marks.ts';
+import { storedBacklog } from '../server/backlog-file.ts';
 import type { Instance } from '../server/instance.ts';
 import type { Details, ServerFacts, ServerStatus } from '../server/questions.ts';
 import type { Flags } from '../server/run-files.ts';
@@ -183,7 +184,8 @@ async function recordSlotsAndBacklog(
     task.say(`cannot note the slots of this standby, and may drop them later: ${messageOf(error)}`),
   );
   try {
-    run.setFlags(notesAfterPromotion(run.flags, promotion, Date.now()));
+    const hasBacklog = storedBacklog(instance) !== undefined;
+    run.setFlags(notesAfterPromotion(run.flags, { ...promotion, hasBacklog }, Date.now()));
     const isModeOn = details && runningValue(details.configuration, 'archive_mode') === 'on';
     if (isModeOn && serverStatus?.replayed && !promotion.wasPrimary)
       await markStraySegments(
