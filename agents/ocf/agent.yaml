@@ -11,8 +11,8 @@ description: |
   `redis` and `rabbitmq-cluster` need more than that and cannot be promoted here. A host without a score, or with one
   below zero, cannot become master; of two hosts, the one with the higher score does.
 
-  Like Pacemaker, koi trusts a stop or demote that succeeds, and kills nothing after it. `anything` stops only one
-  process, and leaves its workers running: use the agent `command` instead.
+  After the stop of an agent that runs only on the master, koi kills the processes that its start has left, such as the
+  workers of `anything`. Like Pacemaker, it trusts the demote of an agent that can be promoted.
 
   For addresses the agent `virtual-ip` is faster than IPaddr2, and for units `systemd-unit` is faster than any OCF
   agent.

@@ -7,6 +7,9 @@ import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
+import { readPopulated, removeCgroup } from '../../../services/runner/src/io/process/cgroup.ts';
+import { missingCgroups } from '../../../services/runner/src/io/process/cgroup-need.fixture.ts';
+import { openCgroupPlace } from '../../../services/runner/src/io/process/cgroup-place.ts';
 import { ON_MASTER, type Settings, TrialService } from './trial-service.ts';
 
 /** An OCF agent that prints the name of its action, and exits with the code that was set for it. */
@@ -16,6 +19,7 @@ echo "$1"
 [ "$OCF_RESKEY_ip:$OCF_RESKEY_word" = '192.0.2.10:a b=c' ] || exit 99
 [ "$OCF_RESOURCE_INSTANCE:$OCF_RESOURCE_PROVIDER:$OCF_RESOURCE_TYPE" = trial:test:Fake ] || exit 98
 [ -d "$HA_RSCTMP" ] || exit 97
+[ -z "$WORKER" ] || setsid -f sleep 60 >/dev/null 2>&1
 [ "$1" != notify ] || env | sed -n 's/OCF_RESKEY_CRM_meta_notify_//p' | sort
 eval "[ -z \\"\\$SCORE_$1\\" ] || crm_master -l reboot \\$SCORE_$1"
 eval "exit \\\${CODE_$1:-0}"
@@ -172,3 +176,17 @@ test('an agent that is not installed is refused', (t) => {
   const file = `${service.folder}/resource.d/heartbeat/IPadr`;
   t.is(run('start'), `this host has no ${file}: apt-get install resource-agents 1`);
 });
+
+const withCgroups = skipIfMissing(test, missingRoot() ?? missingCgroups());
+
+for (const action of ['demote', 'stop']) {
+  withCgroups(`${action} kills the workers that the agent's stop leaves`, (t) => {
+    const { service, run } = open(t, 'no');
+    const cgroup = openCgroupPlace(service.folder);
+    t.teardown(() => removeCgroup(cgroup));
+    t.is(run('promote', {}, { KOI_CGROUP: cgroup, WORKER: '1' }), 'start 0');
+    t.true(readPopulated(cgroup));
+    t.regex(run(action, {}, { KOI_CGROUP: cgroup }), /they are killed 0$/);
+    t.false(readPopulated(cgroup));
+  });
+}
