@@ -203,7 +203,7 @@ koi_need_time() { # 60000
       return 1
       ;;
   esac
-  if [ -n "${KOI_TIME_SET:-}" ] || [ "${KOI_REASON:-}" = lost-lease ]; then return 1; fi
+  if [ -n "${KOI_TIME_SET:-}${KOI_HURRY:-}" ] || [ "${KOI_REASON:-}" = lost-lease ]; then return 1; fi
   koi_can_tell koi_need_time || return 0
   read -r koi_now koi_told </proc/uptime
   koi_write until "$(((${koi_now%.*} + 1) * 1000 + $1))"

@@ -18,6 +18,9 @@ export const DEMOTE_START_MAX: Duration = 50;
 /** After this share of demoteGrace, services that are still promoted get SIGKILL. */
 export const KILL_SHARE = 0.7;
 
+/** Until this share, the stop scripts of killed services keep their order: a mount is busy until its users are gone. */
+export const ORDER_SHARE = 0.8;
+
 /** The share of demoteGrace that koi-deadman gives koi-runner to start the demotion. */
 const DEADMAN_MARGIN_SHARE = 0.15;
 

@@ -1,5 +1,5 @@
 // The exceptions from the order of priorities: a restart in place (F1, F5 to F7), a failed service without failover
-// (F2), and a freeze (F6).
+// (F2), a freeze (F6), and the haste after a lost lease or a database's failure (M4, F8).
 import type { Action } from '@koi/lib/base/service-action';
 import { RUNNING_CHECK, type ServiceReport } from '@koi/lib/protocol/report';
 import type { ServiceDefinition } from '../../../services/runner/src/core/facts/service-definition.ts';
@@ -20,7 +20,7 @@ export class OrderExcuses {
 
   /** Whether a service may go down while those above it stay up. A host that leaves its role keeps the order. */
   mayFallAlone(runner: SimRunner, service: string, action: 'demote' | 'stop'): boolean {
-    if (runner.scripts.isFreezing(service)) return true;
+    if (runner.scripts.isFreezing(service) || isInHaste(runner, service, action)) return true;
     return this.#restarted.has(`${runner.name}/${service}`) && keepsRole(runner, action);
   }
 }
@@ -29,6 +29,21 @@ export class OrderExcuses {
 export function isLeftBehind(runner: SimRunner, lower: ServiceDefinition): boolean {
   if (lower.onFailure?.failover !== false && lower.fingerprint === '') return false;
   return keepsFailing(reportOf(runner, lower.name));
+}
+
+/** M4, F6, F8: whether this script has to end a promotion so urgently that it does not wait for slow services. */
+function isInHaste(runner: SimRunner, service: string, action: 'demote' | 'stop'): boolean {
+  const { core, services } = runner;
+  if (core === undefined || !core.promoted) return false;
+  const { inSuspension } = services.find(({ name }) => name === service) ?? {};
+  const isLeaseLost = core.leaseLeft === undefined;
+  if (action === 'demote')
+    return isLeaseLost && (inSuspension === 'demoted' || inSuspension === 'needless');
+  const hasDatabaseFailed = core.services.some(
+    ({ name, failure, data }) =>
+      failure !== '' && (data !== undefined || runner.scripts.hasAgent(name)),
+  );
+  return reportOf(runner, service)?.state === 'failing' && (isLeaseLost || hasDatabaseFailed);
 }
 
 /** Whether the host has no reason to run this script for all its services. */

@@ -46,6 +46,7 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
     leaving: shutdown.begun,
     reason: reasonOf(parts, now),
     timeLeft: earliest(killAt, fenceAt) - now,
+    haste: hasteOf(parts),
     declined,
     // D3: until there is a new master, services must not follow the old one, which is silent.
     follows: supervision.replicas.sealing ? undefined : follows,
@@ -84,6 +85,12 @@ function reasonOf({ shutdown, supervision, ownLease }: RunnerParts, now: Instant
   if (!ownLease.holding(now) && supervision.promoted) return 'lost-lease';
   if (supervision.failed) return 'failure';
   return shutdown.begun ? 'shutdown' : 'planned';
+}
+
+/** Returns how urgent it is that nothing stays promoted. */
+function hasteOf({ lostLease, supervision }: RunnerParts): Orders['haste'] {
+  if (lostLease.isOverdue) return 'overdue';
+  return lostLease.isLosing || supervision.failedDatabase.awaitsFailover ? 'urgent' : 'none';
 }
 
 /** Returns which scripts may start now. */

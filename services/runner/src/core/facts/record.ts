@@ -93,6 +93,8 @@ export interface ServiceRecord {
   readonly epoch: number;
   readonly killing: boolean;
   readonly running: RunRecord | undefined;
+  /** F3: whether a lost lease demotes it although it is not `promoted`. */
+  readonly mayRunByHand?: boolean;
   /** Set while the state of the service is unknown. */
   readonly doubt?: InDoubtStep | undefined;
   /** The last master that was passed to the service's scripts. Absent: none. */

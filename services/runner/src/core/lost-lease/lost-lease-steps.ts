@@ -4,7 +4,7 @@
 // README.md in this directory leads through all steps.
 
 import { describeDuration, earliest, type Instant, NEVER } from '@koi/lib/base/time';
-import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
+import { KILL_SHARE, ORDER_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { Input } from '../facts/input.ts';
 import type { OwnLease } from '../lease/own-lease.ts';
@@ -23,6 +23,8 @@ export class LostLeaseSteps {
   #owner: 'nobody' | 'asked' | 'runner' | 'deadman' = 'nobody';
   /** When this process takes over from a deadman that has the lock and has not finished. */
   #takeoverAt: Instant = NEVER;
+  /** Until when the stop scripts of killed services keep their order. */
+  #orderEndsAt: Instant = NEVER;
   readonly #margins = new Margins();
 
   constructor(ownLease: OwnLease, supervision: Supervision, emit: (effect: Effect) => void) {
@@ -38,18 +40,23 @@ export class LostLeaseSteps {
     if (this.#owner === 'deadman') return this.#takeoverAt;
     return this.yieldsToDeadman
       ? NEVER
-      : earliest(this.#ownLease.record.killAt, this.#ownLease.record.fenceAt);
+      : earliest(this.#ownLease.record.killAt, this.#orderEndsAt, this.#ownLease.record.fenceAt);
   }
 
   /** Whether the deadman takes services down, or may do so: then this process runs no scripts and kills nothing. */
   get yieldsToDeadman(): boolean {
     if (this.#owner === 'deadman') return true;
-    return this.#losing && this.#supervision.promoted && !this.#holds(this.#ownLease.record.epoch);
+    return this.isLosing && this.#supervision.promoted && !this.#holds(this.#ownLease.record.epoch);
   }
 
   /** Whether a lease has ended whose epoch is not released yet. */
-  get #losing(): boolean {
+  get isLosing(): boolean {
     return this.#ownLease.record.ended && this.#ownLease.unreleased;
+  }
+
+  /** Whether so little time is left that no stop script may wait for another service. */
+  get isOverdue(): boolean {
+    return this.isLosing && this.#ownLease.record.killAt === NEVER && this.#orderEndsAt === NEVER;
   }
 
   /** Whether this process has the lock of an epoch, and may demote its services. */
@@ -61,7 +68,7 @@ export class LostLeaseSteps {
   expire(now: Instant): readonly ServiceFailure[] {
     const { record: lease } = this.#ownLease;
     if (this.#ownLease.expire(now)) this.#begin(now);
-    if (this.#losing && this.#supervision.promoted && this.#lockedEpoch !== lease.epoch) {
+    if (this.isLosing && this.#supervision.promoted && this.#lockedEpoch !== lease.epoch) {
       this.#claim(lease.epoch, false);
     }
     if (this.#owner === 'deadman' && now >= this.#takeoverAt) {
@@ -73,6 +80,7 @@ export class LostLeaseSteps {
     // The deadman may have demoted the services already. The answer about the lock arrives in a moment.
     if (this.yieldsToDeadman) return [];
     const failures = now < lease.killAt ? [] : this.#kill(now);
+    if (now >= this.#orderEndsAt) this.#orderEndsAt = NEVER;
     if (now >= lease.fenceAt) this.#fence(now);
     return failures;
   }
@@ -133,7 +141,7 @@ export class LostLeaseSteps {
 
   /** Once for each lost lease, when everything is down: logs and returns how much time was left. */
   margin(now: Instant): MarginReport | undefined {
-    if (!this.#losing) return undefined;
+    if (!this.isLosing) return undefined;
     const report = this.#margins.measure(this.#ownLease, this.#supervision, now);
     if (report !== undefined) this.#say(report.lostLease.late ? 'error' : 'warn', report.text);
     return report;
@@ -159,6 +167,8 @@ export class LostLeaseSteps {
     const { leaseEnd, demoteGrace, fenceAt } = this.#ownLease.record;
     this.#ownLease.schedule({ killAt: NEVER });
     if (now >= fenceAt) this.#ownLease.schedule({ fenceAt: now + (1 - KILL_SHARE) * demoteGrace });
+    if (this.#supervision.promoted)
+      this.#orderEndsAt = this.#ownLease.record.fenceAt - (1 - ORDER_SHARE) * demoteGrace;
     const ago = describeDuration(now - leaseEnd);
     return this.#supervision.kills.killPromoted(
       `it is still promoted ${ago} after the end of its lease`,

@@ -15,6 +15,8 @@ export class Margins {
   #reportedEpoch = 0;
   /** The last epoch whose lease still ran by this host's clock when another host was master. */
   #overtakenEpoch = 0;
+  /** The services that were still promoted at the end of demoteGrace. */
+  #late: readonly string[] | undefined;
 
   /** Records that another host was master while the lease of this epoch still seemed to run. */
   overtaken(epoch: number): void {
@@ -28,11 +30,14 @@ export class Margins {
   /** Called in each step while a lease is over and not released. Returns a report once, when everything is down. */
   measure(
     { demoteAt, record: { epoch, demoteGrace } }: OwnLease,
-    services: Pick<Supervision, 'promoted' | 'unseen' | 'suspended'>,
+    services: Pick<Supervision, 'services' | 'promoted' | 'unseen' | 'suspended'>,
     now: Instant,
   ): MarginReport | undefined {
     if (services.promoted) {
+      if (this.#lostEpoch !== epoch) this.#late = undefined;
       this.#lostEpoch = epoch;
+      if (now >= demoteAt + demoteGrace)
+        this.#late ??= services.services.filter(({ promoted }) => promoted).map(({ name }) => name);
       return undefined;
     }
     const down = Math.min(now, this.#downAt) - demoteAt;
@@ -42,7 +47,10 @@ export class Margins {
     const { margin, late, clause } =
       epoch === this.#overtakenEpoch ? withoutMargin(down) : withMargin(down, demoteGrace);
     const frozen = services.suspended.map((name) => `; ${name} was only suspended`).join('');
-    const summary = `${clause}${frozen}${describeUnseen(services.unseen)}`;
+    const names = this.#late ?? [];
+    const isPartlyLate = late && names.length > 0 && names.length < services.services.length;
+    const culprits = isPartlyLate ? `; late: ${names.join(', ')}` : '';
+    const summary = `${clause}${culprits}${frozen}${describeUnseen(services.unseen)}`;
     return {
       service: '',
       action: LOST_LEASE_ACTION,

@@ -246,3 +246,10 @@ test('F7: an order does not take down a service that is just starting after a fa
     ['app promote'],
   );
 });
+
+test('F2: the kill after a second stop signal does not fail the host', (t) => {
+  const trial = Trial.master({ ...definition('worker', 70), onFailure: { failover: false } });
+  trial.feed({ kind: 'stop' });
+  trial.feed({ kind: 'stop' });
+  t.is(trial.report?.state, 'stopped');
+});

@@ -1,9 +1,10 @@
-// Tests what the failure of another service, or its slowness, does to a database (F5, F6).
+// Tests what the failure of another service, or its slowness, does to a database (F5, F6, F8).
 import type { Bulletin } from '@koi/lib/protocol/bulletin';
 import test from 'ava';
 import type { ScriptReport } from '../facts/input.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { definition, killed, Trial } from '../runner-core.fixture.ts';
+import { APPLICATIONS_TIME } from './failed-database.ts';
 import { REJOINS_WITHIN } from './held-failures.ts';
 
 const DATABASE: ServiceDefinition = { ...definition('db', 50), inSuspension: 'frozen' };
@@ -109,15 +110,14 @@ test('F6: a primary is suspended next to Redis, until that server ends', (t) => 
   t.true(trial.scripts.includes('db demote'));
 });
 
-test('F6: Redis waits for no application next to a freeze or F2, unless it may need a mount', (t) => {
+test('F6: Redis waits for no application, unless it may need a mount', (t) => {
   const isDemotedAtOnce = (...others: ServiceDefinition[]) => {
     const trial = masterOf(REDIS, APPLICATION, ...others);
     trial.pass(1_600);
     return trial.scripts.includes('redis demote');
   };
   t.true(isDemotedAtOnce(DATABASE));
-  t.true(isDemotedAtOnce({ ...definition('worker', 80), onFailure: { failover: false } }));
-  t.false(isDemotedAtOnce());
+  t.true(isDemotedAtOnce());
   t.false(isDemotedAtOnce({ ...DATABASE, priority: 5 }, MOUNT));
 });
 
@@ -133,4 +133,53 @@ test('F6: a database reports beforehand why it would not be suspended', (t) => {
   t.is(why(REDIS, DATABASE, APPLICATION), undefined);
   t.regex(why(MOUNT, DATABASE) ?? '', /may need mount/);
   t.regex(why({ ...DATABASE, inSuspension: 'replaced' }) ?? '', /replaces/);
+});
+
+/** A master with a long lease, whose database has reported data. */
+function primaryWith(...others: readonly ServiceDefinition[]): Trial {
+  const trial = masterOf(DATABASE, ...others);
+  trial.promote(1, 9_000);
+  status(trial, 'db', 90, { data: '1.5' });
+  return trial;
+}
+
+test('F8: after a crash of the database, a slow application is killed, but not its mount', (t) => {
+  const trial = primaryWith(MOUNT, APPLICATION);
+  status(trial, 'db', 1);
+  t.like(trial.script('app').environment, { time: APPLICATIONS_TIME, isHurried: true });
+  trial.finish(0, ['demote']);
+  t.deepEqual(killed(trial.pass(APPLICATIONS_TIME - 1)), []);
+  t.deepEqual(killed(trial.pass(1)), ['app']);
+  trial.endAs('app', { kind: 'signalled', signal: 'SIGKILL' });
+  trial.feed({ kind: 'killed', service: 'app' });
+  t.deepEqual(killed(trial.pass(5_000)), [], 'its stop may release what no kill does');
+  t.deepEqual(trial.scripts, ['app stop']);
+  trial.finish(0, ['failed']);
+  t.false(trial.runner.promoted);
+});
+
+test('F8: the failover does not wait for the stop of a demoted application', (t) => {
+  const trial = primaryWith(APPLICATION);
+  status(trial, 'db', 1);
+  for (const service of ['app', 'db', 'db']) trial.end(service);
+  t.false(trial.runner.promoted);
+  t.deepEqual(killed(trial.pass(5_000)), []);
+  t.deepEqual(trial.scripts, ['app stop']);
+});
+
+test('F8: the crash is noticed although the application has failed first', (t) => {
+  const trial = primaryWith(APPLICATION);
+  status(trial, 'app', 1);
+  t.deepEqual(killed(trial.pass(3_000)), []);
+  trial.feed({ kind: 'status-wanted', service: 'db' });
+  t.is(trial.script('db').environment.state, 'master');
+  trial.end('db', 1);
+  t.deepEqual(killed(trial.pass(APPLICATIONS_TIME)), ['app']);
+});
+
+test('F8: a switchover gives the application its time', (t) => {
+  const trial = primaryWith(APPLICATION);
+  trial.promote(1, 9_000, { target: 'standby' });
+  t.is(trial.script('app').environment.time, 30_000);
+  t.deepEqual(killed(trial.pass(8_000)), []);
 });

@@ -30,7 +30,9 @@ function applyTakedown(service: Service, outcome: Exclude<TakenDown, 'suspended'
     service.failure = `${service.name} had to be killed by the deadman`;
   } else if (service.state === 'failing') {
     // The service had failed before, and still runs.
-    const left = service.remaining.filter((action) => action !== 'stop' || service.begun);
+    const left = service.remaining.filter((action) =>
+      action === 'stop' ? service.begun : action !== 'demote',
+    );
     service.remaining = stopping ? ['stop', ...left] : left;
     if (service.remaining.length === 0) service.state = 'failed';
   } else if (service.state !== 'failed') {
@@ -44,9 +46,9 @@ function applyTakedown(service: Service, outcome: Exclude<TakenDown, 'suspended'
  */
 export function beginKill(service: Service, text: string): boolean {
   service.killing = true;
-  // A killed stop script may not have finished its work, so it runs again.
-  const stops = service.state === 'failing' && service.running?.action === 'stop';
-  if (stops) service.remaining = ['stop', ...service.remaining];
+  // A killed stop script may not have finished its work, so it runs again. No other script delays it.
+  if (isStopAhead(service))
+    service.remaining = ['stop', ...service.remaining.filter((action) => action === 'failed')];
   if (service.state === 'failing' || service.state === 'failed') return false;
   service.state = 'failing';
   service.promotable = false;

@@ -42,11 +42,11 @@ export class Kills {
     this.#due.clear();
   }
 
-  /** M4: kills all services that may be promoted. Returns the new failures that this causes. */
-  killPromoted(reason: string): readonly ServiceFailure[] {
+  /** M4: kills all services that may be promoted, or those that `isMeant`. Returns the new failures that this causes. */
+  killPromoted(reason: string, isMeant = (_service: Service) => true): readonly ServiceFailure[] {
     const failures: ServiceFailure[] = [];
     for (const service of this.#list.all) {
-      if (!service.promoted) continue;
+      if (!service.promoted || !isMeant(service)) continue;
       const action = service.running?.action ?? 'demote';
       const text = `${service.name} had to be killed: ${reason}`;
       if (beginKill(service, text)) failures.push({ service: service.name, action, text });
@@ -55,10 +55,12 @@ export class Kills {
     return failures;
   }
 
+  /** Kills all services at the daemon's end. F2: one without failover does not fail the next process's host. */
   killAll(reason: string): void {
     for (const service of this.#list.all) {
       if (service.state === 'stopped' && service.running === undefined) continue;
       beginKill(service, reason);
+      if (service.isOptional) service.restarts.stage = 'failed';
       this.#kill(service, reason);
     }
   }

@@ -7,6 +7,7 @@ import type { ScriptEnvironment } from '../facts/effect.ts';
 import type { Level } from '../facts/record.ts';
 import type { PriorityOrder } from './priority-order.ts';
 import type { Service } from './service.ts';
+import { hasUserScripts } from './suspension.ts';
 import { BEFORE_DEMOTE, type Step } from './transition.ts';
 
 /** S1, S3, S4: the facts that decide whether a primary may be suspended and resumed. */
@@ -48,6 +49,11 @@ export interface Orders {
   readonly reason: TakedownReason;
   /** After a lost lease: the time until promoted services are killed, and then until another host may be master. */
   readonly timeLeft: Duration;
+  /**
+   * M4, F8. `urgent`: the lease is lost, or a database has failed. `overdue`: the time after a lost lease is nearly
+   * over.
+   */
+  readonly haste: 'none' | 'urgent' | 'overdue';
   /** Whether a service has declined to be promoted: then nobody is master until the next host is asked. */
   readonly declined: boolean;
   /** The other host that is master; undefined: none is, or this one. */
@@ -89,10 +95,31 @@ export function permittedStep(
     if (wantsPreparation(service)) return BEFORE_DEMOTE;
     if (others.arePreparing || orders.announces) return undefined;
   }
+  if (step.action === 'stop' && service.promoted && orders.haste !== 'none')
+    return mayStopInHaste(service, others, orders) ? step : undefined;
   // F6: a freeze waits for no other service. A slow one would use up its time, and it would be killed.
   const isAfterLease = step.action === 'demote' && orders.reason === 'lost-lease';
   const goesFirst = isAfterLease && (service.suspendFor !== undefined || service.skipsOrder);
   return goesFirst || others.order.mayAct(step.action, service) ? step : undefined;
+}
+
+/**
+ * M4, F8: whether a service that has failed or was killed may run the stop script that ends its promotion. At most it
+ * waits as a demotion would, so never for another service's diagnostics, or for the stop of one that is demoted.
+ */
+function mayStopInHaste(service: Service, { order }: OtherServices, { haste }: Orders): boolean {
+  return haste === 'overdue' || !hasUserScripts(service) || order.mayAct('demote', service);
+}
+
+/**
+ * F8: whether this is a primary that still serves while the services above it go down for a failure. They may have
+ * failed because it has crashed, which only its status shows.
+ */
+export function isWaitingPrimary(service: Service, { reason, declined }: Orders): boolean {
+  const { hasData, state, ceiling } = service;
+  return (
+    hasData && state === 'promoted' && ceiling === 'promoted' && reason === 'failure' && !declined
+  );
 }
 
 /** Whether the demotion is planned, so that there is time to prepare it. */
@@ -130,13 +157,12 @@ export function masterChangedStep(service: Service, orders: Orders): Step | unde
 /**
  * Returns the step that runs the status script if it is due and the service has nothing else to do, or else undefined.
  */
-export function statusStep(
-  service: Service,
-  { scripts, leaving, announces }: Orders,
-): Step | undefined {
+export function statusStep(service: Service, orders: Orders): Step | undefined {
+  const { scripts, leaving, announces } = orders;
   if (!service.wantsStatus || scripts !== 'all' || leaving) return undefined;
   // M14: a master that waits for proxies must notice a failure as soon as at other times.
-  if (service.next !== undefined && !announces) return undefined;
+  if (service.next !== undefined && !announces && !isWaitingPrimary(service, orders))
+    return undefined;
   return { action: 'status', during: service.state, reason: '' };
 }
 

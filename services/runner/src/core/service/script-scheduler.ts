@@ -1,13 +1,15 @@
 // Decides which script of which service starts, and which one ends early. `Orders` limits how far the services may go,
 // and priority-order.ts defines which of them wait for others.
-import { earliest, type Instant } from '@koi/lib/base/time';
+import { earliest, type Instant, NEVER } from '@koi/lib/base/time';
 import type { Effect, Say } from '../facts/effect.ts';
 import { isTimeoutSet, type RunnerOptions, timeoutOf } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
 import type { DataRound } from './data-round.ts';
+import type { FailedDatabase } from './failed-database.ts';
 import { LeavingStandby } from './leaving-standby.ts';
 import {
   isPreparing,
+  isWaitingPrimary,
   masterChangedStep,
   type Orders,
   type OtherServices,
@@ -29,6 +31,7 @@ import type { RunningScript } from './script-outcome.ts';
 import { beginScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import type { ServiceList } from './service-list.ts';
+import { watchStartByHand } from './start-by-hand.ts';
 import { DIRECTIONS, type Direction, directionOf, StartLimits } from './start-limits.ts';
 import { explainKill, Suspensions } from './suspension.ts';
 import { TakedownCapacity } from './takedown-capacity.ts';
@@ -46,6 +49,7 @@ interface SchedulerDependencies {
   readonly list: ServiceList;
   readonly data: DataRound;
   readonly replicas: Replicas;
+  readonly failedDatabase: FailedDatabase;
 }
 
 export class ScriptScheduler {
@@ -62,6 +66,7 @@ export class ScriptScheduler {
   readonly #list: ServiceList;
   readonly #data: DataRound;
   readonly #replicas: Replicas;
+  readonly #failedDatabase: FailedDatabase;
   readonly #startLimits: StartLimits;
   readonly #suspensions: Suspensions;
   readonly #leaving: LeavingStandby;
@@ -71,7 +76,7 @@ export class ScriptScheduler {
   readonly #firstRun: number;
 
   constructor(
-    { options, emit, list, data, replicas }: SchedulerDependencies,
+    { options, emit, list, data, replicas, failedDatabase }: SchedulerDependencies,
     found?: Pick<RunnerRecord, 'goingDown' | 'run'>,
   ) {
     this.#options = options;
@@ -82,6 +87,7 @@ export class ScriptScheduler {
     this.#list = list;
     this.#data = data;
     this.#replicas = replicas;
+    this.#failedDatabase = failedDatabase;
     this.capacity = new TakedownCapacity(options);
     this.#startLimits = new StartLimits(options);
     this.#suspensions = new Suspensions(this.#say);
@@ -141,6 +147,7 @@ export class ScriptScheduler {
       service.waitsForRoom = isSurplus && level === 'promoted' && !service.promoted;
       const highest = service.waitsForRoom || keepsClients(service, orders) ? 'started' : level;
       service.want(isExcluded(service) ? 'stopped' : highest, environment.epoch);
+      watchStartByHand(service);
     }
   }
 
@@ -210,7 +217,12 @@ export class ScriptScheduler {
       service.knownNews = notificationKeyOf(orders);
     if (action !== 'status') this.#say('info', `${service.name}: ${action}: ${step.reason}`);
     const timeout = timeoutOf(action, service.definition, this.#options);
-    const time = reason === 'lost-lease' ? Math.min(timeout, orders.timeLeft) : timeout;
+    const isHurried = this.#failedDatabase.hurries(service);
+    const time = Math.min(
+      timeout,
+      reason === 'lost-lease' ? orders.timeLeft : NEVER,
+      isHurried ? this.#failedDatabase.deadline - now : NEVER,
+    );
     this.#emit({
       kind: 'run',
       run: this.#run,
@@ -219,7 +231,9 @@ export class ScriptScheduler {
       timeout,
       environment: {
         ...orders.environment,
+        ...(action === 'status' && isWaitingPrimary(service, orders) && { state: 'master' }),
         time,
+        ...(isHurried && { isHurried }),
         ...(isTimeoutSet(action, service.definition, this.#options) && { isTimeSet: true }),
         promoted: service.promoted,
         ...(service.isProxy && { masterPromoted: orders.proxies.promoted }),

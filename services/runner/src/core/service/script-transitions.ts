@@ -97,6 +97,9 @@ export function endScript(
     service.proven = wasProven;
     return { ...nothing, reason: 'it is asked again before that counts', doubtful: true };
   }
+  // F3: this was the demotion of a service that may have been started by hand.
+  if (before === 'failing' && action === 'demote' && outcome === 'succeeded' && !service.killing)
+    service.promoted = false;
   const isLast = action === 'stop' && (service.remaining[0] !== 'stop' || outcome === 'succeeded');
   if (before === 'failing' && service.remaining.length > 0 && !isLast) return nothing;
   const row = transitionInDoubt(service.doubt, before, outcome) ?? TRANSITIONS[before][outcome];

@@ -24,6 +24,8 @@ export class Service {
    * Whether the service is or may be promoted: from before promote starts until a script or a kill proves the opposite.
    */
   promoted = false;
+  /** F3: whether it is down on the master, and may be started by hand unseen. See start-by-hand.ts. */
+  mayRunByHand = false;
   promotable = false;
   /** A sentence about its failure. Empty: it has not failed, or that is forgotten. */
   failure = '';
@@ -117,6 +119,7 @@ export class Service {
       remaining: this.remaining,
       epoch: this.epoch,
       running: running && { run: running.run, action: running.action, since: running.since },
+      ...(this.mayRunByHand && { mayRunByHand: true }),
       ...(this.doubt && { doubt: this.doubt }),
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),

@@ -10,6 +10,7 @@ import type { RunnerRecord } from '../facts/record.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { Containment } from './containment.ts';
 import { DataRound } from './data-round.ts';
+import { FailedDatabase } from './failed-database.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import { HeldFailures } from './held-failures.ts';
 import { applyDeadmanOutcome } from './kill-transitions.ts';
@@ -26,6 +27,7 @@ import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
 import { logCheckChange, logScriptResult, reportOf, warnOfSlowDemote } from './service-report.ts';
+import { assumeStartByHand } from './start-by-hand.ts';
 import { explainKill } from './suspension.ts';
 import type { TakedownCapacity } from './takedown-capacity.ts';
 import { isTakedownUnverified } from './unproven-state.ts';
@@ -37,6 +39,7 @@ export class Supervision {
   readonly newServices: NewServices;
   readonly containment: Containment;
   readonly heldFailures: HeldFailures;
+  readonly failedDatabase: FailedDatabase;
   readonly #list: ServiceList;
   readonly #scheduler: ScriptScheduler;
   readonly #options: SchedulerOptions;
@@ -55,9 +58,10 @@ export class Supervision {
     this.newServices = new NewServices(this.#list, this.#say);
     this.containment = new Containment(this.#list, options, this.#say);
     this.heldFailures = new HeldFailures(this.#list, this.replicas, this.#say, found?.lease.epoch);
-    const { data, replicas } = this;
+    this.failedDatabase = new FailedDatabase(this.#list, this.kills, options);
+    const { data, replicas, failedDatabase } = this;
     this.#scheduler = new ScriptScheduler(
-      { options, emit, list: this.#list, data, replicas },
+      { options, emit, list: this.#list, data, replicas, failedDatabase },
       found,
     );
   }
@@ -125,7 +129,13 @@ export class Supervision {
   /** When a waiting script may start, or a status is due. */
   get deadline(): Instant {
     const statuses = this.services.map(({ status }) => status.deadline);
-    const parts = [this.#scheduler, this.newServices, this.containment, this.heldFailures];
+    const parts = [
+      this.#scheduler,
+      this.newServices,
+      this.containment,
+      this.heldFailures,
+      this.failedDatabase,
+    ];
     return earliest(...parts.map(({ deadline }) => deadline), ...statuses);
   }
 
@@ -276,6 +286,7 @@ export class Supervision {
 
   /** Demotes all promoted services from now on, even in maintenance. */
   goDown(): void {
+    for (const service of this.services) assumeStartByHand(service);
     if (this.promoted) this.#scheduler.goingDown = true;
   }
 

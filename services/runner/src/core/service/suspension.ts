@@ -55,12 +55,11 @@ export function maySuspend({ definition, state, suspendFor, suspension }: Servic
 
 /**
  * F6: whether a lost lease demotes this service without waiting for a slow application. A kill of Redis would lose its
- * data and end a suspension. An address would stay until the application's last script has ended.
+ * data and end a suspension. An address would have little time left after the kill.
  */
 function skipsOrder({ definition }: Service, all: readonly Service[]): boolean {
   if (definition.inSuspension !== 'demoted' && definition.inSuspension !== 'needless') return false;
-  const isUrgent = all.some((other) => maySuspend(other) || other.isOptional);
-  return isUrgent && !all.some((other) => mayNeed(definition, other));
+  return !all.some((other) => mayNeed(definition, other));
 }
 
 /** S1: returns why a lost lease would not suspend the service now, or undefined if it would. */
@@ -94,7 +93,7 @@ export function mayNeed({ priority = 0 }: Service['definition'], other: Service)
 }
 
 /** Whether a service has a user's scripts, so that koi does not know what they do. */
-function hasUserScripts({ definition: { inSuspension } }: Service): boolean {
+export function hasUserScripts({ definition: { inSuspension } }: Service): boolean {
   return inSuspension === undefined || inSuspension === 'replaced';
 }
 

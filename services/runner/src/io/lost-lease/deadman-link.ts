@@ -86,7 +86,8 @@ export class DeadmanLink {
   /** Gives koi-deadman the promoted services, if they have changed. */
   #watch({ lease: { epoch, released }, services }: RunnerRecord): void {
     // A service that is promoted without ever having had a lease here is taken down by the core.
-    const promoted = epoch > released ? services.filter((service) => service.promoted) : [];
+    const promoted =
+      epoch > released ? services.filter((one) => one.promoted || one.mayRunByHand) : [];
     // Making a plan takes several file accesses, so only those of changed services are made again.
     const plans = new Map<string, KeptPlan>();
     let hasChanged = promoted.length !== this.#plans?.size;

@@ -222,6 +222,7 @@ export function scriptVariablesOf(
     KOI_SUCCESSOR: told.successor ?? '',
     KOI_TIME: time === undefined ? '' : String(Math.round(time)),
     ...(isTimeSet && { KOI_TIME_SET: '1' }),
+    ...(told.isHurried && { KOI_HURRY: '1' }),
     KOI_VALUE: value,
     KOI_KEPT: kept ? '1' : '0',
     KOI_SEAL: seal ? '1' : '0',
