@@ -8,18 +8,20 @@ description: |
   from `start` to `stop`. So if the unit ends on the master, it has failed: another host takes over, unless
   `failed.restarts` or `failed.failover` say otherwise. A stop ends all of its processes, even with `KillMode=process`.
 
-  `systemctl restart` on the master is no failure if it succeeds. koi notices a crash or a start by hand at once, through a
-  unit `koi-notice-UNIT`. It notices `systemctl stop`, and an end that systemd calls clean, at the next status.
+  `systemctl restart` on the master is no failure if it succeeds, but after 30 s the check `unit-active` makes the verdict
+  DOWN until it has ended. koi notices a crash or a finished start by hand at once, through a unit `koi-notice-UNIT`. It
+  notices `systemctl stop`, and an end that systemd calls clean, at the next status.
 
-  If `unit` already runs on the master, it gets the drop-in without a restart, unless its status has a limit below 10 s.
-  The check `unit-under-control` warns if it lacks the drop-in. It also warns if a later one sets `Restart=`: no host with
-  such a file can take over. A `base-unit` that already runs gets the drop-in only when koi next starts the service.
-  On the master, koi watches only `unit`.
+  A unit that already runs gets the drop-in without a restart, unless its status has a limit below 10 s.
+  The check `unit-under-control` warns if it lacks the drop-in. It also warns if a later one sets `Restart=`. A standby with
+  such a file cannot take over, and fails `unit-can-start`. If the master's `base-unit` fails, `base-unit-active` warns.
+  To fail over then, give `unit` a `BindsTo=` on it.
 
   A start and a planned demotion may take as long as the unit's TimeoutStartSec and TimeoutStopSec allow, and up to 6
   minutes if these are infinity. `promote: { timeout: 20s }` in koi-service.yaml sets another limit. If the lease is
   lost, the unit has half of the remaining time to stop, about 0.35 s by default, and is then killed: it must survive a SIGKILL, as
-  databases do.
+  databases do. Slow commands of `ExecStop=` and `ExecStopPost=` are killed too. After the failure of a database in its
+  group, the same happens after 0.75 s.
 
   The unit must be a service that works only through its own processes. That includes the units of init scripts, but not
   Type=oneshot, whose effect outlasts its processes; timers, sockets and targets, whose units continue without them; and

@@ -1,8 +1,9 @@
-// Tests on a real systemd which changes of a unit make the agent systemd-unit ask for a status, and what that reports.
+// Tests on a real systemd which changes of a unit make the agent systemd-unit ask for a status, what that reports,
+// and how quickly the unit goes down.
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
-import test from 'ava';
+import test, { type ExecutionContext } from 'ava';
 import { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { ON_MASTER, ROOT, scriptEnvironment } from '../programs/agents/trial-service.ts';
 import { Guest } from './guest.ts';
@@ -52,6 +53,7 @@ test.before('boot', async (t) => {
 test.beforeEach('take the unit', async (t) => {
   await guest.type(`mkdir -p -m 700 '${TELL}'/{trial,ask} && echo PAUSE=0 >/etc/pause`);
   t.is(await run('start'), 0);
+  await takeChecks();
   await hasAsked();
 });
 test.afterEach.always('give it back', async (t) => {
@@ -143,13 +145,88 @@ here('a unit starts although koi cannot be told', async (t) => {
   t.notRegex(await guest.type('systemctl --failed'), /koi-notice/);
 });
 
-here('a unit with the drop-in of an earlier release is not restarted', async (t) => {
-  await promote();
-  const main = await systemctl('show -P MainPID');
-  await guest.type(`cd /run/systemd/system && rm koi-notice-* &&
+here(
+  'a unit with the drop-in of an earlier release gets a new one without a restart',
+  async (t) => {
+    await promote();
+    const main = await systemctl('show -P MainPID');
+    await guest.type(`cd /run/systemd/system && rm koi-notice-* &&
     sed -i /koi-notice/d */zz-koi.conf && systemctl daemon-reload`);
+    t.is(await run('status', ON_MASTER), 90);
+    t.regex(await systemctl('show -P OnFailure'), /koi-notice/);
+    t.is(await systemctl('show -P MainPID'), main);
+  },
+);
+
+/** Adds a drop-in of an administrator to the unit, until the end of the test. */
+async function edit(t: ExecutionContext, lines: string): Promise<void> {
+  const directory = '/etc/systemd/system/app@.service.d';
+  t.teardown(async () => void (await guest.type(`rm -r ${directory} && systemctl daemon-reload`)));
+  await guest.type(`mkdir ${directory} && printf '[Service]\\n${lines}\\n' >${directory}/zzz.conf &&
+    systemctl daemon-reload`);
+}
+
+/** Returns the checks that scripts have reported since the last call. */
+const takeChecks = () =>
+  guest.type(`cd '${TELL}/trial' && touch health && cat health && : >health`);
+
+for (const [action, cause, changes] of [
+  ['demote', 'a lost lease', { KOI_REASON: 'lost-lease', KOI_TIME: '700' }],
+  ['demote', "a database's failure", { KOI_REASON: 'failure', KOI_HURRY: '1', KOI_TIME: '1500' }],
+  ['stop', "a database's failure", { KOI_REASON: 'failure', KOI_HURRY: '1', KOI_TIME: '360000' }],
+] as const) {
+  here(`after ${cause}, ${action} waits for no slow command of the unit`, async (t) => {
+    const slow = '-/bin/sh -c "sleep 10; touch /dev/shm/waited"';
+    await edit(t, `ExecStop=${slow}\nExecStopPost=${slow}\nExecStopPost=${slow}`);
+    await promote();
+    t.is(await run(action, { ...ON_MASTER, ...changes }), 0);
+    t.is(await guest.type('ls /dev/shm; pgrep -u nobody || :'), '');
+  });
+}
+
+here('a unit that is still starting on a standby counts as promoted', async (t) => {
+  await guest.type('echo PAUSE=20 >/etc/pause');
+  await systemctl('start --no-block');
+  t.is(await run('status', { KOI_STATE: 'standby' }), 90);
+  t.is(await systemctl('show -P ActiveState'), 'activating\n');
+});
+
+here('a restart that hangs is reported', async (t) => {
+  await promote();
+  await guest.type('echo PAUSE=80 >/etc/pause');
+  await systemctl('restart --no-block');
   t.is(await run('status', ON_MASTER), 90);
-  t.is(await run('promote', ON_MASTER), 0);
-  t.regex(await systemctl('show -P OnFailure'), /koi-notice/);
-  t.is(await systemctl('show -P MainPID'), main);
+  t.notRegex(await takeChecks(), /unit-active/);
+  await guest.type('sleep 31');
+  t.is(await run('status', ON_MASTER), 90);
+  t.regex(await takeChecks(), /unit-active.*failed/);
+});
+
+here('a standby reports a Restart= that would fail its promotion', async (t) => {
+  await edit(t, 'Restart=always');
+  t.is(await run('status', { KOI_STATE: 'standby' }), 0);
+  t.regex(await takeChecks(), /unit-can-start.*Restart=always/);
+});
+
+here('a slow reload of systemd does not fail a status with a short limit', async (t) => {
+  await promote();
+  const generator = '/etc/systemd/system-generators/slow';
+  t.teardown(async () => void (await guest.type(`rm ${generator}`)));
+  await guest.type(`printf '#!/bin/sh\\nsleep 6\\n' | install -D /dev/stdin ${generator}`);
+  const reload = guest.type('systemctl daemon-reload');
+  await guest.untilSucceeds("pgrep -xf 'sleep 6'");
+  t.is(await run('status', { ...ON_MASTER, KOI_TIME: '1000', KOI_TIME_SET: '1' }), 90);
+  t.regex(await takeChecks(), /unit-active.*warning/);
+  await reload;
+});
+
+here("the master's running base unit is taken over, and its failure is reported", async (t) => {
+  const withBase = { ...ON_MASTER, KOI_SET_BASE_UNIT: 'app@base.service' };
+  await promote();
+  await guest.type('systemctl start app@base');
+  t.is(await run('status', withBase), 90);
+  await guest.type('systemctl kill --signal=KILL app@base');
+  await guest.untilSucceeds('systemctl is-failed app@base');
+  t.is(await run('status', withBase), 90);
+  t.regex(await takeChecks(), /base-unit-active/);
 });
