@@ -18,7 +18,7 @@ const START_MAX = 25;
 const LAG_MAX = 12_000;
 
 /** Slows down the scripts that take the applications of a host down. */
-function slowDown(storm: Storm, runner: SimRunner): void {
+function slowDown(storm: Storm, runner: SimRunner, waitsForProcesses: boolean): void {
   const { random, cluster } = storm;
   const { masterLease, demoteGrace } = cluster.times;
   for (const { name } of applicationsOf(runner).filter(() => random.chance(0.8))) {
@@ -27,7 +27,7 @@ function slowDown(storm: Storm, runner: SimRunner): void {
       actions.map((action) => [action, Math.round(random.between(0.2, SLOW_MAX) * demoteGrace)]),
     );
     storm.say(`${name} of ${runner.name} is slow: ${JSON.stringify(slowness)}`);
-    runner.scripts.slowness.set(name, slowness);
+    runner.scripts.slowness.set(name, { ...slowness, waitsForProcesses });
     storm.until(masterLease + SLOW_MAX * demoteGrace, () => runner.scripts.slowness.delete(name));
   }
 }
@@ -62,7 +62,7 @@ function unseatMaster(storm: Storm): void {
 export function slowApplication(storm: Storm): void {
   const runner = storm.runner();
   if (runner === undefined) return;
-  slowDown(storm, runner);
+  slowDown(storm, runner, false);
   unseatMaster(storm);
 }
 
@@ -117,7 +117,8 @@ function databasesOf(storm: Storm) {
 export function crashBelowApplication(storm: Storm): void {
   const { master } = storm.cluster;
   if (master === undefined) return;
-  slowDown(storm, master);
+  // koi waits for the stop after a kill, since that may release something that no kill ends.
+  slowDown(storm, master, true);
   storm.say(`the database of ${master.name} is killed`);
   storm.felt();
   for (const { kill } of databasesOf(storm)) kill();

@@ -6,7 +6,10 @@ import { ADDRESS, MOUNT } from '../plan/plan.ts';
 export type Defect = Readonly<Partial<Record<Action, 'fails' | 'hangs' | 'does nothing'>>>;
 
 /** How long the slow scripts of a service take each time. */
-export type Slowness = Readonly<Partial<Record<Action, number>>>;
+export interface Slowness extends Readonly<Partial<Record<Action, number>>> {
+  /** Whether its stop only waits for its processes, and so is quick after a kill. */
+  readonly waitsForProcesses?: boolean;
+}
 
 /** An address and a mount have no process that a kill could end. Only their `demote` or `stop` takes them down. */
 export function outlivesKill(service: string): boolean {

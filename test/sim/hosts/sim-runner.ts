@@ -168,7 +168,7 @@ export class SimRunner {
     this.#record = record;
     const { epoch, released } = record.lease;
     const watched = record.services
-      .filter(({ promoted }) => promoted && epoch > released)
+      .filter(({ promoted, mayRunByHand }) => (promoted || mayRunByHand) && epoch > released)
       .map(({ definition, suspendFor }) => ({ ...definition, suspendFor }))
       .sort((one, other) => (other.priority ?? 100) - (one.priority ?? 100));
     // As in production, the deadman is informed only of changes.

@@ -280,8 +280,10 @@ export class SimulatedScripts {
   #duration({ service, action }: ScriptOrder): number {
     if (this.defects.get(service)?.[action] === 'hangs') return Number.POSITIVE_INFINITY;
     const random = this.#random;
-    const slow = this.slowness.get(service)?.[action];
-    if (slow !== undefined) return slow;
+    const { [action]: slow, waitsForProcesses } = this.slowness.get(service) ?? {};
+    const { up, dying } = this.standing(service);
+    const hasNothingToDo = action === 'stop' && waitsForProcesses && (dying || !up);
+    if (slow !== undefined && !hasNothingToDo) return slow;
     // The promise of one master assumes that these scripts work, and are as quick as a kill.
     if (outlivesKill(service)) return random.between(1, KILL_TAKES_MAX);
     const quick = random.between(2, action === 'status' ? 15 : 40) * this.#scale;

@@ -22,6 +22,7 @@ import { REPAIR_MUTANTS } from './repair-mutants.ts';
 import { RUNNER_MUTANTS } from './runner-mutants.ts';
 import { SUSPENSION_MUTANTS } from './suspension-mutants.ts';
 import { SWITCHOVER_MUTANTS } from './switchover-mutants.ts';
+import { TAKEDOWN_MUTANTS } from './takedown-mutants.ts';
 
 export const MUTANTS: readonly Mutant[] = [
   ...ELECTION_MUTANTS,
@@ -34,6 +35,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...PAUSE_MUTANTS,
   ...SUSPENSION_MUTANTS,
   ...CONTAINMENT_MUTANTS,
+  ...TAKEDOWN_MUTANTS,
   ...AGENT_MUTANTS,
   ...REPAIR_MUTANTS,
   ...CHORE_MUTANTS,

@@ -34,8 +34,11 @@ export class Containment {
     this.#options = options;
     this.#say = say;
     // The record of the previous process lacks the time of the next attempt.
-    for (const { failure, failsHost, restarts } of list.all)
-      if (failure !== '' && !failsHost) restarts.dueAt = LONG_AGO;
+    for (const { state, failure, failsHost, restarts } of list.all) {
+      // One that may have been started by hand goes the same way without a failure.
+      const isDown = failure !== '' || state === 'failing' || state === 'failed';
+      if (isDown && !failsHost) restarts.dueAt = LONG_AGO;
+    }
   }
 
   get deadline(): Instant {

@@ -21,6 +21,8 @@ export function watchStartByHand(service: Service): void {
 function isDownOnMaster(service: Service): boolean {
   const { promoted, hasData, state, restarts, probation, isFailureHeld } = service;
   if (promoted || hasData || !BETWEEN_PROMOTIONS.has(state)) return false;
+  // A new koi-runner and a restart on request change the stage, but end no start by hand.
+  if (service.mayRunByHand) return true;
   return restarts.stage === 'failed' || Boolean(probation?.failure) || isFailureHeld;
 }
 
