@@ -95,8 +95,10 @@ export function createAdminService(
 
     listFailures: read('listFailures', (request) => {
       const runner = optionalName(request.runner, 'runner');
-      const { runners, failures } = view();
-      const names = runners.map(({ name }) => name);
+      const whole = view();
+      const all = [whole, ...(whole.groups ?? [])];
+      const failures = all.flatMap((one) => one.failures).sort((a, b) => a.at - b.at);
+      const names = [...new Set(all.flatMap(({ runners }) => runners.map(({ name }) => name)))];
       if (runner !== undefined && !names.includes(runner)) {
         throw koiError('RUNNER_UNKNOWN', describeUnknownRunner(runner, names));
       }
