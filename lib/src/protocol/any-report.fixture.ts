@@ -149,6 +149,7 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   declinedSwitchover: fc.constantFrom(undefined, { number: 7, text: 'web: not now' }),
   httpProblem: fc.constantFrom(undefined, 'the port is taken'),
   handingBack: fc.constantFrom(undefined, ['db']),
+  waiting: fc.constantFrom(undefined, ['web']),
   leaseLow: fc.option(
     fc.record({ left: duration, lowTime: fc.integer({ min: 1 }) }, { noNullPrototype: true }),
     { nil: undefined },
@@ -187,6 +188,7 @@ export const anyAssignment: fc.Arbitrary<Assignment> = fc.record({
       values,
       inSync: fc.array(anyInSyncSet, { maxLength: 2 }),
       proven: fc.array(name, { maxLength: 2 }),
+      homes: fc.constantFrom(undefined, { number: 7, own: ['db'], foreign: ['web'] }),
     }),
     { nil: undefined },
   ),

@@ -23,6 +23,19 @@ export interface KeptValue {
   readonly text: string;
 }
 
+/** M16: which services a runner may supervise. A service in neither list continues, but does not begin. */
+export interface HomeOrders {
+  /** Rises with each change, so that the bulletin never gets an earlier number again. */
+  readonly number: number;
+  /** The services that belong to the runner's group. */
+  readonly own: readonly string[];
+  /** The services that belong to another group, or are moving. */
+  readonly foreign: readonly string[];
+}
+
+/** The maximum number of services with a home. */
+export const HOMES_MAX = 4_096;
+
 export interface Bulletin {
   /** A hash of the content: the same content has the same number. */
   readonly number: number;
@@ -31,6 +44,8 @@ export interface Bulletin {
   readonly inSync: readonly InSyncSet[];
   /** The services that work on the master, and are on probation on the receiving host. */
   readonly proven: readonly string[];
+  /** Absent: the runner supervises all services that it has. */
+  readonly homes?: HomeOrders | undefined;
 }
 
 /** The maximum length of a value, in bytes of UTF-8. */
@@ -48,9 +63,11 @@ export function bulletinOf(
   values: readonly KeptValue[],
   inSync: readonly InSyncSet[],
   proven: readonly string[] = [],
+  homes?: HomeOrders,
 ): Bulletin {
-  const number = fingerprint(JSON.stringify([members, values, inSync, ...proven]));
-  return { number, members, values, inSync, proven };
+  const content = [members, values, inSync, ...proven, ...(homes ? [homes] : [])];
+  const number = fingerprint(JSON.stringify(content));
+  return { number, members, values, inSync, proven, ...(homes && { homes }) };
 }
 
 /** FNV-1a with 32 bits. It only has to distinguish a bulletin from the next one. */

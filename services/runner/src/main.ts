@@ -17,6 +17,7 @@ import { SharedConnection } from '@koi/lib/rpc/shared-connection';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
+import { HostServices } from './core/service/host-services.ts';
 import { GroupLoads } from './io/group-loads.ts';
 import type { MetricsListener } from './io/metrics-listener.ts';
 import { openRoleSocket } from './io/role-socket.ts';
@@ -76,7 +77,13 @@ async function start(context: DaemonContext): Promise<() => void> {
     notifier?.alive(now);
   };
   const connections = new Map(config.electors.map(({ name }) => [name, new SharedConnection()]));
-  const shared = { ...context, clock, connections, loads: new GroupLoads() };
+  const shared = {
+    ...context,
+    clock,
+    connections,
+    loads: new GroupLoads(),
+    hostServices: new HostServices(),
+  };
   const groups = manageServiceGroups(shared);
   const review = () => void groups.review().catch(onFault);
   let metrics: Promise<MetricsListener> | undefined;

@@ -21,12 +21,16 @@ export class OrderExcuses {
   /** Whether a service may go down while those above it stay up. A host that leaves its role keeps the order. */
   mayFallAlone(runner: SimRunner, service: string, action: 'demote' | 'stop'): boolean {
     if (runner.scripts.isFreezing(service) || isInHaste(runner, service, action)) return true;
+    // M16: a service that another group gets leaves alone.
+    if (reportOf(runner, service)?.removed) return true;
     return this.#restarted.has(`${runner.name}/${service}`) && keepsRole(runner, action);
   }
 }
 
 /** F2: whether the services above this one need not wait for it. An edited one may have had the key a moment ago. */
 export function isLeftBehind(runner: SimRunner, lower: ServiceDefinition): boolean {
+  // M16: a service that waits for another group is not among this group's services yet.
+  if (runner.core?.ownLease.bulletin?.homes && !reportOf(runner, lower.name)) return true;
   if (lower.onFailure?.failover !== false && lower.fingerprint === '') return false;
   return keepsFailing(reportOf(runner, lower.name));
 }

@@ -10,6 +10,7 @@ const UNKNOWN: ReadonlySet<string> = new Set([
   'restartOrder',
   'restartOrders',
   'noSuspension',
+  'homes',
 ]);
 
 /** Returns the same object if it has none of these fields, since charters are compared by identity. */

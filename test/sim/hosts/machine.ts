@@ -1,6 +1,8 @@
 // Simulates one machine: its clock, and whether it is up, suspended or frozen by its hypervisor. If it crashes,
 // everything that runs on it dies too.
+
 import type { Times } from '../../../services/elector/src/core/facts/options.ts';
+import { HostServices } from '../../../services/runner/src/core/service/host-services.ts';
 import type { Station } from '../network/connection.ts';
 import type { HostPlan } from '../plan/plan.ts';
 import { HostClock } from '../simulation/host-clock.ts';
@@ -18,6 +20,8 @@ export interface Resident {
 }
 
 export class Machine implements Station {
+  /** M16: shared by the groups of this host. */
+  readonly services = new HostServices();
   readonly name: string;
   readonly clock: HostClock;
   /** The protocol times in the machine's configuration file. A daemon reads them when it starts. */

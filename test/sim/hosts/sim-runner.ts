@@ -166,6 +166,7 @@ export class SimRunner {
 
   #keep(record: RunnerRecord, feed: (input: Input) => void): void {
     this.#record = record;
+    this.host.services.note(this.group, record);
     const { epoch, released } = record.lease;
     const watched = record.services
       .filter(({ promoted, mayRunByHand }) => (promoted || mayRunByHand) && epoch > released)
@@ -289,6 +290,7 @@ export class SimRunner {
     const result = this.deadman.resultOf(record?.lease.epoch ?? 0);
     if (result !== undefined) this.#reportResult(result);
     this.scripts.adopt(record?.services.flatMap(({ running }) => running ?? []) ?? []);
+    this.host.services.join(this.group, (input) => process.deliver(() => feed(input)), record);
     loop.start();
     for (const { link } of links) link.start();
   }
@@ -330,7 +332,9 @@ export class SimRunner {
   #exited(process: SimProcess, detached: boolean): void {
     if (this.#daemon?.process !== process) return;
     this.crash();
-    if (!detached) this.deadman.end();
+    if (detached) return;
+    this.deadman.end();
+    this.host.services.note(this.group, undefined);
   }
 
   /** Tells the runner to exit and leave everything as it is for the next process (M6). */
@@ -371,6 +375,7 @@ export class SimRunner {
   hostDies(): void {
     this.crash();
     this.#record = undefined;
+    this.host.services.note(this.group, undefined);
     this.#takenDown = 0;
     this.deadman.forget();
     this.scripts.hostDies();

@@ -31,6 +31,9 @@ export class InputRouter {
     'other-groups': ({ loads }) => {
       this.#parts.supervision.capacity.otherLoads = loads;
     },
+    'used-elsewhere': ({ services }, now) => {
+      if (this.#parts.supervision.admission.noteUsedElsewhere(services)) this.#parts.roundAt = now;
+    },
     'folder-failed': ({ reason }, now) => {
       this.#parts.say('error', `the services directory cannot be read: ${reason}`);
       this.#parts.supervision.demandStatus(now);
@@ -118,6 +121,7 @@ export class InputRouter {
     this.#parts.confirms = assignment.confirms === true;
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
+    if (supervision.admission.hear(subscriber.bulletin)) this.#parts.roundAt = now;
     const { data, replicas, services, newServices, containment } = supervision;
     newServices.hearProven(subscriber.bulletin?.proven ?? []);
     if (!deepEqual(members, subscriber.members)) {

@@ -23,6 +23,7 @@ import type { Input } from '../core/facts/input.ts';
 import type { ChangeableOptions } from '../core/facts/options.ts';
 import type { RunnerRecord } from '../core/facts/record.ts';
 import { Runner } from '../core/runner.ts';
+import type { HostServices } from '../core/service/host-services.ts';
 import { ClientKeeper } from './clients/client-keeper.ts';
 import { ClientWaker } from './clients/client-waker.ts';
 import { createElectorLink, hostAddress } from './elector-link.ts';
@@ -47,6 +48,7 @@ export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'w
   /** Shared by all groups, by elector. */
   readonly connections: ReadonlyMap<string, SharedConnection>;
   readonly loads: GroupLoads;
+  readonly hostServices: HostServices;
   readonly onLag?: LagWatch;
   /** Called when the services directory was read, because there may be new groups. */
   readonly onFolder?: () => void;
@@ -173,7 +175,10 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     kill: ({ service, reason }) => scripts.kill(service, reason),
     'read-folder': () => void readFolder().catch(onFault),
     reconfigure: () => void reload.reload('told by the leader').catch(unlessConfigError(onFault)),
-    record: (effect) => deadmanLink.keep(effect.record),
+    record: (effect) => {
+      deadmanLink.keep(effect.record);
+      options.hostServices.note(group, effect.record);
+    },
     lease: (update) => deadmanLink.lease(update),
     'claim-demotion': ({ epoch, force }) => deadmanLink.claim(epoch, force),
     fence: ({ epoch, reason }) => deadmanLink.fence(epoch, reason),
@@ -187,6 +192,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const own = { name, session, heartbeat, demoteGrace, processors, ...changeable };
   const core = new Runner(own, clock.now(), record);
   const loop = createLoop<Input, Effect>({ core, clock, world, onFault, onLag: options.onLag });
+  options.hostServices.join(group, feed, record);
   await deadmanLink.deadman.open();
   scripts.adopt(runsOf(record));
 
@@ -201,6 +207,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     } else {
       await deadmanLink.deadman.end();
       await scripts.close();
+      options.hostServices.note(group, undefined);
     }
     await lock.release();
     ended.resolve({ detached });

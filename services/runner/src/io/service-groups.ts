@@ -26,11 +26,21 @@ export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) 
   async function reconcile(): Promise<void> {
     const wanted = wantedNames();
     if (wanted === undefined) return;
-    for (const name of [...wanted, ...leftNames()]) {
-      if (!open.has(name) && endGroup === undefined) await begin(name);
+    const opened = new Map<string, ServiceGroup>();
+    for (const name of new Set([...wanted, ...leftNames()])) {
+      const group = open.has(name) || endGroup !== undefined ? undefined : await tryToOpen(name);
+      if (group !== undefined) opened.set(name, group);
+    }
+    // M16: no group starts before it knows which services the others have adopted.
+    for (const [name, group] of opened) {
+      open.set(name, group);
+      group.start();
+      endGroup?.(group);
     }
     if (endGroup !== undefined) return;
     for (const [name, group] of open) {
+      // M8: a group that ended in maintenance would leave its services running, and never hear of its end.
+      if (group.core.maintenance) continue;
       if (!wanted.includes(name) && !ending.has(name)) void end(name, group);
     }
   }
@@ -60,18 +70,15 @@ export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) 
       .filter((name) => existsSync(`${stateOf(name)}/record.json`));
   }
 
-  async function begin(name: string): Promise<void> {
+  async function tryToOpen(name: string): Promise<ServiceGroup | undefined> {
     try {
       await openStateDirectory(stateOf(name));
     } catch (error) {
       // This happens if /run is full. The next reading of the services directory tries again.
       alarms.warn(`group ${name} cannot start yet: ${messageOf(error)}`);
-      return;
+      return undefined;
     }
-    const group = await openServiceGroup({ ...options, name, log: log.child({ group: name }) });
-    open.set(name, group);
-    group.start();
-    endGroup?.(group);
+    return await openServiceGroup({ ...options, name, log: log.child({ group: name }) });
   }
 
   async function end(name: string, group: ServiceGroup): Promise<void> {

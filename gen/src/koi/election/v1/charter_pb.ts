@@ -4,8 +4,8 @@
 // @generated from file koi/election/v1/charter.proto (package koi.election.v1, syntax proto3)
 /* eslint-disable */
 
-import type { GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
-import { fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
+import type { GenEnum, GenFile, GenMessage } from "@bufbuild/protobuf/codegenv2";
+import { enumDesc, fileDesc, messageDesc } from "@bufbuild/protobuf/codegenv2";
 import type { Duration } from "@bufbuild/protobuf/wkt";
 import { file_google_protobuf_duration } from "@bufbuild/protobuf/wkt";
 import type { Restart } from "../../cluster/v1/cluster_pb.ts";
@@ -14,13 +14,13 @@ import type { Event } from "../../cluster/v1/event_pb.ts";
 import { file_koi_cluster_v1_event } from "../../cluster/v1/event_pb.ts";
 import type { InSyncSet, KeptValue } from "../../cluster/v1/service_pb.ts";
 import { file_koi_cluster_v1_service } from "../../cluster/v1/service_pb.ts";
-import type { Message } from "@bufbuild/protobuf";
+import type { Message, UnknownEnum } from "@bufbuild/protobuf";
 
 /**
  * Describes the file koi/election/v1/charter.proto.
  */
 export const file_koi_election_v1_charter: GenFile = /*@__PURE__*/
-  fileDesc("Ch1rb2kvZWxlY3Rpb24vdjEvY2hhcnRlci5wcm90bxIPa29pLmVsZWN0aW9uLnYxIi0KDkNoYXJ0ZXJWZXJzaW9uEgwKBHRlcm0YASABKAQSDQoFaW5kZXgYAiABKAQiKAoHQ291bnRlchIOCgZydW5uZXIYASABKAkSDQoFY291bnQYAiABKAQitwUKB0NoYXJ0ZXISMAoHdmVyc2lvbhgBIAEoCzIfLmtvaS5lbGVjdGlvbi52MS5DaGFydGVyVmVyc2lvbhIQCghyZXZpc2lvbhgCIAEoBBIQCghlbGVjdG9ycxgDIAMoCRITCgttYWludGVuYW5jZRgEIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYBSABKAQSIAoYbWFpbnRlbmFuY2VfYWNrbm93bGVkZ2VkGAYgASgEEg4KBm1hbnVhbBgHIAEoCBIOCgZ0YXJnZXQYCCABKAkSDgoGbWFzdGVyGAkgASgJEhYKDm1hc3Rlcl9zZXNzaW9uGAogASgJEg0KBWVwb2NoGAsgASgEEg8KB3N0b3BwZWQYDCADKAkSKgoIcmVjb3ZlcnkYDSADKAsyGC5rb2kuZWxlY3Rpb24udjEuQ291bnRlchItCgtyZWNvbmZpZ3VyZRgOIAMoCzIYLmtvaS5lbGVjdGlvbi52MS5Db3VudGVyEg8KB3J1bm5lcnMYDyADKAkSKAoJZGVjaXNpb25zGBAgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKQoGdmFsdWVzGBEgAygLMhkua29pLmNsdXN0ZXIudjEuS2VwdFZhbHVlEhUKCG5vdGlmaWVkGBIgASgESACIAQESJgoGZ3JvdXBzGBMgAygLMhYua29pLmVsZWN0aW9uLnYxLkdyb3VwEhMKC2dyb3VwX2Vwb2NoGBQgASgEEioKB2luX3N5bmMYFSADKAsyGS5rb2kuY2x1c3Rlci52MS5JblN5bmNTZXQSKAoHcmVzdGFydBgWIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlJlc3RhcnQSDgoGZm9yY2VkGBcgASgIEhMKC3Byb21vdGVkX2luGBggASgEQgsKCV9ub3RpZmllZCKHAwoFR3JvdXASDAoEbmFtZRgBIAEoCRIgChhtYWludGVuYW5jZV9hY2tub3dsZWRnZWQYAiABKAQSDgoGbWFudWFsGAMgASgIEg4KBnRhcmdldBgEIAEoCRIOCgZtYXN0ZXIYBSABKAkSFgoObWFzdGVyX3Nlc3Npb24YBiABKAkSDQoFZXBvY2gYByABKAQSDwoHc3RvcHBlZBgIIAMoCRIqCghyZWNvdmVyeRgJIAMoCzIYLmtvaS5lbGVjdGlvbi52MS5Db3VudGVyEi0KC3JlY29uZmlndXJlGAogAygLMhgua29pLmVsZWN0aW9uLnYxLkNvdW50ZXISDwoHcnVubmVycxgLIAMoCRIpCgZ2YWx1ZXMYDCADKAsyGS5rb2kuY2x1c3Rlci52MS5LZXB0VmFsdWUSKgoHaW5fc3luYxgNIAMoCzIZLmtvaS5jbHVzdGVyLnYxLkluU3luY1NldBIOCgZmb3JjZWQYDiABKAgSEwoLcHJvbW90ZWRfaW4YDyABKAQikAEKDUVsZWN0b3JSZWNvcmQSFAoMZ3JhbnRlZF90ZXJtGAEgASgEEhIKCmdyYW50ZWRfdG8YAiABKAkSKQoHY2hhcnRlchgDIAEoCzIYLmtvaS5lbGVjdGlvbi52MS5DaGFydGVyEioKBXJlYWNoGAQgASgLMhsua29pLmVsZWN0aW9uLnYxLkdyYW50UmVhY2giZwoKR3JhbnRSZWFjaBIqCgdiaW5kaW5nGAEgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCm1hc3RlcnNoaXAYAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb25iBnByb3RvMw", [file_google_protobuf_duration, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
+  fileDesc("Ch1rb2kvZWxlY3Rpb24vdjEvY2hhcnRlci5wcm90bxIPa29pLmVsZWN0aW9uLnYxIi0KDkNoYXJ0ZXJWZXJzaW9uEgwKBHRlcm0YASABKAQSDQoFaW5kZXgYAiABKAQiKAoHQ291bnRlchIOCgZydW5uZXIYASABKAkSDQoFY291bnQYAiABKAQi3QUKB0NoYXJ0ZXISMAoHdmVyc2lvbhgBIAEoCzIfLmtvaS5lbGVjdGlvbi52MS5DaGFydGVyVmVyc2lvbhIQCghyZXZpc2lvbhgCIAEoBBIQCghlbGVjdG9ycxgDIAMoCRITCgttYWludGVuYW5jZRgEIAEoCBIaChJtYWludGVuYW5jZV9jaGFuZ2UYBSABKAQSIAoYbWFpbnRlbmFuY2VfYWNrbm93bGVkZ2VkGAYgASgEEg4KBm1hbnVhbBgHIAEoCBIOCgZ0YXJnZXQYCCABKAkSDgoGbWFzdGVyGAkgASgJEhYKDm1hc3Rlcl9zZXNzaW9uGAogASgJEg0KBWVwb2NoGAsgASgEEg8KB3N0b3BwZWQYDCADKAkSKgoIcmVjb3ZlcnkYDSADKAsyGC5rb2kuZWxlY3Rpb24udjEuQ291bnRlchItCgtyZWNvbmZpZ3VyZRgOIAMoCzIYLmtvaS5lbGVjdGlvbi52MS5Db3VudGVyEg8KB3J1bm5lcnMYDyADKAkSKAoJZGVjaXNpb25zGBAgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKQoGdmFsdWVzGBEgAygLMhkua29pLmNsdXN0ZXIudjEuS2VwdFZhbHVlEhUKCG5vdGlmaWVkGBIgASgESACIAQESJgoGZ3JvdXBzGBMgAygLMhYua29pLmVsZWN0aW9uLnYxLkdyb3VwEhMKC2dyb3VwX2Vwb2NoGBQgASgEEioKB2luX3N5bmMYFSADKAsyGS5rb2kuY2x1c3Rlci52MS5JblN5bmNTZXQSKAoHcmVzdGFydBgWIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlJlc3RhcnQSDgoGZm9yY2VkGBcgASgIEhMKC3Byb21vdGVkX2luGBggASgEEiQKBWhvbWVzGBkgAygLMhUua29pLmVsZWN0aW9uLnYxLkhvbWVCCwoJX25vdGlmaWVkIm8KBEhvbWUSDwoHc2VydmljZRgBIAEoCRINCgVncm91cBgCIAEoCRIMCgRmcm9tGAMgASgJEikKBXN0YWdlGAQgASgOMhoua29pLmVsZWN0aW9uLnYxLkhvbWVTdGFnZRIOCgZudW1iZXIYBSABKAQihwMKBUdyb3VwEgwKBG5hbWUYASABKAkSIAoYbWFpbnRlbmFuY2VfYWNrbm93bGVkZ2VkGAIgASgEEg4KBm1hbnVhbBgDIAEoCBIOCgZ0YXJnZXQYBCABKAkSDgoGbWFzdGVyGAUgASgJEhYKDm1hc3Rlcl9zZXNzaW9uGAYgASgJEg0KBWVwb2NoGAcgASgEEg8KB3N0b3BwZWQYCCADKAkSKgoIcmVjb3ZlcnkYCSADKAsyGC5rb2kuZWxlY3Rpb24udjEuQ291bnRlchItCgtyZWNvbmZpZ3VyZRgKIAMoCzIYLmtvaS5lbGVjdGlvbi52MS5Db3VudGVyEg8KB3J1bm5lcnMYCyADKAkSKQoGdmFsdWVzGAwgAygLMhkua29pLmNsdXN0ZXIudjEuS2VwdFZhbHVlEioKB2luX3N5bmMYDSADKAsyGS5rb2kuY2x1c3Rlci52MS5JblN5bmNTZXQSDgoGZm9yY2VkGA4gASgIEhMKC3Byb21vdGVkX2luGA8gASgEIpABCg1FbGVjdG9yUmVjb3JkEhQKDGdyYW50ZWRfdGVybRgBIAEoBBISCgpncmFudGVkX3RvGAIgASgJEikKB2NoYXJ0ZXIYAyABKAsyGC5rb2kuZWxlY3Rpb24udjEuQ2hhcnRlchIqCgVyZWFjaBgEIAEoCzIbLmtvaS5lbGVjdGlvbi52MS5HcmFudFJlYWNoImcKCkdyYW50UmVhY2gSKgoHYmluZGluZxgBIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgptYXN0ZXJzaGlwGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uKocBCglIb21lU3RhZ2USGgoWSE9NRV9TVEFHRV9VTlNQRUNJRklFRBAAEhYKEkhPTUVfU1RBR0VfU0VUVExFRBABEhYKEkhPTUVfU1RBR0VfTEVBVklORxACEhcKE0hPTUVfU1RBR0VfQVJSSVZJTkcQAxIVChFIT01FX1NUQUdFX1NIQVJFRBAEYgZwcm90bzM", [file_google_protobuf_duration, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
 
 /**
  * The version of a charter. Versions are ordered by term, then by index.
@@ -251,6 +251,13 @@ export type Charter = Message<"koi.election.v1.Charter"> & {
    * @generated from field: uint64 promoted_in = 24;
    */
   promotedIn: bigint;
+
+  /**
+   * The group to which each service belongs (rule M16). Empty if there have never been groups.
+   *
+   * @generated from field: repeated koi.election.v1.Home homes = 25;
+   */
+  homes: Home[];
 };
 
 /**
@@ -259,6 +266,55 @@ export type Charter = Message<"koi.election.v1.Charter"> & {
  */
 export const CharterSchema: GenMessage<Charter> = /*@__PURE__*/
   messageDesc(file_koi_election_v1_charter, 2);
+
+/**
+ * The group to which a service belongs.
+ *
+ * @generated from message koi.election.v1.Home
+ */
+export type Home = Message<"koi.election.v1.Home"> & {
+  /**
+   * The service's name.
+   *
+   * @generated from field: string service = 1;
+   */
+  service: string;
+
+  /**
+   * The group's name. Empty: no group.
+   *
+   * @generated from field: string group = 2;
+   */
+  group: string;
+
+  /**
+   * The group from which the service moves, or has last moved. Empty: no group.
+   *
+   * @generated from field: string from = 3;
+   */
+  from: string;
+
+  /**
+   * How far the move has come.
+   *
+   * @generated from field: koi.election.v1.HomeStage stage = 4;
+   */
+  stage: HomeStage;
+
+  /**
+   * The charter's revision at the last change of this home.
+   *
+   * @generated from field: uint64 number = 5;
+   */
+  number: bigint;
+};
+
+/**
+ * Describes the message koi.election.v1.Home.
+ * Use `create(HomeSchema)` to create a new message.
+ */
+export const HomeSchema: GenMessage<Home> = /*@__PURE__*/
+  messageDesc(file_koi_election_v1_charter, 3);
 
 /**
  * One group of services: each field as in Charter.
@@ -377,7 +433,7 @@ export type Group = Message<"koi.election.v1.Group"> & {
  * Use `create(GroupSchema)` to create a new message.
  */
 export const GroupSchema: GenMessage<Group> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_charter, 3);
+  messageDesc(file_koi_election_v1_charter, 4);
 
 /**
  * The file in which an elector stores its grant and its charter: JSON with a checksum.
@@ -420,7 +476,7 @@ export type ElectorRecord = Message<"koi.election.v1.ElectorRecord"> & {
  * Use `create(ElectorRecordSchema)` to create a new message.
  */
 export const ElectorRecordSchema: GenMessage<ElectorRecord> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_charter, 4);
+  messageDesc(file_koi_election_v1_charter, 5);
 
 /**
  * How long a grant matters after its last renewal, by the protocol times under which it was given. If several grants may
@@ -449,5 +505,60 @@ export type GrantReach = Message<"koi.election.v1.GrantReach"> & {
  * Use `create(GrantReachSchema)` to create a new message.
  */
 export const GrantReachSchema: GenMessage<GrantReach> = /*@__PURE__*/
-  messageDesc(file_koi_election_v1_charter, 5);
+  messageDesc(file_koi_election_v1_charter, 6);
+
+/**
+ * How far the move of a service between groups has come.
+ *
+ * @generated from enum koi.election.v1.HomeStage
+ */
+export const HomeStage = {
+  /**
+   * Not used.
+   *
+   * @generated from enum value: HOME_STAGE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * The group may run the service.
+   *
+   * @generated from enum value: HOME_STAGE_SETTLED = 1;
+   */
+  SETTLED: 1,
+
+  /**
+   * No group may run the service, and the old one takes it down.
+   *
+   * @generated from enum value: HOME_STAGE_LEAVING = 2;
+   */
+  LEAVING: 2,
+
+  /**
+   * The service has data, and waits until the new group has no master.
+   *
+   * @generated from enum value: HOME_STAGE_ARRIVING = 3;
+   */
+  ARRIVING: 3,
+
+  /**
+   * Several groups ran the service under an earlier release, and all may continue.
+   *
+   * @generated from enum value: HOME_STAGE_SHARED = 4;
+   */
+  SHARED: 4,
+} as const;
+
+/**
+ * How far the move of a service between groups has come.
+ *
+ * @generated from enum koi.election.v1.HomeStage
+ */
+export type HomeStage = (typeof HomeStage)[keyof typeof HomeStage] | UnknownEnum;
+
+/**
+ * Describes the enum koi.election.v1.HomeStage.
+ */
+export const HomeStageSchema: GenEnum<HomeStage> = /*@__PURE__*/
+  enumDesc(file_koi_election_v1_charter, 0);
 

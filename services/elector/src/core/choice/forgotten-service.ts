@@ -14,7 +14,10 @@ export function objectionToForgetting(service: string, input: RuleInput): string
   const holder = roster
     .all()
     .find(
-      (one) => roster.heard(one, now) && one.report.services.some(({ name }) => name === service),
+      (one) =>
+        roster.heard(one, now) &&
+        (one.report.services.some(({ name }) => name === service) ||
+          one.report.waiting?.includes(service)),
     );
   if (holder !== undefined) return `${holder.name} has ${service}: remove it from all hosts first`;
   if (!storedServices(charter).includes(service)) return undefined;

@@ -49,8 +49,8 @@ function wholeChange(whole: Charter, group: string, change: Partial<Charter>): P
   const before = roleOf(whole, group) ?? foundingRole();
   const role: Role = { ...before, ...ownPart(change) };
   const { [group]: _, ...others } = whole.groups ?? {};
-  // No runner reports this group any more, and it has no master: remove it.
-  const isOver = role.runners.length === 0 && role.master === undefined;
+  // No runner reports this group any more, and it has no master: remove it. D12: only its sets show whose data are old.
+  const isOver = role.runners.length === 0 && role.master === undefined && role.inSync.length === 0;
   const groups = isOver ? others : { ...others, [group]: role };
   return {
     ...Object.fromEntries(shared),

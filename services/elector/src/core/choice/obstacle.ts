@@ -12,6 +12,7 @@ import type { RuleInput } from './rule-input.ts';
 import type { Choice } from './rules.ts';
 import type { SealRequest } from './seal-request.ts';
 import { mayReplicate } from './sealed-data.ts';
+import { describeArrival } from './service-homes.ts';
 
 export interface ObstacleInput extends RuleInput {
   readonly startedAt: Instant;
@@ -46,6 +47,8 @@ export function obstacle(input: ObstacleInput): Waiting | undefined {
     const text = 'the last elected runners got no lease: the next election waits a moment';
     return { rule: 'elected-in-vain', text, until: input.restsUntil };
   }
+  const arrival = describeArrival(input.charter);
+  if (arrival !== undefined) return { rule: 'service-moves', text: arrival, until: NEVER };
   const waited = firstStart(input) ?? awaitedTarget(input);
   if (waited !== undefined) return waited;
   const promoted = stillPromoted(input, input.gone);

@@ -15,6 +15,7 @@ import { describeRemoved, hasRemoved } from './forgotten-service.ts';
 import type { Roster, RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import type { SealRequest } from './seal-request.ts';
+import { foreignServices } from './service-homes.ts';
 import { adviceInUpgrade } from './upgrade-hold.ts';
 
 interface SealInput extends RuleInput {
@@ -313,6 +314,8 @@ function unrecordedSets(input: SealInput): readonly SealQuorum[] {
   const sealed = services.filter((service) => isSealed(input)(service) && !isEmpty(service));
   const names = new Set(sealed.map(({ name }) => name));
   for (const { service } of charter.inSync) names.delete(service);
+  // M16: the set of a service that has moved away is in its new group.
+  for (const service of foreignServices(charter)) names.delete(service);
   const isEarlier = ({ name, data, replication }: ServiceReport) =>
     names.has(name) && data !== undefined && replication === undefined;
   if (services.some(isEarlier)) return [];

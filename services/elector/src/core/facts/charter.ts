@@ -67,7 +67,10 @@ export interface Role {
   /** The session for which the epoch was committed (M7). */
   readonly masterSession: string | undefined;
   readonly epoch: number;
-  /** S3: if this epoch has resumed a suspended master, the epoch in which that was promoted. */
+  /**
+   * S3: if this epoch has resumed a suspended master, the epoch in which that was promoted. M16: from the arrival of a
+   * service with data until the next election, an epoch above all that any group had used.
+   */
   readonly promotedIn?: number | undefined;
   /** The runners that an administrator has stopped. */
   readonly stopped: readonly string[];
@@ -103,6 +106,24 @@ export interface Restart {
   readonly reviews: boolean;
 }
 
+/**
+ * `settled`: the group may run the service. `leaving`: no group may, and the old one takes it down. `arriving`: it has
+ * data, and waits until the new group has no master. `shared`: several groups ran it under an earlier release, and all
+ * may continue.
+ */
+export type HomeStage = 'settled' | 'leaving' | 'arriving' | 'shared';
+
+/** M16: the group to which a service belongs. The empty name stands for the services in no group. */
+export interface Home {
+  readonly service: string;
+  readonly group: string;
+  /** The group from which it moves, or has last moved. */
+  readonly from: string;
+  readonly stage: HomeStage;
+  /** The revision of its last change. */
+  readonly number: number;
+}
+
 /** The state of the whole cluster. Its own role is that of the services in no group. */
 export interface Charter extends Role {
   readonly version: Version;
@@ -115,6 +136,8 @@ export interface Charter extends Role {
   readonly maintenanceChange: number;
   /** The named groups of services. Absent if there are none. */
   readonly groups?: Readonly<Record<string, Role>> | undefined;
+  /** M16. Absent: there have never been groups, or an elector of an earlier release has dropped them. */
+  readonly homes?: readonly Home[] | undefined;
   /** The newest epoch of any named group, or one that lost electors may have used (P12). Absent: there is none. */
   readonly groupEpoch?: number | undefined;
   /**

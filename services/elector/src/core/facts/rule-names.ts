@@ -127,6 +127,7 @@ export type WaitRule =
   | 'first-start'
   | 'target-awaited'
   | 'still-promoted'
+  | 'service-moves'
   | 'data-awaited'
   | 'data-missing'
   | 'nobody';

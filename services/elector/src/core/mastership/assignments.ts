@@ -8,6 +8,7 @@ import { confirmsCommits } from '../choice/leaving-members.ts';
 import { resumableFrom } from '../choice/resumption.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { SealRequest } from '../choice/seal-request.ts';
+import { describeArrival } from '../choice/service-homes.ts';
 import { type Charter, countOf } from '../facts/charter.ts';
 import { leaseFor } from '../facts/lease-lengths.ts';
 import { LED_HEARTBEATS } from '../leadership/peers.ts';
@@ -174,7 +175,8 @@ export class Assignments {
     return {
       target,
       // M7: a master that must step down releases its epoch. All others release the one before.
-      release: holds && !stays ? charter.epoch : Math.max(0, charter.epoch - 1),
+      // M16: a database that has just arrived may have been promoted in a later epoch than this group's.
+      release: holds && !stays ? charter.epoch : Math.max(1, charter.epoch, charter.promotedIn ?? 0) - 1,
       master: charter.master,
       recovery: countOf(charter.recovery, entry.name),
       reconfigure: countOf(charter.reconfigure, entry.name),
@@ -204,7 +206,7 @@ export class Assignments {
     // M8: during maintenance no report makes a master step down.
     const report = entry?.name === holder ? entry.report : undefined;
     if (report === undefined || committed.maintenance) return undefined;
-    return reasonInReport(report, committed.epoch);
+    return reasonInReport(report, committed.epoch) ?? describeArrival(committed);
   }
 
   /** Whether this runner's last report would earn a lease now. */

@@ -6,6 +6,7 @@ import { isEstablished } from '@koi/lib/protocol/report';
 import { rejection } from '../choice/eligibility.ts';
 import { failedChecks, hasFailedCheck } from '../choice/failed-checks.ts';
 import type { RosterEntry } from '../choice/roster.ts';
+import { homeOrdersOf } from '../choice/service-homes.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
 
@@ -38,7 +39,7 @@ export class BulletinPublisher {
     const proven = tried.filter((name) =>
       working.some((one) => one.name === name && one.state === 'promoted'),
     );
-    const bulletin = bulletinOf(members, values, inSync, proven);
+    const bulletin = bulletinOf(members, values, inSync, proven, homeOrdersOf(charter));
     return report?.bulletin === bulletin.number ? undefined : bulletin;
   }
 

@@ -7,6 +7,7 @@ import type { GroupRosters } from '../choice/group-rosters.ts';
 import type { Replication } from '../choice/replication.ts';
 import type { Peers } from '../leadership/peers.ts';
 import { type MastershipDependencies, TimelineWriter } from '../timeline/timeline-writer.ts';
+import { HomeKeeper } from './home-keeper.ts';
 import { Mastership } from './mastership.ts';
 import { RollingRestart } from './rolling-restart.ts';
 
@@ -28,11 +29,13 @@ export class LeaderState {
   readonly main: Mastership;
   readonly restart = new RollingRestart(this);
   readonly #dependencies: LeaderDependencies;
+  readonly #homes: HomeKeeper;
   readonly #others = new Map<string, Mastership>();
 
   constructor(dependencies: LeaderDependencies) {
     this.#dependencies = dependencies;
     this.replication = dependencies.replication;
+    this.#homes = new HomeKeeper(dependencies);
     this.main = this.#open(MAIN, dependencies.startedAt);
     for (const group of Object.keys(dependencies.replication.draft.groups ?? {})) {
       this.#others.set(group, this.#open(group, dependencies.startedAt));
@@ -89,6 +92,8 @@ export class LeaderState {
     this.main.decide(now);
     this.#review(now);
     for (const mastership of this.#others.values()) mastership.decide(now);
+    this.#homes.review(this.all, now);
+    this.#homes.forgetDeserted(this.all, now);
     this.restart.decide(now);
   }
 

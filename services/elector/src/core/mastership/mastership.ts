@@ -3,6 +3,8 @@
 import { type Instant, NEVER } from '@koi/lib/base/time';
 import type { LossInput } from '../choice/best-survivor.ts';
 import { DataQuestion } from '../choice/data-question.ts';
+import { MAIN } from '../choice/group-charter.ts';
+import type { GroupFacts } from '../choice/move-rules.ts';
 import type { CharterBook } from '../choice/replication.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import type { Waiting } from '../facts/view.ts';
@@ -65,6 +67,25 @@ export class Mastership {
   /** D11: returns the input for choosing a host after an accepted loss. */
   lossInput(now: Instant): LossInput {
     return { ...this.selection.obstacleInput(now), unchanged: this.#data.unchanged };
+  }
+
+  /** M16: returns what the rules for moves need to know about this group. */
+  groupFacts(now: Instant): GroupFacts {
+    const { roster, assumedLease, group = MAIN } = this.#dependencies;
+    const { draft, committed = draft } = this.replication;
+    const entries = roster.all();
+    const master = roster.get(draft.master);
+    const holder = roster.heard(master, now) && mayHold(master, draft) ? master : undefined;
+    return {
+      name: group,
+      role: draft,
+      reports: new Map(entries.flatMap(({ name, report }) => (report ? [[name, report]] : []))),
+      heard: entries.filter((entry) => roster.heard(entry, now)).map(({ name }) => name),
+      masterReport: holder?.report,
+      isMasterInformed: () =>
+        holder !== undefined && this.#publisher.bulletinFor(holder, committed) === undefined,
+      isWaitOver: now >= assumedLease.countedOutAt,
+    };
   }
 
   /** F7: tells a runner to restart one service. Returns the number of the order. */

@@ -197,13 +197,16 @@ export function groupWarnings(view: ClusterView): readonly string[] {
 }
 
 /**
- * Returns a warning for each service that is in more than one group. The rules take it for two services, so it may be
- * promoted on two hosts.
+ * Returns a warning for each service that more than one group supervises. Earlier releases do not know M16, and take it
+ * for two services.
  */
 function servicesInTwoPlaces({ runners, groups = [] }: ClusterView): readonly string[] {
   const places = new Map<string, string[]>();
   for (const { name, runners: own } of [{ name: '', runners }, ...groups]) {
-    const services = own.flatMap(({ report }) => report?.services ?? []);
+    const services = own
+      .filter(({ state }) => state !== 'disconnected')
+      .flatMap(({ report }) => report?.services ?? [])
+      .filter(({ removed }) => !removed);
     for (const service of new Set(services.map((one) => one.name))) {
       const place = name === '' ? 'in no group' : `in group ${name}`;
       places.set(service, [...(places.get(service) ?? []), place]);

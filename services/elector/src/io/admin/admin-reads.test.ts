@@ -108,10 +108,16 @@ test('failures of one runner or of all', async (t) => {
   t.is(failures[0]?.failureTime?.seconds, 5n);
   t.is((await b.client.listFailures({ runner: 'w' })).failures.length, 1);
   t.is(await reasonOf(t, b.client.listFailures({ runner: 'x' })), 'RUNNER_UNKNOWN');
-  const ofGroup = { runners: [{ ...runner, name: 'x' }], failures: [{ ...failure, runner: 'x', at: 1 }] };
+  const ofGroup = {
+    runners: [{ ...runner, name: 'x' }],
+    failures: [{ ...failure, runner: 'x', at: 1 }],
+  };
   a.state.view = { ...a.state.view, groups: [{ ...emptyView, name: 'web', ...ofGroup }] };
   const withGroup = await b.client.listFailures({});
-  t.deepEqual(withGroup.failures.map((one) => one.runner), ['x', 'a', 'w']);
+  t.deepEqual(
+    withGroup.failures.map((one) => one.runner),
+    ['x', 'a', 'w'],
+  );
   t.is((await b.client.listFailures({ runner: 'x' })).failures.length, 1);
 });
 

@@ -2,14 +2,16 @@
 import type { MessageInitShape } from '@bufbuild/protobuf';
 import { RestartStep as WireRestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Event, EventKind, type EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
-import type {
-  CharterSchema,
-  Counter,
-  Charter as WireCharter,
-  Group as WireGroup,
-  ElectorRecord as WireRecord,
+import {
+  type CharterSchema,
+  type Counter,
+  type Charter as WireCharter,
+  type Group as WireGroup,
+  HomeStage as WireHomeStage,
+  type ElectorRecord as WireRecord,
 } from '@koi/gen/koi/election/v1/charter_pb';
 import { PRESETS } from '@koi/lib/config/timing-rules';
+import { HOMES_MAX } from '@koi/lib/protocol/bulletin';
 import { choiceReasonIn, lostLeaseIn, serviceIn } from '@koi/lib/protocol/earlier-sentences';
 import {
   groupFromWire,
@@ -25,6 +27,8 @@ import {
   type Charter,
   DECISIONS_MAX,
   type Decision,
+  type Home,
+  type HomeStage,
   type EventKind as Kind,
   type Rejection,
   type Restart,
@@ -161,6 +165,23 @@ const group = w.message('group', { name: w.name, ...role } satisfies w.Table<
   Role & { name: string }
 >);
 
+/** The name of a group, which is empty for the services in no group. */
+const place: w.Codec<string, string> = {
+  toWire: (name) => name,
+  fromWire: (wire, field) => w.maybeName.fromWire(wire, field) ?? '',
+};
+
+const homes = w.listOf(
+  w.message('home', {
+    service: w.serviceName,
+    group: place,
+    from: place,
+    stage: enumCodec<HomeStage, WireHomeStage>(WireHomeStage),
+    number: w.count,
+  } satisfies w.Table<Home>),
+  HOMES_MAX,
+);
+
 const restart = w.message('restart', {
   number: w.count,
   group: w.maybeName,
@@ -184,7 +205,7 @@ const whole = w.message('charter', {
   ...role,
   notified: w.maybe(w.count),
   decisions: w.listOf(decisionCodec, EVENTS_MAX),
-} satisfies w.Table<Charter, 'groups' | 'groupEpoch' | 'restart' | DerivedField>);
+} satisfies w.Table<Charter, 'groups' | 'homes' | 'groupEpoch' | 'restart' | DerivedField>);
 
 export const charterCodec = {
   toWire: (charter: Charter): MessageInitShape<typeof CharterSchema> => ({
@@ -192,12 +213,14 @@ export const charterCodec = {
     groups: Object.entries(charter.groups ?? {}).map(([name, own]) =>
       group.toWire({ ...own, name }),
     ),
+    homes: homes.toWire(charter.homes ?? []),
     groupEpoch: w.count.toWire(charter.groupEpoch ?? 0),
     ...(charter.restart && { restart: restart.toWire(charter.restart) }),
   }),
   fromWire: (wire: WireCharter): Charter => ({
     ...whole.fromWire(wire),
     ...(wire.groups.length > 0 && { groups: groupsFromWire(wire.groups) }),
+    ...(wire.homes.length > 0 && { homes: homes.fromWire(wire.homes, 'charter.homes') }),
     ...(wire.restart && { restart: restart.fromWire(wire.restart) }),
     ...(wire.groupEpoch > 0n && {
       groupEpoch: w.count.fromWire(wire.groupEpoch, 'charter.group_epoch'),

@@ -80,6 +80,8 @@ export type Input =
   | { readonly kind: 'folder'; readonly services: readonly ServiceDefinition[] }
   /** The other service groups of this host have changed: see `loadOf`. */
   | { readonly kind: 'other-groups'; readonly loads: readonly number[] }
+  /** M16: the services that the other groups of this host have not stopped. */
+  | { readonly kind: 'used-elsewhere'; readonly services: readonly string[] }
   | { readonly kind: 'folder-failed'; readonly reason: string }
   /** `address`: this host's own address on the stream. */
   | {

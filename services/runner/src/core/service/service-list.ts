@@ -6,6 +6,7 @@ import type { Instant } from '@koi/lib/base/time';
 import type { Say } from '../facts/effect.ts';
 import type { ServiceRecord } from '../facts/record.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
+import { isInUse } from './host-services.ts';
 import { byStartOrder } from './priority-order.ts';
 import { Probation } from './probation.ts';
 import { Service } from './service.ts';
@@ -23,6 +24,8 @@ export class ServiceList {
   readonly #say: Say;
   /** Whether an earlier process has run services since the host's boot. */
   readonly #hasRecord: boolean;
+  /** The services that need no probation, such as those that the directory has had since the host's boot. */
+  #trusted = new Set<string>();
 
   /** `found`: the services of the previous process, until the services directory is read (M6). */
   constructor(say: Say, found: readonly ServiceRecord[] = []) {
@@ -35,9 +38,18 @@ export class ServiceList {
     return this.all.find((service) => service.name === name);
   }
 
-  /** Updates the list from the current contents of the services directory. Returns new problems, as sentences. */
-  update(definitions: readonly ServiceDefinition[], now: Instant): readonly string[] {
-    const wasKnown = this.known;
+  /**
+   * Updates the list from the current contents of the services directory. Returns new problems, as sentences.
+   * `waiting`: the directory's other services (M16).
+   */
+  update(
+    definitions: readonly ServiceDefinition[],
+    now: Instant,
+    waiting: readonly string[] = [],
+  ): readonly string[] {
+    const names = [...definitions.map(({ name }) => name), ...waiting];
+    const isFirst = !this.known && !this.#hasRecord;
+    this.#trusted = new Set(names.filter((name) => isFirst || this.#trusted.has(name)));
     this.known = true;
     const joined: Service[] = [];
     const before = new Map(this.all.map(({ name, complaint }) => [name, complaint]));
@@ -45,7 +57,7 @@ export class ServiceList {
       const service = this.find(definition.name);
       if (service === undefined) {
         const added = new Service(definition);
-        if (wasKnown || this.#hasRecord) added.probation = new Probation();
+        if (!this.#trusted.has(added.name)) added.probation = new Probation();
         joined.push(added);
         this.#say('info', `${definition.name} has joined: it is in the services directory`);
       } else {
@@ -63,6 +75,19 @@ export class ServiceList {
     if (service.removed) return;
     service.removed = true;
     this.#say('info', `${service.name} has left the services directory: it is taken down`);
+  }
+
+  /** M16: takes down a service that has to wait for another group. One that has not begun is dropped at once. */
+  withdraw(name: string): void {
+    const service = this.find(name);
+    if (service === undefined) return;
+    if (isInUse(service)) service.removed = true;
+    else this.all = this.all.filter((one) => one !== service);
+  }
+
+  /** Lets a service that waits (M16) join without a probation. */
+  spareProbation(name: string): void {
+    this.#trusted.add(name);
   }
 
   /** Drops removed services that are down. */

@@ -8,6 +8,7 @@ import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
 import type { RunnerOptions } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
+import { Admission } from './admission.ts';
 import { Containment } from './containment.ts';
 import { DataRound } from './data-round.ts';
 import { FailedDatabase } from './failed-database.ts';
@@ -35,6 +36,7 @@ import { isTakedownUnverified } from './unproven-state.ts';
 export class Supervision {
   readonly data = new DataRound();
   readonly replicas = new Replicas();
+  readonly admission: Admission;
   readonly kills: Kills;
   readonly newServices: NewServices;
   readonly containment: Containment;
@@ -54,6 +56,7 @@ export class Supervision {
     this.#options = options;
     this.#say = (level, text) => emit({ kind: 'log', level, text });
     this.#list = new ServiceList(this.#say, found?.services);
+    this.admission = new Admission(this.#list, this.#say);
     this.kills = new Kills(this.#list, emit);
     this.newServices = new NewServices(this.#list, this.#say);
     this.containment = new Containment(this.#list, options, this.#say);
@@ -168,7 +171,7 @@ export class Supervision {
 
   /** Whether all services that this host needs are promoted or could be now. */
   get promotable(): boolean {
-    if (this.newServices.wouldDecline) return false;
+    if (this.newServices.wouldDecline || this.admission.holdsAll) return false;
     return (
       this.#list.known &&
       this.services.every((one) => one.isReadyForPromotion || !one.counts || one.isOptional)
@@ -185,7 +188,8 @@ export class Supervision {
    * as sentences.
    */
   onFolder(definitions: readonly ServiceDefinition[], now: Instant): readonly string[] {
-    const objections = this.#list.update(definitions, now);
+    const admitted = this.admission.admit(definitions);
+    const objections = this.#list.update(admitted, now, this.admission.waiting);
     this.demandStatus(now);
     return objections;
   }
