@@ -2,8 +2,11 @@
 import { PROBATION_CHECK, type Report, type ServiceReport } from '@koi/lib/protocol/report';
 import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
+import { emptySet } from '../choice/sealed-data.ts';
 import { type Driver, LED_AT } from '../elector-core.fixture.ts';
 import { attachAll, HOLDING, led, reporting } from '../mastership/led-cluster.fixture.ts';
+import { needing, RunningCluster } from '../mastership/running-cluster.fixture.ts';
+import { emptinessWarnings } from './host-warnings.ts';
 
 type Runners = Readonly<Record<string, Partial<Report>>>;
 
@@ -123,4 +126,16 @@ test('a host learns that a service on probation works on the master, and not bef
   t.deepEqual(proven({ state: 'promoted' }), ['web']);
   t.deepEqual(proven({ state: 'promoted', onProbation: true }), []);
   t.deepEqual(proven({ state: 'promoting' }), []);
+});
+
+test('strict gets a warning on the only runner', (t) => {
+  const inSync = [{ ...emptySet('s1', ['r']), commits: 'strict' } as const];
+  const r = needing({});
+  t.regex(`${new RunningCluster({ r }, { inSync }).view.warnings}`, /commits wait for nobody/);
+  t.deepEqual(new RunningCluster({ r, s: r }, { inSync }).view.warnings, []);
+});
+
+test('a cluster without any service gets a warning', (t) => {
+  t.regex(`${emptinessWarnings(new RunningCluster({ s: {} }).view)}`, /protects nothing/);
+  t.deepEqual(emptinessWarnings(new RunningCluster({ s: needing({}) }).view), []);
 });

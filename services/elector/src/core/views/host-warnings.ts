@@ -5,6 +5,7 @@ import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
 import { checksAgainst, describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { ReportedEntry } from '../choice/roster.ts';
 import { differingSettings, lackedServices } from '../choice/service-differences.ts';
+import type { ClusterView } from '../facts/view.ts';
 import type { ViewSource } from './view-source.ts';
 
 /**
@@ -56,6 +57,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
     ...disabledEverywhere(active),
     ...failedProxies(source),
     ...strictPairs(source),
+    ...strictLoners(source),
   ];
 }
 
@@ -81,6 +83,25 @@ function strictPairs({ charter }: ViewSource): readonly string[] {
       const cause = `${service} has "synchronous: strict", and only ${members.join(' and ')} are in sync`;
       return `${cause}: if one fails, commits wait until another standby follows. Three hosts with data avoid that`;
     });
+}
+
+/** Warns of `strict` services on a cluster's only runner, whose commits have nobody to wait for. */
+function strictLoners({ charter }: ViewSource): readonly string[] {
+  if (charter?.runners.length !== 1) return [];
+  return charter.inSync
+    .filter(({ commits, members }) => commits === 'strict' && members.length === 1)
+    .map(({ service }) => {
+      const cause = `${service} has "synchronous: strict", but there is no other runner`;
+      return `${cause}: commits wait for nobody, and exist only once. Add a host with \`koi-setup add-host\``;
+    });
+}
+
+/** Warns if no host has a service in any group, since READY then protects nothing. */
+export function emptinessWarnings(view: ClusterView): readonly string[] {
+  const runners = [view, ...(view.groups ?? [])].flatMap((group) => group.runners);
+  const isEmpty = runners.every(({ report }) => report?.services.length === 0);
+  if (!isEmpty || !runners.some(({ state }) => state === 'master')) return [];
+  return ['no host has a service, so koi protects nothing: add one with `koi-setup add-service`'];
 }
 
 /**

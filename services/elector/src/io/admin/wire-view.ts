@@ -12,6 +12,7 @@ import { type Cluster, ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb'
 import { countToWire, durationToWire, wallToWire } from '@koi/lib/rpc/wire-value';
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { groupWarnings } from '../../core/views/cluster-view.ts';
+import { emptinessWarnings } from '../../core/views/host-warnings.ts';
 import { verdictOf, wholeVerdictOf } from '../../core/views/verdict.ts';
 import type { CertificateDates } from './certificate-dates.ts';
 import type { UnfilledFields } from './unfilled-fields.ts';
@@ -101,6 +102,7 @@ export function clusterToWire(
       ...(certificates?.warnings() ?? []),
       ...(view.warnings ?? []),
       ...groupWarnings(view),
+      ...emptinessWarnings(view),
     ],
   });
 }

@@ -59,3 +59,10 @@ test('a read replica gets readers by its lag, and is never called synchronous', 
   const refused = ['/', '/sync', '/read-only-quorum', '/replica?lag=2047', '/replica?lag=1kb'];
   t.deepEqual([...sent, ...refused].filter(isSent), sent);
 });
+
+test('a standby that is out of sync is a replica, but not a synchronous one', (t) => {
+  const host = { role: 'backup', state: 'standby', lag: 0, isOutOfSync: true } as const;
+  const paths = ['/sync', '/quorum', '/read-only-sync', '/async', '/replica', '/read-only'];
+  const right = paths.filter((path) => readHealthPath(path, 'a')?.holds(host));
+  t.deepEqual(right, ['/async', '/replica', '/read-only']);
+});

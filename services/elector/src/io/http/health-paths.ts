@@ -9,6 +9,8 @@ export interface HostStanding {
   readonly state: RunnerState;
   /** How many bytes of the master's data it has not replayed. Undefined: not known. */
   readonly lag: number | undefined;
+  /** Whether an in-sync set of its group lacks it. */
+  readonly isOutOfSync?: boolean;
 }
 
 interface Question {
@@ -33,9 +35,9 @@ const TAGS_AND_LAG = /^(?:tag_|lag$|replication_state$)/;
 const QUESTIONS: readonly Question[] = [
   { path: /^(primary|read-write|leader|master|)$/, holds: ({ role }) => role === 'master' },
   {
-    // Every standby that could take over counts as synchronous and as asynchronous.
+    // A standby in sync counts as asynchronous, too.
     path: /^(sync|synchronous|quorum)$/,
-    holds: ({ role }) => role === 'backup',
+    holds: ({ role, isOutOfSync }) => role === 'backup' && !isOutOfSync,
     heeds: TAGS_AND_LAG,
   },
   {
@@ -47,7 +49,7 @@ const QUESTIONS: readonly Question[] = [
   { path: /^read-replica$/, holds: ({ role }) => role === 'read-replica', heeds: TAGS_AND_LAG },
   {
     path: /^read-only-(sync|synchronous|quorum)$/,
-    holds: ({ role }) => role === 'master' || role === 'backup',
+    holds: ({ role, isOutOfSync }) => role === 'master' || (role === 'backup' && !isOutOfSync),
     heeds: TAGS_AND_LAG,
   },
   { path: /^(read-only|readiness)$/, holds: ({ role }) => role !== 'none', heeds: TAGS_AND_LAG },

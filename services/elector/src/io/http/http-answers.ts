@@ -60,14 +60,16 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
     const { group, host: name } = asked;
     const whole = view();
     const found = group === '' ? whole : whole.groups?.find((one) => one.name === group);
-    const { runners = [], master = '', epoch = 0 } = found ?? {};
+    const { runners = [], master = '', epoch = 0, replicated = [] } = found ?? {};
     const host = describe(name, group, runners);
     const body = { cluster: self.cluster, group: group || undefined, host: name, ...host };
     const reason = asked.objection(host, parameters);
     // The charter would not do: an elector that has just started may have an old one.
     const serving = core.publicRolesOf(group).reported(clock.now())?.name ?? name;
     const isGone = serving !== name && parameters.some(([key]) => key === 'gone');
-    const status = asked.holds(host) && reason === undefined ? 200 : isGone ? 410 : 503;
+    const isOutOfSync = replicated.some(({ inSync }) => !inSync.includes(name));
+    const holds = asked.holds({ ...host, isOutOfSync });
+    const status = holds && reason === undefined ? 200 : isGone ? 410 : 503;
     return json(status, { ...body, master, epoch, reason });
   }
 
