@@ -269,3 +269,36 @@ test('a host that returns with more than the master has continued with keeps its
   trial.run('b', 'status', { KOI_SET_ACCEPT_LOSS: '2' });
   await trial.untilSeen('b has the data of a', () => ask(network, 'b', 'get', 'deed') === '1');
 });
+
+test('a server that cannot save is stopped without a long wait', (t) => {
+  const trial = new RedisTrial(t);
+  trial.files.configure('a', 'appendonly no');
+  trial.begin();
+  ask(network, 'a', 'set', 'deed', '1');
+  trial.files.lock('a');
+  const { code, said } = trial.run('a', 'stop');
+  t.is(code, 0);
+  t.regex(said, /cannot save its data, so koi kills it/);
+});
+
+test('a replica with a damaged dump names its remedy, and a drill by hand is noticed afterwards', async (t) => {
+  const trial = new RedisTrial(t);
+  trial.begin();
+  ask(network, 'a', 'set', 'deed', '1');
+  writeFileSync(join(trial.files.folder, 'b', 'dump.rdb'), 'REDIS0009 is all that is left');
+  const { said } = trial.run('b', 'start');
+  const [, commands = 'false'] = /let it copy a: (.*); koi-admin recover b/.exec(said) ?? [];
+  t.is(spawnSync('sh', ['-c', commands]).status, 0, said);
+  t.is(trial.run('b', 'start').code, 0);
+  trial.run('b', 'status');
+  await trial.untilSeen('b has the write', () => ask(network, 'b', 'get', 'deed') === '1');
+  // A drill that no status sees, since the server is a replica again.
+  trial.value = '1 + a b';
+  await trial.untilCheck('b', 'follows', 'passed');
+  trial.cut('a');
+  await trial.untilCheck('b', 'follows', 'warning');
+  await trial.untilCheck('b', 'own-history', 'passed');
+  ask(network, 'b', 'replicaof', 'no', 'one');
+  ask(network, 'b', 'replicaof', '127.0.0.1', '0');
+  await trial.untilCheck('b', 'own-history', 'failed');
+});

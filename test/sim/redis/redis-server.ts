@@ -199,6 +199,11 @@ export class RedisServer implements Replicating {
     if (this.savesDumps && hasChanged && now >= this.#savedAt + SAVE_EVERY) this.save();
   }
 
+  /** False once it has ended, or has failed to save. */
+  get isShuttingDown(): boolean {
+    return this.#shutdownAt !== undefined;
+  }
+
   /** SIGTERM. */
   shutDown(): void {
     if (this.isLoading) this.kill();

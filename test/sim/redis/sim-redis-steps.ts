@@ -49,7 +49,7 @@ function* take(host: RedisHost, step: RedisStep): Work<Result> {
       return start(host, step);
     case 'stop-server':
       if (server.isRunning && step.timeout > 0) server.shutDown();
-      yield* waitFor(host.network, () => !server.isRunning, step.timeout);
+      yield* waitFor(host.network, () => !server.isShuttingDown, step.timeout);
       host.removeServer();
       return {};
     case 'correct':

@@ -58,7 +58,10 @@ export class RedisObserver {
     }
     const [since, fromAof] = run.read('loaded').trim().split(' ');
     const given = run.has('old-password') ? 'both' : 'given';
-    const isNeeded = isThorough ? server.kind === 'answering' : invocation.action === 'start';
+    const hasEnded = server.kind === 'stopped' && server.hasEnded;
+    const isNeeded = isThorough
+      ? server.kind === 'answering' || hasEnded
+      : invocation.action === 'start';
     const configuration = isNeeded ? configurationIn(settings.configuration) : undefined;
     return {
       settings,

@@ -14,6 +14,10 @@ import { configurationIn, configurationText, hasOwnLog } from './configuration.t
 import { LEFT_OUT, QUOTING_LINE } from './core/public-texts.ts';
 import { lastWarnings } from './data-files.ts';
 import { hasEnded, type RedisInstance, statOf } from './instance.ts';
+import { ServerError } from './session.ts';
+
+/** After this time, koi asks a server why it has not ended. */
+const ENDS_WITHIN: Duration = 1_000;
 
 /**
  * The shell command that starts Redis once its configuration is in the pipe. Without a configuration Redis would start
@@ -81,20 +85,43 @@ function hasMembers(group: number): boolean {
 }
 
 /**
- * Stops the server with SIGTERM, kills its process group after `timeout` (at once if that is 0), and removes its run
+ * Asks the server to save and end, and waits for that. If it cannot save, it ignores SIGTERM for good, and only its
+ * answer to SHUTDOWN tells that from a slow save.
+ */
+async function shutDown(instance: RedisInstance, id: number, timeout: Duration, task: Task) {
+  const { signal } = task;
+  let hasRefused = false;
+  const isOver = () => hasRefused || instance.process?.state === undefined;
+  signalQuietly(id, 'SIGTERM');
+  const first = Math.min(timeout, ENDS_WITHIN);
+  if (await becomesTrue(isOver, { limit: first, signal })) return;
+  using connection = instance.newConnection(instance.endpoint);
+  connection
+    .connect()
+    .then(() => connection.logIn(instance.login))
+    .then(() => connection.send('SHUTDOWN'))
+    .catch((error: unknown) => {
+      // This error has no code of its own. After any other one, the server may still save.
+      hasRefused = error instanceof ServerError && error.message.startsWith('ERR Errors trying');
+    });
+  await becomesTrue(isOver, { limit: timeout - first, signal });
+  if (hasRefused) task.say('the server cannot save its data, so koi kills it: its log says why');
+}
+
+/**
+ * Stops the server in order, kills its process group after `timeout` (at once if that is 0), and removes its run
  * files. Rejects if a process survives.
  */
 export async function stopServer(
   instance: RedisInstance,
   timeout: Duration,
-  { signal }: Task,
+  task: Task,
 ): Promise<void> {
+  const { signal } = task;
   const { process: server, run, invocation } = instance;
   instance.connection.close();
-  if (server?.state !== undefined && timeout > 0) {
-    signalQuietly(server.id, 'SIGTERM');
-    await becomesTrue(() => instance.process?.state === undefined, { limit: timeout, signal });
-  }
+  if (server?.state !== undefined && timeout > 0)
+    await shutDown(instance, server.id, timeout, task);
   if (server !== undefined && !server.isReplaced) {
     // A process that saves the data outlives a server that was killed.
     signalQuietly(-server.group, 'SIGKILL');

@@ -61,7 +61,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
     name: 'own-history',
     failure: ({ hasForeignData }) => {
       const text =
-        "the server has copied one that is not koi's, or has taken writes as a replica. It copies the master again";
+        "the server has copied one that is not koi's, or may have writes of its own. It copies the master again";
       return hasForeignData ? text : undefined;
     },
   },

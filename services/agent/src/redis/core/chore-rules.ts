@@ -47,6 +47,19 @@ function hasForeignSource(situation: RedisSituation<Answering>): boolean {
   return ![...addresses, invocation.master?.address, lastSource].includes(source.address);
 }
 
+/**
+ * Whether this replica of the last master has been a master itself since, without koi. That shows even if it is a
+ * replica again, as after a drill in maintenance: a promotion starts a new stream, and makes Redis forget its link.
+ */
+function wasPromotedByHand(situation: RedisSituation<Answering>): boolean {
+  const { server, invocation, clusterValue, promotion, loaded } = situation;
+  if (!clusterValue?.followers.includes(invocation.host)) return false;
+  if ((promotion?.epoch ?? 0) >= clusterValue.epoch) return false;
+  if (server.source === undefined) return !invocation.isPromoted;
+  if (server.formerEnd === 0n) return false;
+  return !(server.isLinked || server.wasLinked || loaded || server.loading || server.copying);
+}
+
 export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
   {
     // The server accepts the old one, too, until it restarts. So clients and other hosts can change at their own pace.
@@ -61,6 +74,16 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     move: (situation) =>
       situation.server.isWritableReplica && !situation.mayHaveOwnWrites
         ? once(situation, { kind: 'note-origin', origin: 'clients' })
+        : undefined,
+  },
+  {
+    // Its offset counts its own writes, so it would seem to have the most data.
+    name: 'note-a-promotion-by-hand',
+    about:
+      'If somebody has promoted a replica, its data do not count until it follows the master again.',
+    move: (situation) =>
+      !situation.hasForeignData && wasPromotedByHand(situation)
+        ? once(situation, { kind: 'note-origin', origin: 'foreign' })
         : undefined,
   },
   {

@@ -143,8 +143,12 @@ export function whyOutdated(situation: RedisSituation<Answering>): string | unde
   if (lastOutcome(situation, 'ask-peers') === undefined) return undefined;
   const command = 'koi-admin promote --accept-loss';
   const [fuller] = dataHoldersThatAre(situation, 'more');
-  if (fuller !== undefined)
-    return `its server has restarted with older data than ${fuller} has. To continue with the most data: ${command}`;
+  if (fuller !== undefined) {
+    const cause = `its server has restarted with older data than ${fuller} has`;
+    // A host in sync takes over without a loss.
+    if (situation.inSync.members.includes(fuller)) return cause;
+    return `${cause}. To continue with the most data: ${command}`;
+  }
   const [awaited] = dataHoldersThatAre(situation, 'awaited');
   const remedy = `Bring ${awaited} back, or lose its data by ${command}`;
   return (

@@ -2,6 +2,7 @@
 import { lastOutcome, outcomeOf } from '../../core/facts/call-memory.ts';
 import { end, once, stepFailed, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { correctSetting } from './chore-rules.ts';
+import { withRemedyForFiles } from './damaged-files.ts';
 import { SURVIVE_FULL_DISK, typedPasswordOf } from './decided-settings.ts';
 import { loadsAof } from './disk-data.ts';
 import {
@@ -158,6 +159,6 @@ export const REDIS_START_RULES: readonly RedisRule[] = [
   {
     name: 'ended',
     about: 'If the server has ended, the start fails.',
-    move: (situation) => giveUp(situation, 'it has ended'),
+    move: (situation) => giveUp(situation, withRemedyForFiles('it has ended', situation)),
   },
 ];

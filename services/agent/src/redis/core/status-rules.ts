@@ -4,6 +4,7 @@ import { lastOutcome, outcomeOf } from '../../core/facts/call-memory.ts';
 import { isMaster } from '../../core/facts/invocation.ts';
 import { end, once, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { UPKEEP_RULES } from './chore-rules.ts';
+import { withRemedyForFiles } from './damaged-files.ts';
 import { NOTE_BEING_ALONE } from './lone-master.ts';
 import { endScriptForTakeover } from './promote-rules.ts';
 import { REPLICA_RULES } from './replica-rules.ts';
@@ -101,13 +102,15 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
   },
 ];
 
-/** Fails this master if a replica that keeps up admits a new client, and can save. */
+/** Fails this master if a replica in sync admits a new client, and can save. */
 function giveWay(
   situation: RedisSituation<Answering>,
   explain: (host: string) => string,
 ): RedisMove | undefined {
   if (situation.server.source !== undefined || !isMaster(situation)) return undefined;
   for (const { name, address } of followersOf(situation)) {
+    // D6: the leader would not elect it yet.
+    if (situation.invocation.inSync?.members.includes(name) === false) continue;
     const step = { kind: 'ask-peer', address, timeout: 0 } as const;
     const outcome = outcomeOf(situation, step);
     if (outcome === undefined) return once(situation, step);
@@ -172,9 +175,11 @@ export const REDIS_STATUS_RULES: readonly RedisRule[] = [
     name: 'no-server',
     about:
       'Without a server, the service is stopped, or has failed if the server has ended by itself.',
-    move: ({ server }) => {
+    move: (situation) => {
+      const { server } = situation;
       if (server.kind !== 'stopped') return undefined;
-      return server.hasEnded ? end('failed', 'the server has ended') : end('stopped');
+      if (!server.hasEnded) return end('stopped');
+      return end('failed', withRemedyForFiles('the server has ended', situation));
     },
   },
   ...ofSilent(SILENT_RULES),
