@@ -1,5 +1,5 @@
 // Mutants that break the rules with which Redis' agent guards data. `Redis` stands for docs/reference/redis.md.
-import { agent, type Mutant } from './mutant.ts';
+import { agent, editorOf, type Mutant } from './mutant.ts';
 
 const stop = agent('redis/core/stop-rules.ts');
 const promote = agent('redis/core/promote-rules.ts');
@@ -8,6 +8,7 @@ const restarted = agent('redis/core/restarted-data.ts');
 const situation = agent('redis/core/situation.ts');
 const upkeep = agent('redis/core/chore-rules.ts');
 const lone = agent('redis/core/lone-master.ts');
+const declines = editorOf('services/runner/src/core/service/held-declines.ts');
 
 const REPLACED = 'a restarted server replaces no newer data';
 
@@ -127,5 +128,26 @@ export const REDIS_MUTANTS: readonly Mutant[] = [
     edits: [upkeep('!mayHaveOwnWrites || server', 'true || server')],
     story: 'redis-is-changed-by-hand',
     promise: { mustHold: 'the Redis of r-a follows at the end' },
+  },
+  {
+    name: 'a Redis that was promoted by hand counts with its own writes',
+    rule: 'Redis',
+    edits: [upkeep('&& wasPromotedByHand(situation)', '&& false')],
+    story: 'redis-is-promoted-by-hand-in-maintenance',
+    promise: 'no server that is far behind is promoted',
+  },
+  {
+    name: 'a Redis gives way to a replica that is not in sync yet',
+    rule: 'D6',
+    edits: [agent('redis/core/status-rules.ts')('?.members.includes(name) === false', ' === null')],
+    story: 'redis-that-cannot-save-stops-at-once',
+    promise: { mustHold: 'r-b is master at the end' },
+  },
+  {
+    name: 'a decline ends the role although no other host can have it',
+    rule: 'F9',
+    edits: [declines('!this.#isWorthHolding(service, role)', 'true')],
+    story: 'redis-waits-until-the-other-database-is-in-sync',
+    promise: { mustHold: 'at most 3 epochs' },
   },
 ];

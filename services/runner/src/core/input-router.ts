@@ -81,10 +81,11 @@ export class InputRouter {
   };
 
   #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {
-    const { supervision, reporting, declining, ownLease, subscriber, lostLease } = this.#parts;
+    const { supervision, reporting, subscriber, lostLease } = this.#parts;
     const { run, reported = {} } = input;
-    const { name = '', running, promoted } = supervision.serviceOfRun(run) ?? {};
-    if (running === undefined) return;
+    const service = supervision.serviceOfRun(run);
+    if (service?.running === undefined) return;
+    const { name, running, promoted } = service;
     const end =
       promoted && lostLease.yieldsToDeadman
         ? endBesideDeadman(running.action, input.end, reported)
@@ -99,7 +100,7 @@ export class InputRouter {
       reporting.scriptClock.note(name, running.action, now - running.since);
     }
     if (failure === undefined && hasDeclined(running.action, end, reported)) {
-      declining.note(`${name}: ${reported.declined}`, ownLease.record.epoch, now);
+      this.#parts.decline(service, `${reported.declined}`, now);
     }
     if (reported.value === undefined) return;
     if (running.action === 'demote') subscriber.keepLast(name, reported.value);

@@ -14,7 +14,9 @@ import { ElectorContact } from './report/elector-contact.ts';
 import { Reporting } from './report/reporting.ts';
 import { stateOf } from './report/runner-state.ts';
 import { Recovery, type ServiceFailure } from './service/failure-recovery.ts';
+import { HeldDeclines } from './service/held-declines.ts';
 import type { Role } from './service/held-failures.ts';
+import type { Service } from './service/service.ts';
 import { Supervision } from './service/supervision.ts';
 import { Shutdown } from './shutdown.ts';
 
@@ -32,6 +34,7 @@ export class RunnerParts {
   readonly reporting: Reporting;
   readonly shutdown: Shutdown;
   readonly declining = new Declining();
+  readonly #heldDeclines: HeldDeclines;
   readonly subscriber = new BulletinSubscriber();
   readonly leaseGauge = new LeaseGauge();
   /** M14: from the last assignment. */
@@ -56,6 +59,7 @@ export class RunnerParts {
     this.roundAt = now;
     this.ownLease = new OwnLease(this.options, this.say, found?.lease);
     this.supervision = new Supervision(this.options, emit, found);
+    this.#heldDeclines = new HeldDeclines(this.supervision, this.say);
     this.recovery = new Recovery(this.options, found?.recovery);
     this.lostRecord = new LostRecord(options.heartbeat, this.supervision, now, found);
     this.lostLease = new LostLeaseSteps(this.ownLease, this.supervision, emit);
@@ -115,10 +119,19 @@ export class RunnerParts {
     }
   }
 
-  /** F5: marks this runner as failed for the deferred failures whose wait is over. */
+  /** M10: gives up the role because a service has declined its promotion, unless that is deferred (F9). */
+  decline(service: Service, reason: string, now: Instant): void {
+    const isRepeated = this.declining.since(now) !== undefined;
+    if (this.#heldDeclines.hold(service, reason, this.#role(now), isRepeated, now)) return;
+    this.declining.note(`${service.name}: ${reason}`, this.ownLease.record.epoch, now);
+  }
+
+  /** F5, F9: lets the deferred failures and declines take effect whose wait is over. */
   releaseFailures(now: Instant): void {
     for (const failure of this.supervision.heldFailures.release(this.#role(now), now))
       this.#failHost(failure, now);
+    const declined = this.#heldDeclines.release(this.#role(now), now);
+    if (declined !== undefined) this.declining.note(declined, this.ownLease.record.epoch, now);
   }
 
   #failHost(failure: ServiceFailure, now: Instant): void {

@@ -69,3 +69,11 @@ test("D7: a service's setting does not accept the loss of another service's comm
   t.is(afterDeath(setsOf(['r'], ['r']), seals).view.master, undefined);
   t.is(afterDeath(setsOf(['r'], ['r', 's']), seals).view.master, 's');
 });
+
+test('F9: the verdict names the orders that end the wait of a database that has declined', (t) => {
+  const reason = reasonWith(serviceReportOf('sql', { contained: true }));
+  t.regex(
+    reason,
+    /^sql has no primary .*demote --wait", then "koi-admin promote r --accept-loss"$/,
+  );
+});

@@ -112,17 +112,28 @@ function absenceFindings(charter: Charter, { roster }: ViewSource): readonly Fin
   return [{ text, short: unplanned(text) }];
 }
 
-/** D12: returns a finding for each service with an in-sync set that the master lacks, or has got back and not promoted. */
-function primaryFindings({ charter: { master, inSync }, roster }: RuleInput): readonly Finding[] {
+/** D12, F9: returns a finding for each service with an in-sync set that the master lacks, or does without. */
+function primaryFindings({ charter, roster }: RuleInput): readonly Finding[] {
+  const { master, inSync } = charter;
   const entry = roster.get(master);
   if (entry?.report === undefined) return [];
   const { name: host, report } = entry;
   const reasons = inSync.flatMap(({ service }) => {
     if (hasRemoved(entry, service)) return describeRemoved(service, [host]);
-    const { onProbation, state } = report.services.find(({ name }) => name === service) ?? {};
+    const { onProbation, contained, state } =
+      report.services.find(({ name }) => name === service) ?? {};
+    if (contained) return describeHeldDecline(service, host, charter);
     return onProbation && state !== 'promoted' ? `${host} has not promoted ${service} yet` : [];
   });
   return reasons.map((text) => ({ text, short: unplanned(text) }));
+}
+
+function describeHeldDecline(service: string, host: string, charter: Charter): string {
+  const orders = ['demote --wait', `promote ${host} --accept-loss`].map((one) =>
+    commandFor(charter, one),
+  );
+  const remedy = `To continue with the data of ${host} instead: ${orders.join(', then ')}`;
+  return `${service} has no primary until a standby can take over all services. ${remedy}`;
 }
 
 /** The reasons of all other runners, if each of them cannot be master, or would not serve its clients soon. */

@@ -65,17 +65,31 @@ export class HeldFailures {
   }
 
   /** Whether this new master still waits for an in-sync standby that follows all of its databases. */
-  #awaitsStandby({ host, epoch, inSync }: Role, now: Instant): boolean {
+  #awaitsStandby(role: Role, now: Instant): boolean {
+    const { host, epoch, inSync } = role;
     if (epoch === undefined || now >= this.#until) return false;
     // D4, D5: another host has reported the last data, so it was alive at the election.
-    if (!inSync.some(({ needed }) => needed !== undefined && needed.host !== host)) return false;
+    const hasLivingHost = inSync.some(({ needed }) => needed !== undefined && needed.host !== host);
     const { all } = this.#list;
-    const databases = all.filter(({ name }) => inSync.some(({ service }) => service === name));
+    // F9: the service may have failed for lack of the one that has declined.
+    if (!hasLivingHost && !all.some(({ heldDecline }) => heldDecline)) return false;
+    const databases = all.filter(
+      ({ name, heldDecline }) => !heldDecline && inSync.some(({ service }) => service === name),
+    );
     if (!databases.every((one) => one.promoted && isSoundDatabase(one, all))) return false;
-    const follows = (standby: string) => (one: Service) =>
-      one.state === 'promoted' && this.#replicas.reportOf(one)?.replicas.includes(standby);
-    const isMember = (standby: string) => inSync.every(({ members }) => members.includes(standby));
-    const standbys = inSync.flatMap(({ members }) => members).filter((name) => name !== host);
-    return !standbys.some((standby) => isMember(standby) && databases.every(follows(standby)));
+    return !standbysOf(role).some((standby) => followsAll(standby, databases, this.#replicas));
   }
+}
+
+/** D6: returns the other hosts that are members of every in-sync set. */
+export function standbysOf({ host, inSync }: Role): readonly string[] {
+  const isMember = (standby: string) => inSync.every(({ members }) => members.includes(standby));
+  return inSync[0]?.members.filter((name) => name !== host && isMember(name)) ?? [];
+}
+
+/** Whether each of these databases is promoted, and reports that the standby keeps up. */
+export function followsAll(standby: string, databases: readonly Service[], replicas: Replicas) {
+  return databases.every(
+    (one) => one.state === 'promoted' && replicas.reportOf(one)?.replicas.includes(standby),
+  );
 }

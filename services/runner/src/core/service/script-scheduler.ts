@@ -145,7 +145,9 @@ export class ScriptScheduler {
     for (const service of this.#list.all) {
       const isSurplus = this.surplus?.services.has(service) === true;
       service.waitsForRoom = isSurplus && level === 'promoted' && !service.promoted;
-      const highest = service.waitsForRoom || keepsClients(service, orders) ? 'started' : level;
+      const isHeld = level === 'promoted' && service.heldDecline?.retryAt !== undefined;
+      const highest =
+        service.waitsForRoom || isHeld || keepsClients(service, orders) ? 'started' : level;
       service.want(isExcluded(service) ? 'stopped' : highest, environment.epoch);
       watchStartByHand(service);
     }

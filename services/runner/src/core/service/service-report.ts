@@ -93,6 +93,8 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
  */
 function outageOf(service: Service): string | undefined {
   const { failure, proofTime } = service.restarts;
+  if (service.heldDecline !== undefined)
+    return `it has declined to be promoted: ${service.heldDecline.reason}`;
   if (service.isFailureHeld)
     return `${service.failure}. Another host takes over as soon as it has all data`;
   if (failure !== '' && service.isPastFailure)

@@ -1,7 +1,7 @@
 // Holds the state of one service, and tells which script it needs next. script-transitions.ts and kill-transitions.ts
 // change that state. Priorities, leases and other services are not considered here.
 import type { FailurePolicy } from '@koi/lib/base/service-action';
-import { type Duration, LONG_AGO } from '@koi/lib/base/time';
+import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import type { ServiceState } from '@koi/lib/protocol/report';
 import type { InDoubtStep, Level, ServiceRecord, SuspensionStage } from '../facts/record.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
@@ -77,6 +77,8 @@ export class Service {
   readonly restarts: Restarts;
   /** F5: whether it has failed, and its host will fail as soon as another one can take over. */
   isFailureHeld = false;
+  /** F9: set while it has declined, and its host stays master. `retryAt` is undefined during another attempt. */
+  heldDecline: { readonly reason: string; readonly retryAt: Instant | undefined } | undefined;
   /** S1: for how long a lost lease would suspend it. Undefined: it would be taken down. */
   suspendFor: Duration | undefined;
   /** S1: why a lost lease would not suspend it, although its scripts can. */
@@ -167,6 +169,7 @@ export class Service {
 
   /** Whether its host stays master although this service may be down. */
   get isContained(): boolean {
+    if (this.heldDecline !== undefined) return true;
     return this.isOptional || this.restarts.stage !== 'none' || this.isFailureHeld;
   }
 

@@ -1,0 +1,83 @@
+// F9: lets a master keep its other databases after one has declined, until a standby follows them. Otherwise no host
+// would be master for long enough that another one catches up, and the elections would never end.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Say } from '../facts/effect.ts';
+import { followsAll, type Role, standbysOf } from './held-failures.ts';
+import type { Replicas } from './replicas.ts';
+import type { Service } from './service.ts';
+
+/** The pause before the next attempt. Only an attempt shows that the cause has passed. */
+const RETRY_AFTER: Duration = 6_000;
+
+/** If the role has come back after so many handovers in a row, no other host can use it. */
+const HANDOVERS_MAX = 2;
+
+interface Supervised {
+  readonly services: readonly Service[];
+  readonly replicas: Replicas;
+}
+
+export class HeldDeclines {
+  readonly #supervised: Supervised;
+  readonly #say: Say;
+  #epoch: number | undefined;
+  #handovers = 0;
+
+  constructor(supervised: Supervised, say: Say) {
+    this.#supervised = supervised;
+    this.#say = say;
+  }
+
+  /**
+   * Defers a service's decline if this host should stay master for its other databases. Returns true if it is deferred:
+   * `release` returns it later. `isRepeated`: this host has given up the role for a decline lately.
+   */
+  hold(service: Service, reason: string, role: Role, isRepeated: boolean, now: Instant): boolean {
+    if (service.heldDecline === undefined) {
+      if (!this.#isWorthHolding(service, role)) return false;
+      if (!isRepeated) this.#handovers = 0;
+      if (!isRepeated && standbysOf(role).length > 0) return false;
+      this.#epoch = role.epoch;
+      this.#say('warn', `this host stays master without ${service.name}, for its other data`);
+    }
+    service.heldDecline = { reason, retryAt: now + RETRY_AFTER };
+    return true;
+  }
+
+  /** Lets the services try again whose pause is over. Returns the decline for which this host gives up the role now. */
+  release(role: Role, now: Instant): string | undefined {
+    for (const service of this.#supervised.services) {
+      const held = service.heldDecline;
+      if (held === undefined) continue;
+      if (role.epoch !== this.#epoch || service.state === 'promoted' || service.failure !== '') {
+        service.heldDecline = undefined;
+      } else if (!service.promoted && this.#hasSuccessor(role)) {
+        this.#handovers += 1;
+        service.heldDecline = undefined;
+        return `${service.name}: ${held.reason}`;
+      } else if (now >= (held.retryAt ?? now)) {
+        service.heldDecline = { ...held, retryAt: undefined };
+      }
+    }
+    return undefined;
+  }
+
+  /** An SQL database, or a service with confirmed commits, may decline only to get a new epoch or new seals. */
+  #isWorthHolding(service: Service, role: Role): boolean {
+    const set = role.inSync.find((one) => one.service === service.name);
+    if (set?.commits !== 'off' || service.definition.inSuspension === 'frozen') return false;
+    return role.epoch !== undefined && this.#willingDatabases(role).some((one) => one !== service);
+  }
+
+  #hasSuccessor(role: Role): boolean {
+    if (this.#handovers >= HANDOVERS_MAX) return false;
+    const databases = this.#willingDatabases(role);
+    return standbysOf(role).some((host) => followsAll(host, databases, this.#supervised.replicas));
+  }
+
+  #willingDatabases({ inSync }: Role): readonly Service[] {
+    return this.#supervised.services.filter(
+      ({ name, heldDecline }) => !heldDecline && inSync.some(({ service }) => service === name),
+    );
+  }
+}
