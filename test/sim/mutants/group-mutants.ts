@@ -9,6 +9,7 @@ const commands = editorOf(`${CORE}/mastership/commands.ts`);
 const moveRules = editorOf(`${CORE}/choice/move-rules.ts`);
 const movedData = editorOf(`${CORE}/choice/moved-data.ts`);
 const homeKeeper = editorOf(`${CORE}/mastership/home-keeper.ts`);
+const serviceList = editorOf('services/runner/src/core/service/service-list.ts');
 const admission = editorOf('services/runner/src/core/service/admission.ts');
 
 const LETS_GO = 'return source.isMasterInformed() && !isOnMaster(service, source);';
@@ -121,5 +122,12 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     edits: [moveRules('[...working, ...begun, ...storing]', 'storing')],
     story: 'groups-get-their-homes-in-an-upgrade',
     promise: { mustHold: 'r-e.web is never disturbed' },
+  },
+  {
+    name: 'a service moves although it may have been started by hand',
+    rule: 'M16',
+    edits: [serviceList('!mayRunByHand &&', '')],
+    story: 'a-move-ends-a-start-by-hand',
+    promise: 'one instance in all groups',
   },
 ];

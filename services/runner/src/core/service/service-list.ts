@@ -93,10 +93,11 @@ export class ServiceList {
   /** Drops removed services that are down. */
   dismiss(): void {
     const gone = this.all.filter(
-      ({ removed, state, running, promoted }) =>
+      ({ removed, state, running, promoted, mayRunByHand }) =>
         removed &&
         running === undefined &&
         !promoted &&
+        !mayRunByHand &&
         (state === 'stopped' || state === 'failed'),
     );
     if (gone.length === 0) return;
