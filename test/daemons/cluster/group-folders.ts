@@ -1,5 +1,5 @@
 // Adds a second service group to the hosts of a test cluster. It has one service, whose scripts write their own log.
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { writeLoggedScript } from './logged-script.ts';
 import { type LogLine, readPromotionLog } from './promotion-log.ts';
@@ -7,6 +7,7 @@ import { actions, type ServiceFolder } from './service-folder.ts';
 
 export const GROUP = 'web';
 const GROUP_FOLDER = `${GROUP}.group`;
+export const RENAMED = `${GROUP}2`;
 const SERVICE = '10-site';
 
 export class GroupFolders {
@@ -29,15 +30,20 @@ export class GroupFolders {
     for (const [host, directory] of this.#directories) {
       for (const action of actions) {
         const file = join(directory, group ? GROUP_FOLDER : '', SERVICE, action);
-        const body = `[ "\${KOI_GROUP-}" = "${group ? GROUP : ''}" ] || code=1`;
+        const body = `case "\${KOI_GROUP-}" in ${group ? `${GROUP}*` : "''"}) ;; *) code=1 ;; esac`;
         writeLoggedScript({ file, log: this.logFile, host, service: 'site', action, body });
       }
     }
   }
 
+  rename(): void {
+    for (const directory of this.#directories.values())
+      renameSync(join(directory, GROUP_FOLDER), join(directory, `${RENAMED}.group`));
+  }
+
   remove(): void {
     for (const directory of this.#directories.values()) {
-      for (const folder of [GROUP_FOLDER, SERVICE]) {
+      for (const folder of [GROUP_FOLDER, `${RENAMED}.group`, SERVICE]) {
         rmSync(join(directory, folder), { recursive: true, force: true });
       }
     }

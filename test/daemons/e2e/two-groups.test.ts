@@ -3,10 +3,11 @@
 import { appendFileSync, statSync } from 'node:fs';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { koiAdmin } from '../../programs/cli/koi-admin.ts';
-import { GroupFolders } from '../cluster/group-folders.ts';
+import { GroupFolders, RENAMED } from '../cluster/group-folders.ts';
 import { describeOverlap, overlapsIn, scriptsRunIn } from '../cluster/overlap.ts';
 import { killedLine } from '../cluster/promotion-log.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
@@ -123,6 +124,35 @@ test.serial('commands are for one group, or for a host with all groups', async (
     message: /there is no group named wep; known groups: web/,
   });
 });
+
+test.serial(
+  'M16: a group that is renamed in maintenance passes its service on afterwards',
+  async (t) => {
+    const { group, cluster: found } = await untilBothSettled();
+    const admin = cluster.admin.of(found.leader);
+    await admin.setMaintenance({ on: true });
+    await cluster.until('the group is in maintenance', ({ groups }) =>
+      groups.every(({ runners }) => runners.every(({ maintenance }) => maintenance)),
+    );
+    const since = Date.now();
+    folders.rename();
+    await cluster.until(
+      'all hosts have the new group',
+      ({ groups }) => groups[1]?.runners.length === 3,
+    );
+    await admin.setMaintenance({ on: false });
+    await cluster.until(
+      'only the new group is left, and serves',
+      ({ groups: [first] }) =>
+        first?.name === RENAMED &&
+        first.runners.some(({ services }) => services[0]?.state === ServiceState.PROMOTED),
+    );
+    t.deepEqual(scriptsRunIn(folders.log(), group, since).slice(0, 2), [
+      'site demote',
+      'site stop',
+    ]);
+  },
+);
 
 test.serial('a group whose folder is removed is stopped', async (t) => {
   const { group } = await untilBothSettled();
