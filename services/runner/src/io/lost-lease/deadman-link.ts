@@ -135,7 +135,7 @@ export class DeadmanLink {
     }
     const tree = state.trees.treeOf(name);
     const named = state.reportFiles.cgroupsOf(name);
-    return [{ name, priority, demote, stop, tree, named }];
+    return [{ name, priority, demote, stop, tree, named, removal: plans.removalOf(name, held) }];
   }
 
   #yieldTo(epoch: number): void {

@@ -7,6 +7,7 @@ import { deadmanTimes } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate } from '../../core/facts/effect.ts';
 import { cgroupMount } from '../process/cgroup-place.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
+import type { Removal } from '../script/script-plan.ts';
 import { quoteForShell, type ScriptPlan } from '../script/script-wrapper.ts';
 import type { FenceHook } from './fence.ts';
 
@@ -28,6 +29,7 @@ export interface WatchedService {
   readonly priority: number | undefined;
   readonly demote: ScriptPlan;
   readonly stop: ScriptPlan;
+  readonly removal?: Removal | undefined;
   readonly tree: ServiceTree;
   /**
    * A file with the paths of further cgroups of the service, one per line, relative to `cgroupMount`. Absent if
@@ -44,6 +46,7 @@ const COLUMNS: Readonly<Record<string, (service: WatchedService) => string>> = {
   priority: ({ priority }) => String(priority ?? ''),
   cgroup: ({ tree }) => (tree.kind === 'cgroup' ? tree.directory : ''),
   named: ({ named }) => named ?? '',
+  service_entry: ({ removal }) => removal?.entry ?? '',
   groups: ({ tree }) => (tree.kind === 'groups' ? tree.file : ''),
 };
 
@@ -64,6 +67,12 @@ const ALL_COLUMNS = [
     Object.entries(SCRIPT_COLUMNS).map(
       ([name, word]) => [`${action}_${name}`, (one: WatchedService) => word(one[action])] as const,
     ),
+  ),
+  ...ACTIONS.flatMap((action) =>
+    Object.entries(SCRIPT_COLUMNS).map(([name, word]) => {
+      const ofRemoved = (one: WatchedService) => word({ ...one[action], ...one.removal?.[action] });
+      return [`removed_${action}_${name}`, ofRemoved] as const;
+    }),
   ),
 ];
 

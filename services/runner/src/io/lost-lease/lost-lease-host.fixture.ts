@@ -86,8 +86,12 @@ let contents: FolderContents | undefined;
 
 /** Reads the directory only once, so that only the scripts notice what a test changes later. */
 async function readFolder(): Promise<void> {
+  const isFirst = contents === undefined;
   contents ??= await folder.read();
-  if (contents.kind === 'folder') scripts.place(contents.services);
+  if (contents.kind === 'folder') {
+    scripts.place(contents.services);
+    if (isFirst) await scripts.state.copies.refresh(contents.services);
+  }
   feed(contents);
 }
 

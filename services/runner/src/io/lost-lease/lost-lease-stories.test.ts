@@ -111,13 +111,11 @@ const stories: Readonly<Record<string, Story>> = {
   },
   'a missing script counts as successful, one that cannot be run as failed': {
     services: {
-      gone: { demote: WORKS, stop: WORKS },
       missing: { demote: WORKS, stop: WORKS },
       spoilt: { demote: WORKS, stop: WORKS },
     },
     damage: (directory) => {
       const services = join(directory, 'services');
-      rmSync(join(services, 'gone'), { recursive: true });
       rmSync(join(services, 'missing/demote'));
       chmodSync(join(services, 'spoilt/demote'), 0o644);
     },
@@ -251,3 +249,13 @@ for (const [what, story] of Object.entries(stories)) {
     });
   }
 }
+
+test('M16: koi-deadman demotes a service whose directory has gone, by its copy', async (t) => {
+  const loss = {
+    services: { web: { demote: 'note "$KOI_IS_REMOVED"' } },
+    damage: (directory: string) => rmSync(join(directory, 'services/web'), { recursive: true }),
+    demoteGrace: 1_000,
+  };
+  const { notes, fates, log } = await loseLease(t, loss, 'koi-deadman');
+  t.like({ notes, fates }, { notes: [{ text: 'web demote 1' }], fates: { web: 'down' } }, log);
+});

@@ -74,10 +74,9 @@ test('a copy outlasts a late refresh, and needs only the one argument of koi-dea
   await copies.refresh(entries);
   rmSync(file);
   await copies.refresh(entries);
-  const plans = new ScriptPlans(
-    { cluster: 'shop', node: 'a', workingDirectory: directory },
-    { copies, output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => '' } },
-  );
+  const host = { cluster: 'shop', node: 'a', workingDirectory: directory };
+  const places = { copies, output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => '' } };
+  const plans = new ScriptPlans(host, places);
   plans.place(entries);
   const plan = plans.planOf('web', 'demote', {
     promoted: true,
@@ -91,4 +90,7 @@ test('a copy outlasts a late refresh, and needs only the one argument of koi-dea
     execFileSync(plan?.file ?? '', plan?.parameters.slice(0, 1) ?? [], options),
     'demote is done\n',
   );
+  const ofGroup = new ScriptPlans({ ...host, group: 'renamed' }, places);
+  ofGroup.place(entries);
+  t.is(ofGroup.removalOf('web', undefined)?.demote.directory, join(directory, 'copies/web'));
 });

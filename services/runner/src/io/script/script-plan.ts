@@ -45,6 +45,7 @@ export interface ScriptPlaces {
 
 export class ScriptPlans {
   readonly #workingDirectory: string;
+  readonly #isGroup: boolean;
   readonly #own: ScriptPlaces;
   /** The part of the environment that all scripts share. */
   readonly #environment: Readonly<Record<string, string>>;
@@ -54,6 +55,7 @@ export class ScriptPlans {
   constructor(options: ScriptPlanOptions, own: ScriptPlaces) {
     const { cluster, node, group, workingDirectory, electors = [] } = options;
     this.#workingDirectory = workingDirectory;
+    this.#isGroup = group !== undefined;
     this.#own = own;
     this.#environment = {
       PATH: SCRIPT_PATH,
@@ -94,17 +96,15 @@ export class ScriptPlans {
 
   /** How to run a script now. Undefined: the service is unknown. */
   planOf(service: string, action: Action, environment: ScriptEnvironment): ScriptPlan | undefined {
-    const { place: found, inSuspension } = this.#places.get(service) ?? {};
-    if (found === undefined) return undefined;
-    const { held } = environment;
-    const place = held && found.kind === 'directory' ? { ...found, settings: held } : found;
+    const { inSuspension } = this.#places.get(service) ?? {};
+    const place = this.#placeOf(service, environment.held);
+    if (place === undefined) return undefined;
     const settings = place.kind === 'directory' ? place.settings : undefined;
     const agentName = agentNameOf(settings ?? { agent: '' });
     const needsCgroup = inSuspension === 'frozen' || agentName === 'command';
     const tree = needsCgroup ? this.#own.trees?.treeOf(service) : undefined;
     const isTakedown = TAKEDOWN_ACTIONS.has(action) || action === 'before-demote';
-    const isRemoved =
-      isTakedown && !existsSync(place.kind === 'directory' ? place.directory : place.file);
+    const isRemoved = isTakedown && !existsSync(entryOf(place));
     const usual = isRemoved
       ? this.#scriptOfRemoved(service, place, action)
       : scriptAt(place, action, this.#workingDirectory);
@@ -129,6 +129,22 @@ export class ScriptPlans {
         ...settings?.variables,
       },
     };
+  }
+
+  /** Returns what koi-deadman runs if a service is removed or moved after its plan was made. */
+  removalOf(service: string, held: ScriptEnvironment['held']): Removal | undefined {
+    const place = this.#placeOf(service, held);
+    if (place === undefined || this.#places.get(service)?.objection !== undefined) return undefined;
+    return {
+      entry: entryOf(place),
+      demote: this.#scriptOfRemoved(service, place, 'demote'),
+      stop: this.#scriptOfRemoved(service, place, 'stop'),
+    };
+  }
+
+  #placeOf(service: string, held: ScriptEnvironment['held']): ServicePlace | undefined {
+    const found = this.#places.get(service)?.place;
+    return held && found?.kind === 'directory' ? { ...found, settings: held } : found;
   }
 
   /**
@@ -157,7 +173,8 @@ export class ScriptPlans {
       return { ...script, directory: '/' };
     const copy = this.#own.copies?.copyOf(service, script.file);
     if (copy !== undefined) {
-      const { directory } = place.kind === 'directory' ? copy : script;
+      // A group's working directory is its own, which may go with the service.
+      const { directory } = place.kind === 'directory' || this.#isGroup ? copy : script;
       return { kind: 'executable', directory, file: '/bin/sh', parameters: [copy.starter] };
     }
     // A demote script that the service never had counts as successful. Without a stop script its processes are killed.
@@ -167,6 +184,17 @@ export class ScriptPlans {
 }
 
 type ScriptPlace = Pick<ScriptPlan, 'kind' | 'directory' | 'file' | 'parameters'>;
+
+/** The scripts that take a service down once its `entry` has left the services directory. */
+export interface Removal {
+  readonly entry: string;
+  readonly demote: ScriptPlace;
+  readonly stop: ScriptPlace;
+}
+
+function entryOf(place: ServicePlace): string {
+  return place.kind === 'directory' ? place.directory : place.file;
+}
 
 interface AgentScript {
   readonly script: ScriptPlace;
