@@ -21,6 +21,9 @@ export const LAGS_MAX = 64;
 /** The age after which a status shows nothing about the present. A service may rest for a minute between two. */
 export const READINGS_AGE_MAX: Duration = 90_000;
 
+/** The check that warns of a server which does not sync its writes. READY then promises less than usual. */
+export const SYNC_CHECK = 'syncs-to-disk';
+
 export interface Check {
   readonly name: string;
   readonly result: CheckResult;

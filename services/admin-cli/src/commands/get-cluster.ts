@@ -5,6 +5,8 @@ import {
   type GetNodeResponse,
 } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { type Cluster, type Elector, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { CheckResult, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
+import { SYNC_CHECK } from '@koi/lib/protocol/service-health';
 import { verdictIn, wholeVerdictIn } from '@koi/lib/protocol/shown-verdict';
 import { isWide, printPage } from '@koi/lib/terminal/answer';
 import {
@@ -96,8 +98,19 @@ function checkLineOf(cluster: Cluster | undefined) {
   if (state !== VerdictState.READY) return { text: `UNKNOWN: ${reason}`, exit: EXIT.UNREACHABLE };
   const others = groups.map((group) => `, ${group.master} of group ${group.name}`).join('');
   const time = takeoverClause(cluster.takeover, ...groups.map(({ takeover }) => takeover));
-  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${time}${warnings}`;
+  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${time}${warnings}${unsyncedClause(cluster)}`;
   return { text, exit: EXIT.DONE };
+}
+
+/** Returns a warning that names the hosts whose servers do not sync their writes, or an empty text. */
+function unsyncedClause(cluster: Cluster): string {
+  const isUnsynced = ({ checks }: Service) =>
+    checks.some(({ name, result }) => name === SYNC_CHECK && result === CheckResult.WARNING);
+  const hosts = groupsOf(cluster)
+    .flatMap(({ view }) => view.runners.filter(({ services }) => services.some(isUnsynced)))
+    .map(({ name }) => name);
+  if (hosts.length === 0) return '';
+  return `; warning: fsync is off on ${[...new Set(hosts)].join(', ')}, so a power cut can destroy data`;
 }
 
 /** Returns the outages of all groups that no warning mentions. Most outages are among the warnings, too. */

@@ -1,6 +1,7 @@
 // The checks that only PostgreSQL has (A4). Each says what is wrong and what helps.
 import type { Instant } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
+import { SYNC_CHECK } from '@koi/lib/protocol/service-health';
 import type { Check } from '../../core/facts/check.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { isPartial } from './archive-backlog.ts';
@@ -166,7 +167,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
     },
   },
   {
-    name: 'syncs-to-disk',
+    name: SYNC_CHECK,
     isWarning: true,
     failure: ({ configuration }) => {
       if (serverValue(configuration, 'fsync') !== 'off') return undefined;
