@@ -290,3 +290,32 @@ test('copy-config: a staged file includes only staged files', (t) => {
   t.is(staged('redis', 'include /a/*.conf\naclfile "/b"'), 'include /s/a/*.conf\naclfile "/s/b"\n');
   t.is(staged('mysql', '!includedir /a/'), '!includedir /s/a/\n');
 });
+
+const INCLUDES: readonly (readonly [Kind, string, string])[] = [
+  ['postgresql', "include 'PATH'", 'jit = on'],
+  ['mysql', '!include PATH', '[mysqld]\nwait_timeout = 9'],
+  ['redis', 'include PATH', 'timeout 9'],
+  ['pooler', '%include PATH', '[pgbouncer]\npool_mode = session'],
+];
+
+for (const [kind, directive, setting] of INCLUDES) {
+  test(`copy-config: ${kind} keeps a file that only a file in differs includes`, (t) => {
+    const include = (name: string) => `${directive.replace('PATH', `/etc/${name}.conf`)}\n`;
+    const primary = { [MAIN]: include('local'), '/etc/local.conf': '' };
+    const { changes, obstacles } = planOf(kind, primary, {
+      ...primary,
+      '/etc/local.conf': include('own'),
+      '/etc/own.conf': include('deeper'),
+      '/etc/deeper.conf': `${setting}\n`,
+    });
+    t.deepEqual([changes, obstacles], [[], []]);
+  });
+}
+
+test('copy-config: a directory stays if only a file or a setting in differs includes it', (t) => {
+  const primary = { ...main("include_if_exists 'local.conf'"), '/etc/local.conf': '' };
+  const own = { ...primary, '/etc/local.conf': "include_dir 'd'\n", '/etc/d/x.conf': 'jit = on\n' };
+  t.deepEqual(planOf('postgresql', primary, own).changes, []);
+  const direct = { ...own, ...main("include_dir 'd'") };
+  t.deepEqual(planOf('postgresql', main(''), direct, { differs: ['include_dir'] }).changes, []);
+});

@@ -67,6 +67,11 @@ function ownPathOf(path: string, { roots, primaryRoots }: CopyFacts): string {
   return moved[0] ?? path;
 }
 
+/** Whether `differs` names this file. */
+function isOwnFile(path: string, { differs }: CopyFacts): boolean {
+  return isDeclaredToDiffer(path.slice(path.lastIndexOf('/') + 1), differs);
+}
+
 /**
  * Returns the change that gives one file the primary's settings, or undefined if it needs none or `differs` names it.
  */
@@ -77,7 +82,7 @@ function changeOf(
   facts: CopyFacts,
   hosts: Hosts,
 ): PlannedFileChange | undefined {
-  if (isDeclaredToDiffer(path.slice(path.lastIndexOf('/') + 1), facts.differs)) return undefined;
+  if (isOwnFile(path, facts)) return undefined;
   const before = facts.disk.textOf(path, syntax);
   const linesIn = (text: string | undefined) => (text === undefined ? [] : syntax.linesIn(text));
   const own = linesIn(before);
@@ -117,22 +122,37 @@ export function planCopy(facts: CopyFacts): CopyPlan {
   const hosts = { ...facts, own, primary };
   const origins = new Map(primary.files.map(({ path }) => [ownPathOf(path, facts), path]));
   const directories = primary.directories.map((path) => ownPathOf(path, facts));
+  const namesIn = (directory: string) => {
+    const present = disk.namesIn(directory);
+    if (!directories.includes(directory)) return present;
+    const given = [...origins.keys()].filter((path) => directoryOf(path) === directory);
+    return [
+      ...new Set([...(present ?? []), ...given.map((one) => one.slice(directory.length + 1))]),
+    ];
+  };
+  // The paths that the primary's lines include on this host. Any other file is included by what `differs` names.
+  const shared = readTree(roots, {
+    namesIn,
+    textOf(path, syntax) {
+      const origin = origins.get(path);
+      if (origin === undefined || isOwnFile(path, facts)) return undefined;
+      const lines = syntax.linesIn(primaryDisk.textOf(origin, syntax) ?? '');
+      return textOfLines(
+        syntax,
+        lines.filter(({ name }) => !isDeclaredToDiffer(name, facts.differs)),
+      );
+    },
+  }).namedBy;
   const changes = new Map<string, PlannedFileChange>();
   // A file that the new configuration does not reach stays as it is.
   const next = readTree(roots, {
+    namesIn,
     textOf(path, syntax) {
-      const change = changeOf(path, syntax, origins.get(path), facts, hosts);
+      const isCopied = origins.has(path) || shared.has(path);
+      const change = isCopied ? changeOf(path, syntax, origins.get(path), facts, hosts) : undefined;
       if (change === undefined) return disk.textOf(path, syntax);
       changes.set(path, change);
       return change.after;
-    },
-    namesIn(directory) {
-      const present = disk.namesIn(directory);
-      if (!directories.includes(directory)) return present;
-      const given = [...origins.keys()].filter((path) => directoryOf(path) === directory);
-      return [
-        ...new Set([...(present ?? []), ...given.map((one) => one.slice(directory.length + 1))]),
-      ];
     },
   });
 
