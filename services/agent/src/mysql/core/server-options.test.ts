@@ -66,8 +66,11 @@ test("koi's defaults yield to the configuration, and only its own log expires", 
   t.deepEqual(defaultOptions(own, false), []);
 });
 
-test('koi warns of what its binary log forbids, unless the owner has decided that', (t) => {
+test('koi warns of what its binary log forbids, unless the owner has allowed that', (t) => {
   t.regex(logWarning([], false) ?? '', /log_bin_trust_function_creators/);
   t.is(logWarning([], true), undefined);
-  t.is(logWarning(options('--log_bin_trust_function_creators=0'), false), undefined);
+  const warning = (end: string) =>
+    logWarning(options(`--log_bin_trust_function_creators${end}`), false);
+  for (const end of ['', '=1', '=ON', '=true']) t.is(warning(end), undefined, end);
+  for (const end of ['=0', '=OFF', '=false']) t.truthy(warning(end), end);
 });

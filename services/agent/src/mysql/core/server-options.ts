@@ -88,10 +88,11 @@ export function defaultOptions(
 
 /**
  * Returns the warning that creating triggers and functions needs SUPER once koi turns the binary log on. Undefined if
- * the log is on already (`hasLog`), or if log_bin_trust_function_creators is configured.
+ * the log is on already (`hasLog`), or if log_bin_trust_function_creators is on.
  */
 export function logWarning(options: readonly ServerOption[], hasLog: boolean): string | undefined {
-  if (hasLog || optionNamed(options, 'log-bin-trust-function-creators')) return undefined;
+  const trust = optionNamed(options, 'log-bin-trust-function-creators')?.value ?? 'off';
+  if (hasLog || /^(1|on|true|)$/i.test(trust)) return undefined;
   return (
     'koi turns the binary log on, and then only users with SUPER can create triggers and functions. ' +
     'If your applications do that, set log_bin_trust_function_creators = 1 on all hosts'
