@@ -25,6 +25,7 @@ const PLANNED: Part = { mainReason: { text: 'maintenance is on', planned: true }
 const NO_LEADER: Part = { ...LOST, leader: undefined };
 const EMPTY: Part = { runners: [] };
 const DOWN: Part = { ...LOST, master: undefined };
+const SWITCHING: Part = { ...PLANNED, master: undefined, target: 'b' };
 const FULL: Part = {
   runners: runnersWith({ name: 'disk', result: 'failed', text: 'it is full', prevents: 'serving' }),
 };
@@ -350,6 +351,17 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     ],
     [],
   ],
+  [
+    'a switchover soon after outages',
+    [
+      [29, FULL],
+      [10, READY],
+      [3, SWITCHING],
+      [60, READY],
+    ],
+    [],
+  ],
+  ['a switchover that hangs', [[40, SWITCHING]], ['down: nobody is master']],
   ['a promotion that hangs', [[70, PROMOTING]], ['down: the master a does not run its services']],
   ['a rolling restart', [[600, RESTART]], []],
   [

@@ -33,17 +33,22 @@ const REPEAT_AFTER = CHANGES_MAX - 50;
 class Tally {
   #good: Duration = 0;
   #bad: Duration = 0;
+  #badSinceGood: Duration = 0;
   #notGood: Duration = 0;
   #ending: Duration = 0;
 
-  /** Returns the state that has lasted long enough, if any. `isEnding`: a message might arrive too late. */
+  /**
+   * Returns the state that has lasted long enough, if any. `isEnding`: a message might arrive too late. `isExpected`:
+   * the present trouble is no relapse, so earlier trouble does not add to it.
+   */
   add(
     state: TopicState['state'],
     elapsed: Duration,
     after: Duration,
-    isEnding = false,
+    { isEnding = false, isExpected = false } = {},
   ): 'good' | 'bad' | undefined {
     this.#good = state === 'good' ? this.#good + elapsed : 0;
+    if (state === 'good') this.#badSinceGood = 0;
     if (this.#good > after) {
       this.#bad = 0;
       this.#notGood = 0;
@@ -52,7 +57,11 @@ class Tally {
     }
     if (state === 'good' || state === 'unknown') return undefined;
     this.#notGood += elapsed;
-    if (state === 'bad') this.#bad += elapsed;
+    if (state === 'bad') {
+      this.#bad += elapsed;
+      this.#badSinceGood += elapsed;
+    }
+    if (state === 'bad' && isExpected && this.#badSinceGood <= after) return undefined;
     if (isEnding && this.#bad > after) this.#ending += elapsed;
     if (isEnding && this.#bad > after && this.#ending <= after) return undefined;
     const isLong = state === 'bad' && this.#bad > after;
@@ -112,10 +121,14 @@ export class ProtectionJudge {
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
       return standings.map(([topic, { state, text }]) => {
         const isEnding = topic === TOPICS.outage && isPromoting(group);
+        const isExpected = topic === TOPICS.outage && (isAtWork || isSwitching(group));
         // Clients notice an outage, whatever work has led to it.
         const isExplained = state === 'bad' && isAtWork && topic === TOPICS.protection;
         const judged = isExplained ? 'planned' : state;
-        const lasting = this.#tallyOf(topic, group.name).add(judged, elapsed, after, isEnding);
+        const lasting = this.#tallyOf(topic, group.name).add(judged, elapsed, after, {
+          isEnding,
+          isExpected,
+        });
         return {
           group: group.name,
           topic,
@@ -152,6 +165,11 @@ function isPromoting({ runners, master }: ClusterView): boolean {
   const { state, report } = runners.find(({ name }) => name === master) ?? {};
   if (report === undefined || containedOutages(report).length > 0) return false;
   return state === 'standby' || (state === 'master' && !isComplete(report.services));
+}
+
+/** Whether an administrator has ordered another master. */
+function isSwitching({ master, target }: ClusterView): boolean {
+  return target !== undefined && target !== master;
 }
 
 type Wording = Pick<ProtectionChange, 'rule' | 'text'>;
