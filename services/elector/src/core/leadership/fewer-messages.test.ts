@@ -123,6 +123,20 @@ test('P11: a runner whose stream breaks is soon silent, although it was told to 
   t.is(stateAt(now + 1 + HEARD_HEARTBEATS * HEARTBEAT), 'disconnected');
 });
 
+test('P11: a runner that reconnects in its allowed pause, as with a new certificate, stays heard', (t) => {
+  const { driver, now } = follower();
+  driver.attach('r', now);
+  driver.hear('a', leading(1), now);
+  driver.report('r', reportOf(1), now);
+  for (const beat of [1, 2, 3, 4]) driver.hear('a', leading(1, beat + 1), now + beat * HEARTBEAT);
+  const back = now + 4 * HEARTBEAT;
+  driver.step({ kind: 'runner-lost', runner: 'r', session: 'session-r' }, back);
+  driver.attach('r', back);
+  const stateAt = (at: number) => driver.core.cluster(at).runners[0]?.state;
+  t.is(stateAt(back), 'standby');
+  t.is(stateAt(back + HEARD_HEARTBEATS * HEARTBEAT), 'disconnected');
+});
+
 test('P11: if the leader resigns, its followers still hear each other', (t) => {
   const { driver, now } = follower();
   driver.keepHearing(['c'], now);

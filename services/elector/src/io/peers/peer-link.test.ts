@@ -186,7 +186,7 @@ test('while an elector is connected, a second one with the same name is refused'
   await until(() => kinds(first.inputs).includes('welcome'));
   const second = call(t, { cluster: 'shop', name: 'a' }, b.address);
   await until(() => second.said.length > 0);
-  t.regex(second.said[0] ?? '', /an elector named a is already connected to b/);
+  t.regex(second.said[0] ?? '', /an elector named a is already connected to b.*After an outage/);
   await first.link.stop(1_000);
   await until(() => kinds(second.inputs).includes('welcome'));
 });

@@ -77,8 +77,9 @@ export function createPeerService(options: PeerServiceOptions) {
     if (earlier !== undefined && clock.now() - earlier.lastHeard < options.nameHeldFor) {
       throw koiError(
         'NAME_TAKEN',
-        `an elector named ${name} is already connected to ${self.name}: ` +
-          'give each elector a name of its own',
+        `an elector named ${name} is already connected to ${self.name}. ` +
+          'After an outage that is its own earlier connection, which ends by itself. ' +
+          'If this continues, give each elector a name of its own',
       );
     }
     callers.set(name, stream);
