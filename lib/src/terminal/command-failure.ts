@@ -22,16 +22,29 @@ export const EXIT = {
 
 export type ExitCode = (typeof EXIT)[keyof typeof EXIT];
 
+/**
+ * What has become of the change that a failed command has requested. `unknown`: it may have taken effect. `complete`:
+ * it has, but a service is down.
+ */
+export type ChangeEffect = 'unknown' | 'complete';
+
 /** Ends a command. The message is printed after `PROGRAM: error: `, each hint on a line of its own. */
 export class Failure extends Error {
   readonly exitCode: ExitCode;
   readonly hints: readonly string[];
+  declare effect?: ChangeEffect;
 
   constructor(exitCode: ExitCode, message: string, ...hints: readonly string[]) {
     super(message);
     this.name = 'Failure';
     this.exitCode = exitCode;
     this.hints = hints;
+  }
+
+  /** Records the change's effect for koi-setup, which cannot tell it from the exit code. */
+  withEffect(effect: ChangeEffect): this {
+    this.effect = effect;
+    return this;
   }
 }
 

@@ -3,7 +3,11 @@ import * as v from 'valibot';
 import { refused } from './command-failure.ts';
 
 /** A failure, for a program to read. */
-export const Refusal = v.object({ error: v.string(), hints: v.array(v.string()) });
+export const Refusal = v.object({
+  error: v.string(),
+  hints: v.array(v.string()),
+  effect: v.optional(v.picklist(['unknown', 'complete'])),
+});
 
 /** Returns a schema that parses a JSON text, and validates the result with `schema`. */
 export function jsonOf<Schema extends v.GenericSchema>(schema: Schema) {

@@ -35,7 +35,7 @@ export async function runProgram(
     // Commander has printed its error or the help already.
     if (error instanceof CommanderError) return error.exitCode === 0 ? EXIT.DONE : EXIT.USAGE;
     if (!(error instanceof Failure)) throw error;
-    const refusal = { error: error.message, hints: error.hints };
+    const refusal = { error: error.message, hints: error.hints, effect: error.effect };
     terminal.err(
       failsInJson ? `\n${JSON.stringify(refusal)}\n` : describeFailure(error, program.name()),
     );

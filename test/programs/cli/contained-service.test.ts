@@ -57,13 +57,28 @@ test('F4, F6: why names the service, and a database that cannot be suspended', a
   t.regex(out, /db: an outage of the network would end its sessions, because it may need mount/);
 });
 
-for (const command of ['promote', 'start', 'recover']) {
-  test(`F4: ${command} --wait ends, and names the service`, async (t) => {
-    const { exit, out } = await ask(t, groupWith(DOWN), command, 'a', '--wait');
-    t.is(exit, 0);
+for (const [command, code] of [
+  ['promote a', 1],
+  ['elect', 1],
+  ['start a', 1],
+  ['recover a', 0],
+  ['stop b', 0],
+] as const) {
+  test(`F4: ${command} --wait ends with ${code}, and names the service`, async (t) => {
+    const { exit, out, err } = await ask(t, groupWith(DOWN), ...command.split(' '), '--wait');
+    t.is(exit, code);
+    if (code === 1) t.regex(err, /error: shop has failed on a .*restart-service/s);
     t.regex(out, /, but shop has failed on a \(it crashes\)$/m);
   });
 }
+
+test('F4: koi-setup learns that the change itself is complete', async (t) => {
+  const fake = await startFake(t, { cluster: seen(groupWith(DOWN)) });
+  fake.views.write(seen(groupWith(DOWN)));
+  const env = { KOI_ERROR_FORMAT: 'json' };
+  const { err } = await koiAdmin(['promote', 'a', '--wait', '--elector', fake.address], { env });
+  t.like(JSON.parse(err), { effect: 'complete' });
+});
 
 test("F7: restart-service follows its own order, in the service's group", async (t) => {
   const inGroup = (shop: object) => seen({ groups: [{ name: 'web', ...groupWith(shop) }] });

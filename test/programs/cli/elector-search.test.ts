@@ -215,6 +215,30 @@ elector: { socket: ${socket} }
   }
 });
 
+test('a stopped elector has no socket, and is named only on a host that votes', async (t) => {
+  const refusal = koiError('PERMISSION_DENIED', 'not for a host');
+  const other = await startFake(t, { refusal, lookRefusal: refusal, watchRefusal: refusal });
+  const rest = `cluster: shop
+electors: [{ name: a, address: "127.0.0.1:${await freePort()}" }, { name: b, address: "${other.address}" }]
+elector: { socket: /nonexistent/elector.sock }
+`;
+  const typeOn = (name: string, command: string) =>
+    koiAdmin([command, '--config', writeConfig(t, `name: ${name}\n${rest}`)]);
+  for (const command of ['elect', 'watch']) {
+    const { exit, err } = await typeOn('a', command);
+    t.is(exit, 3);
+    t.regex(err, /error: this host's elector does not answer.*no such socket.*systemctl status/s);
+    t.regex((await typeOn('d', command)).err, /error: not for a host/);
+  }
+});
+
+test('koi-setup learns that a command without an answer may have taken effect', async (t) => {
+  const { address } = await startFake(t, { delay: 60_000 });
+  const env = { KOI_ERROR_FORMAT: 'json' };
+  const { err } = await koiAdmin(['recover', '--timeout=200ms', '--elector', address], { env });
+  t.like(JSON.parse(err), { effect: 'unknown' });
+});
+
 test('a command may have taken effect, even if the next elector asks for a certificate', async (t) => {
   const first = await startFake(t, { delay: 60_000 });
   const second = await startFake(t, { refusal: koiError('PERMISSION_DENIED', 'not for a host') });

@@ -101,6 +101,24 @@ test('an accepted change does not fail if its elector is away for a moment', asy
   });
 });
 
+test('--wait ends at once if the electors refuse the certificate', async (t) => {
+  const watchRefusal = koiError('PEER_UNAUTHENTICATED', 'the certificate has expired');
+  const { address } = await startFake(t, { cluster: seen(BEFORE), watchRefusal });
+  const { exit, err } = await koiAdmin(['elect', '--wait', '--timeout=5s', '--elector', address]);
+  t.is(exit, 1);
+  t.regex(err, /error: the certificate has expired.*continues without this command/s);
+});
+
+test("--wait outlasts a restart of this host's elector, while the others refuse root", async (t) => {
+  const watchRefusal = koiError('PERMISSION_DENIED', 'not for a host');
+  const fake = await startFake(t, { cluster: seen(DONE), watchRefusal });
+  const run = startKoiAdmin(['elect', '--wait', '--config', writeElectors(t, fake.address)]);
+  await run.until('trying again');
+  fake.answer({ watchRefusal: undefined });
+  fake.views.write(seen(DONE));
+  t.like(await run.result, { exit: 0 });
+});
+
 test('on a terminal --wait is the default, and the line is updated in place', async (t) => {
   const fake = await startFake(t, { cluster: seen(BEFORE), failovers: FAILOVERS });
   fake.views.write(seen(DEMOTES));

@@ -84,6 +84,8 @@ test.serial('a failure keeps its hints, and a wrong answer is named but not quot
     await failureOf(t, { host, command: ['reload-config', 'db'] }),
     'koi: error: on a: this host has no database service db\nkoi: hint: `koi-setup copy-services` brings it\n',
   );
+  const unsure = JSON.stringify({ error: 'no answer', hints: [], effect: 'unknown' });
+  t.like(await SSH.request(shell(`echo '${unsure}' >&2; exit 3`)), { effect: 'unknown' });
   t.regex((await SSH.request(shell('koi-setup reload-config db 2>&1'))).out, /^\{"error":/m);
   t.is(
     await failureOf(t, shell(`echo '{"port":"secret"}'`)),

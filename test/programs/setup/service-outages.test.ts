@@ -6,13 +6,13 @@ import { CheckResult, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { RUNNING_CHECK } from '@koi/lib/protocol/report';
 import test from 'ava';
 import { delayOf } from '../../../services/setup/src/adding/adding-waits.ts';
-import { interpreterOn } from '../../../services/setup/src/hosts/host-interpreter.ts';
+import { act, interpreterOn } from '../../../services/setup/src/hosts/host-interpreter.ts';
 import type { Executor, Wait } from '../../../services/setup/src/hosts/host-work.ts';
 import { REAL_CLOCK } from '../../../services/setup/src/hosts/setup-steps.ts';
 import { thisHost } from '../../../services/setup/src/hosts/shell-host.ts';
 import type { UpgradeHosts } from '../../../services/setup/src/upgrade/upgrade-hosts.ts';
 import { UpgradeInterpreter } from '../../../services/setup/src/upgrade/upgrade-interpreter.ts';
-import { printed } from './memory/executor-basics.ts';
+import { failed, printed } from './memory/executor-basics.ts';
 
 const host = thisHost('a');
 const names = ['a'];
@@ -64,4 +64,11 @@ test('add-service fails for its own service, and waits while that proves a repai
   t.throws(() => delay('shop'), { message: 'shop has failed on a: it keeps failing' });
   t.deepEqual(delay('shop', ServiceState.PROMOTED), { missing: 'shop on a: it keeps failing' });
   t.is(delay('db'), undefined);
+});
+
+test('a switchover that is complete but for the service is a warning', async (t) => {
+  const said = { ...failed(), errors: 'shop on a: it keeps failing', effect: 'complete' } as const;
+  const executor: Partial<Executor> = { clock: REAL_CLOCK, order: async () => said };
+  const step = { kind: 'promote', host, name: 'a', group: '' } as const;
+  t.deepEqual(await act(executor as Executor, step), WARNED);
 });

@@ -29,6 +29,8 @@ export type ClusterChange = ChangeCall & {
    * before the request. A change without a goal is complete as soon as it is committed.
    */
   readonly goal?: (now: Cluster, before: Cluster) => string | undefined;
+  /** Returns the host that the change puts to work. The command fails if a service is down there in the end. */
+  readonly servingHost?: (end: Cluster) => string;
   /** A line to print whenever it changes, for a change with several stages. */
   readonly stageOf?: (now: Cluster) => string | undefined;
   /** Whether it may take any time, as long as no --timeout is given. */
@@ -64,6 +66,7 @@ export function promoteChange(
     call: 'promoteRunner',
     request: { runner, force, acceptLoss },
     title: `promoting ${runner}`,
+    servingHost: masterOf,
     danger: acceptLoss
       ? { word: runner, needs: '--accept-loss', advice, showsData: true }
       : undefined,
@@ -92,6 +95,7 @@ export function promoteBestChange({ acceptLoss = false }): ClusterChange {
     call: 'acceptLoss',
     request: {},
     title: 'promoting the host with the most data',
+    servingHost: masterOf,
     danger: { word: 'accept-loss', needs: '--accept-loss', advice, showsData: true },
     goal(now) {
       if (now.master !== '' || now.target !== '') return settledMaster(now);
@@ -123,7 +127,13 @@ export function electChange(): ClusterChange {
     if (now.manual) throw refused('another command has demoted the master');
     return settledMaster(now);
   };
-  return { call: 'electMaster', request: {}, title: 'electing a master', goal };
+  return {
+    call: 'electMaster',
+    request: {},
+    title: 'electing a master',
+    goal,
+    servingHost: masterOf,
+  };
 }
 
 /**
@@ -145,7 +155,13 @@ export function setMaintenanceChange(wish: string): ClusterChange {
 export function startChange(runner: string): ClusterChange {
   const goal = (now: Cluster) =>
     isStarted(now, runner) ? `${runner} runs${outagesOn(runnerOf(now, runner))}` : undefined;
-  return { call: 'startRunner', request: { runner }, title: `starting ${runner}`, goal };
+  return {
+    call: 'startRunner',
+    request: { runner },
+    title: `starting ${runner}`,
+    goal,
+    servingHost: () => runner,
+  };
 }
 
 /**
@@ -236,13 +252,32 @@ function settledMaster(now: Cluster): string | undefined {
   return settled ? `${master.name} is master (epoch ${now.epoch})${outagesOn(master)}` : undefined;
 }
 
+function masterOf({ master }: Cluster): string {
+  return master;
+}
+
 /** F4: the end of a result, with the contained services that a host runs without. Empty if there is none. */
 function outagesOn(runner: Runner | undefined): string {
-  if (runner === undefined) return '';
+  return outagesOf(runner)
+    .map((text) => `, but ${text}`)
+    .join('');
+}
+
+function outagesOf(runner: Runner | undefined): readonly string[] {
+  if (runner === undefined) return [];
   return runner.services
     .filter((one) => outageOf(one) && (runner.state === RunnerState.MASTER || !UP.has(one.state)))
-    .map((one) => `, but ${one.name} has failed on ${runner.name} (${outageOf(one)})`)
-    .join('');
+    .map((one) => `${one.name} has failed on ${runner.name} (${outageOf(one)})`);
+}
+
+/** F4: throws if a host runs without a contained service after a change, so that a script notices the outage. */
+export function requireServices(end: Cluster, host: string): void {
+  const outages = outagesOf(runnerOf(end, host));
+  if (outages.length === 0) return;
+  throw refused(
+    outages.join('\n'),
+    `the rest of the change is complete: correct the cause, and type \`koi-admin restart-service SERVICE --host ${host}\``,
+  ).withEffect('complete');
 }
 
 /** Returns the cluster's runner with this name, or undefined if there is none. */

@@ -13,7 +13,13 @@ import { clusterOf, groupPrefix } from '../render/cluster-page.ts';
 import { formatAge, formatLowerBound } from '../render/format.ts';
 import { print } from '../render/print.ts';
 import { TIMEOUT_MAX } from '../terminal/option-values.ts';
-import { activityOf, type ClusterChange, type Danger, NO_ACTIVITY } from './change-goal.ts';
+import {
+  activityOf,
+  type ClusterChange,
+  type Danger,
+  NO_ACTIVITY,
+  requireServices,
+} from './change-goal.ts';
 
 /** How long to wait for a change, unless --timeout is given. Scripts can take minutes. */
 const FOLLOW_MAX: Duration = 600_000;
@@ -88,7 +94,9 @@ export async function requestChange(
   let end: Cluster | undefined;
   let stage: string | undefined;
   let hasIdled = false;
-  const watching = { onNotice: live.show, wasHeard: true };
+  const onRefused = ({ message, hints }: Failure) =>
+    stop.abort(refused(message, ...hints, `${title} ${fate}`));
+  const watching = { onNotice: live.show, wasHeard: true, onRefused };
   try {
     for await (const { cluster } of watchReconnecting(session, clusterStream, bounded, watching)) {
       // This elector does not have the change yet, so it cannot show its progress.
@@ -122,6 +130,7 @@ export async function requestChange(
     }
     const hasNewMaster = end.epoch !== before.epoch && end.master !== '';
     if (hasNewMaster) await showGap(session, end.epoch, live, bounded);
+    if (change.servingHost) requireServices(end, change.servingHost(end));
   } finally {
     clearTimeout(timer);
     clearTimeout(arrivalTimer);

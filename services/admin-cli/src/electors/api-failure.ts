@@ -102,12 +102,17 @@ export function localElectorFailure(
   silent: UnreachableAddresses,
 ): Failure | undefined {
   const isDenied = error instanceof KoiError && error.reason === 'PERMISSION_DENIED';
-  if (!isDenied || ![...silent.keys()].some((one) => one.startsWith('unix:'))) return undefined;
+  if (!isDenied || !hasSocket(silent)) return undefined;
   return nobodyAnswers(
     silent,
     "this host's elector does not answer, and the others need an administrator's certificate",
     'try again, here or on another host that votes, and see `systemctl status koi-elector`',
   );
+}
+
+/** Whether this host's own elector is among those that have not answered. */
+export function hasSocket(silent: UnreachableAddresses): boolean {
+  return [...silent.keys()].some((one) => one.startsWith('unix:'));
 }
 
 function exitCodeOf(reason: KoiReason): ExitCode {
@@ -133,10 +138,10 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
   const { code, details } = error;
   if (error instanceof ForeignAnswer) {
     const hint = 'check that this is the address of an elector, not of a proxy';
-    return unreachable(`${address} answered ${details}`, hint, UNSURE);
+    return unreachable(`${address} answered ${details}`, hint, UNSURE).withEffect('unknown');
   }
   if (code === Status.UNAVAILABLE) {
-    return unreachable(`${address} is not available: ${details}`, UNSURE);
+    return unreachable(`${address} is not available: ${details}`, UNSURE).withEffect('unknown');
   }
   if (code === Status.UNIMPLEMENTED) {
     const text = `${address} does not support this request: it may have an earlier release of koi`;
@@ -151,5 +156,5 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
  */
 export function timeoutFailure(address: string, timeout: Duration): Failure {
   const text = `${address} did not answer within ${formatDuration(timeout)}`;
-  return unreachable(text, UNSURE, 'wait longer with --timeout');
+  return unreachable(text, UNSURE, 'wait longer with --timeout').withEffect('unknown');
 }

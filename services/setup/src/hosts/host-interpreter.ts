@@ -5,7 +5,7 @@ import { EXIT } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
-import { isOrder } from '../own-host/admin-orders.ts';
+import { isOrder, isRepeatable } from '../own-host/admin-orders.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
 import type { Requester } from './host-request.ts';
 import type { Action, Executor, HostWork, Step, Wait } from './host-work.ts';
@@ -96,9 +96,13 @@ export async function act(
   executor: Requester & Pick<Executor, 'act'>,
   action: Action,
 ): Promise<Outcome> {
-  const said = await retryWhileLeaderless(executor.clock, () =>
-    isOrder(action) ? executor.order(action.host, action) : executor.act(action),
+  const said = await retryWhileLeaderless(
+    executor.clock,
+    () => (isOrder(action) ? executor.order(action.host, action) : executor.act(action)),
+    isRepeatable(action),
   );
+  if (said.effect === 'complete')
+    return { kind: 'done', notes: said.errors.split('\n').map((text) => `warning: ${text}`) };
   if (action.kind === 'forget-lost' && said.code === EXIT.REFUSED)
     return { kind: 'done', notes: [...said.errors.split('\n'), ...(said.hints ?? [])] };
   // koi-admin's own hints are for a cluster that has lost hosts.

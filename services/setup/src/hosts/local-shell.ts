@@ -6,6 +6,7 @@ import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { formatDuration } from '@koi/lib/config/config-duration';
+import type { ChangeEffect } from '@koi/lib/terminal/command-failure';
 
 /** The exit status and the output of a shell command. */
 export interface ShellResult {
@@ -15,6 +16,7 @@ export interface ShellResult {
   readonly out: string;
   readonly errors: string;
   readonly hints?: readonly string[];
+  readonly effect?: ChangeEffect | undefined;
 }
 
 /**

@@ -3,6 +3,7 @@ import type { Failure } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import test from 'ava';
 import { type Clock, retryWhileLeaderless, takeSteps, waitOutcome } from './setup-steps.ts';
+import type { ShellResult } from './shell-host.ts';
 
 const SESSION = {
   options: {},
@@ -30,6 +31,19 @@ test('a command is repeated while nobody leads, and not after another failure', 
   t.is(await lastCode([3, 3, 0]), 0);
   t.is(await lastCode([1, 0]), 1);
   t.is(await lastCode([]), 3, 'it gives up in the end');
+});
+
+test('a command that counts each time is not repeated if it may have taken effect', async (t) => {
+  const effects: ShellResult['effect'][] = [undefined, 'unknown', undefined];
+  const command = async () => ({
+    succeeded: false,
+    code: 3,
+    out: '',
+    errors: '',
+    effect: effects.shift(),
+  });
+  await retryWhileLeaderless(testClock(), command, false);
+  t.is(effects.length, 1);
 });
 
 test('a wait ends at its own limit, and says what it leaves', async (t) => {

@@ -160,16 +160,18 @@ function printOutput(session: CommandRun, output: string): void {
 }
 
 /**
- * Runs a command, and repeats it for up to 20 seconds while koi-admin reports that nobody leads: it has changed nothing
- * then. Returns the last result.
+ * Runs a command, and repeats it for up to 20 seconds while koi-admin reports that nobody leads or answers. Returns the
+ * last result. `isRepeatable`: whether it may also be repeated if it has perhaps taken effect.
  */
 export async function retryWhileLeaderless(
   clock: Clock,
   command: () => Promise<ShellResult>,
+  isRepeatable = true,
 ): Promise<ShellResult> {
   const deadline = clock.now() + ELECTION_MAX;
   let said = await command();
   while (said.code === EXIT.UNREACHABLE && clock.now() < deadline) {
+    if (!isRepeatable && said.effect === 'unknown') break;
     await clock.sleep(POLL_INTERVAL);
     said = await command();
   }

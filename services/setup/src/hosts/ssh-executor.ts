@@ -50,14 +50,17 @@ async function run(
 ): Promise<ShellResult> {
   const line = lineWith((host) => withTimeLimit(host, limit, 'env', `${ERROR_FORMAT}=json`));
   const said = await runLine(line, typeof limit === 'number' ? limit : undefined, input);
-  const refusals = said.errors.split('\n').map((text) => {
+  const refusals = said.errors.split('\n').map((text): v.InferOutput<typeof Refusal> => {
     const { success, output } = v.safeParse(jsonOf(Refusal), text);
     return success ? output : printedRefusal(text);
   });
+  // The other lines next to such a failure are koi-admin's progress.
+  const ofChange = refusals.find(({ effect }) => effect !== undefined);
   return {
     ...said,
-    errors: refusals.flatMap(({ error }) => error || []).join('\n'),
+    errors: ofChange?.error ?? refusals.flatMap(({ error }) => error || []).join('\n'),
     hints: [...refusals, said].flatMap(({ hints = [] }) => hints),
+    effect: ofChange?.effect,
   };
 }
 

@@ -72,6 +72,11 @@ export function isOrder(work: { readonly kind: string }): work is Order {
   return Object.hasOwn(WORDS, work.kind);
 }
 
+/** Whether a step does no harm if it takes effect twice. A second `recover` would clear the failure of the first. */
+export function isRepeatable({ kind }: { readonly kind: string }): boolean {
+  return kind !== 'recover' && kind !== 'recover-all';
+}
+
 /** Returns the command line for an order, as a list of arguments that starts with `koi-admin`. */
 export function orderWords(order: Order): Words {
   // TypeScript cannot see that the function and the order are of the same kind.

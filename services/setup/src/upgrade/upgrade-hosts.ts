@@ -26,7 +26,7 @@ import {
 } from '../hosts/host-request.ts';
 import { retryWhileLeaderless } from '../hosts/setup-steps.ts';
 import { ANSWER_MAX, type Host, overSsh, type ShellResult } from '../hosts/shell-host.ts';
-import type { Order } from '../own-host/admin-orders.ts';
+import { isRepeatable, type Order } from '../own-host/admin-orders.ts';
 import { type DatabaseGroup, groupWith } from './database-group.ts';
 
 /** ssh options that notice a dead host in seconds. Clients may be waiting, and by default ssh would wait for hours. */
@@ -173,7 +173,11 @@ export class UpgradeHosts {
   /** Runs koi-admin on a host that votes, and returns its result, also after a refusal. */
   admin(order: Order): Promise<ShellResult> {
     const viewer = this.#adminHost;
-    return retryWhileLeaderless(this.#executor.clock, () => this.#executor.order(viewer, order));
+    return retryWhileLeaderless(
+      this.#executor.clock,
+      () => this.#executor.order(viewer, order),
+      isRepeatable(order),
+    );
   }
 
   /** Runs koi-admin on a host that votes. Throws if the order is refused. */
