@@ -6,7 +6,7 @@ import { Failure } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import type { Member, ReachOptions } from '../hosts/cluster-entrance.ts';
 import { isHeard, survey } from '../hosts/cluster-survey.ts';
-import { UNWATCHED } from '../hosts/host-facts.ts';
+import { UNWATCHED, unfinishedConfigs } from '../hosts/host-facts.ts';
 import { answerTo, type Requester } from '../hosts/host-request.ts';
 import { ANSWER_MAX } from '../hosts/shell-host.ts';
 import type { HostNotes } from './unfinished-commands.ts';
@@ -60,6 +60,7 @@ async function notesOn(executor: Requester, host: Member): Promise<HostNotes> {
     rebootDue: facts.rebootDue,
     differs: config.runner.differs,
     isUnwatched: has(UNWATCHED),
+    configs: unfinishedConfigs(facts),
     services: handedBack?.services ?? [],
     upgrade: database?.upgrade,
   };

@@ -16,6 +16,7 @@ function hostsWith(a: Notes, b: Notes): readonly HostNotes[] {
     rebootDue: '',
     differs: [],
     isUnwatched: false,
+    configs: [],
     services: [],
     upgrade: undefined,
   };
@@ -60,6 +61,7 @@ const ROWS: readonly (readonly [string, Notes, Notes, command?: string, down?: s
   ['a reboot', {}, { rebootDue: 'due' }, 'reboot'],
   ['a reboot that has not begun', { rebootDue: 'planned' }, {}],
   ['a copy of services', {}, { isUnwatched: true }, 'copy-services'],
+  ['a copy of a configuration', { configs: ['db'] }, { configs: ['db'] }, 'copy-config db'],
 ];
 
 for (const [title, a, b, expected, down = []] of ROWS) {
@@ -90,4 +92,8 @@ test('a hand-back has abandoned only a primary that koi no longer runs', (t) => 
   t.deepEqual(abandoned(leaving('noted'), ServiceState.PROMOTED), []);
   t.deepEqual(abandoned(leaving('noted'), ServiceState.STOPPED), ['db']);
   t.deepEqual(abandoned(leaving('released'), ServiceState.STOPPED), []);
+});
+
+test('copy-config is not asked for after its service is gone', (t) => {
+  t.deepEqual(unfinishedCommands(hostsWith({ configs: ['db'] }, {}), create(ClusterSchema)), []);
 });

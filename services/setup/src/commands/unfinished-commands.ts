@@ -16,6 +16,8 @@ export interface HostNotes extends Pick<Facts, 'unfinished' | 'rebootDue'> {
   readonly differs: readonly string[];
   /** Whether `copy-services` has installed services there, and has not seen them work. */
   readonly isUnwatched: boolean;
+  /** The services for which `copy-config` has begun there, and has not ended. */
+  readonly configs: readonly string[];
   /** The host's services with their hand-back notes. Empty if no hand-back has ever begun there. */
   readonly services: readonly HostService[];
   readonly upgrade: Upgrade | undefined;
@@ -48,7 +50,8 @@ const UPGRADE_OPTIONS: Partial<Record<Stage, string>> = {
 export function unfinishedCommands(hosts: Hosts, cluster: Cluster | undefined): Found {
   const noted = [changes, handBacks, upgrades, reboots, copies].flatMap((find) => find(hosts));
   // A command that has left a note explains a missing service better than `add-service` does.
-  return noted.length > 0 || cluster === undefined ? noted : additions(hosts, cluster);
+  const found = noted.length > 0 || cluster === undefined ? noted : additions(hosts, cluster);
+  return [...found, ...configurations(hosts, cluster)];
 }
 
 function unfinished(command: string, state: string, how = 'again'): UnfinishedCommand {
@@ -130,6 +133,21 @@ function copies(hosts: Hosts): Found {
   if (names === '') return [];
   const state = `the services that were copied to ${names} have not been seen to work`;
   return [unfinished('koi-setup copy-services', state, 'again, with the same arguments')];
+}
+
+/** Finds unfinished runs of copy-config, for the services that the cluster still has. */
+function configurations(hosts: Hosts, cluster: Cluster | undefined): Found {
+  const runners = cluster && groupsIn(cluster).flatMap((group) => group.runners);
+  return [...new Set(hosts.flatMap(({ configs }) => configs))]
+    .filter(
+      (service) => runners?.some(({ services }) => namesOf(services).includes(service)) ?? true,
+    )
+    .map((service) =>
+      unfinished(
+        words('koi-setup', 'copy-config', service),
+        `not all hosts may have loaded the new configuration of ${service}`,
+      ),
+    );
 }
 
 /**

@@ -15,6 +15,7 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
+import { unfinishedConfigs } from '../hosts/host-facts.ts';
 import {
   answerTo,
   pipeLine,
@@ -22,6 +23,7 @@ import {
   type Requester,
   requestLine,
 } from '../hosts/host-request.ts';
+import type { Action, Executor } from '../hosts/host-work.ts';
 import {
   type Interpreter,
   outcomeOf,
@@ -30,6 +32,7 @@ import {
   takeSteps,
 } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
+import { lineOf } from '../hosts/shell-lines.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import {
   compareOn,
@@ -42,7 +45,10 @@ interface CopyOptions extends SurveyOptions {
   readonly yes?: boolean;
 }
 
+type NoteAction = Extract<Action, { kind: 'begin-config' | 'end-config' }>;
+
 type ConfigurationWork =
+  | NoteAction
   | ({ readonly kind: 'take-config' } & Transfer)
   | ({ readonly kind: 'reload' } & Request);
 
@@ -152,17 +158,37 @@ function stepsOf({ findings, ...transfer }: Compared): readonly StepOf<Configura
   return findings.differences.length === 0 ? [reload] : [take, reload];
 }
 
+function noteStep(kind: NoteAction['kind'], { host, service }: Transfer): StepOf<NoteAction> {
+  const state = kind === 'begin-config' ? 'has begun' : 'is complete';
+  return {
+    kind,
+    host,
+    service,
+    title: `notes on ${host.name} that the copy for ${service} ${state}`,
+  };
+}
+
+/** Whether the host has the note of an earlier, interrupted copy for this service. */
+function hasNote({ members }: Survey, { host, service }: Transfer): boolean {
+  return members.some(
+    ({ name, facts }) => name === host.name && unfinishedConfigs(facts).includes(service),
+  );
+}
+
 /**
  * Returns the interpreter for the steps of `copy-config`. It checks the primary again before each copy: the
  * confirmation may have taken hours, and a new primary must not get another host's files.
  */
-function interpreterOn(executor: Requester, via: Host): Interpreter<ConfigurationWork> {
+function interpreterOn(executor: Executor, via: Host): Interpreter<ConfigurationWork> {
   return {
     clock: executor.clock,
-    commandOf: (work) =>
-      work.kind === 'reload' ? requestLine(work) : pipeLine(...transferRequests(work.kind, work)),
+    commandOf(work) {
+      if (work.kind === 'take-config') return pipeLine(...transferRequests(work.kind, work));
+      return work.kind === 'reload' ? requestLine(work) : lineOf(work);
+    },
     async attempt(work) {
       if (work.kind === 'reload') return outcomeOf(await executor.request(work), true);
+      if (work.kind !== 'take-config') return outcomeOf(await executor.act(work));
       const cluster = await executor.cluster(via);
       if (cluster === undefined || cluster.leader === '')
         return { kind: 'waiting', missing: 'nobody leads' };
@@ -177,7 +203,7 @@ function interpreterOn(executor: Requester, via: Host): Interpreter<Configuratio
  * Returns the handler of `copy-config` for an executor. It shows how each host's configuration differs from the
  * primary's, asks, copies the files, and reloads the servers.
  */
-export function copyConfigOn(executor: Requester): Run<CopyOptions> {
+export function copyConfigOn(executor: Executor): Run<CopyOptions> {
   return async (session, [wanted], options) => {
     const seen = await survey(session, executor, options);
     const cluster = requireLeaderView(seen);
@@ -213,8 +239,12 @@ export function copyConfigOn(executor: Requester): Run<CopyOptions> {
     const absent = [...seen.absent].filter(([name]) =>
       cluster.runners.some((one) => one.name === name),
     );
+    const all = [...standbys, ...primaries];
+    const noted = all.filter((one) => changed.includes(one) || hasNote(seen, one));
     const steps = [
-      ...[...standbys, ...primaries].flatMap(stepsOf),
+      ...changed.map((one) => noteStep('begin-config', one)),
+      ...all.flatMap(stepsOf),
+      ...noted.map((one) => noteStep('end-config', one)),
       ...absent.map(([name, why]) =>
         remark(`leaves out ${name}, so type the command again later: ${why}`),
       ),

@@ -22,6 +22,9 @@ export const UNFINISHED = '/etc/koi/unfinished-change';
 /** Exists on a host that has taken services, until they have been seen to work there. */
 export const UNWATCHED = '/etc/koi/unwatched-services';
 
+/** With a service's name after it: exists on each host whose files `copy-config` changes, until all have reloaded. */
+export const UNFINISHED_CONFIG = '/etc/koi/unfinished-config-';
+
 /** Exists until a host's next boot. It has a RebootMark. */
 export const REBOOT_DUE = '/run/koi-reboot-due';
 
@@ -35,7 +38,7 @@ const QUESTIONS = {
   authority: `cat ${PKI}/ca.pem`,
   unfinished: `cat ${UNFINISHED}`,
   rebootDue: `cat ${REBOOT_DUE}`,
-  noteFiles: `ls -d ${HANDED_BACK} ${UPGRADE_FILE} ${UNWATCHED}`,
+  noteFiles: `ls -d ${HANDED_BACK} ${UPGRADE_FILE} ${UNWATCHED} ${UNFINISHED_CONFIG}*`,
   units: 'for unit in elector runner; do systemctl -q is-active koi-$unit && echo $unit; done',
   enabled: 'for unit in elector runner; do systemctl -q is-enabled koi-$unit && echo $unit; done',
 };
@@ -124,6 +127,14 @@ function onlyLacksTls({ config, hostname }: Answers): boolean {
 /** Whether the daemon's systemd unit was active when the host's facts were read. */
 export function runs({ units }: Facts, daemon: 'elector' | 'runner'): boolean {
   return units.split('\n').includes(daemon);
+}
+
+/** The services for which `copy-config` has begun on a host, and has not ended. */
+export function unfinishedConfigs({ noteFiles }: Facts): readonly string[] {
+  return noteFiles
+    .split('\n')
+    .filter((path) => path.startsWith(UNFINISHED_CONFIG))
+    .map((path) => path.slice(UNFINISHED_CONFIG.length));
 }
 
 /** The fingerprints of the certificates in a file of CAs. */

@@ -58,7 +58,10 @@ type ServiceAction =
   | On<'take-services', { skipped: Names; deletes: boolean }>
   /** Notes on the host that the services with this digest have yet to prove that they work there. */
   | On<'begin-watch', { digest: string }>
-  | On<'end-watch'>;
+  | On<'end-watch'>
+  /** Notes on the host that `copy-config` is under way, so that `status` can name it. */
+  | On<'begin-config', { service: string }>
+  | On<'end-config', { service: string }>;
 
 type ListAction =
   | On<'write-note', { note: ChangeNote }>

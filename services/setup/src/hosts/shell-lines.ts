@@ -5,7 +5,7 @@ import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { isOrder } from '../own-host/admin-orders.ts';
 import { wordsOf } from '../own-host/wanted-times.ts';
 import { linesOfNote } from './change-note.ts';
-import { PKI, REBOOT_DUE, UNFINISHED, UNWATCHED } from './host-facts.ts';
+import { PKI, REBOOT_DUE, UNFINISHED, UNFINISHED_CONFIG, UNWATCHED } from './host-facts.ts';
 import { orderLine, requestLine } from './host-request.ts';
 import type { Action, PackageFormat, ShellAction } from './host-work.ts';
 import { asUser, type Host, inTurn, on, words } from './shell-host.ts';
@@ -158,6 +158,9 @@ const LINES: Lines = {
   'begin-watch': ({ host, digest }) =>
     on(host, inTurn(`echo ${words(digest)} >${UNWATCHED}`, SYNC)),
   'end-watch': ({ host }) => on(host, `rm -f ${UNWATCHED}`),
+  'begin-config': ({ host, service }) =>
+    on(host, inTurn(words('touch', UNFINISHED_CONFIG + service), SYNC)),
+  'end-config': ({ host, service }) => on(host, words('rm', '-f', UNFINISHED_CONFIG + service)),
 
   'write-note'({ host, note }) {
     const print = words('printf', '%s\\n', ...linesOfNote(note));

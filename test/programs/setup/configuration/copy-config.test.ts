@@ -1,5 +1,6 @@
 // The plan of copy-config on hosts in memory, whose configuration is one word.
 import test from 'ava';
+import { showStatus } from '../../../../services/setup/src/commands/show-status.ts';
 import { copyConfigOn } from '../../../../services/setup/src/configuration/copy-config.ts';
 import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
@@ -42,6 +43,15 @@ class Hosts {
       pipe: async (_from: Request, to: Request) => this.#run(to),
     };
     return copyConfigOn(executor)({ terminal, options: { output: 'text' } }, args, options);
+  }
+
+  /** Returns the warnings of `koi-setup status`. */
+  async warnings(): Promise<string> {
+    const lines: unknown[] = [];
+    const session = quietSession();
+    const terminal = { ...session.terminal, err: (text: unknown) => void lines.push(text) };
+    await showStatus(executorOn(this.world), { ...session, terminal }, {});
+    return lines.join('');
   }
 
   #run({ host, command: [kind] }: Request): ShellResult {
@@ -93,12 +103,14 @@ test('copy-config changes nothing unasked, in a dry run, or if any server refuse
   t.deepEqual(hosts.effects, []);
 });
 
-test('copy-config continues after an interruption at any step', async (t) => {
+test('copy-config is named by status after an interruption at any step, and continues', async (t) => {
   for (const count of EFFECTS.keys()) {
     const hosts = Object.assign(new Hosts(), { effectsMax: count });
     await t.throwsAsync(hosts.type({ yes: true }), { message: /this step has failed/ });
+    t.regex(await hosts.warnings(), /type `koi-setup copy-config db` again/);
     await Object.assign(hosts, { effectsMax: Number.POSITIVE_INFINITY }).type({ yes: true });
     t.deepEqual(Object.fromEntries(hosts.loaded), { a: 'new', b: 'new', c: 'new' });
+    t.is(await hosts.warnings(), '');
   }
 });
 

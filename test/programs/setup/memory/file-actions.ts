@@ -5,7 +5,12 @@ import { parseConfig } from '@koi/lib/config/config-file';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import { linesOfNote } from '../../../../services/setup/src/hosts/change-note.ts';
-import { PKI, UNFINISHED, UNWATCHED } from '../../../../services/setup/src/hosts/host-facts.ts';
+import {
+  PKI,
+  UNFINISHED,
+  UNFINISHED_CONFIG,
+  UNWATCHED,
+} from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import { withElectors } from '../../../../services/setup/src/own-host/config-rewrite.ts';
 import { withTimes } from '../../../../services/setup/src/own-host/timing-section.ts';
@@ -194,6 +199,13 @@ export const FILE_ACTIONS: Twins = {
   },
   'end-watch'(shell) {
     shell.effect('ending the watch', () => shell.machine.disk.remove(UNWATCHED));
+  },
+  'begin-config'(shell, { service }) {
+    unpack(shell, { [UNFINISHED_CONFIG + service]: '' });
+    sync(shell);
+  },
+  'end-config'(shell, { service }) {
+    shell.effect('removing the note', () => shell.machine.disk.remove(UNFINISHED_CONFIG + service));
   },
 
   'write-note'(shell, { note }) {

@@ -11,6 +11,7 @@ import {
   PKI,
   REBOOT_DUE,
   UNFINISHED,
+  UNFINISHED_CONFIG,
   UNWATCHED,
 } from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Action, Executor } from '../../../../services/setup/src/hosts/host-work.ts';
@@ -135,7 +136,9 @@ function answersOf({ name, disk, running, enabled }: MemoryHost): Answers {
     certificate: read(CERTIFICATE),
     authority: read(`${PKI}/ca.pem`),
     unfinished: read(UNFINISHED),
-    noteFiles: [HANDED_BACK, UNWATCHED].filter((path) => disk.has(path)).join('\n'),
+    noteFiles: [HANDED_BACK, UNWATCHED, UNFINISHED_CONFIG + DATABASE]
+      .filter((path) => disk.has(path))
+      .join('\n'),
     rebootDue: read(REBOOT_DUE),
     units: [...running.keys()].toSorted().join('\n'),
     enabled: [...enabled].toSorted().join('\n'),
