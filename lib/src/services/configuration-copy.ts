@@ -19,7 +19,14 @@ export const CopiedService = v.object({
 export type CopiedService = v.InferOutput<typeof CopiedService>;
 
 /** The configuration that the primary sends to another host, with passwords. Null: the service has no such files. */
-export const Parcel = v.nullable(v.object({ service: CopiedService, source: v.unknown() }));
+export const Parcel = v.nullable(
+  v.object({
+    service: CopiedService,
+    source: v.unknown(),
+    /** The names of the variables and limits that the administrator has given the server. */
+    startNames: v.optional(v.array(v.string())),
+  }),
+);
 
 export type Parcel = v.InferOutput<typeof Parcel>;
 

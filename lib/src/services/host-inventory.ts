@@ -91,6 +91,8 @@ const FoundServer = v.object({
   /** Why the accounts are unknown. */
   accountsError: v.optional(v.string()),
   hasOnlyAccounts: v.optional(v.boolean()),
+  /** The user names `koi` and `koi-…` of accounts that koi has not made. */
+  koiNames: v.optional(Names),
   /** Sentences about each login that would stop working under koi. */
   losses: v.optional(Names),
   /** The names of the variables and limits that the administrator has given it, and that koi carries over. */

@@ -37,8 +37,10 @@ export function testInventory(kind: ServerKind): void {
     });
 
     let stop = await start();
-    sql("create user 'bü'@'10.%', gone, ''@web; drop user gone");
-    const made = ["the account 'bü'@'10.%'"];
+    sql("create user 'bü'@'10.%', koi, 'koi-monitor', gone, ''@web; drop user gone");
+    const made = ["'bü'@'10.%'", "'koi'@'%'", "'koi-monitor'@'%'"].map(
+      (one) => `the account ${one}`,
+    );
     // MySQL writes its pages some seconds later.
     if (kind.agent === 'mysql') await until(() => `${found().accounts}` === `${made}`);
     const running = found();
@@ -47,6 +49,10 @@ export function testInventory(kind: ServerKind): void {
     t.deepEqual([running.isRunning, stopped.isRunning], [true, false]);
     for (const { data, hasOnlyAccounts, contents, losses } of [running, stopped])
       t.deepEqual([data, hasOnlyAccounts, contents, losses], ['own', true, made, []]);
+    t.deepEqual(stopped.koiNames, ['koi', 'koi-monitor']);
+    // After a hand-back, the account koi is koi's own.
+    files.add({ 'my.cnf': `${files.textOf('my.cnf')}\nrelay-log = koi-relay\n` });
+    t.deepEqual(found().koiNames, []);
 
     stop = await start();
     sql('create database shop');

@@ -74,6 +74,13 @@ test('a cluster shows its roles and databases, running or stopped', async (t) =>
   sql('create database shop owner "bü"');
   const databases = [{ name: 'shop', owner: 'bü' }];
   t.like(found(), { databases, contents: ['the database shop'], hasOnlyAccounts: undefined });
+  t.deepEqual(found().koiNames, []);
+  sql('create role koi');
+  t.deepEqual(found().koiNames, ['koi']);
+  const handedBack =
+    'host all,replication koi all reject # koi: all others\nlocal all postgres peer\n';
+  host.files.add({ [`${configuration}/pg_hba.conf`]: handedBack });
+  t.deepEqual(found().koiNames, []);
 
   const [database, pooler] = [
     { ...settings, cluster },

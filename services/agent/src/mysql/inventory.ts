@@ -1,6 +1,6 @@
 // The part of MariaDB and MySQL in `add-service`: it finds this host's server, running or not.
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import type { AgentInventory, FoundServer } from '@koi/lib/services/host-inventory';
 import type { InventoryAnswer, InventoryRequest } from '@koi/lib/services/inventory-request';
 import { readTree } from '../configuration/core/configuration-tree.ts';
@@ -30,9 +30,11 @@ const PROGRAMS = [MARIADB.program, MYSQL.program];
 /** The patterns of binary logs, which a copy leaves out. */
 const UNCOPIED = ['*-bin.[0-9]*', 'binlog.[0-9]*'];
 
-/** The accounts that an installation or koi has made, as USER@HOST. */
-const INSTALLED =
-  /^((root|mysql|mysql\.\w+|mariadb\.sys|debian-sys-maint)@localhost|PUBLIC@|(koi|koi-.*|)@.*)$/;
+/** The accounts that an installation has made, as USER@HOST. */
+const INSTALLED = /^((root|mysql|mysql\.\w+|mariadb\.sys|debian-sys-maint)@localhost|PUBLIC@|@.*)$/;
+
+/** The user names that koi's own accounts may have. */
+const KOI_NAME = /^koi(-|$)/;
 
 /**
  * Describes a data directory for `koi-setup add-service`: whether it is empty, a replica's or koi's already, which
@@ -43,7 +45,10 @@ export async function dataIn(
   dialect: Dialect,
   program: string,
 ): Promise<
-  Pick<FoundServer, 'data' | 'contents' | 'databases' | 'isMarked' | 'losses' | 'accountsError'>
+  Pick<
+    FoundServer,
+    'data' | 'contents' | 'databases' | 'isMarked' | 'losses' | 'accountsError' | 'koiNames'
+  >
 > {
   const { data } = places;
   const isMarked = existsSync(join(data, 'koi.role'));
@@ -52,9 +57,12 @@ export async function dataIn(
   const { all, accountsError } = await tryAccounts(() =>
     isInstalled ? findAccounts(places, dialect, program) : [],
   );
-  const accounts = all
+  // A hand-back leaves koi's name for the relay log, and the account with which standbys log in.
+  const wasManaged = isMarked || basename(places.relayLog) === 'koi-relay';
+  const made = all
     ?.filter(({ user, host }) => !INSTALLED.test(`${user}@${host}`))
-    .map((account) => `the account ${accountName(account)}`);
+    .filter(({ user }) => !(wasManaged && KOI_NAME.test(user)));
+  const accounts = made?.map((account) => `the account ${accountName(account)}`);
   const found = classifyData(
     names.map((name) => `the database ${name}`),
     accounts && [...new Set(accounts)].toSorted(),
@@ -66,6 +74,9 @@ export async function dataIn(
   return {
     ...found,
     accountsError,
+    koiNames: [...new Set(made?.map(({ user }) => user))]
+      .filter((user) => KOI_NAME.test(user))
+      .toSorted(),
     ...(!isInstalled && names.length === 0 && { data: 'none' }),
     ...(wasReplica({ data, places, dialect }) && { data: 'standby' }),
     databases: names.map((name) => ({ name, owner: '' })),

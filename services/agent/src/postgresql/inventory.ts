@@ -22,6 +22,7 @@ import { settingsOf } from '../io/call-settings.ts';
 import { classifyData, sizesOf, tryAccounts } from '../io/found-data.ts';
 import { namesIn, textOf } from '../io/owned-files.ts';
 import { within } from '../io/waiting.ts';
+import { withoutOwnRules } from './core/access-rules.ts';
 import { listIn } from './core/setting-differences.ts';
 import { SETTINGS } from './core/syntax.ts';
 import { AUTO_FILE } from './server/auto-settings.ts';
@@ -121,6 +122,12 @@ async function ask<Answer>({ data, version }: Places, question: Question<Answer>
   );
 }
 
+/** Whether koi manages the server, or has handed it back with standbys that still log in as koi. */
+function wasManaged({ data, rules }: Places): boolean {
+  const text = textOf(rules, 'latin1') ?? '';
+  return existsSync(`${data}.koi`) || withoutOwnRules(text) !== text;
+}
+
 /** Describes the contents of a data directory: whether it has data or is a standby, its databases and its roles. */
 async function dataIn(places: Places) {
   const { data } = places;
@@ -132,13 +139,17 @@ async function dataIn(places: Places) {
   const databases = objects?.databases ?? [];
   const { all, accountsError } = await tryAccounts(() => objects?.roles ?? storedRoles(data));
   const named = databases.map(({ name }) => `the database ${name}`);
-  const accounts = all?.filter((name) => name !== 'koi').map((name) => `the role ${name}`);
+  const isStandby = existsSync(join(data, 'standby.signal'));
+  // A standby has its primary's roles, so the primary decides whose role koi is.
+  const made = all?.filter((name) => name !== 'koi' || !(isStandby || wasManaged(places)));
+  const accounts = made?.map((name) => `the role ${name}`);
   const found = {
     ...classifyData(named.length > 0 ? named : contentsOfCluster(data), accounts),
     accountsError,
+    koiNames: made?.filter((name) => name === 'koi'),
     databases,
   };
-  return existsSync(join(data, 'standby.signal')) ? { ...found, data: 'standby' as const } : found;
+  return isStandby ? { ...found, data: 'standby' as const } : found;
 }
 
 /** Returns listen_addresses and the line that sets it. Without such a line, koi lets the server listen everywhere. */

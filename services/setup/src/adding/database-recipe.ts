@@ -6,6 +6,7 @@ import { groupOption } from '@koi/lib/base/group-name';
 import { listIn, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { leavesClusterOpen, oldestMain } from '@koi/lib/settings/usual-cluster';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { startRemarks } from '../configuration/start-remarks.ts';
 import { canBeMaster } from './adding-survey.ts';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import {
@@ -35,7 +36,6 @@ import {
   type Situation,
   type Target,
 } from './service-recipe.ts';
-import { startRemarks } from './start-remarks.ts';
 import { textInForce } from './typed-settings.ts';
 
 /** The settings by which a second service of the same agent gets a server of its own. */
@@ -312,7 +312,7 @@ export function databaseRecipe(
     first,
     found,
     remarks: [...remarks, ...warnings],
-    losses: newcomers.flatMap((host) => lossesOn(host, goal)),
+    losses: newcomers.flatMap((host) => lossesOn(host, goal, situation.targets)),
     preparation: preparations.flatMap((steps) => steps ?? []),
     configuration: openingSteps(goal, newcomers, { ...found, ...draft.settings }),
     database: {

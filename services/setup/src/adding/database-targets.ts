@@ -168,13 +168,33 @@ function discardedAccounts(host: Target, goal: WantedServer): readonly string[] 
   return accounts.filter((one) => !copied.includes(one));
 }
 
+/** Returns the names of the owner's accounts that stay on a host, and that koi needs for itself. */
+function takenAccounts(
+  host: Target,
+  goal: WantedServer,
+  all: readonly Target[],
+): readonly string[] {
+  // Once koi runs the primary, a standby may have koi's own accounts from it.
+  if (!keepsData(host, goal) || goal.first.hasService) return [];
+  const reserved = ['koi', ...all.map(({ name }) => `koi-${name}`)];
+  return serverOn(host, goal)?.koiNames?.filter((name) => reserved.includes(name)) ?? [];
+}
+
 /** Returns sentences on the database logins that will stop working on a host. The user has to confirm them. */
-export function lossesOn(host: Target, goal: WantedServer): readonly string[] {
+export function lossesOn(
+  host: Target,
+  goal: WantedServer,
+  all: readonly Target[],
+): readonly string[] {
   const { losses = [] } = serverOn(host, goal) ?? {};
   const lost = discardedAccounts(host, goal);
   const discards =
     lost.length === 0 ? [] : [`a copy of ${goal.first.name} discards ${lost.join(', ')}`];
-  return [...discards, ...losses].map((loss) => `on ${host.name}: ${loss}`);
+  const takeovers = takenAccounts(host, goal, all).map(
+    (name) =>
+      `koi takes over the account ${name}, and sets its password and rights: if your clients use it, rename it first`,
+  );
+  return [...discards, ...takeovers, ...losses].map((loss) => `on ${host.name}: ${loss}`);
 }
 
 /** Returns the step that installs the server and the tools that the host lacks, if any. */

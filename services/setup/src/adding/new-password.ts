@@ -2,9 +2,9 @@
 
 import { randomBytes } from 'node:crypto';
 import { digestOfPassword } from '@koi/lib/services/inventory-request';
+import { guardedText, writeGuarded } from '../configuration/guarded-file.ts';
 import { accountOf } from '../own-host/local-programs.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
-import { guardedText, writeGuarded } from './guarded-file.ts';
 
 function newPassword(agent: string): string {
   const random = (bytes: number) => randomBytes(bytes).toString('hex');

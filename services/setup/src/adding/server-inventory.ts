@@ -12,11 +12,11 @@ import { propertyOf, valueOfSetting, variableOf } from '@koi/lib/settings/settin
 import { defaultPostgresCluster, leavesClusterOpen } from '@koi/lib/settings/usual-cluster';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { replaceAsRoot } from '../configuration/agent-step.ts';
+import { readGuarded } from '../configuration/guarded-file.ts';
+import { withStartEnvironment } from '../configuration/start-inventory.ts';
 import { askProgram, ownerOf } from '../own-host/agent-program.ts';
 import { findProgram } from '../own-host/local-programs.ts';
 import type { DatabaseKind } from './database-kinds.ts';
-import { readGuarded } from './guarded-file.ts';
-import { withStartEnvironment } from './start-inventory.ts';
 import { textInForce } from './typed-settings.ts';
 
 /**

@@ -8,6 +8,7 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { pipedLine } from '../own-host/earlier-release.ts';
 import { askAgent, replaceAsRoot } from './agent-step.ts';
 import { installedServices, passwordOf, plannedService } from './copied-services.ts';
+import { startNamesOf, startNotes } from './start-inventory.ts';
 
 interface TakeOptions {
   readonly new?: boolean;
@@ -30,17 +31,27 @@ async function serviceNamed(session: CommandRun, name: string): Promise<CopiedSe
 }
 
 /**
- * Reads the primary's parcel from standard input, and returns the request for the agent's program, or undefined if the
- * service has no files. A new standby has no settings of its own yet, and uses the primary's.
+ * Reads the primary's parcel from standard input, and lets the agent's program take a step with it. Returns undefined
+ * if the service has no files. A new standby has no settings of its own yet, and uses the primary's.
  */
-async function requestFrom(session: CommandRun, options: TakeOptions) {
+async function useParcel(session: CommandRun, step: 'compare' | 'take', options: TakeOptions) {
   const parcel = parseMessage(Parcel, await pipedLine(), "the primary's configuration");
   const isNew = options.new === true;
   if (parcel === null && isNew) return undefined;
   if (parcel === null)
     throw refused('the primary does not have this service', '`koi-setup copy-services` brings it');
   const service = isNew ? parcel.service : await serviceNamed(session, parcel.service.name);
-  return { service, source: parcel.source, isNew, keepsFiles: options.keep === true };
+  const { source, startNames = [] } = parcel;
+  const { findings, forRoot } = await askAgent({
+    step,
+    service,
+    source,
+    isNew,
+    keepsFiles: options.keep === true,
+    expected: options.expect,
+  });
+  const notes = [...findings.notes, ...startNotes(service, startNames)];
+  return { service, findings: { ...findings, notes }, forRoot };
 }
 
 /** Runs `list-config`: prints, as JSON, the names of this host's services whose configuration koi copies. */
@@ -59,7 +70,9 @@ export const pack: Run = async (session, [name = '', serviceText]) => {
     : (await installedServices(session, name))[0];
   if (service === undefined) return printJson(session, null);
   const { source } = await askAgent({ step: 'pack', service });
-  return printJson(session, { service, source } satisfies Parcel);
+  // For a planned service, `add-service` compares these itself.
+  const startNames = serviceText ? [] : startNamesOf(service);
+  return printJson(session, { service, source, startNames } satisfies Parcel);
 };
 
 /**
@@ -67,8 +80,7 @@ export const pack: Run = async (session, [name = '', serviceText]) => {
  * findings as JSON.
  */
 export const compare: Run<TakeOptions> = async (session, _, options) => {
-  const request = await requestFrom(session, options);
-  const answer = request && (await askAgent({ ...request, step: 'compare' }));
+  const answer = await useParcel(session, 'compare', options);
   return printJson(session, answer?.findings ?? {});
 };
 
@@ -77,22 +89,18 @@ export const compare: Run<TakeOptions> = async (session, _, options) => {
  * have changed. Throws if the host cannot use it.
  */
 export const take: Run<TakeOptions> = async (session, _, options) => {
-  const request = await requestFrom(session, options);
-  if (request === undefined) return undefined;
-  const { findings, forRoot } = await askAgent({
-    ...request,
-    step: 'take',
-    expected: options.expect,
-  });
+  const answer = await useParcel(session, 'take', options);
+  if (answer === undefined) return undefined;
+  const { service, findings, forRoot } = answer;
   const { obstacles, lacking, differences, notes } = findings;
-  const faults = request.isNew ? [...obstacles, ...lacking] : obstacles;
+  const faults = options.new ? [...obstacles, ...lacking] : obstacles;
   if (faults.length > 0)
     throw refused(
-      [`this host cannot take the configuration of ${request.service.name}`, ...faults].join('\n'),
+      [`this host cannot take the configuration of ${service.name}`, ...faults].join('\n'),
     );
-  for (const change of forRoot) await replaceAsRoot(change, request.service);
+  for (const change of forRoot) await replaceAsRoot(change, service);
   const written = differences.map(({ path }) => `has changed ${path}`);
-  return printLines(session, request.isNew ? [...written, ...notes] : written);
+  return printLines(session, options.new ? [...written, ...notes] : written);
 };
 
 /**

@@ -403,6 +403,13 @@ const REFUSALS: readonly Row[] = [
     says: /on a: no unit.*on b: no unit/s,
   },
   {
+    title: "to take over an account with one of koi's names without a question",
+    a: mariadb({ ...SHOP, koiNames: ['koi', 'koi-b', 'koi-monitor'] }),
+    b: mariadb(),
+    line: 'mariadb',
+    says: /needs --yes\n.*on a: koi takes over the account koi,.*\n.*the account koi-b,.*rename it first\n$/,
+  },
+  {
     title: 'to discard an account without a question',
     a: mariadb({ ...SHOP, accounts: ['the account x'] }),
     b: mariadb(ONLY_ACCOUNTS),

@@ -223,3 +223,16 @@ withPostgres('a reload applies the files, and says what needs a restart', (t) =>
   ask('select pg_reload_conf()');
   t.regex(t.throws(() => files.pack())?.message ?? '', /pg_hba.conf:1 would keep koi out/);
 });
+
+withPostgres("a standby is told which of the primary's variables it lacks", (t) => {
+  const { files, fresh } = filesOf(t);
+  files
+    .lay({ ...fresh, 'main/environment': "# OLD = 1\nTZ = UTC\nBACKUP_KEY = 'hunter2'\n" })
+    .pack();
+  t.deepEqual(files.compare().notes, []);
+  files.lay({ ...fresh, 'main/environment': 'TZ = UTC\n' });
+  const note =
+    /^lacks BACKUP_KEY, unlike the primary: set the same in HERE\/etc\/main\/environment/m;
+  t.regex(files.compare().notes.join('\n'), note);
+  t.regex(files.take('--new').out, note);
+});

@@ -24,7 +24,10 @@ function orNothing<Value>(read: () => Value): Value | undefined {
 }
 
 /** Returns the possible names of the package's systemd unit for a server, as in the agents' root steps. */
-function usualUnits(service: CopiedService, { key, isPgdg }: FoundServer): readonly string[] {
+function usualUnits(
+  service: CopiedService,
+  { key, isPgdg }: Pick<FoundServer, 'key' | 'isPgdg'>,
+): readonly string[] {
   if (service.agent === 'mariadb') return ['mariadb'];
   if (service.agent === 'mysql') return ['mysql', 'mysqld'];
   const { name } = ownerOf(service);
@@ -85,4 +88,44 @@ export function withStartEnvironment(service: CopiedService, server: FoundServer
     ...server,
     ...compareStartEnvironment(server.variables ?? [], isOwn ? unit : undefined, running),
   };
+}
+
+/** Returns the path of the file `environment` if the service has a PostgreSQL cluster of Debian's. */
+function environmentFileOf({ agent, settings }: CopiedService): string | undefined {
+  const cluster = textIn(settings, 'cluster');
+  if (agent !== 'postgresql' || !cluster.includes('/')) return undefined;
+  return `${textIn(settings, 'configuration') || `/etc/postgresql/${cluster}`}/environment`;
+}
+
+/** Returns the names of the variables, and the limits as `LimitNOFILE=`, that koi carries over to a service's server. */
+export function startNamesOf(service: CopiedService): string[] {
+  if (service.agent === 'pgbouncer') return [];
+  const file = environmentFileOf(service);
+  const text =
+    file && orNothing(() => guardedText(file) ?? guardedText('/etc/postgresql-common/environment'));
+  const key = textIn(service.settings, 'cluster');
+  const usual = new Set([true, false].flatMap((isPgdg) => usualUnits(service, { key, isPgdg })));
+  // With another configuration, the usual unit may belong to another server.
+  const [unit] =
+    textIn(service.settings, 'configuration') === ''
+      ? [...usual].flatMap((name) => unitStart(name) ?? [])
+      : [];
+  const filed = text?.match(/(?<=^[ \t]*)\w+/gm) ?? [];
+  const { variables = [], limits = [] } = compareStartEnvironment(filed, unit, undefined);
+  return [...variables, ...limits];
+}
+
+/** Returns notes on the primary's variables and limits (`wanted`) that this host's server lacks. */
+export function startNotes(service: CopiedService, wanted: readonly string[]): readonly string[] {
+  const own = startNamesOf(service);
+  const placeOf = (name: string) =>
+    (!name.endsWith('=') && environmentFileOf(service)) || "a drop-in of the package's unit";
+  const lacking = Map.groupBy(
+    wanted.filter((name) => !own.includes(name)),
+    placeOf,
+  );
+  return [...lacking].map(
+    ([place, names]) =>
+      `lacks ${names.join(', ')}, unlike the primary: set the same in ${place}, and type \`koi-admin restart HOST\``,
+  );
 }
