@@ -5,8 +5,18 @@ description: |
   unsolicited neighbour advertisements, which are repeated a few times in the next four seconds.
 
   Clients of the old master have to connect again. So that they notice, the new master sends a packet into each of their
-  TCP connections, which then gets a reset. That works for up to 8,192 connections, if they are older than a second.
+  TCP connections, which then gets a reset. It tries for 30 s.
   A master that is stopped or shuts down resets its connections itself, since no other host may follow.
+
+  A client that is not woken like this hangs until its next packet, timeout or keepalive. koi misses connections that
+  are half-closed, go to a container's published port, or went to the master before last. It may miss those younger than a
+  second, plus a second for every 2,000 TCP sockets of the master, including those closed in the last minute. It lists
+  at most 8,192 connections from 1,024 addresses, where an address counts once for each server port. The list is lost if
+  all electors restart.
+
+  A host that is master again within minutes does not wake a client that has reused the port of a connection that is
+  still closing there. A master that shuts down resets only the clients whose answer reaches it within a second, which
+  BGP prevents. A firewall may drop the packet, but Linux's firewall and Docker's NAT on the client's host let it pass.
 
   If another program removes an address from the master, koi adds it again at the next status.
 
