@@ -1,4 +1,5 @@
 // Tests what koi-admin says about a service that is restarted in place, after a failure or on request.
+import { VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, Prevents, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import anyTest, { type ExecutionContext } from 'ava';
@@ -120,4 +121,10 @@ for (const [what, part, expected] of [
 
 test('F7: an empty host does not mean the master', async (t) => {
   t.like(await ask(t, groupWith(SHOP), 'restart-service', 'shop', '--host', ''), { exit: 2 });
+});
+
+test('--check gives the reason of BLOCKED while only a promotion is unfinished', async (t) => {
+  const verdict = { state: VerdictState.BLOCKED, reason: 'a has not promoted shop yet' };
+  const { out } = await ask(t, { master: 'a', verdict }, 'get-cluster', '--check');
+  t.is(out, 'BLOCKED: a has not promoted shop yet\n');
 });

@@ -27,7 +27,7 @@ export class OrderExcuses {
   }
 }
 
-/** F2, F9: whether the services above this one need not wait for it. An edited one may have had the key a moment ago. */
+/** F2, F9: whether the services above this one need not wait for it. An edited one may just have had the key. */
 export function isLeftBehind(runner: SimRunner, lower: ServiceDefinition): boolean {
   // M16: a service that waits for another group is not among this group's services yet.
   if (runner.core?.ownLease.bulletin?.homes && !reportOf(runner, lower.name)) return true;

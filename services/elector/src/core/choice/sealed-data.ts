@@ -79,7 +79,7 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
   return awaitedCommonMember(input);
 }
 
-/** D12: returns the remedy if awaited hosts cannot seal because they lack the service, or if all heard hosts lack it. */
+/** D12: returns the remedy if awaited hosts cannot seal for lack of the service, or all heard hosts lack it. */
 function adviceAfterRemoval(service: string, awaited: readonly string[], input: RuleInput) {
   const heard = input.charter.runners.filter((name) => isHeard(name, input));
   const without = heard.filter((name) => hasRemoved(input.roster.get(name), service));
