@@ -87,6 +87,39 @@ export function testData(kind: ServerKind): void {
     }
   });
 
+  test('a server that has run without koi is refused, but only if it has written', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const runByHand = async (statement: string) => {
+      trial.run(b, 'stop');
+      const stop = await trial.startByHand(b);
+      trial.sql(b, statement);
+      await stop();
+      return trial.run(b, 'start');
+    };
+    const files = trial.filesOf(b);
+    t.like(await runByHand('select * from shop.deed'), { code: 0 });
+    await trial.untilSettled();
+    t.is(trial.filesOf(b), files);
+    const { code, said } = await runByHand("insert into shop.deed values ('only here')");
+    t.not(code, 0);
+    t.regex(said, /without koi.*order a copy: koi-admin stop/);
+    t.not(trial.run(b, 'start').code, 0);
+    rmSync(/rm (\S+);/.exec(said)?.[1] ?? '');
+    await trial.untilSettled();
+    t.is(trial.rows(b), 'only here');
+    trial.sql(a, 'truncate shop.deed');
+  });
+
+  test('a standby that cannot start names the commands for a copy', async (t) => {
+    const { trial, b } = await settledTrial(t, kind);
+    trial.run(b, 'stop');
+    const data = join(trial.files.folder, b, 'data');
+    writeFileSync(join(data, 'ibdata1'), 'damaged');
+    t.regex(trial.run(b, 'start').said, /order a copy: koi-admin stop/);
+    for (const name of readdirSync(data)) rmSync(join(data, name), { recursive: true });
+    await trial.untilSettled();
+  });
+
   test('standbys follow again after a seal, and keep received commits when they crash', async (t) => {
     const { trial, a, b, c } = await settledTrial(t, kind);
     // The master was silent for a moment, and stays master.

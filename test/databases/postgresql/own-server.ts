@@ -45,7 +45,13 @@ export function beginServer(trial: PostgresTrial, host: Host): void {
   );
 }
 
-function run(trial: PostgresTrial, host: Host, program: string, ...parameters: string[]): void {
+/** Runs one of PostgreSQL's programs on a host, as postgres. */
+export function run(
+  trial: PostgresTrial,
+  host: Host,
+  program: string,
+  ...parameters: string[]
+): void {
   const [command = '', ...words] = [
     ...trial.network.enter(host),
     'runuser',

@@ -41,6 +41,7 @@ import { LocalWrites } from './server/local-writes.ts';
 import { filtersOf, replicationOf, type ServerStatus, variableOf } from './server/questions.ts';
 import { isPaused } from './server/replay-pause.ts';
 import { isServerError, type MysqlSession } from './server/session.ts';
+import { leaveTrace } from './server/start-trace.ts';
 import { StandbyWatch } from './standby-watch.ts';
 import { existingStandbyUsers } from './steps/accounts.ts';
 import { synchronousStandbysInForce, withOwnUsers } from './steps/confirming-accounts.ts';
@@ -80,6 +81,7 @@ export class MysqlObserver {
   #filtering: Filtering = { kind: 'unknown' };
   /** The error with which the server has answered a query of this observation. */
   #queryError: string | undefined;
+  #traceFault: string | undefined;
   /** The work of the chores that the last snapshot has named. */
   chores: ReadonlyMap<string, Chore> = new Map();
 
@@ -130,6 +132,7 @@ export class MysqlObserver {
       invocation.action === 'demote' ? ANSWER_MIN : timeout,
       isTended,
     );
+    if (role !== undefined && view.serverStatus !== undefined) this.#leaveTrace();
     if (isTended && view.server.kind !== 'stopped') await this.#probe(view.serverStatus);
     return {
       data: await this.#dataOf(view),
@@ -149,6 +152,17 @@ export class MysqlObserver {
       chores: [...this.chores.keys()],
       log: instance.places.log,
     };
+  }
+
+  /** T2: nothing waits for the trace, so a failure is only logged. */
+  #leaveTrace(): void {
+    try {
+      leaveTrace(this.#instance);
+    } catch (error) {
+      const text = `would not notice a start of the server without koi: ${messageOf(error)}`;
+      if (text !== this.#traceFault) this.#instance.agent.log(text);
+      this.#traceFault = text;
+    }
   }
 
   #checksOf(server: Server): readonly Check[] {

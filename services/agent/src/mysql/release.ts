@@ -1,5 +1,6 @@
 // Prepares MariaDB or MySQL to run without koi, for `koi-setup hand-back`. It logs in with koi's own account, which it
 // drops last.
+
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
@@ -31,6 +32,7 @@ import {
   Text,
 } from './server/session.ts';
 import { type Settings, settingsIn } from './server/settings.ts';
+import { START_TRACE } from './server/start-trace.ts';
 import {
   accountName,
   dropStatement,
@@ -128,6 +130,7 @@ export class MysqlRelease implements ReleasedServer {
   async finish(): Promise<StepResult> {
     const { role } = this.#request;
     try {
+      await this.#files.remove(join('/', this.#places.data, START_TRACE));
       if (role === 'parked') return void (await this.#files.remove(this.#mark));
       // The mark is removed just before the account, so its absence shows that nothing else was left to do.
       if (!existsSync(this.#mark) && (await this.#isAccountGone())) return undefined;

@@ -1,6 +1,8 @@
 // Tests the forms of MariaDB and MySQL that need no server: GTIDs, the role file, statements and events.
+
 import test from 'ava';
 import { planEvents, type ScheduledEvent } from './event-plan.ts';
+import { writersIn } from './gtid-form.ts';
 import { isHarmless } from './harmless-statements.ts';
 import {
   ANCHOR_DOMAIN,
@@ -183,4 +185,10 @@ test('an event is enabled only if exactly this version of it was', (t) => {
     ([key, list]) => `${key}: ${list.map(({ name }: { name: string }) => name)}`,
   );
   t.deepEqual(names, ['enable: ran', 'unknown: altered,new', 'note: own', 'forget: gone']);
+});
+
+test('the writers of a list stay the same while they write', (t) => {
+  t.is(writersIn('0-7-120,9-31-1'), '0-7,9-31');
+  const name = '3e11fa47-71ca-11e1-9e33-000000000007';
+  t.is(writersIn(`${name}:1-5:8,${name}:2`), `${name},${name}`);
 });

@@ -11,12 +11,18 @@ import { runProgram } from '../../io/programs.ts';
 import { Refusal } from '../../io/repeated-probe.ts';
 import { untilFindable } from '../../io/server-processes.ts';
 import { isSettingLimits, limitedCommand, variablesOfUnit } from '../../io/server-unit.ts';
-import { copyAdvice } from '../core/copy-advice.ts';
+import { copyAdvice, copyCommands } from '../core/copy-advice.ts';
 import { redactLogLine } from '../core/server-errors.ts';
-import { defaultOptions, logWarning } from '../core/server-options.ts';
+import {
+  defaultOptions,
+  logWarning,
+  optionNamed,
+  type ServerOption,
+} from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
 import { defaultsFileArguments, optionsOf } from '../server/places.ts';
 import { textOfStatement } from '../server/session.ts';
+import { isChangedWithoutKoi, removeTrace, START_TRACE } from '../server/start-trace.ts';
 import {
   accountStatementsAtStart,
   areAccountsAsSet,
@@ -131,6 +137,23 @@ async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> 
 }
 
 /**
+ * Throws if the cluster's data may have writes without GTIDs. No other host has those, so only an administrator may
+ * order the copy that removes them.
+ */
+function refuseUnloggedWrites(instance: MysqlInstance, configured: readonly ServerOption[]): void {
+  const { role, invocation, places, dialect, data } = instance;
+  const hasGtids =
+    dialect.name === 'MariaDB' || /^on$/i.test(optionNamed(configured, 'gtid-mode')?.value ?? '');
+  if (role?.cluster !== invocation.value || (hasGtids && places.binaryLog !== '')) return;
+  if (!isChangedWithoutKoi(instance)) return;
+  throw new Error(
+    `a server has run in ${data} without koi, and may have changes that no other host has. ` +
+      `Dump what you need, and order a copy: ${copyCommands(instance)}. ` +
+      `To use these data as they are: rm ${instance.inData(START_TRACE)}; koi-admin recover ${invocation.host}`,
+  );
+}
+
+/**
  * Ends any server with these data, and starts one that is read-only and does not replicate. Resolves when it answers
  * and has koi's accounts. With `rollsBackUnconfirmed`, MariaDB rolls back unconfirmed commits.
  */
@@ -154,8 +177,10 @@ export async function launchServer(
   const [configured, hasLog] = [await optionsOf(settings, dialect), places.binaryLog !== ''];
   const warning = logWarning(configured, hasLog);
   if (warning !== undefined && instance.role === undefined) task.say(`warning: ${warning}`);
+  refuseUnloggedWrites(instance, configured);
   await server.beforeStart(options, task);
   await writeInitFile(instance);
+  await removeTrace(instance);
   task.signal.throwIfAborted();
   flags.set('received', undefined);
   flags.set('writableIn', undefined);

@@ -46,8 +46,8 @@ export async function tidyWalOfStandby(
 }
 
 /**
- * Before a start: removes the files of discarded timelines, and fills short segments with zeros. The server would
- * receive WAL into such a segment, but could not read its last page.
+ * Before a start: removes the files of discarded timelines and empty segments, and fills short ones with zeros. The
+ * server would receive WAL into such a segment, but could not read its last page.
  */
 export async function tidyWalOnDisk(instance: Instance, task: Task): Promise<void> {
   const { data, places, invocation } = instance;
@@ -63,6 +63,8 @@ export async function tidyWalOnDisk(instance: Instance, task: Task): Promise<voi
   for (const name of namesIn(instance.inData('pg_wal'))) {
     if (!SEGMENT_NAME.test(name) || waiting.has(`${name}.ready`)) continue;
     const path = instance.inData('pg_wal', name);
-    if ((await stat(path)).size < control.segmentBytes) await truncate(path, control.segmentBytes);
+    const { size } = await stat(path);
+    if (size === 0) await rm(path);
+    else if (size < control.segmentBytes) await truncate(path, control.segmentBytes);
   }
 }

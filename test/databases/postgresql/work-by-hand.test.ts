@@ -1,0 +1,131 @@
+// Tests standbys on which an administrator has worked while koi did not look, and standbys with damaged files.
+import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+import {
+  historyName,
+  SEGMENT_NAME,
+} from '../../../services/agent/src/postgresql/core/wal-names.ts';
+import type { Host } from '../../programs/agents/replicated-trial.ts';
+import { test } from './namespaced-test.ts';
+import { run } from './own-server.ts';
+import type { PostgresTrial } from './postgres-trial.ts';
+import { settledTrial } from './shared-trial.ts';
+
+const COPIES = /copies all data/;
+const REPAIRS = /pg_rewind|copies all data/;
+const OWN_ROW = "set synchronous_commit = local; insert into deed values ('drill')";
+
+/** `restart` keeps the options that koi has given the server. */
+function control(trial: PostgresTrial, host: Host, action: 'promote' | 'stop' | 'restart'): void {
+  run(trial, host, 'pg_ctl', '-D', trial.fileOf(host, 'data'), '-l', trial.logFileOf(host), action);
+}
+
+function signalStandby(trial: PostgresTrial, host: Host): void {
+  trial.files.write(trial.fileOf(host, 'data/standby.signal'), '');
+}
+
+const timelineOf = (trial: PostgresTrial, host: Host) => Number.parseInt(trial.dataOf(host), 10);
+
+for (const starter of ['koi', 'hand']) {
+  test(`after a promotion and a rewind by hand, and a start by ${starter}, a standby is in the primary's timeline`, async (t) => {
+    const { trial, a, b } = await settledTrial(t);
+    trial.forgetOutput(b);
+    control(trial, b, 'promote');
+    trial.sql(b, OWN_ROW);
+    control(trial, b, 'stop');
+    trial.write(a, 'meanwhile');
+    // The rewound server then needs a record that pg_rewind cannot copy yet.
+    trial.sql(a, 'select pg_switch_wal()');
+    const file = trial.fileOf(b, 'data/postmaster.opts');
+    const options = readFileSync(file, 'utf8');
+    const source = `--source-server=host=${trial.fileOf(a, 'sockets')}`;
+    run(trial, b, 'pg_rewind', '-D', trial.fileOf(b, 'data'), source);
+    signalStandby(trial, b);
+    trial.write(a, 'next');
+    trial.files.write(file, options);
+    if (starter === 'hand') control(trial, b, 'restart');
+    t.regex(trial.run(b, 'dry-run').said, /kept: /);
+    await trial.untilSettled();
+    t.is(timelineOf(trial, b), timelineOf(trial, a));
+    t.is(trial.rows(b), 'meanwhile next');
+    t.notRegex(trial.said(b), REPAIRS);
+  });
+}
+
+test('a running standby that was promoted by hand is rewound, and not copied', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  trial.forgetOutput(b);
+  control(trial, b, 'promote');
+  trial.sql(b, OWN_ROW);
+  t.is(trial.run(b, 'status').code, 90);
+  trial.run(b, 'demote', { KOI_REASON: 'planned' });
+  await trial.untilSettled();
+  t.notRegex(trial.said(b), COPIES);
+});
+
+test('a foreign history file costs a standby neither its start nor its data', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  trial.forgetOutput(b);
+  const timeline = timelineOf(trial, b);
+  const fork = trial.sql(b, 'select pg_last_wal_replay_lsn()');
+  trial.write(a, 'later');
+  await trial.untilHas(b, a);
+  trial.run(b, 'stop');
+  trial.files.write(
+    trial.fileOf(b, `data/pg_wal/${historyName(timeline + 1)}`),
+    `${timeline}\t${fork}\tpromoted\n`,
+  );
+  await trial.untilSettled();
+  t.notRegex(trial.said(b), REPAIRS);
+});
+
+test('a standby that has written in the same timeline does not seal, and is copied', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  control(trial, b, 'stop');
+  rmSync(trial.fileOf(b, 'data/standby.signal'));
+  control(trial, b, 'restart');
+  trial.sql(b, OWN_ROW);
+  control(trial, b, 'stop');
+  signalStandby(trial, b);
+  // The primary passes that position, which then proves nothing.
+  trial.sql(a, "select pg_logical_emit_message(true, 'filler', repeat('x', 200000))");
+  trial.write(a, 'confirmed');
+  trial.run(b, 'start');
+  await trial.untilSeen('b names the command', () => {
+    t.is(trial.run(b, 'status', { KOI_SEAL: '1' }).code, 93);
+    return JSON.stringify(trial.health(b)).includes('promote HOST --accept-loss');
+  });
+  await trial.untilSettled();
+  t.is(trial.rows(b), 'confirmed');
+});
+
+for (const [what, damage] of [
+  ['emptied', (file: string) => truncateSync(file)],
+  ['removed', (file: string) => rmSync(file)],
+  ['cut short', (file: string) => truncateSync(file, 100)],
+] as const) {
+  test(`a standby whose WAL was ${what} fetches it again`, async (t) => {
+    const { trial, a, b } = await settledTrial(t);
+    trial.forgetOutput(b);
+    trial.write(a, 'confirmed');
+    trial.kill(b);
+    const wal = trial.fileOf(b, 'data/pg_wal');
+    for (const name of readdirSync(wal)) if (SEGMENT_NAME.test(name)) damage(`${wal}/${name}`);
+    await trial.untilSettled();
+    t.is(trial.rows(b), 'confirmed');
+    t.notRegex(trial.said(b), REPAIRS);
+  });
+}
+
+test('a standby with a damaged control file names the commands for a copy', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  trial.kill(b);
+  truncateSync(trial.fileOf(b, 'data/global/pg_control'));
+  const advice = /order a copy: .* echo broken >(\S+);/;
+  await trial.untilSeen('b names them', () => {
+    for (const action of ['start', 'status'] as const) trial.run(b, action);
+    return advice.test(trial.said(b) + JSON.stringify(trial.health(b)));
+  });
+  writeFileSync(trial.fileOf(b, 'data.koi'), 'broken\n');
+  await trial.untilSettled();
+  t.regex(trial.said(b), COPIES);
+});
