@@ -1,5 +1,14 @@
 // Tests standbys on which an administrator has worked while koi did not look, and standbys with damaged files.
-import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
+
+import {
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  truncateSync,
+  writeFileSync,
+} from 'node:fs';
+import type { ExecutionContext } from 'ava';
 import {
   historyName,
   SEGMENT_NAME,
@@ -23,10 +32,19 @@ function signalStandby(trial: PostgresTrial, host: Host): void {
   trial.files.write(trial.fileOf(host, 'data/standby.signal'), '');
 }
 
+/** Starts a host while the leader asks to seal, and waits until it names the command instead. */
+async function startInDoubt(t: ExecutionContext, trial: PostgresTrial, host: Host): Promise<void> {
+  trial.run(host, 'start');
+  await trial.untilSeen('it names the command', () => {
+    t.is(trial.run(host, 'status', { KOI_SEAL: '1' }).code, 93);
+    return JSON.stringify(trial.health(host)).includes('promote HOST --accept-loss');
+  });
+}
+
 const timelineOf = (trial: PostgresTrial, host: Host) => Number.parseInt(trial.dataOf(host), 10);
 
 for (const starter of ['koi', 'hand']) {
-  test(`after a promotion and a rewind by hand, and a start by ${starter}, a standby is in the primary's timeline`, async (t) => {
+  test(`a standby rewound by hand, and started by ${starter}, is in the primary's timeline`, async (t) => {
     const { trial, a, b } = await settledTrial(t);
     trial.forgetOutput(b);
     control(trial, b, 'promote');
@@ -89,13 +107,37 @@ test('a standby that has written in the same timeline does not seal, and is copi
   // The primary passes that position, which then proves nothing.
   trial.sql(a, "select pg_logical_emit_message(true, 'filler', repeat('x', 200000))");
   trial.write(a, 'confirmed');
-  trial.run(b, 'start');
-  await trial.untilSeen('b names the command', () => {
-    t.is(trial.run(b, 'status', { KOI_SEAL: '1' }).code, 93);
-    return JSON.stringify(trial.health(b)).includes('promote HOST --accept-loss');
-  });
+  await startInDoubt(t, trial, b);
   await trial.untilSettled();
   t.is(trial.rows(b), 'confirmed');
+});
+
+test('a standby that was restored by hand seals only after it has caught up', async (t) => {
+  const { trial, a, b } = await settledTrial(t);
+  trial.forgetOutput(b);
+  const [data, backup] = [trial.fileOf(b, 'data'), trial.fileOf(b, 'backup')];
+  t.teardown(trial.configure(a, 'pg_hba.conf', 'local replication postgres peer'));
+  run(
+    trial,
+    b,
+    'pg_basebackup',
+    '-N',
+    '-c',
+    'fast',
+    '-h',
+    trial.fileOf(a, 'sockets'),
+    '-D',
+    backup,
+  );
+  trial.write(a, 'confirmed');
+  control(trial, b, 'stop');
+  rmSync(data, { recursive: true });
+  renameSync(backup, data);
+  await startInDoubt(t, trial, b);
+  await trial.untilCheck(b, 'own-history', 'passed');
+  await trial.untilSettled();
+  t.is(trial.rows(b), 'confirmed');
+  t.notRegex(trial.said(b), REPAIRS);
 });
 
 for (const [what, damage] of [

@@ -14,7 +14,7 @@ import { readControl } from './server/control-data.ts';
 import type { Instance } from './server/instance.ts';
 import type { ServerFacts, ServerStatus } from './server/questions.ts';
 import { USES_ARCHIVE } from './server/run-files.ts';
-import { mayHaveWritten, signalledAt } from './server/standby-signal.ts';
+import { isInDoubt, signalledAt } from './server/standby-signal.ts';
 import { hadTimelineAtStart } from './server/wal-end.ts';
 import { wantedConninfo } from './steps/configure.ts';
 import { ownSlot } from './steps/slots.ts';
@@ -169,7 +169,7 @@ export async function standbyOf(
     isReceiving: serverStatus.receiver?.isStreaming === true,
     connection: serverStatus.receiver?.isStreaming ? serverStatus.receiver.id : undefined,
     lineage: `${serverStatus.startedAt} ${serverStatus.timeline} ${signalledAt(instance)}`,
-    mayHaveWritten: mayHaveWritten(instance),
+    isInDoubt: isInDoubt(instance),
     hadTimelineAtStart:
       instance.invocation.isSealing && hadTimelineAtStart(instance, serverStatus.timeline),
     keepsOldSource:

@@ -16,7 +16,7 @@ import {
   connectionsOf,
   openSegmentOf,
 } from './server/server-processes.ts';
-import { mayHaveWritten } from './server/standby-signal.ts';
+import { isInDoubt } from './server/standby-signal.ts';
 import { durableEndOf, hadTimelineAtStart } from './server/wal-end.ts';
 import { reachedIn } from './server/wal-files.ts';
 import { archiveUseOf, settingNeedingRestart } from './server-view.ts';
@@ -111,7 +111,7 @@ export class SessionlessView {
     const standby: Sessionless = {
       kind: 'standby',
       position,
-      mayHaveWritten: mayHaveWritten(instance),
+      isInDoubt: isInDoubt(instance),
       hadTimelineAtStart: hadTimelineAtStart(instance, position.history),
       replayed: isAtEnd ? position.offset : redo,
       isReceiving: receiver !== undefined,

@@ -28,7 +28,7 @@ export const FOLLOW_AFTER_A_SHUTDOWN: PostgresRule<PostgresStandby> = {
   move: whileUndecided((situation, master) => {
     const { invocation, server } = situation;
     const { needed } = invocation;
-    if (server.mayHaveWritten) return undefined;
+    if (server.isInDoubt) return undefined;
     if (needed?.isLast !== true || server.position.history !== needed.position.history)
       return undefined;
     return server.position.offset > needed.position.offset

@@ -1,3 +1,4 @@
+// Tests which timeline a replay ends in, whatever else lies in pg_wal.
 import test from 'ava';
 import { placesOfRedo } from './checkpoint-record.ts';
 import { abandonedAt, runningTimeline, timelinesAhead, type WalFiles } from './replay-path.ts';

@@ -63,8 +63,8 @@ export function runningTimeline(
 }
 
 /**
- * Returns a timeline that the primary's history leaves out, and for whose WAL a replay at `replayed` may wait. Undefined
- * if there is none, or the replay has not come to a fork yet.
+ * Returns a timeline that the primary's history leaves out, and for whose WAL a replay at `replayed` may wait.
+ * Undefined if there is none, or the replay has not come to a fork yet.
  */
 export function abandonedAt(
   replayed: Position,

@@ -123,7 +123,7 @@ const ROWS: readonly Row[] = [
   ],
   [
     'does not seal if it may have written',
-    closed({ mayHaveWritten: true }),
+    closed({ isInDoubt: true }),
     SEALING,
     ends('live', { position: undefined }),
   ],

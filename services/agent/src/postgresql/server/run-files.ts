@@ -50,7 +50,14 @@ const Flags = v.object({
   copyError: v.optional(v.string()),
   /** The data that were last compared with the master: standby-signal.ts. */
   compared: v.optional(
-    v.object({ data: v.string(), version: v.number(), signalledAt: v.number() }),
+    v.object({
+      data: v.string(),
+      version: v.number(),
+      signalledAt: v.number(),
+      owed: v.optional(
+        v.object({ signalledAt: v.number(), offset: v.pipe(v.string(), v.digits()) }),
+      ),
+    }),
   ),
   /** The slot that this standby used before koi. */
   formerSlot: v.optional(v.string()),

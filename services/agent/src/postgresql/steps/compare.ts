@@ -131,7 +131,7 @@ export async function compare(
     return { finding: 'diverged' };
   if (!hasStayedStandby(instance)) {
     if (await hasOwnCheckpoint(instance, log, task)) return { finding: 'diverged' };
-    noteComparison(instance);
+    noteComparison(instance, next, log.flushed);
   }
   if (position.history === log.timeline) await tidyWalOfStandby(instance, serverStatus, task);
   const needed = segmentName(position.history, next / log.segmentBytes, log.segmentBytes).slice(8);

@@ -15,6 +15,7 @@ import { unarchivedFiles, unmarkFile } from '../server/archive-marks.ts';
 import { checkWorkNames } from '../server/data-survey.ts';
 import type { Instance } from '../server/instance.ts';
 import type { PrimaryLog } from '../server/questions.ts';
+import { forgetComparison } from '../server/standby-signal.ts';
 import { readTimelineOnDisk } from '../server/wal-files.ts';
 import { admitPeers } from './admit.ts';
 import { archiveRest, keepUnarchivedWal } from './archive.ts';
@@ -131,4 +132,5 @@ export async function repairData(instance: Instance, task: JobTask): Promise<voi
   const facts = { state, ...(await findTimelineFacts(instance, log)) };
   if (state !== 'none') await rescueWal(instance, log, facts, task);
   await rewindOrCopy(instance, { master, log }, facts, task);
+  forgetComparison(instance);
 }

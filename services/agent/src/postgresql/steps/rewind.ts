@@ -16,7 +16,7 @@ import { findRewindObstacle, logForeignFiles, surveyData } from '../server/data-
 import type { Instance } from '../server/instance.ts';
 import { conninfoOf } from '../server/peer-connection.ts';
 import { booleanFrom, numberFrom, type PrimaryLog } from '../server/questions.ts';
-import { mayHaveWritten } from '../server/standby-signal.ts';
+import { isInDoubt } from '../server/standby-signal.ts';
 import { timelineOnDisk } from '../server/wal-files.ts';
 import { askMaster, masterEndOf, otherForkOf } from './compare.ts';
 import { withStagedData } from './rewind-stage.ts';
@@ -54,7 +54,7 @@ export async function findTimelineFacts(
 ): Promise<Pick<RepairFacts, 'isPromotionUnfinished' | 'isTimelineReused'>> {
   const control = await readControl(instance.places);
   const timeline = control === undefined ? 0 : timelineOnDisk(instance.data, control);
-  const isByHand = readMark(instance.data, false).role === 'by-hand' || mayHaveWritten(instance);
+  const isByHand = readMark(instance.data, false).role === 'by-hand' || isInDoubt(instance);
   return {
     isPromotionUnfinished:
       control?.minimum !== undefined && control.minimum.history !== control.checkpoint.history,

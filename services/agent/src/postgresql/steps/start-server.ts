@@ -301,7 +301,8 @@ export async function startStandby(
   await follow(instance, undefined, source, task);
   const signal = instance.inData('standby.signal');
   if (!existsSync(signal)) {
-    forgetComparison(instance);
+    // A backup that somebody has restored stays in doubt.
+    if (!existsSync(instance.inData('backup_label'))) forgetComparison(instance);
     await writeFile(signal, '');
   }
   // A restored backup has this file, which would take effect again after a promotion.

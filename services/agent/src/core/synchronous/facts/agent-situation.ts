@@ -53,12 +53,11 @@ export function isChangedByHand({ data }: Situation): boolean {
   return history !== undefined && data.history !== undefined && data.history > history;
 }
 
-/** Whether a standby's position may hide writes of its own. After an accepted loss, its data count as they are. */
+/** Whether a standby's position may hide own or lost commits. After an accepted loss, its data count as they are. */
 export function awaitsComparison(situation: Situation): boolean {
   const { server, inSync, invocation } = situation;
   const standby = server.kind === 'silent' ? server.standby : server;
-  if (standby?.kind !== 'standby' || !standby.mayHaveWritten || isChangedByHand(situation))
-    return false;
+  if (standby?.kind !== 'standby' || !standby.isInDoubt || isChangedByHand(situation)) return false;
   return inSync.members.some((member) => member !== invocation.host);
 }
 

@@ -106,10 +106,10 @@ export interface Standby extends Answering {
   readonly isReceiving: boolean;
   /** Identifies the replication connection, so that a reconnection is noticed. */
   readonly connection?: number | undefined;
-  /** Identifies the server's process and the writers of its log. A comparison with the master holds until it changes. */
+  /** Identifies the server's process and the writers of its log. A comparison holds until it changes. */
   readonly lineage?: string | undefined;
-  /** It may have run as a primary without koi, and only a comparison with the master can tell. */
-  readonly mayHaveWritten?: boolean;
+  /** It may have been restored, or run as a primary, without koi, and has not caught up with a master since. */
+  readonly isInDoubt?: boolean;
   /** It follows nobody, and `position` is final. */
   readonly isSealed: boolean;
   /** It is sealed, and has replayed every complete record. */

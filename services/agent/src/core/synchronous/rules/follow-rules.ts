@@ -160,7 +160,7 @@ export const FOLLOW_A_RESUMED_PRIMARY: CommonRule<Standby> = {
   name: 'follow-a-resumed-primary',
   about: 'If its primary was only suspended, a standby connects to it again.',
   move: whileUndecided((situation, { name: host, epoch }) =>
-    !situation.server.mayHaveWritten && knowsResumedPrimary(situation)
+    !situation.server.isInDoubt && knowsResumedPrimary(situation)
       ? once(situation, { kind: 'follow-again', source: { host, epoch } })
       : undefined,
   ),
@@ -189,7 +189,7 @@ export const FOLLOW_RULES: readonly CommonRule<Standby>[] = [
     move: whileUndecided((situation, master) => {
       const { invocation, server } = situation;
       const { needed } = invocation;
-      if (server.mayHaveWritten) return undefined;
+      if (server.isInDoubt) return undefined;
       if (!server.isSealed || server.position.history !== needed?.position.history)
         return undefined;
       return server.position.offset <= needed.position.offset

@@ -259,7 +259,7 @@ export const ELIGIBILITY_RULES: readonly CommonRule[] = [
       if (state === 'none' || state === 'broken')
         return end('declined', whyNotFirst(situation.invocation) ?? 'it has no usable data');
       if (awaitsComparison(situation))
-        return end('declined', 'its server may have run as a primary without koi');
+        return end('declined', 'its server may have got other data without koi');
       if (state !== 'diverged' && !isChangedByHand(situation)) return undefined;
       if (countsAlone(situation) && isStandby(situation)) return undefined;
       return end('declined', 'its data have changes that the cluster has not made');

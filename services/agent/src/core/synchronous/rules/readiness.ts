@@ -172,7 +172,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     failure: (situation) => {
       if (awaitsComparison(situation))
         return (
-          'this server may have run as a primary without koi, and counts when koi has compared it with a master. ' +
+          'this server may have got other data without koi, and counts when it has caught up with a master. ' +
           'If the last one is lost, choose the data to keep: koi-admin promote HOST --accept-loss'
         );
       const text =

@@ -109,7 +109,7 @@ test("D3: a later timeline is foreign only if it cannot be that of koi's last pr
 });
 
 test('D3: a standby that may have written counts only after a comparison or an accepted loss', (t) => {
-  const doubted = sealed({ mayHaveWritten: true });
+  const doubted = sealed({ isInDoubt: true });
   t.like(moveAfter(doubted, SEALING), ends('live', { position: undefined }));
   t.regex(JSON.stringify(moveAfter(doubted, SEALING)), /promote HOST --accept-loss/);
   t.like(moveAfter(doubted, { ...ON_B, action: 'promote', epoch: 8 }), ends('declined'));
@@ -121,6 +121,6 @@ test('D3: a standby that may have written counts only after a comparison or an a
     t.like(moveAfter(doubted, { ...ON_B, needed }), step({ kind: 'compare' }));
   }
   t.like(moveAfter(doubted, RESUMED, { before: [[0, standby()]] }), step({ kind: 'compare' }));
-  const alone = sealed({ mayHaveWritten: true, synchronousStandbys: { needed: 0, hosts: [] } });
+  const alone = sealed({ isInDoubt: true, synchronousStandbys: { needed: 0, hosts: [] } });
   t.like(moveAfter(alone, { ...SEALING, ...inSync('b') }), ends('standby', { position: '3.5000' }));
 });

@@ -199,7 +199,8 @@ export const COMPARE_AGAIN: CommonRule<Standby> = {
     const { server, memory, invocation } = situation;
     const { master, isSealing } = invocation;
     if (master === undefined || isSealing || isChangedByHand(situation)) return undefined;
-    if (!server.isReceiving || server.lineage === memory.compared) return undefined;
+    const isDue = server.lineage !== memory.compared || server.isInDoubt;
+    if (!server.isReceiving || !isDue) return undefined;
     const outcome = lastOutcome(situation, 'compare');
     if (outcome === undefined) return once(situation, compareReplayed(situation));
     return outcome.finding === 'diverged'
