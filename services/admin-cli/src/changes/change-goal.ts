@@ -276,7 +276,7 @@ export function requireServices(end: Cluster, host: string): void {
   if (outages.length === 0) return;
   throw refused(
     outages.join('\n'),
-    `the rest of the change is complete: correct the cause, and type \`koi-admin restart-service SERVICE --host ${host}\``,
+    `the rest is complete: correct the cause, and type \`koi-admin restart-service SERVICE --host ${host}\``,
   ).withEffect('complete');
 }
 

@@ -97,7 +97,7 @@ function environmentFileOf({ agent, settings }: CopiedService): string | undefin
   return `${textIn(settings, 'configuration') || `/etc/postgresql/${cluster}`}/environment`;
 }
 
-/** Returns the names of the variables, and the limits as `LimitNOFILE=`, that koi carries over to a service's server. */
+/** Returns the names of the variables, and the limits as `LimitNOFILE=`, that koi gives a service's server. */
 export function startNamesOf(service: CopiedService): string[] {
   if (service.agent === 'pgbouncer') return [];
   const file = environmentFileOf(service);
