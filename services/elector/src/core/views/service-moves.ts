@@ -50,7 +50,10 @@ function describeMove(service: string, all: readonly GroupView[], charter: Chart
   }
   const { group = MAIN, hosts = [] } = places[0] ?? {};
   const { cause, source = group } = causeOfWait(service, group, hosts, charter);
-  return { groups: [group, source], text: `${service} starts ${placeOf(group)} when ${cause}` };
+  return {
+    groups: [group, source],
+    text: `service ${service} starts ${placeOf(group)} when ${cause}`,
+  };
 }
 
 /** Says what a service waits for that all heard hosts have in one group, and in which other group that is. */
