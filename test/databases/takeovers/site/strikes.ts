@@ -72,7 +72,9 @@ async function switchOver(
         ({ name, state }) => name === view.master && state === RunnerState.MASTER,
       );
       const isOver = view.revision >= revision && view.target === '' && isServed;
-      return hasMoved || isOver ? view : undefined;
+      // A standby that was just promoted by hand may be elected, and decline.
+      const isFinal = isServed || !combination.drill?.isSudden;
+      return (hasMoved && isFinal) || isOver ? view : undefined;
     });
     return { ...begun, isDeclined: end?.master === primary };
   } catch (error) {
