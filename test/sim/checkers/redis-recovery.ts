@@ -6,6 +6,7 @@ import { judge, watch } from './liveness.ts';
 
 /** The agent waits a minute for other hosts, and so does Redis for a link that is dead. */
 const PATIENCE = 80_000;
+const DEMOTED_WITHIN = 10_000;
 const LOOK_EVERY = 500;
 
 function runUntil({ sim }: Cluster, holds: () => boolean): boolean {
@@ -26,6 +27,21 @@ function acceptLossOfReplicas({ leaders }: Cluster, redis: RedisCluster): void {
   }
 }
 
+/** F9: if the master runs without Redis, and no standby has its data, gives the orders that the verdict names. */
+function acceptLossOfHeldRedis({ leaders, redis, sim }: Cluster): void {
+  const { master = '', blocked = [], runners = [], replicated = [] } = leaders[0]?.view() ?? {};
+  const set = replicated.find(({ service }) => blocked[0]?.startsWith(`${service} has no primary`));
+  const hasData = runners
+    .filter(({ name }) => name !== master && set?.inSync.includes(name))
+    .flatMap(({ report }) => report?.services ?? [])
+    .some(({ name, data }) => name === set?.service && !data?.startsWith('0.'));
+  if (set === undefined || hasData) return;
+  redis?.writes.acceptLoss();
+  leaders[0]?.order({ kind: 'demote' }, () => {});
+  sim.run(sim.now + DEMOTED_WITHIN);
+  leaders[0]?.order({ kind: 'promote', runner: master, acceptLoss: true, force: true }, () => {});
+}
+
 /**
  * Checks that two databases get a master. The administrator accepts a loss only if Redis alone would wait too, because
  * its last writes are on no host. No confirmed commit may be missing even then.
@@ -38,6 +54,7 @@ export function checkTwoDatabases(cluster: Cluster): void {
       cluster.redis?.writes.acceptLoss();
       leader.order({ kind: 'accept-loss' }, () => {});
     }
+    acceptLossOfHeldRedis(cluster);
     if (typeof judge(cluster) === 'string') troubledAt = cluster.sim.now;
     return cluster.sim.now >= troubledAt + watch(cluster);
   };

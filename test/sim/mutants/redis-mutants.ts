@@ -150,4 +150,18 @@ export const REDIS_MUTANTS: readonly Mutant[] = [
     story: 'redis-waits-until-the-other-database-is-in-sync',
     promise: { mustHold: 'at most 3 epochs' },
   },
+  {
+    name: 'a Redis without its data keeps the other database down',
+    rule: 'F9',
+    edits: [declines('inSync.length < 2', 'true')],
+    story: 'redis-loses-its-data-on-the-last-host',
+    promise: { mustHold: 's2 of r-b is reported as failing at the end' },
+  },
+  {
+    name: 'another attempt passes over the host that had more',
+    rule: 'F9',
+    edits: [restarted('isRetry && fuller.host === host', 'false')],
+    story: 'redis-waits-for-a-busy-host-with-more',
+    promise: REPLACED,
+  },
 ];

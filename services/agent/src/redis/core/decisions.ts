@@ -17,6 +17,7 @@ import { failedBeforeLinkOf, keyDifferenceOf } from './replica-differences.ts';
 import { hasUnreportedStandby, samplesOf } from './replica-lag.ts';
 import { REDIS_MASTER_CHANGED_RULES } from './replica-rules.ts';
 import { dataAndPositionOf, estimateTakeover, progressOf } from './reports.ts';
+import { fullerHostAfter } from './restarted-data.ts';
 import type { RedisMemory, RedisSituation, SteadyValue } from './situation.ts';
 import type { RedisSnapshot } from './snapshot.ts';
 import { REDIS_START_RULES } from './start-rules.ts';
@@ -89,7 +90,11 @@ export function decideRedis(
   };
   const { rule, move } = firstRule(TABLES[invocation.action] ?? [], situation);
   const endsStatus = move.kind === 'end' && invocation.action === 'status';
-  return { rule, move: endsStatus ? endOfStatus(situation, move) : move, memory };
+  return {
+    rule,
+    move: endsStatus ? endOfStatus(situation, move) : move,
+    memory: { ...memory, fuller: fullerHostAfter(situation) },
+  };
 }
 
 /** Adds what every status reports, whichever rule has ended it. */
@@ -130,6 +135,7 @@ export const REDIS_DECISIONS: Decisions<RedisSnapshot, RedisStep, RedisFindings,
     stuckOffset: undefined,
     samples: [],
     unreportedSince: undefined,
+    fuller: undefined,
     laggards: undefined,
   },
   decide: decideRedis,

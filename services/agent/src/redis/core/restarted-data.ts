@@ -5,7 +5,7 @@ import { lastOutcome } from '../../core/facts/call-memory.ts';
 import type { Member } from '../../core/facts/invocation.ts';
 import { once } from '../../core/rules/rule-moves.ts';
 import { hasReached } from './disk-data.ts';
-import type { RedisMove, RedisSituation } from './situation.ts';
+import type { RedisMemory, RedisMove, RedisSituation } from './situation.ts';
 import type { Answering, Info } from './snapshot.ts';
 import type { Peer } from './step.ts';
 import { hasHadData, type PassedOver } from './value.ts';
@@ -84,6 +84,20 @@ function hasMore(situation: RedisSituation<Answering>, peer: Info, isCovered: bo
     : other > own;
 }
 
+/** F9: whether an earlier attempt to promote in this epoch has found more data on that host. */
+function hadMore({ memory: { fuller }, invocation }: RedisSituation, host: string): boolean {
+  const isRetry = invocation.action === 'promote' && fuller?.epoch === invocation.epoch;
+  return isRetry && fuller.host === host;
+}
+
+/** Returns the host with more data that the next attempts to promote have to remember. */
+export function fullerHostAfter(situation: RedisSituation): RedisMemory['fuller'] {
+  const { server, invocation, memory } = situation;
+  if (server.kind !== 'answering' || invocation.action !== 'promote') return memory.fuller;
+  const [host] = dataHoldersThatAre({ ...situation, server }, 'more');
+  return host === undefined ? memory.fuller : { host, epoch: invocation.epoch };
+}
+
 function verdictOn(situation: RedisSituation<Answering>, host: string): Verdict {
   const { invocation, clusterValue, loaded } = situation;
   const peer = peerOf(situation, host);
@@ -93,6 +107,7 @@ function verdictOn(situation: RedisSituation<Answering>, host: string): Verdict 
   if (peer?.kind === 'answering' && peer.loading === undefined)
     return hasMore(situation, peer, isCovered) ? 'more' : 'no-more';
   if (isCovered) return 'no-more';
+  if (hadMore(situation, host) && (clusterValue?.isOnDisk || mayRun(peer))) return 'awaited';
   // Data that are only in memory end with their server.
   const mayReturn =
     clusterValue?.isOnDisk || (mayRun(peer) && (loaded?.age ?? 0) <= OTHERS_START_WITHIN);
@@ -142,14 +157,16 @@ export function askDataHolders(situation: RedisSituation<Answering>): RedisMove 
 export function whyOutdated(situation: RedisSituation<Answering>): string | undefined {
   if (lastOutcome(situation, 'ask-peers') === undefined) return undefined;
   const command = 'koi-admin promote --accept-loss';
+  // The command needs a vacant role.
+  const isElected = situation.invocation.action === 'promote';
   const [fuller] = dataHoldersThatAre(situation, 'more');
   if (fuller !== undefined) {
     const cause = `its server has restarted with older data than ${fuller} has`;
-    // A host in sync takes over without a loss.
-    if (situation.inSync.members.includes(fuller)) return cause;
+    if (isElected) return cause;
     return `${cause}. To continue with the most data: ${command}`;
   }
   const [awaited] = dataHoldersThatAre(situation, 'awaited');
+  if (isElected) return awaited && `its server has restarted, and waits for the data of ${awaited}`;
   const remedy = `Bring ${awaited} back, or lose its data by ${command}`;
   return (
     awaited && `its server has restarted with data from before ${awaited} fell behind. ${remedy}`

@@ -42,6 +42,8 @@ export interface RedisMemory extends CallMemory<RedisOutcome> {
   readonly samples: readonly Sample[];
   /** Since when this master shows the offset 0 for a standby that has its copy. */
   readonly unreportedSince: Instant | undefined;
+  /** The host that had more data at the last attempt to promote, with that epoch. */
+  readonly fuller: { readonly host: string; readonly epoch: number } | undefined;
   /** The replicas that were too slow in the last `before-demote`. */
   readonly laggards: { readonly hosts: readonly string[]; readonly at: Instant } | undefined;
 }

@@ -10,6 +10,7 @@ import {
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { commandFor, lackOfData, type Rejection } from '../facts/charter.ts';
 import { rejection } from './eligibility.ts';
+import { describeHeldDecline } from './held-decline.ts';
 import { describeUnconfirmed, nobodyElectable, type ObstacleInput, obstacle } from './obstacle.ts';
 import { isCatchingUp, isOnlyMember } from './read-replicas.ts';
 import type { ReportedEntry } from './roster.ts';
@@ -70,9 +71,12 @@ export function chooseSurvivor(input: LossInput): LossChoice {
 }
 
 /** Returns the answer while the charter still names a master. */
-function withMaster(master: string, { charter, roster, now }: LossInput): LossChoice {
+function withMaster(master: string, input: LossInput): LossChoice {
+  const { charter, roster, now } = input;
   const entry = roster.get(master);
   const isHeard = roster.heard(entry, now);
+  const held = describeHeldDecline(input);
+  if (isHeard && held !== undefined) return refused(held);
   if (isHeard && entry.report.state === 'master')
     return { kind: 'needless', runner: master, text: `${master} is master` };
   if (isHeard) return notYet(`${master} has the role of master, and is not promoted`);

@@ -6,6 +6,7 @@ import { chooseSurvivor, type LossInput } from '../choice/best-survivor.ts';
 import { describeUnknownRunner } from '../choice/choice-text.ts';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { forgottenMembers, objectionToForgetting } from '../choice/forgotten-service.ts';
+import { describeHeldDecline } from '../choice/held-decline.ts';
 import { recentFailureAge } from '../choice/preferences.ts';
 import { isCatchingUp, isOnlyMember } from '../choice/read-replicas.ts';
 import { heardReport, objectionToRestart, restartOrder } from '../choice/restart-rules.ts';
@@ -167,7 +168,8 @@ function judgePromote(
 function obstacleToLoss(runner: string, input: RuleInput): string | undefined {
   const { charter } = input;
   const report = heardReport(charter.master, input);
-  if (report === undefined || servesAsMaster(report)) return undefined;
+  if (report === undefined) return undefined;
+  if (servesAsMaster(report)) return describeHeldDecline(input);
   const isAccepted = charter.master === runner && isOnlyMember(runner, charter);
   if (report.declined === undefined && (isAccepted || report.sinceDeclined === undefined))
     return undefined;

@@ -5,6 +5,7 @@ import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
 import { describeRemoved, hasRemoved } from '../choice/forgotten-service.ts';
+import { describeHeldDecline } from '../choice/held-decline.ts';
 import { listenerFailureOf } from '../choice/listener-failure.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { likelySuccessor } from '../choice/rules.ts';
@@ -113,27 +114,19 @@ function absenceFindings(charter: Charter, { roster }: ViewSource): readonly Fin
 }
 
 /** D12, F9: returns a finding for each service with an in-sync set that the master lacks, or does without. */
-function primaryFindings({ charter, roster }: RuleInput): readonly Finding[] {
-  const { master, inSync } = charter;
-  const entry = roster.get(master);
+function primaryFindings(input: RuleInput): readonly Finding[] {
+  const { master, inSync } = input.charter;
+  const entry = input.roster.get(master);
   if (entry?.report === undefined) return [];
   const { name: host, report } = entry;
   const reasons = inSync.flatMap(({ service }) => {
     if (hasRemoved(entry, service)) return describeRemoved(service, [host]);
     const { onProbation, contained, state } =
       report.services.find(({ name }) => name === service) ?? {};
-    if (contained) return describeHeldDecline(service, host, charter);
+    if (contained) return describeHeldDecline(input) ?? [];
     return onProbation && state !== 'promoted' ? `${host} has not promoted ${service} yet` : [];
   });
   return reasons.map((text) => ({ text, short: unplanned(text) }));
-}
-
-function describeHeldDecline(service: string, host: string, charter: Charter): string {
-  const orders = ['demote --wait', `promote ${host} --accept-loss`].map((one) =>
-    commandFor(charter, one),
-  );
-  const remedy = `To continue with the data of ${host} instead: ${orders.join(', then ')}`;
-  return `${service} has no primary until a standby can take over all services. ${remedy}`;
 }
 
 /** The reasons of all other runners, if each of them cannot be master, or would not serve its clients soon. */

@@ -1,6 +1,8 @@
 // F9: lets a master keep its other databases after one has declined, until a standby follows them. Otherwise no host
 // would be master for long enough that another one catches up, and the elections would never end.
 import type { Duration, Instant } from '@koi/lib/base/time';
+import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
+import type { ServiceReport } from '@koi/lib/protocol/report';
 import type { Say } from '../facts/effect.ts';
 import { followsAll, type Role, standbysOf } from './held-failures.ts';
 import type { Replicas } from './replicas.ts';
@@ -80,4 +82,23 @@ export class HeldDeclines {
       ({ name, heldDecline }) => !heldDecline && inSync.some(({ service }) => service === name),
     );
   }
+}
+
+/**
+ * Returns the reports for the leader. At position 0 it would elect nobody, not even for the other databases. So next to
+ * them, Redis reports the least position of a restarted server instead: its agent declines without the data.
+ */
+export function withElectableRedis(
+  reports: readonly ServiceReport[],
+  services: readonly Service[],
+  inSync: readonly InSyncSet[],
+): readonly ServiceReport[] {
+  if (inSync.length < 2) return reports;
+  return reports.map((report) => {
+    const { name, replication } = report;
+    if (replication?.position !== '0') return report;
+    const isRedis =
+      services.find((one) => one.name === name)?.definition.inSuspension === 'demoted';
+    return isRedis ? { ...report, replication: { ...replication, position: '0.0' } } : report;
+  });
 }
