@@ -187,7 +187,10 @@ export class Administrator {
     const unusable = servers.filter(
       (server) => lost.includes(server) || (server instanceof MysqlServer && waitsInVain(server)),
     );
-    const isStarting = servers.some(({ mark, answers }) => mark.state === 'good' && !answers);
+    const isStarting = servers.some(
+      ({ name, mark, answers }) =>
+        mark.state === 'good' && (!answers || isShownStarting(runners, name)),
+    );
     if (unusable.length < 2 || isStarting) return;
     const sealed = runners.map(({ name, report }) => {
       const service = report?.services.find(({ replication }) => replication !== undefined);
@@ -216,6 +219,12 @@ export class Administrator {
     const [leader] = this.#cluster.leaders;
     return leader?.view()?.runners.every(({ name }) => name !== runner) ?? false;
   }
+}
+
+/** Whether the leader still shows that a host's server does not answer. Its position is missing then. */
+function isShownStarting(runners: ClusterView['runners'], host: string): boolean {
+  const { services = [] } = runners.find(({ name }) => name === host)?.report ?? {};
+  return services.some(({ checks }) => checks?.some(({ name }) => name === 'answers'));
 }
 
 function describe(command: Command): string {

@@ -149,7 +149,8 @@ export function splitData(storm: Storm): void {
 export function moveService(storm: Storm): void {
   const { random, cluster } = storm;
   const { hosts, movedIntoGroup } = cluster;
-  const service = random.oneOf('s1', 's2', 's3');
+  const service = random.oneOf('s1', 's2', 's3', ...movedIntoGroup);
+  const removesGroup = random.chance(0.7);
   if (!movedIntoGroup.delete(service)) movedIntoGroup.add(service);
   for (const host of hosts) {
     storm.until(storm.lasts() * random.oneOf(0, 1, 3), () => {
@@ -157,6 +158,7 @@ export function moveService(storm: Storm): void {
       if (!host.move(service, group)) return;
       storm.say(`${service} moves ${group ? 'into' : 'out of'} ${GROUP} on ${host.name}`);
       storm.felt();
+      if (removesGroup && host.removeGroup()) storm.say(`${GROUP} is removed on ${host.name}`);
       for (const runner of host.runners) if (random.chance(0.7)) runner.readFolder();
     });
   }

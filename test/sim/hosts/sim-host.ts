@@ -27,14 +27,14 @@ export class SimHost extends Machine {
     this.second =
       runner && grouped ? new SimRunner(this, kit, runner, undefined, GROUP) : undefined;
     this.startAtBoot([this.elector ?? [], this.runners].flat());
-    if (this.runner !== undefined) this.runner.onFolder = () => this.#openGroup();
+    if (this.runner !== undefined) this.runner.onFolder = () => this.second?.review();
   }
 
-  #openGroup(): void {
-    const { second } = this;
-    if (second === undefined || second.isOpen || second.services.length === 0) return;
-    second.isOpen = true;
-    second.start();
+  /** Removes the directory of the second group. Returns false if it is not empty. */
+  removeGroup(): boolean {
+    if (this.second?.services.length !== 0) return false;
+    this.second.hasDirectory = false;
+    return true;
   }
 
   /**
@@ -46,6 +46,7 @@ export class SimHost extends Machine {
     const moved = from?.services.find(({ name }) => name === service);
     if (from === undefined || to === undefined || moved === undefined) return false;
     from.services = from.services.filter((one) => one !== moved);
+    to.hasDirectory = true;
     to.services = [...to.services, moved];
     from.scripts.share(service, to.scripts);
     return true;

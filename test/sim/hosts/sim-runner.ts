@@ -57,6 +57,8 @@ export class SimRunner {
   removed: readonly ServiceDefinition[] = [];
   /** Whether koi-runner runs this group. It does from the moment at which it has seen the group's directory. */
   isOpen: boolean;
+  /** Whether the group's directory exists. */
+  hasDirectory: boolean;
   /** Called when the services directory was read, because there may be new groups. */
   onFolder: (() => void) | undefined;
   readonly mode: 'active' | 'passive';
@@ -65,6 +67,8 @@ export class SimRunner {
   readonly #priority: number;
   readonly #random: Random;
   #daemon: Daemon | undefined;
+  /** The process that takes the group down because its directory is gone. */
+  #closing: SimProcess | undefined;
   #sessions = 0;
   /** The runner's files under /run. Times are by the host's clock. */
   #record: RunnerRecord | undefined;
@@ -95,7 +99,8 @@ export class SimRunner {
     this.#priority = plan.priority;
     this.#random = kit.draw(`runner ${this.name}`);
     this.services = definitionsOf(plan, kit, group);
-    this.isOpen = group === undefined || this.services.length > 0;
+    this.hasDirectory = group === undefined || this.services.length > 0;
+    this.isOpen = this.hasDirectory;
     this.scripts = scriptsOf(this, kit, (input) => {
       const daemon = this.#daemon;
       daemon?.process.deliver(() => daemon.loop.feed(input));
@@ -310,8 +315,20 @@ export class SimRunner {
   }
 
   #readFolder(feed: (input: Input) => void): void {
-    feed({ kind: 'folder', services: this.services });
+    if (this.hasDirectory) feed({ kind: 'folder', services: this.services });
+    else feed({ kind: 'folder-failed', reason: 'it does not exist' });
     this.onFolder?.();
+  }
+
+  /** Opens or ends a named group to match its directory. In maintenance none ends (M8). */
+  review(): void {
+    if (this.hasDirectory && !this.isOpen) {
+      this.isOpen = true;
+      this.start();
+    } else if (!this.hasDirectory && !this.maintenance && this.process !== this.#closing) {
+      this.#closing = this.process;
+      this.stop();
+    }
   }
 
   /** Stops the runner cleanly: it stops everything and then exits. */
@@ -335,6 +352,10 @@ export class SimRunner {
     if (detached) return;
     this.deadman.end();
     this.host.services.note(this.group, undefined);
+    if (process !== this.#closing) return;
+    this.isOpen = false;
+    this.#record = undefined;
+    this.deadman.forget();
   }
 
   /** Tells the runner to exit and leave everything as it is for the next process (M6). */
@@ -378,6 +399,7 @@ export class SimRunner {
     this.host.services.note(this.group, undefined);
     this.#takenDown = 0;
     this.deadman.forget();
+    this.isOpen = this.hasDirectory;
     this.scripts.hostDies();
   }
 }

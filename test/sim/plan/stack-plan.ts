@@ -18,7 +18,7 @@ import { redisStorm } from './redis-plan.ts';
 /** Four seeds in so many, one of each kind. Tests of the simulator itself depend on the lower seeds. */
 const STACKS_EVERY = 24;
 const STACK_REMAINDERS = [4, 8, 16, 20];
-const STACKS_FROM = 24_000;
+const STACKS_FROM = 10_000;
 
 export function stackKindOf(seed: number): StackKind | undefined {
   if (seed < STACKS_FROM) return undefined;

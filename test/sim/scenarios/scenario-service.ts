@@ -56,6 +56,9 @@ export const SERVICE_COMMANDS: readonly CommandForm[] = [
     if (!host(stage, name).move(service, way === 'into' ? GROUP : undefined))
       throw new ImpossibleCommand('no such service, or no second group');
   }),
+  form(`remove the group ${GROUP} on (${HOST})`, ({ stage }, name) => {
+    if (!host(stage, name).removeGroup()) throw new ImpossibleCommand('it is not empty');
+  }),
   form(`(${RUNNER}) reads its directory`, ({ stage }, name) => runner(stage, name).readFolder()),
   form(`(\\S+) of (${RUNNER}) takes (${DURATION}) in (${ACTION})`, ({ stage }, ...words) => {
     const [service = '', name = '', takes = '', action = ''] = words;
