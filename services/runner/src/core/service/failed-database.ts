@@ -7,7 +7,7 @@ import type { ServiceFailure } from './failure-recovery.ts';
 import type { Kills } from './kills.ts';
 import type { Service } from './service.ts';
 import type { ServiceList } from './service-list.ts';
-import { hasUserScripts, mayNeed } from './suspension.ts';
+import { hasUserScripts, mayNeed } from './user-services.ts';
 
 /** The time that all applications share, unless a lost lease would give them more. */
 export const APPLICATIONS_TIME: Duration = 1_500;

@@ -42,7 +42,7 @@ export class Kills {
     this.#due.clear();
   }
 
-  /** M4: kills all services that may be promoted, or those that `isMeant`. Returns the new failures that this causes. */
+  /** M4: kills all services that may be promoted, or a choice of them. Returns the new failures. */
   killPromoted(reason: string, isMeant = (_service: Service) => true): readonly ServiceFailure[] {
     const failures: ServiceFailure[] = [];
     for (const service of this.#list.all) {

@@ -7,8 +7,8 @@ import type { ScriptEnvironment } from '../facts/effect.ts';
 import type { Level } from '../facts/record.ts';
 import type { PriorityOrder } from './priority-order.ts';
 import type { Service } from './service.ts';
-import { hasUserScripts } from './suspension.ts';
 import { BEFORE_DEMOTE, type Step } from './transition.ts';
+import { hasUserScripts } from './user-services.ts';
 
 /** S1, S3, S4: the facts that decide whether a primary may be suspended and resumed. */
 export interface SuspensionOrders {

@@ -4,6 +4,7 @@ import { describeDuration, type Instant, NEVER } from '@koi/lib/base/time';
 import type { Say } from '../facts/effect.ts';
 import type { Orders, SuspensionOrders } from './permission.ts';
 import type { Service } from './service.ts';
+import { hasUserScripts, mayNeed } from './user-services.ts';
 
 export class Suspensions {
   /** When a suspended primary has waited long enough. */
@@ -80,21 +81,6 @@ function lastingObstacle({ definition }: Service, all: readonly Service[]): stri
   // Another service's data are lost or old after its demotion, so the leader has to compare the hosts.
   const keeper = all.filter(hasUserScripts).find(({ data }) => data !== '');
   return keeper && `${keeper.name} has data, too`;
-}
-
-/**
- * Whether the database with this definition may depend on `other`, such as a mount: a service with a lower priority
- * whose scripts koi does not know. An optional service does not count, since the database would run without it (F2).
- */
-export function mayNeed({ priority = 0 }: Service['definition'], other: Service): boolean {
-  return (
-    hasUserScripts(other) && !other.isOptional && (other.definition.priority ?? NEVER) < priority
-  );
-}
-
-/** Whether a service has a user's scripts, so that koi does not know what they do. */
-export function hasUserScripts({ definition: { inSuspension } }: Service): boolean {
-  return inSuspension === undefined || inSuspension === 'replaced';
 }
 
 /**

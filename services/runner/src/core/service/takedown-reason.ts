@@ -3,8 +3,8 @@ import type { TakedownReason } from '@koi/lib/base/service-action';
 import type { Action } from '../facts/service-definition.ts';
 import type { Orders } from './permission.ts';
 import type { Service } from './service.ts';
-import { mayNeed } from './suspension.ts';
 import { END_SUSPENSION, type Step } from './transition.ts';
+import { mayNeed } from './user-services.ts';
 
 /** The scripts that take a service down, or prepare that. */
 const TAKEDOWN_ACTIONS: ReadonlySet<Action> = new Set(['before-demote', 'demote', 'stop']);

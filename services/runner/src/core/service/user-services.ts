@@ -1,0 +1,18 @@
+// Tells a user's services from those of koi's own agents, and which of them a database may need (S1, F5, F8).
+import { NEVER } from '@koi/lib/base/time';
+import type { Service } from './service.ts';
+
+/**
+ * Whether the database with this definition may depend on `other`, such as a mount: a service with a lower priority
+ * whose scripts koi does not know. An optional service does not count, since the database would run without it (F2).
+ */
+export function mayNeed({ priority = 0 }: Service['definition'], other: Service): boolean {
+  return (
+    hasUserScripts(other) && !other.isOptional && (other.definition.priority ?? NEVER) < priority
+  );
+}
+
+/** Whether a service has a user's scripts, so that koi does not know what they do. */
+export function hasUserScripts({ definition: { inSuspension } }: Service): boolean {
+  return inSuspension === undefined || inSuspension === 'replaced';
+}
