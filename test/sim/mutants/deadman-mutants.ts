@@ -15,7 +15,7 @@ const lostLeaseTimes = editorOf('lib/src/config/lost-lease-times.ts');
 
 /** The runner demotes without asking for the lock. */
 const UNCLAIMED = lostLease(
-  'this.#losing && this.#supervision.promoted && !this.#holds(this.#ownLease.record.epoch)',
+  'this.isLosing && this.#supervision.promoted && !this.#holds(this.#ownLease.record.epoch)',
   'false',
 );
 
@@ -33,7 +33,7 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     edits: [
       UNCLAIMED,
       lostLease(
-        'this.#losing && this.#supervision.promoted && this.#lockedEpoch !== lease.epoch',
+        'this.isLosing && this.#supervision.promoted && this.#lockedEpoch !== lease.epoch',
         'false',
       ),
     ],

@@ -24,7 +24,7 @@ export const PROXY_MUTANTS: readonly Mutant[] = [
   {
     name: 'a master that waits for proxies does not check its services',
     rule: 'M14',
-    edits: [permission(' && !announces) return', ') return')],
+    edits: [permission(' && !announces', '')],
     story: 'the-master-fails-while-proxies-prepare',
     promise: { mustHold: 'r-b is master at the end' },
   },
