@@ -7,6 +7,7 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -108,6 +109,24 @@ export function testData(kind: ServerKind): void {
     await trial.untilSettled();
     t.is(trial.rows(b), 'only here');
     trial.sql(a, 'truncate shop.deed');
+  });
+
+  test('a standby that was restored by hand seals only after it has caught up', async (t) => {
+    const { trial, a, b } = await settledTrial(t, kind);
+    const data = join(trial.files.folder, b, 'data');
+    trial.kill(b);
+    execFileSync('cp', ['-a', data, `${data}.backup`]);
+    await trial.untilSettled();
+    trial.write(a, 'confirmed');
+    trial.kill(b);
+    rmSync(data, { recursive: true });
+    renameSync(`${data}.backup`, data);
+    trial.network.unplug(b);
+    trial.run(b, 'start');
+    t.regex(trial.run(b, 'status', { KOI_SEAL: '1' }).said, /may have lost commits/);
+    trial.network.plug(b);
+    await trial.untilSettled();
+    t.is(trial.rows(b), 'confirmed');
   });
 
   test('a standby that cannot start names the commands for a copy', async (t) => {

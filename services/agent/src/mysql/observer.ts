@@ -35,7 +35,7 @@ import { staysPrimary } from './core/write-access.ts';
 import { ImportWatch } from './import-watch.ts';
 import type { PrimaryFacts } from './primary-chores.ts';
 import { MysqlProbes } from './probes.ts';
-import { userDatabases, wasReplica } from './server/data-facts.ts';
+import { identityOfFiles, userDatabases, wasReplica } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
 import { LocalWrites } from './server/local-writes.ts';
 import { filtersOf, replicationOf, type ServerStatus, variableOf } from './server/questions.ts';
@@ -363,6 +363,8 @@ export class MysqlObserver {
     const { channel } = serverStatus;
     const { executed, received } = instance.progressOf(serverStatus);
     const position = instance.positionOf(received);
+    const [files, before] = [identityOfFiles(instance), instance.flags.get('files')];
+    instance.flags.update(flagsAfter({ kind: 'files', files, before }));
     if (!instance.flags.get('isUnprepared')) {
       instance.flags.update(
         flagsAfter({ kind: 'standby', received: position.offset, receivedBefore: this.#received }),
