@@ -87,7 +87,8 @@ test('commits-wait and configuration-loads: a standby that ignores reloads decli
   await trial.untilCheck(b, 'commits-wait', 'failed', [a, b]);
   t.regex(declinedTakeover(t, hosts), /waits for .* may exist only there/);
   t.regex(trial.said(b), /cannot leave the old primary: koi stops it/);
-  undo();
+  // The file is corrected, but no server is there for the reload.
+  t.throws(undo, { message: /pg_reload_conf/ });
   trial.run(b, 'start');
   await trial.until('b is promoted', () => trial.promote(b).code === 0, []);
 });
