@@ -98,8 +98,8 @@ function checkLineOf(cluster: Cluster | undefined) {
   if (state !== VerdictState.READY) return { text: `UNKNOWN: ${reason}`, exit: EXIT.UNREACHABLE };
   const others = groups.map((group) => `, ${group.master} of group ${group.name}`).join('');
   const time = takeoverClause(cluster.takeover, ...groups.map(({ takeover }) => takeover));
-  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${time}${warnings}${unsyncedClause(cluster)}`;
-  return { text, exit: EXIT.DONE };
+  const text = `READY: ${master} is master of ${name} (epoch ${epoch})${others}, ${leader} leads${time}${warnings}`;
+  return { text: text + unsyncedClause(cluster), exit: EXIT.DONE };
 }
 
 /** Returns a warning that names the hosts whose servers do not sync their writes, or an empty text. */

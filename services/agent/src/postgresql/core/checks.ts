@@ -57,11 +57,13 @@ export function gapWarning(files: string): string {
   return `the archive may have a gap at ${files}. ${remedy}`;
 }
 
-/** Returns the advice for a refused file. Most commands never replace one in the archive, even if a crash has cut it. */
+/** Returns the advice for a refused file. Most commands never replace one in the archive, even if it is incomplete. */
 function archiveRemedy(name: string): string {
   if (isPartial(name)) return 'No restore needs that file, so koi skips it';
-  if (name.endsWith('.history'))
-    return `Only if the archive has a different ${name}, as after a promotion by hand, move that timeline's files out of the archive`;
+  if (name.endsWith('.history')) {
+    const remedy = "move that timeline's files out of the archive";
+    return `Only if the archive has a different ${name}, as after a promotion by hand, ${remedy}`;
+  }
   return `Only if the archive has ${name} incomplete, move that copy away`;
 }
 
