@@ -130,7 +130,8 @@ export class Administrator {
     const wishes: Command[] = [{ kind: 'maintenance', on: false }, ...stopped, { kind: 'elect' }];
     const random = new Random(this.#cluster.plan.seed, 'last orders');
     for (const wish of wishes) this.#insist(wish, random);
-    if (this.#cluster.plan.grouped === true) this.#insist({ kind: 'elect' }, random, GROUP);
+    if (this.#cluster.seconds.some(({ hasDirectory }) => hasDirectory))
+      this.#insist({ kind: 'elect' }, random, GROUP);
     this.#confirmWhatIsAsked(random);
   }
 

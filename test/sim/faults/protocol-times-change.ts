@@ -76,6 +76,7 @@ class TimesChange {
 
   #isDone(daemon: Daemon): boolean {
     if ('retired' in daemon && daemon.retired) return true;
+    if ('isOpen' in daemon && !daemon.isOpen) return true;
     const { times } = 'options' in daemon ? daemon.options : daemon;
     return daemon.alive && times === daemon.host.times;
   }
