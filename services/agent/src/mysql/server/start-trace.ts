@@ -38,10 +38,20 @@ export function removeTrace({ data }: Traced): Promise<void> {
   return removeDurably(join(data, START_TRACE));
 }
 
+/**
+ * Returns when the last start without koi was, if there was one. A later `chown -R` renews each ctime, as that of
+ * ibdata1 shows. Then only the time of koi's own start is left, which is earlier.
+ */
+function foreignStartIn(data: string): number | undefined {
+  const statOf = (name: string) => statSync(join(data, name), { throwIfNoEntry: false });
+  const [trace, system] = [statOf(START_TRACE), statOf('ibdata1')];
+  return system && system.ctimeMs > system.mtimeMs ? trace?.mtimeMs : trace?.ctimeMs;
+}
+
 /** Whether a server that koi has not started may have changed a table. No server may be running. */
 export function isChangedWithoutKoi(instance: Traced): boolean {
   const { data } = instance;
-  const startedAt = statSync(join(data, START_TRACE), { throwIfNoEntry: false })?.ctimeMs;
+  const startedAt = foreignStartIn(data);
   if (startedAt === undefined || existsSync(baitOf(instance))) return false;
   // It has not shut down in order, so its writes may be in the redo log alone.
   if (existsSync(join(data, 'ibtmp1'))) return true;
