@@ -176,7 +176,8 @@ export class Assignments {
       target,
       // M7: a master that must step down releases its epoch. All others release the one before.
       // M16: a database that has just arrived may have been promoted in a later epoch than this group's.
-      release: holds && !stays ? charter.epoch : Math.max(1, charter.epoch, charter.promotedIn ?? 0) - 1,
+      release:
+        holds && !stays ? charter.epoch : Math.max(1, charter.epoch, charter.promotedIn ?? 0) - 1,
       master: charter.master,
       recovery: countOf(charter.recovery, entry.name),
       reconfigure: countOf(charter.reconfigure, entry.name),

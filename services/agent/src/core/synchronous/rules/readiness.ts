@@ -168,6 +168,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
   },
   {
     name: 'own-history',
+    prevents: 'serving',
     applies: ({ server }) => server.kind !== 'stopped',
     failure: (situation) => {
       if (awaitsComparison(situation))

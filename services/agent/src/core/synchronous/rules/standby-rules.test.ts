@@ -111,7 +111,11 @@ test("D3: a later timeline is foreign only if it cannot be that of koi's last pr
 test('D3: a standby that may have written counts only after a comparison or an accepted loss', (t) => {
   const doubted = sealed({ isInDoubt: true });
   t.like(moveAfter(doubted, SEALING), ends('live', { position: undefined }));
-  t.regex(JSON.stringify(moveAfter(doubted, SEALING)), /promote HOST --accept-loss/);
+  const status = moveAfter(doubted, SEALING);
+  const checks = status.kind === 'end' ? status.reports?.checks : [];
+  const check = checks?.find(({ name }) => name === 'own-history');
+  t.regex(check?.text ?? '', /promote HOST --accept-loss/);
+  t.is(check?.prevents, 'serving', 'a switchover to it is refused');
   t.like(moveAfter(doubted, { ...ON_B, action: 'promote', epoch: 8 }), ends('declined'));
   for (const [offset, isLast] of [
     [6_000n, false],
