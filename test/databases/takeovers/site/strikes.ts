@@ -4,6 +4,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { koiReason } from '@koi/lib/rpc/errors';
 import { signalProcess } from '../../../daemons/cluster/host-processes.ts';
 import { HOSTS } from '../../common/database-cluster.ts';
+import { hasItsRole } from '../../common/settled.ts';
 import { type Combination, conditionsOf, type FailureName } from '../plan/combination.ts';
 import type { TakeoverSite } from './takeover-site.ts';
 import { waitFor } from './wait-for.ts';
@@ -73,8 +74,8 @@ async function switchOver(
       );
       const isOver = view.revision >= revision && view.target === '' && isServed;
       // A standby that was just promoted by hand may be elected, and decline.
-      const isFinal = isServed || !combination.drill?.isSudden;
-      return (hasMoved && isFinal) || isOver ? view : undefined;
+      const isFinal = !combination.drill?.isSudden || hasItsRole(view, view.master);
+      return isFinal && (hasMoved || isOver) ? view : undefined;
     });
     return { ...begun, isDeclined: end?.master === primary };
   } catch (error) {
