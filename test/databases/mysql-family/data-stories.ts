@@ -111,6 +111,14 @@ export function testData(kind: ServerKind): void {
     trial.sql(a, 'truncate shop.deed');
   });
 
+  test("a failed primary's stop ends a server that was started in its place", async (t) => {
+    const { trial, b } = await settledTrial(t, kind);
+    trial.run(b, 'stop');
+    t.teardown(await trial.startByHand(b));
+    t.is(trial.run(b, 'stop', { KOI_IS_PROMOTED: '1', KOI_REASON: 'failure' }).code, 0);
+    t.throws(() => trial.sql(b, 'select 1'));
+  });
+
   test('a standby that was restored by hand seals only after it has caught up', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
     const data = join(trial.files.folder, b, 'data');

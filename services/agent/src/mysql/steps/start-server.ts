@@ -149,7 +149,8 @@ function refuseUnloggedWrites(instance: MysqlInstance, configured: readonly Serv
   throw new Error(
     `a server has run in ${data} without koi, and may have changes that no other host has. ` +
       `Dump what you need, and order a copy: ${copyCommands(instance)}. ` +
-      `To use these data as they are: rm ${instance.inData(START_TRACE)}; koi-admin recover ${invocation.host}`,
+      `To use these data as they are: rm ${instance.inData(START_TRACE)}; koi-admin recover ${invocation.host}. ` +
+      'If they have changes, then promote this host, and give all others a copy',
   );
 }
 

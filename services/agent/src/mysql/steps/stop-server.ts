@@ -82,6 +82,11 @@ export async function stopServer(
     if (!hasStopped) task.say(`the server has not stopped within ${timeout} ms: koi kills it`);
   }
   await killServer(instance, task);
+  // A server that somebody has started in the primary's place would take writes next to the new master.
+  const { isPromoted, reason } = instance.invocation;
+  const mayBeReplaced = id === undefined && isPromoted && reason === 'failure';
+  if (mayBeReplaced && (await answersAt(instance.places.socket)))
+    await endAllServers(instance, task);
 }
 
 /**
