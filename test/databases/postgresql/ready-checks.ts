@@ -62,8 +62,9 @@ test('a takeover that a mistake has stopped continues when that is corrected', a
   trial.files.write(file, `${before}wal_keep_segments = 64\n`);
   trial.kill(a);
   t.is(trial.promote(b).code, 94);
-  // Nobody reloads.
   trial.files.write(file, before);
+  // koi has stopped the server, which could not leave its source.
+  t.is(trial.tend(b), 92);
   await trial.until('b is promoted', () => trial.promote(b).code === 0, []);
   await trial.untilFollows(a, c);
   t.is(trial.rows(b), '1');

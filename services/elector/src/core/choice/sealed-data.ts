@@ -73,6 +73,7 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
     const text =
       adviceInUpgrade(set.service, awaited, input) ??
       adviceAfterRemoval(set.service, awaited, input) ??
+      describeStart(set.service, awaited, input) ??
       `${describeMissing(set, awaited, input)}. To lose them and continue: ${order}`;
     return { rule: 'data-missing', text, until: NEVER };
   }
@@ -85,6 +86,14 @@ function adviceAfterRemoval(service: string, awaited: readonly string[], input: 
   const without = heard.filter((name) => hasRemoved(input.roster.get(name), service));
   const hosts = without.filter((name) => without.length === heard.length || awaited.includes(name));
   return hosts.length === 0 ? undefined : describeRemoved(service, hosts);
+}
+
+/** Describes the wait if all awaited hosts are only starting their servers. Nobody should give up their data then. */
+function describeStart(service: string, awaited: readonly string[], input: RuleInput) {
+  const isStarting = (name: string) =>
+    isHeard(name, input) && serviceOf(input.roster.get(name), service)?.state === 'starting';
+  if (!awaited.every(isStarting)) return undefined;
+  return `${service} waits for ${awaited.join(' and ')}: the server is starting there`;
 }
 
 /** D6: returns the wait for an administrator if each host that could be master is in only some of the sets. */

@@ -77,3 +77,10 @@ test('F9: the verdict names the orders that end the wait of a database that has 
     /^sql has no primary .*demote --wait", then "koi-admin promote r --accept-loss"$/,
   );
 });
+
+test('D4: the verdict offers no loss while the awaited server is starting', (t) => {
+  const cluster = afterDeath(setsOf(['r', 's'], ['s']).slice(1), {});
+  const s = { services: [serviceReportOf('sql', { state: 'starting' })] };
+  cluster.runWithoutMaster(2_000, { s });
+  t.regex(cluster.view.blocked[0] ?? '', /sql waits for s: the server is starting there$/);
+});
