@@ -55,6 +55,6 @@ export function hasRemoved(entry: RosterEntry | undefined, service: string): boo
 
 /** Says that hosts lack a service that has an in-sync set, and how to end that. */
 export function describeRemoved(service: string, hosts: readonly string[]): string {
-  const remedy = `put it back, or remove or rename it on all hosts and type "koi-admin forget-service ${service}"`;
+  const remedy = `put it back, or remove it from all hosts and type "koi-admin forget-service ${service}"`;
   return `${service} is not among the services of ${hosts.join(' and ')}: ${remedy}`;
 }

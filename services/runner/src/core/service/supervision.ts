@@ -21,6 +21,7 @@ import { NewServices } from './new-services.ts';
 import type { Orders } from './permission.ts';
 import type { Preparation } from './preparation.ts';
 import type { Switchover } from './proxies.ts';
+import { RenamedDatabases } from './renamed-databases.ts';
 import { Replicas } from './replicas.ts';
 import { reasonToDecline } from './script-outcome.ts';
 import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
@@ -37,6 +38,7 @@ export class Supervision {
   readonly data = new DataRound();
   readonly replicas = new Replicas();
   readonly admission: Admission;
+  readonly renamedDatabases: RenamedDatabases;
   readonly kills: Kills;
   readonly newServices: NewServices;
   readonly containment: Containment;
@@ -57,6 +59,7 @@ export class Supervision {
     this.#say = (level, text) => emit({ kind: 'log', level, text });
     this.#list = new ServiceList(this.#say, found?.services);
     this.admission = new Admission(this.#list, this.#say);
+    this.renamedDatabases = new RenamedDatabases(this.#list, this.#say);
     this.kills = new Kills(this.#list, emit);
     this.newServices = new NewServices(this.#list, this.#say);
     this.containment = new Containment(this.#list, options, this.#say);
@@ -188,7 +191,7 @@ export class Supervision {
    * as sentences.
    */
   onFolder(definitions: readonly ServiceDefinition[], now: Instant): readonly string[] {
-    const admitted = this.admission.admit(definitions);
+    const admitted = this.admission.admit(this.renamedDatabases.admit(definitions));
     const objections = this.#list.update(admitted, now, this.admission.waiting);
     this.demandStatus(now);
     return objections;

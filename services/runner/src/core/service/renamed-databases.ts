@@ -1,0 +1,60 @@
+// D12: keeps a new SQL database out while the directory lacks one that has an in-sync set. It may be the same data
+// under another name, and would confirm commits that this set does not cover. No script runs for it meanwhile.
+import type { Bulletin } from '@koi/lib/protocol/bulletin';
+import type { Say } from '../facts/effect.ts';
+import type { ServiceDefinition } from '../facts/service-definition.ts';
+import { isInUse } from './host-services.ts';
+import type { ServiceList } from './service-list.ts';
+
+export class RenamedDatabases {
+  readonly #list: ServiceList;
+  readonly #say: Say;
+  #directory: readonly ServiceDefinition[] = [];
+  #bulletin: Bulletin | undefined;
+  #held: readonly string[] = [];
+
+  constructor(list: ServiceList, say: Say) {
+    this.#list = list;
+    this.#say = say;
+  }
+
+  /** Returns those services of the directory that need not wait. */
+  admit(directory: readonly ServiceDefinition[]): readonly ServiceDefinition[] {
+    this.#directory = directory;
+    this.#review();
+    return directory.filter(({ name }) => !this.#held.includes(name));
+  }
+
+  /** Takes the leader's sets. True: a wait is over, so the directory should be read again. */
+  hear(bulletin: Bulletin | undefined): boolean {
+    if (bulletin === this.#bulletin) return false;
+    this.#bulletin = bulletin;
+    const before = this.#held;
+    this.#review();
+    return before.some((name) => !this.#held.includes(name));
+  }
+
+  #review(): void {
+    const names = this.#directory.map(({ name }) => name);
+    const missing = this.#bulletin?.inSync.find(
+      ({ service, commits }) => commits !== 'off' && !names.includes(service),
+    )?.service;
+    const held = missing === undefined ? [] : this.#directory.filter(this.#isNewDatabase);
+    for (const { name } of held) {
+      if (this.#held.includes(name)) continue;
+      this.#say('info', `${name} waits: it may have the data of ${missing}, which koi still knows`);
+      this.#list.withdraw(name);
+    }
+    this.#held = held.map(({ name }) => name);
+  }
+
+  readonly #isNewDatabase = ({ name, inSuspension }: ServiceDefinition): boolean => {
+    if (inSuspension !== 'frozen' && inSuspension !== 'replaced') return false;
+    const { inSync = [], homes } = this.#bulletin ?? {};
+    if (inSync.some(({ service }) => service === name)) return false;
+    // M16: one that comes from another group brings its own set.
+    if (homes?.foreign.includes(name)) return false;
+    const service = this.#list.find(name);
+    return service === undefined || !isInUse(service);
+  };
+}
