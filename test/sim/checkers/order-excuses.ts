@@ -21,8 +21,10 @@ export class OrderExcuses {
   /** Whether a service may go down while those above it stay up. A host that leaves its role keeps the order. */
   mayFallAlone(runner: SimRunner, service: string, action: 'demote' | 'stop'): boolean {
     if (runner.scripts.isFreezing(service) || isInHaste(runner, service, action)) return true;
-    // M16: a service that another group gets leaves alone.
-    if (reportOf(runner, service)?.removed) return true;
+    // M16: a service that another group gets leaves alone. So does one that fails on probation (F2).
+    const { removed, onProbation, state } = reportOf(runner, service) ?? {};
+    if (removed) return true;
+    if (onProbation && state === 'failing' && keepsRole(runner, action)) return true;
     return this.#restarted.has(`${runner.name}/${service}`) && keepsRole(runner, action);
   }
 }
@@ -31,7 +33,9 @@ export class OrderExcuses {
 export function isLeftBehind(runner: SimRunner, lower: ServiceDefinition): boolean {
   // M16: a service that waits for another group is not among this group's services yet.
   if (runner.core?.ownLease.bulletin?.homes && !reportOf(runner, lower.name)) return true;
-  const { contained, data } = reportOf(runner, lower.name) ?? {};
+  const { contained, data, onProbation } = reportOf(runner, lower.name) ?? {};
+  // Established services do not wait for a new one.
+  if (onProbation) return true;
   if (contained && data !== undefined) return true;
   if (lower.onFailure?.failover !== false && lower.fingerprint === '') return false;
   return keepsFailing(reportOf(runner, lower.name));

@@ -1,5 +1,5 @@
 // Mutants that only a pause of a whole host reveals: leases and their grace hide them otherwise (I11).
-import { common, editorOf, type Mutant } from './mutant.ts';
+import { agent, common, editorOf, type Mutant } from './mutant.ts';
 
 const assignments = editorOf('services/elector/src/core/mastership/assignments.ts');
 
@@ -24,6 +24,11 @@ export const PAUSE_MUTANTS: readonly Mutant[] = [
     edits: [common('rules/promote-rules.ts')('situation.source && once(', 'undefined && once(')],
     story: 'a-promotion-is-halted',
     promise,
+    cover: {
+      argument:
+        'Its timeline does not count if the successor has stored its own (D3). That may come too late, and costs a copy.',
+      edits: [agent('postgresql/core/standby-rules.ts')('!server.hadTimelineAtStart', 'true')],
+    },
   },
   {
     name: 'a woken leader assigns to a new session',

@@ -64,7 +64,10 @@ export class AcknowledgedWrites {
   /** A full resynchronisation replaces the data of a server by `next`. */
   replaced(server: RedisServer, next: Keys): void {
     const { name, keys } = server;
-    if (!this.#isProtected(server) || firstMissing(next, keys) === undefined) return;
+    const isProtected = this.#isProtected(server);
+    // This link may end before `noteLink` sees it.
+    this.#linkedAt.set(name, this.#sim.now);
+    if (!isProtected || firstMissing(next, keys) === undefined) return;
     const hasMore = ({ base, last }: Setback) =>
       firstMissing(last, keys) === undefined && countOf(keys) > countOf(base);
     const setback = this.#setbacks.find(hasMore);
