@@ -104,6 +104,11 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     ],
     story: 'a-standby-is-promoted-by-hand',
     promise: LOSS,
+    cover: {
+      argument:
+        'A foreign timeline is noticed at the seal too (D3), but only in PostgreSQL, and nobody could take over then.',
+      edits: [agent('postgresql/core/standby-rules.ts')('!server.hadTimelineAtStart', 'true')],
+    },
   },
   {
     name: 'a standby follows a master although it has other changes',

@@ -6,6 +6,7 @@ const CORE = 'services/elector/src/core';
 const charter = editorOf(`${CORE}/choice/group-charter.ts`);
 const leaderState = editorOf(`${CORE}/mastership/leader-state.ts`);
 const commands = editorOf(`${CORE}/mastership/commands.ts`);
+const assignments = editorOf(`${CORE}/mastership/assignments.ts`);
 const moveRules = editorOf(`${CORE}/choice/move-rules.ts`);
 const movedData = editorOf(`${CORE}/choice/moved-data.ts`);
 const homeKeeper = editorOf(`${CORE}/mastership/home-keeper.ts`);
@@ -94,6 +95,11 @@ export const GROUP_MUTANTS: readonly Mutant[] = [
     edits: [moveRules('!hasData(service, source) || target.role.master === undefined', 'true')],
     story: 'a-database-moves-with-its-set',
     promise: 'no confirmed commit is lost',
+    cover: {
+      argument:
+        'The arrival counts as a promotion, so the master releases its epoch. Only the wait shows that it has.',
+      edits: [assignments(', charter.promotedIn ?? 0', '')],
+    },
   },
   {
     name: 'a database moves without its set',
