@@ -106,7 +106,7 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     promise: LOSS,
     cover: {
       argument:
-        'A foreign timeline is noticed at the seal too (D3), but only in PostgreSQL, and nobody could take over then.',
+        'A foreign timeline is noticed at the seal too (D3), but only in PostgreSQL, and nobody takes over.',
       edits: [agent('postgresql/core/standby-rules.ts')('!server.hadTimelineAtStart', 'true')],
     },
   },

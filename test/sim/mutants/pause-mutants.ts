@@ -26,7 +26,7 @@ export const PAUSE_MUTANTS: readonly Mutant[] = [
     promise,
     cover: {
       argument:
-        'Its timeline does not count if the successor has stored its own (D3). That may come too late, and costs a copy.',
+        'Its timeline does not count if the successor has stored its own (D3). That may come too late.',
       edits: [agent('postgresql/core/standby-rules.ts')('!server.hadTimelineAtStart', 'true')],
     },
   },
