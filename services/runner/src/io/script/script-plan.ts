@@ -101,7 +101,7 @@ export class ScriptPlans {
     if (place === undefined) return undefined;
     const settings = place.kind === 'directory' ? place.settings : undefined;
     const agentName = agentNameOf(settings ?? { agent: '' });
-    const needsCgroup = inSuspension === 'frozen' || agentName === 'command';
+    const needsCgroup = inSuspension === 'frozen' || agentName === 'command' || agentName === 'ocf';
     const tree = needsCgroup ? this.#own.trees?.treeOf(service) : undefined;
     const isTakedown = TAKEDOWN_ACTIONS.has(action) || action === 'before-demote';
     const isRemoved = isTakedown && !existsSync(entryOf(place));
