@@ -164,4 +164,11 @@ export const REDIS_MUTANTS: readonly Mutant[] = [
     story: 'redis-waits-for-a-busy-host-with-more',
     promise: REPLACED,
   },
+  {
+    name: 'a Redis that has not copied the last master compares its offset with it',
+    rule: 'Redis',
+    edits: [restarted(' || mayHaveCountedAnew(situation, host, invocation.host)', '')],
+    story: 'redis-counts-anew-after-its-log',
+    promise: { mustHold: 'r-a is master at the end' },
+  },
 ];

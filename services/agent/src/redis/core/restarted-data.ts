@@ -48,12 +48,26 @@ function offsetOf({ offset }: Info): bigint | undefined {
 }
 
 /**
- * Returns this server's offset for comparisons: -1 if it is empty, and undefined if it has loaded a log. A dump without
- * an offset may be from before the first replica, so 0 is right for it.
+ * Whether `master` was the last one, and may have counted its offset anew without `standby`, as Redis does after it has
+ * loaded a log. Their offsets then say nothing. But with a log, the master has kept what it had, and that was more.
  */
-function ownOffsetOf({ server, loaded }: RedisSituation<Answering>): bigint | undefined {
-  if (!server.hasKeys) return -1n;
-  return loaded?.isFromAof ? undefined : server.offset;
+function mayHaveCountedAnew(situation: RedisSituation, master: string, standby: string): boolean {
+  const { loaded, clusterValue, inSync } = situation;
+  if (loaded?.point?.aofPosition === undefined || clusterValue?.master !== master) return false;
+  // A standby that does not follow leaves the set within seconds. From then on, `hasCaughtUp` compares the two.
+  return inSync.members.includes(standby) && clusterValue.behind.includes(standby);
+}
+
+/**
+ * Returns this server's offset for a comparison with `host`: -1 if any data there are more, and undefined if its own
+ * count as complete, as those of a log do. A dump without an offset may be from before the first replica, so 0 is
+ * right for it.
+ */
+function ownOffsetOf(situation: RedisSituation<Answering>, host: string): bigint | undefined {
+  const { server, loaded, invocation } = situation;
+  if (!server.hasKeys || mayHaveCountedAnew(situation, host, invocation.host)) return -1n;
+  if (loaded?.isFromAof || mayHaveCountedAnew(situation, invocation.host, host)) return undefined;
+  return server.offset;
 }
 
 function peerOf(situation: RedisSituation, host: string): Peer | undefined {
@@ -69,7 +83,12 @@ function mayRun(peer: Peer | undefined): boolean {
  * Whether the peer has more data than this server. `isCovered`: this server's files reach the point at which the peer
  * fell behind.
  */
-function hasMore(situation: RedisSituation<Answering>, peer: Info, isCovered: boolean): boolean {
+function hasMore(
+  situation: RedisSituation<Answering>,
+  host: string,
+  peer: Info,
+  isCovered: boolean,
+): boolean {
   const { server, clusterValue } = situation;
   // A server that saves nothing still has the dump of its last copy, however old. A demoted master has had no link.
   const isAsLoaded = !peer.isLinked && !peer.wasLinked && !peer.hasUnsavedWrites;
@@ -78,7 +97,8 @@ function hasMore(situation: RedisSituation<Answering>, peer: Info, isCovered: bo
   if (peer.replicationId === server.replicationId) return peer.offset > server.offset;
   if (isCovered) return false;
   // Offsets continue through failovers.
-  const [own, other] = [ownOffsetOf(situation), server.hasKeys ? offsetOf(peer) : peer.offset];
+  const own = ownOffsetOf(situation, host);
+  const other = own === -1n ? peer.offset : offsetOf(peer);
   return own === undefined || other === undefined
     ? hasRestartedWithOlderData(situation)
     : other > own;
@@ -105,14 +125,14 @@ function verdictOn(situation: RedisSituation<Answering>, host: string): Verdict 
   const isReadReplica = invocation.readReplicas.includes(host);
   const isCovered = hasCaughtUp(situation) === true && !isReadReplica;
   if (peer?.kind === 'answering' && peer.loading === undefined)
-    return hasMore(situation, peer, isCovered) ? 'more' : 'no-more';
+    return hasMore(situation, host, peer, isCovered) ? 'more' : 'no-more';
   if (isCovered) return 'no-more';
   if (hadMore(situation, host) && (clusterValue?.isOnDisk || mayRun(peer))) return 'awaited';
   // Data that are only in memory end with their server.
   const mayReturn =
     clusterValue?.isOnDisk || (mayRun(peer) && (loaded?.age ?? 0) <= OTHERS_START_WITHIN);
   if (hasRestartedWithOlderData(situation) && mayReturn && !isReadReplica) return 'awaited';
-  return ownOffsetOf(situation) === undefined ? 'no-more' : 'unasked';
+  return ownOffsetOf(situation, host) === undefined ? 'no-more' : 'unasked';
 }
 
 /**
@@ -205,9 +225,8 @@ export function unstoredPassedOver({
  * may return with more data. Hosts that are already recorded are left out.
  */
 export function passedOverBy(situation: RedisSituation<Answering>): readonly PassedOver[] {
-  const offset = ownOffsetOf(situation) ?? -1n;
   const noted = unstoredPassedOver(situation).map(({ host }) => host);
   return dataHoldersThatAre(situation, 'unasked')
     .filter((host) => !noted.includes(host))
-    .map((host) => ({ host, offset }));
+    .map((host) => ({ host, offset: ownOffsetOf(situation, host) ?? -1n }));
 }

@@ -59,7 +59,26 @@ function elected(peer: Peer, given: Partial<Invocation> = {}): Omit<Row, 'ending
   };
 }
 
+/** a has a log. b has not followed it, and has a higher offset from an earlier count. */
+function countedAnew(members: readonly string[]): Omit<Row, 'ending'> {
+  const given = { inSync: { ...ONLY_A, members }, value: '6 + a -b' };
+  return {
+    ...elected({ ...AHEAD, replicationId: 'two' }, given),
+    seen: { server: ALONE, loaded: { ...RESTARTED, point: { ...POINT, aofPosition: '2.90' } } },
+  };
+}
+
 const ROWS: Readonly<Record<string, Row>> = {
+  'with a log, the last master has more than a host in sync that has not followed it': {
+    ...countedAnew(['a', 'b']),
+    steps: ['ask-peers', 'promote'],
+    ending: 'ok',
+  },
+  'it still compares its offset with that of a host out of sync': {
+    ...countedAnew(['a']),
+    steps: ['ask-peers'],
+    ending: 'declined',
+  },
   'a master that is left alone stores the point, and saves': {
     given: LONE_MASTER,
     seen: { server: LONE_SERVER },
