@@ -191,7 +191,8 @@ here('a unit that is still starting on a standby counts as promoted', async (t) 
   t.is(await systemctl('show -P ActiveState'), 'activating\n');
 });
 
-here('a restart that hangs is reported', async (t) => {
+here('a restart that hangs is reported, and fails after the limit of the status', async (t) => {
+  await edit(t, 'TimeoutStartSec=infinity');
   await promote();
   await guest.type('echo PAUSE=80 >/etc/pause');
   await systemctl('restart --no-block');
@@ -200,6 +201,7 @@ here('a restart that hangs is reported', async (t) => {
   await guest.type('sleep 31');
   t.is(await run('status', ON_MASTER), 90);
   t.regex(await takeChecks(), /unit-active.*failed/);
+  t.is(await run('status', { ...ON_MASTER, KOI_TIME: '20000', KOI_TIME_SET: '1' }), 1);
 });
 
 here('a standby reports a Restart= that would fail its promotion', async (t) => {
