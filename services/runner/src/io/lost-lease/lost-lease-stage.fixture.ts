@@ -40,6 +40,8 @@ const AFTERWARDS: Duration = 500;
 export interface Loss {
   /** The bodies of the scripts, in bash, by entry of the services directory. They can call `note WORD`. */
   readonly services: Readonly<Record<string, Readonly<Partial<Record<Action, string>>>>>;
+  /** The text of each service's koi-service.yaml. */
+  readonly settings?: string;
   /** The lease is renewed until a script has recorded this. Absent: until everything is promoted. */
   readonly until?: string;
   /** Changes to the host's files at that moment. */
@@ -133,7 +135,7 @@ function servicesIn(stateDirectory: string): readonly ServiceRecord[] {
   return new RecordStore(stateDirectory, clocks).read().record?.services ?? [];
 }
 
-function writeServices(directory: string, { services }: Loss): void {
+function writeServices(directory: string, { services, settings }: Loss): void {
   const notes = join(directory, 'notes');
   const write = (path: string, body: string): void => {
     const lines = [
@@ -151,6 +153,8 @@ function writeServices(directory: string, { services }: Loss): void {
   write('hook', 'KOI_SERVICE=the KOI_ACTION=hook note "$KOI_NODE $KOI_EPOCH $KOI_REASON"');
   for (const [entry, scripts] of Object.entries(services)) {
     mkdirSync(join(directory, 'services', entry), { recursive: true });
+    if (settings !== undefined)
+      writeFileSync(join(directory, 'services', entry, 'koi-service.yaml'), settings);
     for (const [action, body] of Object.entries({ promote: '', ...scripts })) {
       write(`services/${entry}/${action}`, body);
     }

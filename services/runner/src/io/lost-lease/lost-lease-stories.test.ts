@@ -259,3 +259,15 @@ test('M16: koi-deadman demotes a service whose directory has gone, by its copy',
   const { notes, fates, log } = await loseLease(t, loss, 'koi-deadman');
   t.like({ notes, fates }, { notes: [{ text: 'web demote 1' }], fates: { web: 'down' } }, log);
 });
+
+test('F3: koi-deadman demotes a service that pauses after its failure', async (t) => {
+  const loss = {
+    services: { web: { promote: 'exit 1', failed: 'note end', demote: 'note "$KOI_REASON"' } },
+    settings: 'failed: { failover: false }',
+    until: 'web failed end',
+    demoteGrace: 1_000,
+  };
+  const { notes, log } = await loseLease(t, loss, 'koi-deadman');
+  const afterLease = notes.filter(({ at }) => at >= 0).map(({ text }) => text);
+  t.deepEqual(afterLease, ['web demote lost-lease'], log);
+});
