@@ -8,7 +8,7 @@ import { inside } from './source-copy.ts';
 
 /** Every later version takes over the state of these, and hosts are upgraded from them one by one. */
 export const FIRST_RELEASE = 'f2c254daf94e246df88e337de279893b247281c0';
-export const LAST_RELEASE = 'cfa688524500b6b4c07b4975394623cdad19e572';
+export const LAST_RELEASE = '167020fc35151573ee5b9ba8ae150fab6eb84fd2';
 
 /** It knows no certificates that can only read. */
 export const READERLESS_RELEASE = 'cfa688524500b6b4c07b4975394623cdad19e572';

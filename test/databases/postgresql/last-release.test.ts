@@ -1,4 +1,4 @@
-// Mixes upgraded hosts with hosts of the last release, which keep no WAL in slots.
+// Mixes upgraded hosts with hosts of the last release.
 import { LAST_RELEASE } from '../../booted/released-programs.ts';
 import { testMixedWith } from './mixed-stories.ts';
 
