@@ -120,6 +120,7 @@ const PURE_FILES = [
   'base/deep-equal',
   'base/group-name',
   'base/heartbeat-moments',
+  'base/quote-path',
   'base/service-action',
   'base/standstill',
   'base/time',

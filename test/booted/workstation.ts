@@ -1,7 +1,8 @@
 // Booted hosts as a company has them: only a user with sudo can log in, and only from a workstation. That has
 // koi's package, and the hosts have nothing of koi yet.
+
+import { quotePath } from '@koi/lib/base/quote-path';
 import type { Duration } from '@koi/lib/base/time';
-import { quotePath } from '@koi/lib/config/path-safety';
 import {
   MarkedPage,
   type TypedLine,

@@ -1,7 +1,7 @@
 // Finds out from the first bytes of a file what the kernel would run it with. A shell would run any other file line
 // by line, in whatever language it is written, and might even succeed. So koi refuses such a file instead.
 import { basename } from 'node:path';
-import { quotePath } from './path-safety.ts';
+import { quotePath } from '../base/quote-path.ts';
 
 /** How many bytes of a file the kernel reads to find its interpreter. */
 export const HEAD_BYTES = 256;

@@ -6,6 +6,7 @@ import { accessSync, constants, lstatSync, statSync } from 'node:fs';
 import { lstat, readlink } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '../base/caught-error.ts';
+import { quotePath } from '../base/quote-path.ts';
 
 /** The result of lstat and readlink for a path. */
 export interface PathStatus {
@@ -138,11 +139,6 @@ function writable(path: string, mode: number): string | undefined {
 /** Formats the permissions of a mode as chmod takes them: `0644`. */
 export function octal(mode: number): string {
   return (mode & 0o7777).toString(8).padStart(4, '0');
-}
-
-/** Quotes a path, or any other word, for a shell, unless it needs no quotes. */
-export function quotePath(path: string): string {
-  return /^[A-Za-z0-9_./+:@%=,-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
 }
 
 async function readPathStatus(path: string): Promise<PathStatus | undefined> {

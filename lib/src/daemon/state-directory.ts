@@ -2,7 +2,8 @@
 // is refused.
 import { chmodSync, mkdirSync, readdirSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { objectionsToPath, octal, quotePath } from '../config/path-safety.ts';
+import { quotePath } from '../base/quote-path.ts';
+import { objectionsToPath, octal } from '../config/path-safety.ts';
 
 /** The modes of a daemon's files. */
 export const STATE_DIRECTORY_MODE = 0o700;

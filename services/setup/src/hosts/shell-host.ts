@@ -1,7 +1,7 @@
 // Runs shell commands as root on a host: over ssh, or directly on this one.
 import { networkInterfaces } from 'node:os';
+import { quotePath } from '@koi/lib/base/quote-path';
 import type { Duration } from '@koi/lib/base/time';
-import { quotePath } from '@koi/lib/config/path-safety';
 import { findAddresses } from '@koi/lib/rpc/address-book';
 import { misused } from '@koi/lib/terminal/command-failure';
 import { runLine, type ShellResult } from './local-shell.ts';

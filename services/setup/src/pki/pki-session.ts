@@ -1,7 +1,7 @@
 // The common parts of all `koi-setup pki` commands: their files, their error messages, and their output, which lists
 // the results and the commands to type next.
 import { hostname } from 'node:os';
-import { quotePath } from '@koi/lib/config/path-safety';
+import { quotePath } from '@koi/lib/base/quote-path';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE, configFailure, configFile } from '@koi/lib/terminal/config-choice';
