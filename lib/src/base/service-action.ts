@@ -42,6 +42,31 @@ export const ENDED_AT_ONCE: ReadonlySet<Action> = new Set([
   'master-promoted',
 ]);
 
+/** The roles in which a service can have a check: the keys `status.master` and `status.standby`. */
+export const CHECKED_ROLES = ['master', 'standby'] as const;
+export type CheckedRole = (typeof CHECKED_ROLES)[number];
+
+/** A request to this host, under the name in its URL. */
+export interface UrlCheck {
+  readonly url: string;
+  /** The address of this host that gets the request. Absent: the first one that accepts it. */
+  readonly address?: string | undefined;
+  /** The expected HTTP status. Absent: 200 to 299, after redirects. */
+  readonly code?: number | undefined;
+  /** A text that the answer must contain. */
+  readonly contains?: string | undefined;
+}
+
+/** A program with its arguments, which has to exit with 0. */
+export interface CommandCheck {
+  readonly command: readonly string[];
+  /** Absent: koi-runner's user. */
+  readonly user?: string | undefined;
+}
+
+/** K1: a test of the application itself, in addition to its status script. */
+export type ApplicationCheck = UrlCheck | CommandCheck;
+
 /** How often the status of a service is checked, and how many equal results in a row count. */
 export interface StatusRule {
   /** Absent: `timing.status` of koi.yaml. */
@@ -50,6 +75,10 @@ export interface StatusRule {
   readonly fall?: number | undefined;
   /** The service can be promoted after this many good results in a row. Absent: 1. */
   readonly rise?: number | undefined;
+  /** K2: what has to pass while the service is promoted. */
+  readonly master?: ApplicationCheck | undefined;
+  /** K3: what has to pass on a standby. */
+  readonly standby?: ApplicationCheck | undefined;
 }
 
 /** What koi does when a service has failed: the section `failed` of its koi-service.yaml. */

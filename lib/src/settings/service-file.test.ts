@@ -307,3 +307,44 @@ test('F3: a database refuses both keys by name', async (t) => {
   t.regex(restarts, /^4:3: failed.restarts.*cannot be used with the agent redis.*Remove this key/);
   t.regex(failover, /^5:3: failed.failover/);
 });
+
+test('K1: a check is a URL, a command or a section, and hosts compare its meaning', async (t) => {
+  const short = await read(t, 'status: { master: "HTTP://localhost", standby: [sleep, 1] }');
+  t.deepEqual(short.status, {
+    master: { url: 'http://localhost/' },
+    standby: { command: ['sleep', '1'] },
+  });
+  t.regex(short.digests ?? '', /^status.master=\w{4} status.standby=\w{4}$/);
+  const long =
+    'status:\n  standby: { command: [sleep, 1] }\n  master: { url: "http://localhost/" }';
+  t.deepEqual(await read(t, long), short);
+});
+
+test('K1: a wrong check is refused with its line and a remedy, and without its password', async (t) => {
+  for (const [value, remedy] of [
+    ['', /must be a URL like/],
+    ['nginx -t', /a command as a list/],
+    ['localhost:80', /must be a URL like/],
+    ['ftp://me:secret@localhost/', /must be a URL like/],
+    ['tcp://localhost', /a port/],
+    ['[]', /a command as a list/],
+    ['[nginx -t]', /a comma/],
+    ['["http://me:secret@localhost/"]', /without \[ \]/],
+    ['[curl, -H, Host: a]', /quotes/],
+    ['[echo, "|", grep, a]', /sh, -c/],
+    ['{ url: "tcp://localhost:1", code: 200 }', /only connects/],
+    ['{ url: "http://a/", address: b }', /an IP address/],
+    ['{ command: [id], usr: a }', /did you mean "user"/],
+  ] as const) {
+    const [problem = ''] = await refused(t, `status:\n  master: ${value}\n`);
+    t.regex(problem, /^2:\d+: status.master/);
+    t.regex(problem, remedy);
+    t.notRegex(problem, /secret/);
+  }
+});
+
+test('K1: a database refuses checks by name', async (t) => {
+  const text = 'agent: redis\npassword-file: /etc/koi/secret\nstatus:\n  standby: [id]\n';
+  const [problem = ''] = await refused(t, text, shippedAgents());
+  t.regex(problem, /^4:3: status.standby.*cannot be used with the agent redis/);
+});

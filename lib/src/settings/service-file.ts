@@ -6,6 +6,7 @@ import * as v from 'valibot';
 import {
   ACTIONS,
   type Action,
+  CHECKED_ROLES,
   type FailurePolicy,
   type StatusRule,
 } from '../base/service-action.ts';
@@ -23,6 +24,7 @@ import {
   localAgentVariables,
 } from './agent-folders.ts';
 import { type AgentTraits, readTraits } from './agent-traits.ts';
+import { checkSetting } from './check-setting.ts';
 import { hashOfAgent, localActionsIn } from './local-agent.ts';
 import { readRanges } from './number-ranges.ts';
 import { notAChoice, valueSchema, variableOf } from './setting.ts';
@@ -40,8 +42,11 @@ const ANSWERS_MAX = 1_000;
 /** The limit of `failed.restarts`. These restarts follow each other without a pause. */
 const RESTARTS_MAX = 100;
 
-/** The shipped agents whose services replicate their data. */
+/** The shipped agents of databases. */
 export const DATABASE_AGENTS: readonly string[] = ['postgresql', 'mariadb', 'mysql', 'redis'];
+
+/** The shipped agents whose services replicate their data. */
+const REPLICATING_AGENTS: readonly string[] = [...DATABASE_AGENTS, 'files'];
 
 export interface ServiceSettings {
   /** The directory of its agent; empty: the service uses only the scripts in its own directory. */
@@ -76,6 +81,8 @@ const COMMON = {
     every: v.optional(duration(100)),
     fall: answers,
     rise: answers,
+    master: v.optional(checkSetting),
+    standby: v.optional(checkSetting),
     timeout,
   }),
   start: limit,
@@ -147,7 +154,7 @@ export async function parseServiceFile(
   const common = found as Common;
   const { timeout: _, ...status } = common.status;
   const { timeout: __, ...onFailure } = common.failed;
-  checkPolicy(source, agent?.name ?? '', onFailure);
+  checkPolicy(source, agent?.name ?? '', onFailure, status);
   const timeouts = ACTIONS.map((action) => [action, common[action].timeout] as const);
   const service = {
     agent: agent?.folder ?? '',
@@ -157,7 +164,18 @@ export async function parseServiceFile(
     ...(Object.keys(onFailure).length > 0 && { onFailure }),
     timeouts: Object.fromEntries(timeouts.filter(([, time]) => time !== undefined)),
   };
-  return place?.isLocal ? await withLocalAgent(service) : service;
+  return withCheckDigests(place?.isLocal ? await withLocalAgent(service) : service);
+}
+
+/** Adds the checks to the settings that hosts compare. */
+function withCheckDigests(service: ServiceSettings): ServiceSettings {
+  const { status, digests = '' } = service;
+  const words = CHECKED_ROLES.filter((role) => status[role]).map(
+    (role) => `status.${role}=${digestOf(JSON.stringify(status[role]))}`,
+  );
+  return words.length === 0
+    ? service
+    : { ...service, digests: [digests, ...words].join(' ').trim() };
 }
 
 async function withLocalAgent(service: ServiceSettings): Promise<ServiceSettings> {
@@ -171,11 +189,19 @@ async function withLocalAgent(service: ServiceSettings): Promise<ServiceSettings
   };
 }
 
-/** F3: refuses the keys for failures if the agent is that of a database. */
-function checkPolicy(source: ConfigSource, agent: string, policy: FailurePolicy): void {
-  if (!DATABASE_AGENTS.includes(agent)) return;
+/** F3, K1: refuses the keys for failures and checks if the agent replicates data. */
+function checkPolicy(
+  source: ConfigSource,
+  agent: string,
+  policy: FailurePolicy,
+  status: StatusRule,
+): void {
+  if (!REPLICATING_AGENTS.includes(agent)) return;
   const text = `cannot be used with the agent ${agent}: after a failure, koi must compare the data. Remove this key`;
   const problems = Object.keys(policy).map((key) => source.atKey(['failed', key], text));
+  const misplaced = `cannot be used with the agent ${agent}, which has its own checks. Move this key to the application's service`;
+  for (const role of CHECKED_ROLES)
+    if (status[role]) problems.push(source.atKey(['status', role], misplaced));
   if (problems.length > 0) throw new ConfigError(problems);
 }
 
