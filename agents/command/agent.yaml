@@ -4,6 +4,9 @@ description: |
   program ends by itself, the service has failed: the host is no longer master, and koi starts the program again after
   `recovery.delay`, up to `recovery.attempts` times in a row.
 
+  For a worker that exits with 0 after each batch, write `restart: on-success`. koi then starts it again after
+  `restart-delay`, on the master only under its lease. It has failed if it needs more than 5 starts within 10 s.
+
   The program must not go into the background: all its work must end with it. koi runs it without a shell, with exactly
   the given arguments, in a session of its own. To stop the program, koi sends `stop-signal`. After half of the script's
   time, koi kills the program and everything that it has started; if the lease is lost, that is after about 0.35 s by default. If
@@ -54,6 +57,15 @@ settings:
     type: choice
     choices: [TERM, INT, QUIT, HUP, USR1, USR2]
     default: TERM
+  restart:
+    summary: whether a program that exits with 0 is started again, instead of failing
+    type: choice
+    choices: [never, on-success]
+    default: never
+  restart-delay:
+    summary: the pause before that start
+    type: duration
+    default: 100ms
 example: |
   agent: command
   command: [/usr/local/bin/gateway, --port, "8080"]

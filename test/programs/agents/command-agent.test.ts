@@ -20,6 +20,8 @@ import { type Settings, TrialService } from './trial-service.ts';
 /** The agent keeps its state in /run. */
 const asRoot = skipIfMissing(test, missingRoot());
 
+const RESTART = { restart: 'on-success', 'restart-delay': '10' };
+
 /** A service that runs some lines of sh in the foreground. */
 function open(t: ExecutionContext, program: string, settings: Settings = {}): TrialService {
   const defaults = { when: 'master', user: '', directory: '', 'environment-file': '' };
@@ -78,14 +80,53 @@ asRoot('with `when: always` the program runs on every host', async (t) => {
 });
 
 asRoot('a program that exits has failed, and koi learns of it at once', async (t) => {
-  const service = open(t, 'sleep 1000 & exit 3');
+  const service = open(t, 'sleep 1000 & echo first; printf "no *\\n\\n" >&2; exit 3', RESTART);
   t.is(service.runPromoted('promote').code, 0);
   await untilLogs(service, /^\/bin\/sh has ended with 3$/m);
   const asked = join(service.folder, 'tell/ask/50-trial');
   await until(() => existsSync(asked) && processesOf(service) === 0, { every: 20 });
-  t.deepEqual(service.runPromoted('status'), { code: 1, said: 'the program has ended' });
+  const said = '/bin/sh has ended with exit code 3: no *';
+  t.deepEqual(service.runPromoted('status'), { code: 1, said });
   t.is(service.runPromoted('stop').code, 0);
   t.is(service.run('status').code, 0);
+});
+
+asRoot('a clean end is a failure by default, and at the start limit', async (t) => {
+  for (const [settings, starts] of [
+    [{}, 1],
+    [RESTART, 5],
+  ] as const) {
+    const service = open(t, 'echo runs', settings);
+    service.runPromoted('promote');
+    await untilLogs(service, /has ended with 0/);
+    await until(() => service.runPromoted('status').code === 1);
+    t.is(service.log.match(/^runs$/gm)?.length, starts);
+  }
+});
+
+asRoot('a worker starts again without its leftovers, but only under the lease', async (t) => {
+  const service = open(t, 'sleep 1000 & echo runs; mkdir once || touch ../lock.1', RESTART);
+  writeFileSync(join(service.folder, 'lease'), `1 ${Number.MAX_SAFE_INTEGER} 0\n`);
+  service.runPromoted('promote', { KOI_LEASE: service.folder });
+  await until(() => service.runPromoted('status').code === 91);
+  t.is(service.log.match(/^runs$/gm)?.length, 2);
+  t.is(processesOf(service), 0);
+});
+
+asRoot('a worker counts as promoted in its pause, which a demotion ends', async (t) => {
+  const service = open(t, 'true', { ...RESTART, 'restart-delay': '100000' });
+  service.runPromoted('promote');
+  await untilLogs(service, /starts again/);
+  t.is(service.runPromoted('status').code, 90);
+  t.is(service.runPromoted('demote').code, 0);
+  t.is(processesOf(service), 0);
+});
+
+asRoot("the program's user can open /dev/stderr", async (t) => {
+  const service = open(t, 'echo opens >/dev/stderr; kill -KILL $$', { user: 'daemon' });
+  service.runPromoted('promote');
+  await until(() => service.runPromoted('status').code === 1);
+  t.regex(service.log, /\(signal KILL\): opens$/m);
 });
 
 asRoot('F1: a program that has crashed runs again in the same epoch', async (t) => {
