@@ -5,12 +5,24 @@ description: |
 
   While koi manages a unit, systemd does not restart it. It counts the unit as ended when its processes have ended, even
   with `RemainAfterExit=`, and stops it after koi-runner at a shutdown. A drop-in below /run/systemd/system sets this,
-  from `start` to `stop`. So if the unit ends on the master, it has failed: another host takes over, unless
+  from `start` to `stop`. If the unit fails on the master or is stopped by hand, another host takes over, unless
   `failed.restarts` or `failed.failover` say otherwise. A stop ends all of its processes, even with `KillMode=process`.
+
+  A clean end is no failure if the unit has `Restart=always` or `on-success`, or a socket in `triggers`: koi starts it
+  again after `RestartSec=`,
+  under its lease, and not during maintenance. Clean means exit code 0, those of `SuccessExitStatus=`, or SIGTERM, SIGINT,
+  SIGHUP or SIGPIPE. Among these, `RestartForceExitStatus=` and `RestartPreventExitStatus=` apply. An end by `RuntimeMaxSec=`
+  is no failure either, if `Restart=` covers it. A unit that reaches its start limit has failed.
+
+  On a standby, `unit-can-start` fails within 10 s if the unit is missing or masked, or lacks its program, user, group or a
+  required `EnvironmentFile=`. koi skips files that may appear only on a master: those in /run and /tmp, and those outside of
+  the system's directories that `ExecStartPre=`, a mount or a lower service could provide. koi warns if the unit's files or
+  its package's version differ from the master's. To allow that, list `SERVICE.unit-file` or `SERVICE.unit-package` in
+  `runner.differs`.
 
   `systemctl restart` on the master is no failure if it succeeds, but after 30 s the check `unit-active` makes the verdict
   DOWN until it has ended. koi notices a crash or a finished start by hand at once, through a unit `koi-notice-UNIT`. It
-  notices `systemctl stop`, and an end that systemd calls clean, at the next status.
+  notices `systemctl stop`, and a clean end without a restart, at the next status.
 
   A unit that already runs gets the drop-in without a restart, unless its status has a limit below 10 s.
   The check `unit-under-control` warns if it lacks the drop-in. It also warns if a later one sets `Restart=`. A standby with
@@ -36,7 +48,7 @@ description: |
   `container-under-control` warns if it does not, and `image-present` fails on a standby that lacks the image.
 settings:
   unit:
-    summary: the service that is active only on the master
+    summary: the service that is active only on the master; `.service` is optional
     type: text
     required: true
     example: nginx.service
@@ -44,6 +56,11 @@ settings:
     summary: a service that is active on every host, and starts first
     type: text
     example: postgresql@15-main.service
+  triggers:
+    summary: the sockets, timers and path units that start `unit`; koi starts and stops them with it
+    type: text
+    many: true
+    example: [gunicorn.socket]
 example: |
   # systemctl disable --now nginx.service, on every host
   agent: systemd-unit

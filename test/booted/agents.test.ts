@@ -92,7 +92,7 @@ here('a unit is active on the master alone, and systemd leaves it to koi', async
   // As koi does after a lost lease if nothing else works.
   await guest.type(`echo 1 >/sys/fs/cgroup${group}/cgroup.kill`);
   await guest.untilSucceeds('systemctl is-failed web.service');
-  const ended = 'web.service has ended: journalctl --unit=web.service says why';
+  const ended = 'web.service has ended by signal KILL: journalctl --unit=web.service says why';
   t.deepEqual(await run('status', ON_MASTER), { code: 1, said: ended });
   t.is((await run('promote', ON_MASTER)).code, 0);
   for (const _ of [1, 2]) t.deepEqual(await run('demote', ON_MASTER), { code: 0, said: '' });
@@ -289,7 +289,6 @@ here(
       ['webb.service', /^this host has no webb\.service: systemctl list-unit-files shows/],
       ['masked.service', /^masked\.service is masked: systemctl unmask masked\.service$/],
       ['short.service', /^short\.service is of Type=oneshot/],
-      ['web', wanted],
       ['*', wanted],
       ['*.service', wanted],
       ['getty@.service', wanted],

@@ -27,7 +27,7 @@ export const SYNC_CHECK = 'syncs-to-disk';
 export interface Check {
   readonly name: string;
   readonly result: CheckResult;
-  /** The cause and its remedy. Empty if the check has passed, and in readings. */
+  /** The cause and its remedy. Empty if the check has passed, and in readings, except for `COMPARED_CHECKS`. */
   readonly text: string;
   /** How long ago it was tried. Absent in the service of a report, whose readings have it. */
   readonly age?: Duration | undefined;
@@ -97,3 +97,12 @@ export function describeRestartHarm({ name, text }: Pick<Check, 'name' | 'text'>
   const harm = name === 'configuration-starts' ? 'would not start again' : 'must not restart now';
   return `${harm}: ${text}`;
 }
+
+/**
+ * The checks that pass with a value instead of a sentence, which the leader compares between the hosts. Each is
+ * listed with the meaning of that value.
+ */
+export const COMPARED_CHECKS: ReadonlyMap<string, string> = new Map([
+  ['unit-file', 'the checksum of its unit files (see `systemctl cat`)'],
+  ['unit-package', "the version of its unit's package"],
+]);

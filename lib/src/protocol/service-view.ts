@@ -27,7 +27,11 @@ export function viewService(
   const readings = all.find((one) => one.service === service.name);
   if (readings === undefined) return service;
   const { state, checks: reported = [] } = service;
-  const dated = readings.checks.map(({ age = 0, ...check }) => ({ ...check, age: age + elapsed }));
+  const dated = readings.checks.map(({ age = 0, ...check }) => ({
+    ...check,
+    text: '',
+    age: age + elapsed,
+  }));
   const notPassed = reported.map((check) => ({
     ...check,
     age: dated.find(({ name, result }) => name === check.name && result === check.result)?.age,

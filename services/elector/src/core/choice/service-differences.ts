@@ -5,7 +5,9 @@ import {
   type Report,
   type ServiceReport,
 } from '@koi/lib/protocol/report';
+import { COMPARED_CHECKS } from '@koi/lib/protocol/service-health';
 import { CHOICE_RULES } from '../facts/rule-names.ts';
+import type { ReportedEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 
 /** The name and the last report of the master, or else of the last one. Undefined if that is not known. */
@@ -79,6 +81,33 @@ export function differingSettings(host: Report, model: Report): readonly string[
       .map((name) => `${service.name}.${name}`)
       .filter((name) => !isIntendedDifference(name, host, model));
   });
+}
+
+type Measured = Pick<ReportedEntry, 'report' | 'readings'>;
+
+/**
+ * Returns the values of `COMPARED_CHECKS` in which two hosts differ, unless that is intended. A missing value is no
+ * difference: the host may have an earlier release.
+ */
+export function differingValues(host: Measured, model: Measured) {
+  const current = model.readings?.all.filter(({ service }) =>
+    [host, model].every(({ report }) => serviceIn(report, service)),
+  );
+  return (current ?? []).flatMap(({ service, checks }) =>
+    checks.flatMap(({ name, result, text: wanted }) => {
+      const meaning = COMPARED_CHECKS.get(name);
+      if (meaning === undefined || result !== 'passed' || wanted === '') return [];
+      const own = host.readings?.all
+        .find((one) => one.service === service)
+        ?.checks.find((one) => one.name === name);
+      if (own?.result !== 'passed' || own.text === '' || own.text === wanted) return [];
+      const key = `${service}.${name}`;
+      const isIntended = [service, key].some((what) =>
+        isIntendedDifference(what, host.report, model.report),
+      );
+      return isIntended ? [] : [{ service, key, meaning, found: own.text, wanted }];
+    }),
+  );
 }
 
 function differingNames(one: ServiceReport, other: ServiceReport): readonly string[] {

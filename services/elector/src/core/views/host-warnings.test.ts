@@ -16,7 +16,13 @@ function having(part: Partial<ServiceReport> = {}): Partial<Report> {
   return { services: [serviceReportOf('web', { digests: 'agent=aaaa port=1111', ...part })] };
 }
 
-const MASTER = { ...HOLDING, ...having({ state: 'promoted' }) };
+function installed(text: string): Partial<Report> {
+  const checks = [{ name: 'unit-package', result: 'passed', text }] as const;
+  const readings = [{ service: 'web', statusAge: 0, checks, lags: [], progress: undefined }];
+  return { ...having(), readings };
+}
+
+const MASTER = { ...HOLDING, ...installed('2.4'), ...having({ state: 'promoted' }) };
 
 const NEVER_WORKED = having({
   state: 'failed',
@@ -46,6 +52,7 @@ const WARNED: readonly (readonly [title: string, standby: Partial<Report>, says:
   ['has another value', having({ digests: 'agent=aaaa port=2222' }), /values for web\.port\. /],
   ['leaves a setting out', having({ digests: 'agent=aaaa' }), /values for web\.port\. /],
   ['has another agent', having({ digests: 'agent=bbbb unit=3333' }), /values for web\.agent\. /],
+  ['has another package', installed('2.2'), /in web: .* package is 2\.2 instead of 2\.4\. /],
   ['has another priority', having({ priority: 7 }), /values for web\.priority\. /],
   ['has a service that never worked', NEVER_WORKED, /^web has never worked on s: /],
   ['is an hour ahead', { ...having(), reportTime: AT + 3_600_000 }, /^the clock of s is .* ahead /],
@@ -67,6 +74,8 @@ const QUIET: readonly (readonly [title: string, standby: Partial<Report>])[] = [
   ['runs an earlier release, which reports no digests', having({ digests: undefined })],
   ['lacks a service on purpose', { differs: ['web'] }],
   ['has another value on purpose', { ...having({ digests: 'agent=aaaa' }), differs: ['web.port'] }],
+  ['has the same package', installed('2.4')],
+  ['has another package on purpose', { ...installed('2.2'), differs: ['web.unit-package'] }],
   ['is passive', { mode: 'passive' }],
   ['has not read its services directory yet', { state: 'disconnected' }],
   ['is some seconds ahead', { ...having(), reportTime: AT + 59_000 }],

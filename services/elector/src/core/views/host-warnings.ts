@@ -4,7 +4,11 @@ import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
 import { checksAgainst, describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { ReportedEntry } from '../choice/roster.ts';
-import { differingSettings, lackedServices } from '../choice/service-differences.ts';
+import {
+  differingSettings,
+  differingValues,
+  lackedServices,
+} from '../choice/service-differences.ts';
 import type { ClusterView } from '../facts/view.ts';
 import type { ViewSource } from './view-source.ts';
 
@@ -33,11 +37,19 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
     ({ report }) => report.mode === 'active' || report.declined,
   );
   const master = active.find(({ name }) => name === source.charter?.master);
-  const differences = active.flatMap(({ name, report }) => {
-    const found = master === undefined ? [] : differencesOf(report, master.report);
-    return found.length === 0
-      ? []
-      : `${name} differs from the master ${master?.name}: ${found.join('; ')}. ${REMEDY}`;
+  const differences = active.flatMap((host) => {
+    const { name, report } = host;
+    if (master === undefined) return [];
+    const differs = `${name} differs from the master ${master.name}`;
+    const settings = differencesOf(report, master.report);
+    const values = differingValues(host, master).map(
+      ({ service, key, meaning, found, wanted }) =>
+        `${differs} in ${service}: ${meaning} is ${found} instead of ${wanted}. ` +
+        `Install the same on both, or list ${key} in runner.differs in koi.yaml`,
+    );
+    return settings.length === 0
+      ? values
+      : [`${differs}: ${settings.join('; ')}. ${REMEDY}`, ...values];
   });
   // On the master, a service that has never worked is a reason against READY instead.
   const untried = active

@@ -86,7 +86,12 @@ export class LastHealth {
       statusAge: now - this.#statusAt,
       checks: this.#checks
         .slice(0, share)
-        .map(({ name, result, triedAt }) => ({ name, result, text: '', age: now - triedAt })),
+        .map(({ name, result, text, triedAt }) => ({
+          name,
+          result,
+          text: result === 'passed' ? text : '',
+          age: now - triedAt,
+        })),
       lags: this.#work.lags.slice(0, share),
     };
   }

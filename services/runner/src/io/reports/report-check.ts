@@ -12,6 +12,7 @@ import {
   CHECK_RESULTS,
   type Check,
   type CheckResult,
+  COMPARED_CHECKS,
   type Health,
   type Lag,
   PREVENTED,
@@ -195,7 +196,8 @@ function checkOf(entry: Extract<ReportEntry, { kind: 'check' }>): Check {
   const name = nameOf(entry.name, CHECK_NAME_PATTERN, 'a check');
   const result = oneOf(CHECK_RESULTS, entry.result, `the result of the check ${name}`);
   const age = countOf(entry.age ?? 0, `the check ${name}`);
-  const text = result === 'passed' ? '' : lineOf(entry.text, CAUSE_MAX);
+  const compared = COMPARED_CHECKS.has(name) ? lineOf(entry.text, WORK_MAX) : '';
+  const text = result === 'passed' ? compared : lineOf(entry.text, CAUSE_MAX);
   return { name, result, age, text, untried: entry.untried, prevents: entry.prevents };
 }
 
