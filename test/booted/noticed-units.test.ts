@@ -1,7 +1,7 @@
 // Tests on a real systemd which changes of a unit make the agent systemd-unit ask for a status, what that reports,
 // and how quickly the unit goes down.
 import { cpSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import { TestNetwork } from '../daemons/cluster/test-network.ts';
@@ -20,6 +20,9 @@ const AGENT = '/opt/agents/systemd-unit';
 /** These names have characters with a meaning in a unit's file. */
 const TELL = '/run/tell 100%n';
 const UNIT = String.raw`app@one\x2dtwo.service`;
+
+const SERVICE = '/opt/services/70-trial';
+const LEASED = { ...ON_MASTER, KOI_LEASE: '/run' };
 
 /** It has a sandbox and no rights. Like Java, it exits with an error when it is told to stop. */
 const UNIT_FILE = `[Unit]
@@ -45,13 +48,21 @@ test.before('boot', async (t) => {
   const [, option = ''] = network.enter('a');
   const namespace = option.slice('--net='.length);
   const layers = [common, guestBase()];
-  guest = new Guest({ name: 'a', folder, layers, namespace, shared: [], visible: [] });
+  guest = new Guest({
+    name: 'a',
+    folder,
+    layers,
+    namespace,
+    shared: [],
+    visible: [ROOT, dirname(process.execPath)],
+  });
   writeHostNames(guest.upper, 'a', ['a'], network);
   await guest.start();
   await guest.type(`cat >/etc/systemd/system/app@.service <<'END'\n${UNIT_FILE}\nEND`);
 });
 test.beforeEach('take the unit', async (t) => {
   await guest.type(`mkdir -p -m 700 '${TELL}'/{trial,ask} && echo PAUSE=0 >/etc/pause`);
+  await guest.type(`mkdir -p ${SERVICE} && echo 1 ${Number.MAX_SAFE_INTEGER} 0 >/run/lease`);
   t.is(await run('start'), 0);
   await takeChecks();
   await hasAsked();
@@ -70,7 +81,7 @@ async function run(action: string, changes: Readonly<Record<string, string>> = {
   const places = { KOI_AGENT: AGENT, KOI_TELL: `${TELL}/trial` };
   const variables = { ...scriptEnvironment(action, { unit: UNIT }), ...places, ...changes };
   const words = Object.entries(variables).map(([name, value]) => `'${name}=${value}'`);
-  const command = `env -i ${words.join(' ')} ${AGENT}/${action} >>/var/log/scripts.log 2>&1`;
+  const command = `env -C ${SERVICE} -i ${words.join(' ')} ${AGENT}/${action} >>/var/log/scripts.log 2>&1`;
   return (await guest.attempt(command)).code;
 }
 
@@ -87,6 +98,16 @@ async function promote(): Promise<void> {
   await guest.untilSucceeds("pgrep -xf 'sleep 1000'");
   await hasAsked();
 }
+
+const untilEnded = () =>
+  guest.untilSucceeds(`systemctl is-active '${UNIT}' | grep -xE 'inactive|failed'`);
+
+async function endCleanly(): Promise<void> {
+  await guest.untilSucceeds("kill $(pgrep -u nobody -xf 'sleep 1000')");
+  await untilEnded();
+}
+
+const lastLine = () => guest.type('tail -n 1 /var/log/scripts.log');
 
 here('a crash is noticed, and so is a start by hand before the next attempt', async (t) => {
   await promote();
@@ -150,19 +171,22 @@ here(
   async (t) => {
     await promote();
     const main = await systemctl('show -P MainPID');
-    await guest.type(`cd /run/systemd/system && rm koi-notice-* &&
-    sed -i /koi-notice/d */zz-koi.conf && systemctl daemon-reload`);
+    await guest.type(`cd /run/systemd/system && systemctl stop 'koi-started-*' && rm koi-* &&
+    sed -i -E '/koi-(notice|ended)/d' */zz-koi.conf && systemctl daemon-reload`);
     t.is(await run('status', ON_MASTER), 90);
     t.regex(await systemctl('show -P OnFailure'), /koi-notice/);
     t.is(await systemctl('show -P MainPID'), main);
+    await endCleanly();
+    t.is(await run('status', LEASED), 90);
+    await guest.untilSucceeds("pgrep -xf 'sleep 1000'");
   },
 );
 
 /** Adds a drop-in of an administrator to the unit, until the end of the test. */
-async function edit(t: ExecutionContext, lines: string): Promise<void> {
+async function edit(t: ExecutionContext, lines: string, name = 'zzz'): Promise<void> {
   const directory = '/etc/systemd/system/app@.service.d';
-  t.teardown(async () => void (await guest.type(`rm -r ${directory} && systemctl daemon-reload`)));
-  await guest.type(`mkdir ${directory} && printf '[Service]\\n${lines}\\n' >${directory}/zzz.conf &&
+  t.teardown(async () => void (await guest.type(`rm -rf ${directory} && systemctl daemon-reload`)));
+  await guest.type(`mkdir -p ${directory} && printf '[Service]\\n${lines}\\n' >${directory}/${name}.conf &&
     systemctl daemon-reload`);
 }
 
@@ -231,4 +255,151 @@ here("the master's running base unit is taken over, and its failure is reported"
   await guest.untilSucceeds('systemctl is-failed app@base');
   t.is(await run('status', withBase), 90);
   t.regex(await takeChecks(), /base-unit-active/);
+});
+
+here('a clean end is noticed, and the unit starts again only under the lease', async (t) => {
+  await promote();
+  await endCleanly();
+  t.true(await hasAsked());
+  t.is(await run('status', { ...LEASED, KOI_EPOCH: '2' }), 90);
+  t.is(await systemctl('show -P ActiveState'), 'inactive\n');
+  t.is(await run('status', LEASED), 90);
+  await guest.untilSucceeds("pgrep -xf 'sleep 1000'");
+  t.notRegex(await takeChecks(), /failed|warning/);
+});
+
+here('a clean end waits for RestartSec=, and a stop in that pause counts', async (t) => {
+  await edit(t, 'RestartSec=4', 'own');
+  await promote();
+  await endCleanly();
+  await hasAsked();
+  t.is(await run('status', LEASED), 90);
+  await guest.untilSucceeds(`rm '${TELL}/ask/trial'`);
+  t.is(await systemctl('show -P ActiveState'), 'inactive\n');
+  t.is(await run('status', LEASED), 90);
+  await endCleanly();
+  await systemctl('stop');
+  t.is(await run('status', LEASED), 1);
+});
+
+const exits = (code: number) => `ExecStart=\nExecStart=sh -c "echo bye; sleep 0.2; exit ${code}"`;
+
+for (const [what, lines, line] of [
+  ['SuccessExitStatus=', `${exits(3)}\nSuccessExitStatus=3`, /starts again/],
+  ['RuntimeMaxSec=', 'RuntimeMaxSec=1', /starts again/],
+  [
+    'a forced restart',
+    `${exits(75)}\nRestart=no\nSuccessExitStatus=75\nRestartForceExitStatus=TEMPFAIL`,
+    /starts again/,
+  ],
+  ['a prevented restart', `${exits(0)}\nRestartPreventExitStatus=0`, /exit code 0: bye/],
+  ['Restart=on-failure', `${exits(0)}\nRestart = on-failure`, /exit code 0: bye/],
+  ['an error', exits(3), /has ended with exit code 3: bye/],
+  ['a failed start', 'ExecStartPre=sh -c "echo wrong; exit 4"', /exit code 4: wrong/],
+] as const) {
+  here(`the status judges an end with ${what}`, async (t) => {
+    await edit(t, lines, 'own');
+    await run('promote', ON_MASTER);
+    await untilEnded();
+    t.is(await run('status', LEASED), line.test('starts again') ? 90 : 1);
+    t.regex(await lastLine(), line);
+  });
+}
+
+here('clean ends fail at the start limit', async (t) => {
+  await edit(t, '[Unit]\nStartLimitIntervalSec=1h\nStartLimitBurst=2', 'own');
+  await promote();
+  for (const _ of [1, 2]) {
+    await endCleanly();
+    t.is(await run('status', LEASED), 90);
+  }
+  await hasAsked();
+  t.is(await run('status', LEASED), 1);
+  t.regex(await lastLine(), /start-limit-hit/);
+});
+
+/** Returns the checks of a standby's status that remembers nothing. */
+async function standbyChecks(changes = {}): Promise<string> {
+  await guest.type('rm -f /run/koi-*.inspection');
+  await run('status', changes);
+  return await takeChecks();
+}
+
+const MISSING = 'ExecStart=\nExecStart=/srv/app/run';
+
+here('a standby reports what its unit lacks, and nothing else', async (t) => {
+  for (const [lines, lack] of [
+    [MISSING, 'program /srv/app/run'],
+    ['ExecStartPre=absent', 'program /usr/bin/absent'],
+    ['User=absent', 'user absent'],
+    ['EnvironmentFile=/etc/absent', 'EnvironmentFile= /etc/absent'],
+    ['User=absent\nDynamicUser=yes\nExecStartPre=-/usr/bin/absent\nExecStartPre=true'],
+    ['EnvironmentFile=-/etc/absent\nEnvironmentFile=/etc/paus*\nEnvironmentFile=/run/absent'],
+    [`${MISSING}\nRootDirectory=/srv/root`],
+    [`${MISSING}\nUser=absent\nExecStartPre=+/bin/sh /srv/install`],
+  ] as const) {
+    await edit(t, lines);
+    t.is<unknown, unknown>(
+      /unit-can-start failed \d+ the (.*) of /.exec(await standbyChecks())?.[1],
+      lack,
+      lines,
+    );
+  }
+  await edit(t, MISSING);
+  await guest.type(`mkdir ${SERVICE}/../20-mount`);
+  t.notRegex(await standbyChecks(), /unit-can-start/);
+  await systemctl('mask');
+  t.regex(await standbyChecks(), /unit-can-start failed.*masked/);
+  await systemctl('unmask');
+});
+
+here('a standby reports the checksum and the package of a unit', async (t) => {
+  const checksum = async () => /unit-file passed \d+ (\d+)/.exec(await standbyChecks())?.[1];
+  const before = await checksum();
+  await edit(t, 'Nice=1');
+  t.not(await checksum(), before);
+  t.regex(await standbyChecks({ KOI_SET_UNIT: 'getty@tty9' }), /unit-package passed \d+ 2\d\d/);
+});
+
+here('a socket listens only on the master, for a unit without a suffix', async (t) => {
+  const settings = { ...ON_MASTER, KOI_SET_UNIT: 'app@8.4', KOI_SET_TRIGGERS: 'app@8.4.socket' };
+  const states = () => guest.type('systemctl is-active app@8.4.{socket,service} || :');
+  await guest.type(
+    "printf '[Socket]\nListenStream=/run/app.sock' >/etc/systemd/system/app@.socket",
+  );
+  t.is(await run('promote', settings), 0);
+  t.is(await states(), 'active\nactive\n');
+  t.is(await run('demote', settings), 0);
+  t.notRegex(await states(), /^active/m);
+});
+
+here('koi-setup finds what belongs to a unit, and gives its socket back', async (t) => {
+  await guest.type(String.raw`cd /etc/systemd/system && mkdir -p /etc/cron.d /var/lib/shop &&
+    printf '[Service]\nExecStart=sleep 999\nUser=games\nStateDirectory=shop\n' | tee shop.service >bills.service &&
+    printf '[Socket]\nListenStream=/run/shop.sock\n[Install]\nWantedBy=sockets.target\n' >shop.socket &&
+    printf '[Timer]\nOnActiveSec=1d\n' >bills.timer && systemctl start shop.socket bills.timer && cd /etc/cron.d &&
+    echo '@daily games true' | tee carts >carts.dpkg-old && echo '# @daily games true' >shop &&
+    echo '@daily games koi-admin is-master && true' >shop-mail`);
+  const call = (file: string, code: string) =>
+    guest.type(
+      `${process.execPath} -e "import('${join(ROOT, 'services/setup/src', file)}').then((it) => ${code}).then((result) => console.log(JSON.stringify(result)))"`,
+    );
+  const { unit } = JSON.parse(
+    await call('adding/unit-inventory.ts', "it.unitFindings({ settings: { unit: 'shop' } })"),
+  );
+  t.deepEqual(unit.triggers, ['shop.socket']);
+  t.deepEqual(
+    unit.leftovers.map(({ name }: { name: string }) => name),
+    ['shop.socket', 'bills.timer', '/etc/cron.d/carts', '/var/lib/shop'],
+  );
+  const leaver =
+    "{ role: 'primary', setting: (name) => ({ unit: 'shop', triggers: 'shop.socket' })[name] ?? '' }";
+  await call(
+    'leaving/unit-release.ts',
+    `it.SYSTEMD_UNIT.release(${leaver}, it.SYSTEMD_UNIT.inspect(${leaver}))`,
+  );
+  t.is(
+    await guest.type('systemctl is-enabled shop.socket; systemctl is-active shop'),
+    'enabled\nactive\n',
+  );
 });

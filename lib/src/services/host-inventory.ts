@@ -136,6 +136,33 @@ const FoundPooler = v.object({
 
 export type FoundPooler = v.InferOutput<typeof FoundPooler>;
 
+/** Something of a unit's application that does not follow the master. `job-unit`: a timer or a path unit. */
+const UnitLeftover = v.object({
+  kind: v.picklist([
+    'socket',
+    'job-unit',
+    'cron-table',
+    'cron-script',
+    'cron-program',
+    'crontab',
+    'directory',
+  ]),
+  /** A unit or a path. */
+  name: v.string(),
+  /** The service that this unit starts. */
+  service: v.optional(v.string()),
+});
+
+export type UnitLeftover = v.InferOutput<typeof UnitLeftover>;
+
+const FoundUnit = v.object({
+  isActive: v.boolean(),
+  isEnabled: v.boolean(),
+  /** The active or enabled sockets, timers and path units that start it. */
+  triggers: v.optional(Names),
+  leftovers: v.optional(listOf(UnitLeftover)),
+});
+
 /** The part of an inventory that depends on the agent. */
 export const AgentInventory = v.object({
   servers: v.optional(listOf(FoundServer)),
@@ -148,7 +175,7 @@ export const AgentInventory = v.object({
   packages: v.optional(Names),
   /** Another cluster manager that runs, such as Patroni. */
   manager: v.optional(v.string()),
-  unit: v.optional(v.object({ isActive: v.boolean(), isEnabled: v.boolean() })),
+  unit: v.optional(FoundUnit),
   /** The addresses of each interface, with their prefix lengths. */
   interfaces: v.optional(v.record(v.string(), Names)),
 });

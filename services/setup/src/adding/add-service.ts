@@ -16,6 +16,8 @@ import { type AddingExecutor, type AddingStep, checkPrimaryConfiguration } from 
 import { Obstacles } from './obstacles.ts';
 import type { ServiceArguments } from './service-draft.ts';
 import { installSteps, namesOf, type Target } from './service-recipe.ts';
+import { joinPlans, joinSurveys, type Several, splitByUnit } from './several-units.ts';
+import { leftoverAdvice } from './unit-leftovers.ts';
 
 export interface AddingOptions
   extends SurveyOptions,
@@ -119,13 +121,34 @@ async function planRound(
   );
 }
 
-/** Prints where the new service runs, whether koi is READY, and how clients connect. */
+/** Does the same work for each service. Throws the refusals of all together. */
+async function forAll<One, Result>(
+  all: Several<One>,
+  work: (one: One) => Promise<Result>,
+): Promise<Several<Result>> {
+  if (all.length === 1) return [await work(all[0])];
+  const obstacles = new Obstacles();
+  const results: Result[] = [];
+  for (const one of all)
+    await work(one).then(
+      (result) => results.push(result),
+      (error) => obstacles.add(error),
+    );
+  const [first, ...others] = results;
+  if (first === undefined || !obstacles.areNone) throw obstacles.failure();
+  return [first, ...others];
+}
+
+/** Prints where the new services run, whether koi is READY, and how clients connect. */
 async function printResult(
   executor: AddingExecutor,
   session: CommandRun,
-  seen: AddingSurvey,
+  all: Several<AddingSurvey>,
   { connection, advice = [] }: AddingPlan,
 ): Promise<void> {
+  const [seen] = all;
+  const names = all.map((one) => one.draft.name);
+  const [is, run, it] = all.length === 1 ? ['is', 'runs', 'it'] : ['are', 'run', 'them'];
   const { draft, targets, via, maintenance } = seen;
   const cluster = (await executor.cluster(via)) ?? seen.cluster;
   const { master = '', runners = [] } = groupOf(cluster, draft.group) ?? {};
@@ -135,10 +158,13 @@ async function printResult(
   const place = draft.agent.name === 'pgbouncer' ? namesOf(targets) : master;
   const successors = place === master ? `, and ${namesOf(standbys)} can take over` : '';
   const runs = maintenance
-    ? `${draft.name} is in place, and koi starts it after \`koi-admin maintenance off\``
-    : `${draft.name} runs on ${place}`;
+    ? `${names.join(', ')} ${is} in place, and koi starts ${it} after \`koi-admin maintenance off\``
+    : `${names.join(', ')} ${run} on ${place}`;
+  const leftBehind = leftoverAdvice(all);
   const answer = {
     service: draft.name,
+    ...(names.length > 1 && { services: names }),
+    ...(leftBehind.length > 0 && { leftBehind }),
     master,
     hosts: targets.map(({ name }) => name),
     ready: obstacle === undefined,
@@ -147,6 +173,7 @@ async function printResult(
   const page = [
     obstacle === undefined ? `READY: ${runs}${successors}` : `${runs}. Not READY: ${obstacle}`,
     ...advice,
+    ...leftBehind,
     ...(connection === undefined ? [] : ['Clients connect to:', `  ${connection}`]),
   ];
   printAnswer(session, answer, page, 0);
@@ -180,7 +207,7 @@ function withoutSizes(text: string): string {
 export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
   return async (session, [agent = '', ...words], options) => {
     const { name, group, priority, keepConfig = false, dryRun } = options;
-    const wish = { agent, words, name, group, priority };
+    const wishes = splitByUnit({ agent, words, name, group, priority });
     const interpreter = addingInterpreter(executor, options.timeout);
     const take = (steps: readonly AddingStep[]) => takeSteps(session, interpreter, steps, options);
     const trial: Trial = async (steps, obstacles) => {
@@ -200,8 +227,12 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
     const alreadyShown = new Set<string>();
     // Each round installs something, and reveals the next need: the server's package, its cluster, the extensions.
     for (;;) {
-      const seen = await surveyForService(executor, surveying, wish, options);
-      const plan = await planRound(executor, seen, keepConfig, trial);
+      const seen = joinSurveys(
+        await forAll(wishes, (wish) => surveyForService(executor, surveying, wish, options)),
+      );
+      const plan = joinPlans(
+        await forAll(seen, (one) => planRound(executor, one, keepConfig, trial)),
+      );
       const futile = plan.preparation.find(({ title }) => alreadyShown.has(title));
       if (futile !== undefined)
         throw refused(
@@ -230,12 +261,13 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
           ...portTrial,
           ...configuration,
           ...checks.map(({ step }) => step),
-          ...start,
+          ...start.flat(),
+          ...leftoverAdvice(seen).map(remark),
         ]);
       }
       await take(configuration);
       await check(checks);
-      await take(start);
+      await take(start.flat());
       return void (await printResult(executor, session, seen, plan));
     }
   };

@@ -40,12 +40,15 @@ export function registerAddService(program: KoiCommand): void {
     .details(`
 For a database, it finds the host with the data, installs missing packages, and
 makes a password. It checks all hosts before the service starts on any. Then the
-server with the data restarts once, and the other hosts copy it.`)
+server with the data restarts once, and the other hosts copy it.
+
+Each unit= begins a service of its own, with the settings that follow it.`)
     .examples(
       'add-service postgresql --dry-run',
       'add-service postgresql synchronous=strict',
       'add-service virtual-ip address=192.0.2.10/32',
       'add-service systemd-unit unit=nginx',
+      'add-service systemd-unit unit=php8.4-fpm unit=apache2',
     )
     .runs(() => import('./add-service.ts'));
   program

@@ -48,6 +48,9 @@ const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacl
   'systemd-unit': unitRecipe,
 };
 
+/** Steps in stages. Services that are added together have the same stages. */
+type Stages = readonly (readonly AddingStep[])[];
+
 export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice' | 'losses' | 'database'> {
   readonly remarks: readonly string[];
   /** Steps that install or create what is missing. Afterwards the hosts are surveyed again, and the plan may change. */
@@ -63,7 +66,7 @@ export interface AddingPlan extends Pick<Recipe, 'connection' | 'advice' | 'loss
   readonly portTrial: readonly AddingStep[];
   readonly configuration: readonly AddingStep[];
   readonly checks: readonly { readonly host: Target; readonly step: AddingStep }[];
-  readonly start: readonly AddingStep[];
+  readonly start: Stages;
 }
 
 /** The survey, together with the decisions from which the steps are built. */
@@ -308,11 +311,11 @@ export function whyNoFailover({ targets, draft, cluster }: AddingSurvey): string
  * Returns the steps that start the service on the first host, then on the others, and wait until koi is READY. They may
  * begin with a switchover of the whole group to the first host. In maintenance they only install the service.
  */
-function liveSteps(work: PlanContext): readonly AddingStep[] {
+function liveSteps(work: PlanContext): Stages {
   const { draft, via, first, targets, newcomers, cluster, promoted, maintenance } = work;
   const { name: service, group } = draft;
   const others = targets.filter((host) => host !== first);
-  if (maintenance) return [first, ...others].flatMap((host) => startSteps(host, work));
+  if (maintenance) return [[first, ...others].flatMap((host) => startSteps(host, work))];
   const wait = { host: via, service, group, names: targets.map(({ name }) => name) };
   const view = groupOf(cluster, group);
   const isStarting = newcomers.length > 0 && promoted === undefined;
@@ -342,18 +345,20 @@ function liveSteps(work: PlanContext): readonly AddingStep[] {
   const hasOtherMaster =
     view !== undefined && view.runners.length > 0 && view.master !== first.name;
   return [
-    ...(isStarting && hasOtherMaster ? [promote] : []),
-    ...startSteps(first, work),
-    ...(isStarting ? [awaitPromotion] : []),
-    ...lateCheckSteps(work),
-    ...others.flatMap((host) => startSteps(host, work)),
-    {
-      ...wait,
-      kind: 'await-hosts',
-      limit: COPY_MAX,
-      title: `waits until all hosts have ${service}`,
-    },
-    ...(whyNoFailover(work) === undefined ? [awaitReady] : []),
+    isStarting && hasOtherMaster ? [promote] : [],
+    startSteps(first, work),
+    isStarting ? [awaitPromotion] : [],
+    lateCheckSteps(work),
+    others.flatMap((host) => startSteps(host, work)),
+    [
+      {
+        ...wait,
+        kind: 'await-hosts',
+        limit: COPY_MAX,
+        title: `waits until all hosts have ${service}`,
+      },
+    ],
+    whyNoFailover(work) === undefined ? [awaitReady] : [],
   ];
 }
 
@@ -415,6 +420,6 @@ export function planService(
       ...blankHostsOf(work, keepsFiles).map(configure),
     ],
     checks: newcomers.map((host) => ({ host, step: checkStep(host, work) })),
-    start: [...exclusionSteps(work), ...(recipe.takeover ?? []), ...liveSteps(work)],
+    start: [exclusionSteps(work), recipe.takeover ?? [], ...liveSteps(work)],
   };
 }

@@ -101,7 +101,11 @@ function whyOnProbation(group: Group, host: string, service: string): Delay | un
   const found = serviceOn(group, host, service);
   if (found === undefined) return { missing: `${host} has not read ${service} yet` };
   if (!found.onProbation) return undefined;
-  return { missing: `${service} starts on ${host}`, isBusy: WORKING.includes(found.state) };
+  const cause = found.checks.find(({ name }) => name === 'status-master')?.text;
+  return {
+    missing: `${service} starts on ${host}${cause ? `: ${cause}` : ''}`,
+    isBusy: WORKING.includes(found.state),
+  };
 }
 
 /**

@@ -32,6 +32,7 @@ import { DATABASE_KINDS } from './database-kinds.ts';
 import { installerHere, unfinishedPackages } from './package-installer.ts';
 import { providerObstacle } from './provider-inventory.ts';
 import { databaseInventory, listeningPorts, poolerInventory } from './server-inventory.ts';
+import { unitFindings } from './unit-inventory.ts';
 
 /**
  * Parses the text of a koi-service.yaml, with all scalars as strings. Invalid YAML gives an empty object: a mistake in
@@ -97,34 +98,6 @@ function addressFindings({ settings }: InventoryQuestion): AgentInventory {
 function dnsFindings(): AgentInventory {
   if (findProgram('dig') && findProgram('nsupdate')) return {};
   return { packages: [installerHere() === 'apt-get' ? 'bind9-dnsutils' : 'bind-utils'] };
-}
-
-/** Returns whether the systemd unit is active and enabled, or why koi cannot manage it. */
-function unitFindings({ settings }: InventoryQuestion): AgentInventory {
-  const property = (unit: string, name: string) =>
-    tryProgram(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
-  const unit = textIn(settings, 'unit');
-  const missing = [unit, textIn(settings, 'base-unit')].find(
-    (one) => one !== '' && property(one, 'LoadState') !== 'loaded',
-  );
-  // A package alone would serve with its default settings, and koi would take that for a standby.
-  if (missing !== undefined) {
-    return {
-      obstacle: `${missing} is missing or masked: install and configure it on each host first`,
-    };
-  }
-  // An init script is enabled by a target alone.
-  const isEnabled =
-    property(unit, 'UnitFileState').startsWith('enabled') ||
-    /\.target\b/.test(property(unit, 'WantedBy'));
-  const id = property(unit, 'Id');
-  // An alias that a package has put below /usr stays.
-  if (isEnabled && id !== unit && existsSync(join('/etc/systemd/system', unit))) {
-    return {
-      obstacle: `${unit} is an alias, which is removed when koi disables the unit: write unit=${id}`,
-    };
-  }
-  return { unit: { isActive: property(unit, 'ActiveState') === 'active', isEnabled } };
 }
 
 function commandFindings({ settings }: InventoryQuestion): AgentInventory {

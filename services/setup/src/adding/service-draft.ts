@@ -11,6 +11,7 @@ import {
   textIn,
   type Written,
 } from '@koi/lib/services/host-inventory';
+import { fullUnitName } from '@koi/lib/services/unit-name';
 import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { notAChoice } from '@koi/lib/settings/setting';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
@@ -94,8 +95,11 @@ export function pooledService(settings: Written, others: readonly InstalledServi
 /** Appends `.service` to unit names without a suffix, which systemd accepts too. */
 function withUnitSuffixes(agent: string, typed: Written): Written {
   const units = agent === 'systemd-unit' ? ['unit', 'base-unit'] : [];
-  const short = units.filter((name) => /^[^.]+$/.test(textIn(typed, name)));
-  return { ...typed, ...Object.fromEntries(short.map((one) => [one, `${typed[one]}.service`])) };
+  const given = units.filter((name) => name in typed);
+  return {
+    ...typed,
+    ...Object.fromEntries(given.map((one) => [one, fullUnitName(textIn(typed, one))])),
+  };
 }
 
 /** Throws if the hosts' existing copies of the service, `all`, differ from each other or from the command line. */
@@ -116,7 +120,7 @@ function requireSame(
   if (all.some((one) => !deepEqual(partsOf(one), partsOf(existing))))
     throw refused(`the service ${name} exists, and differs between the hosts`, change, rename);
   const differing = [
-    ...differingSettings(agent, typed, written),
+    ...differingSettings(agent, typed, withUnitSuffixes(agent.name, written)),
     ...((wish.group ?? group) === group ? [] : ['--group']),
     ...((wish.priority ?? priority) === priority ? [] : ['--priority']),
   ];

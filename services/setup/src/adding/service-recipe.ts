@@ -24,6 +24,8 @@ export interface Situation {
   readonly usual: Target;
   /** The host on which the service is promoted already. */
   readonly promoted: Target | undefined;
+  /** Only for several units: the name of the host on which all of them start. */
+  readonly firstHost?: string;
   /** Only for a virtual address: the database servers of its group, and why others could not be asked. */
   readonly listeners: readonly Listener[];
   readonly unasked: readonly string[];

@@ -42,6 +42,23 @@ function entriesIn(key: string, value: string): readonly unknown[] {
   throw misused(`${key}: must be a list like [a, b]`, 'or repeat the setting for each entry');
 }
 
+/**
+ * Returns the value of a key such as `status.fall`. A check may be a list or a section in YAML, and a repeated one is a
+ * list too. The hosts validate it.
+ */
+function sectionValue(key: string, value: string, earlier: unknown): unknown {
+  if (key !== 'status.master' && key !== 'status.standby') return value;
+  if (earlier !== undefined) {
+    if (/^\w+:\/\//.test(String(earlier)) || /^[[{]/.test(value))
+      throw misused(`${key} is given twice`, 'write each check after its own unit=');
+    return [earlier, value].flat();
+  }
+  if (!/^[[{]/.test(value)) return value;
+  const document = parseDocument(value, { schema: 'failsafe' });
+  if (document.errors.length === 0) return document.toJS();
+  throw misused(`${key}: must be a URL, or a command in quotes like '[apachectl, -t]'`);
+}
+
 function requireValid(rule: Rule, value: unknown): void {
   const reading = read(rule, value);
   if ('fault' in reading) throw misused(`${rule.name}: ${reading.fault}`);
@@ -59,11 +76,12 @@ export function readTypedSettings(words: readonly string[], agent: AgentFacts): 
   for (const word of words) {
     const [, key, value] = /^([^=]+)=(.*)$/s.exec(word) ?? [];
     if (key === undefined || value === undefined) throw misused(`${word}: must be SETTING=VALUE`);
-    const [action = '', part] = key.split('.');
+    const [action = '', part, deeper] = key.split('.');
     if (ACTIONS.some((one) => one === action)) {
-      if (part === undefined)
+      if (part === undefined || deeper !== undefined)
         throw misused(`${key}: name one of its keys, as in ${key}.timeout=20s`);
-      typed[action] = { ...Object(typed[action]), [part]: value };
+      const section = Object(typed[action]);
+      typed[action] = { ...section, [part]: sectionValue(key, value, section[part]) };
     } else if (key === 'first-host' && DATABASE_KINDS[agent.name]?.startsOnMaster) {
       // The agent has no such setting, but the command needs to know where the data are.
       typed[key] = value;

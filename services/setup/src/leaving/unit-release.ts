@@ -1,6 +1,7 @@
 // Gives systemd the services that have no data: its own units, and virtual addresses, which get a new unit.
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { fullUnitName } from '@koi/lib/services/unit-name';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { enableQuadlet, quadletFileOf, requireNoBootStart } from './quadlet-units.ts';
@@ -16,13 +17,20 @@ import {
 
 export const SYSTEMD_UNIT: Release = {
   inspect({ role, setting }) {
-    const names = { primary: ['base-unit', 'unit'], follower: ['base-unit'], parked: [] }[role];
-    const units = names.map(setting).filter(Boolean);
+    const names = {
+      primary: ['base-unit', 'triggers', 'unit'],
+      follower: ['base-unit'],
+      parked: [],
+    }[role];
+    const units = names
+      .flatMap((name) => setting(name).split('\n'))
+      .filter(Boolean)
+      .map(fullUnitName);
     if (role !== 'primary') requireNoBootStart(setting('unit'));
     return { units: units.map((unit) => usableUnit([unit], unit)), places: {}, settings: {} };
   },
   async release({ role, setting }, { units }) {
-    const [unit, base] = [setting('unit'), setting('base-unit')];
+    const [unit, base] = [fullUnitName(setting('unit')), fullUnitName(setting('base-unit'))];
     // The agent leaves its drop-ins if it was killed.
     for (const one of [unit, base].filter(Boolean))
       rmSync(`/run/systemd/system/${one}.d/zz-koi.conf`, { force: true });
@@ -30,8 +38,10 @@ export const SYSTEMD_UNIT: Release = {
       await writeUnitFile(`${unit}.d/after-koi.conf`, ['[Unit]', `After=${base}`]);
     runOrThrow(['systemctl', 'daemon-reload']);
     // koi has only warned of an enabled unit, and has stopped it after each boot.
-    if (role !== 'primary' && propertyOf(unit, 'UnitFileState') === 'enabled')
-      runOrThrow(['systemctl', 'disable', '--', unit]);
+    for (const one of [unit, ...setting('triggers').split('\n')].filter(Boolean)) {
+      if (role !== 'primary' && propertyOf(one, 'UnitFileState') === 'enabled')
+        runOrThrow(['systemctl', 'disable', '--', one]);
+    }
     const notes: string[] = [];
     for (const one of units) {
       const file = quadletFileOf(one);

@@ -32,7 +32,7 @@ const HARMLESS_SECTIONS: readonly unknown[] = [
 const NAMES: readonly string[] = [
   ...['first-host', 'read-replicas', 'delayed-replicas', 'tls-domain', 'interface'],
   ...['cluster', 'service', 'user', 'program', 'resource-agent', 'unit', 'base-unit'],
-  ...['name', 'zone', 'take-over', 'bgp-sessions'],
+  ...['name', 'zone', 'take-over', 'bgp-sessions', 'triggers'],
 ];
 
 const NAME = /^[\w@./-]+$/;

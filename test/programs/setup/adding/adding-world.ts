@@ -38,6 +38,8 @@ export interface HostSketch
   readonly copyFault?: string;
   /** Why its server would not start again. */
   readonly mistakes?: readonly string[];
+  /** What differs for single systemd units. */
+  readonly units?: Readonly<Record<string, AgentInventory>>;
   readonly lacksAgent?: boolean;
   readonly isOff?: boolean;
 }

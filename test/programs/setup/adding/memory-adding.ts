@@ -126,7 +126,16 @@ async function answerOf(
   if (request.kind === 'catalog') return await catalogOn(world, name, request.agent);
   if (request.kind !== 'inventory') return undefined;
   const { remembered = [] } = world.sketch;
-  return { installer: 'apt-get', ports: [], passwords: {}, remembered, ...has, unfinished };
+  const unit = has.units?.[String(request.settings['unit'])];
+  return {
+    installer: 'apt-get',
+    ports: [],
+    passwords: {},
+    remembered,
+    ...has,
+    ...unit,
+    unfinished,
+  };
 }
 
 function findingsOf({ name, has: { mistakes, extensions = [] } }: AddingHost) {

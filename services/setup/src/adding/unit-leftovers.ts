@@ -1,0 +1,90 @@
+// Tells the user which parts of an application do not follow the master with its units, and the command for each.
+import { basename } from 'node:path';
+import { groupOption } from '@koi/lib/base/group-name';
+import { quotePath } from '@koi/lib/base/quote-path';
+import { listIn, type UnitLeftover } from '@koi/lib/services/host-inventory';
+import { fullUnitName } from '@koi/lib/services/unit-name';
+import { type Draft, withAgent } from './service-draft.ts';
+import type { Situation } from './service-recipe.ts';
+import type { Several } from './several-units.ts';
+
+/** The time and the user of a job in /etc/cron.d, for sed. */
+const JOB_START = String.raw`^\s*(@\w+|[0-9*]\S*(\s+\S+){4})\s+\S+\s+`;
+
+function isWithin(path: string, directory: string): boolean {
+  return `${path}/`.startsWith(directory.replace(/\/*$/, '/'));
+}
+
+/** Returns a sentence and a command for a socket or a job that is active on `hosts`. */
+function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, group: string) {
+  const ask = `koi-admin is-master${groupOption(group)}`;
+  const runs = `${name} runs on ${hosts}, whichever host is master. If it is for the master only,`;
+  const type = `${runs} install it on each host, and type there:`;
+  const edit = `${runs} make it ask \`${ask}\` on each host:`;
+  const word = quotePath(name);
+  switch (kind) {
+    case 'socket':
+      return service === ''
+        ? [
+            `${name} listens on ${hosts}. If nobody needs it, type there:`,
+            `  systemctl disable --now ${word}`,
+          ]
+        : [
+            `${name} starts ${service} on ${hosts}. To run that on the master only:`,
+            `  koi-setup add-service systemd-unit unit=${quotePath(service)}${groupOption(group)}`,
+          ];
+    case 'job-unit': {
+      const file = quotePath(`/etc/systemd/system/${service}.d/master-only.conf`);
+      const write = `printf '[Service]\\nExecCondition=${ask}\\n' | install -D -m 644 /dev/stdin ${file}`;
+      return [type, `  ${write} && systemctl daemon-reload`];
+    }
+    case 'cron-table':
+      return [type, `  sed -i -E 's/${JOB_START}/&${ask} || exit 0; /' ${word}`];
+    case 'cron-script':
+      return [type, `  sed -i '1a ${ask} || exit 0' ${word}`];
+    case 'cron-program':
+      return [edit, `  \${EDITOR:-vi} ${word}`];
+    case 'crontab':
+      return [edit, `  crontab -e -u ${quotePath(basename(name))}`];
+    case 'directory':
+      return [];
+  }
+}
+
+/** Returns a sentence and a command for those directories that overlap with none of a `files` service. */
+function directoryAdvice(found: readonly string[], { name, group, others }: Draft) {
+  const copied = withAgent(others, 'files').flatMap(({ written }) => listIn(written, 'directory'));
+  const left = [...new Set(found)]
+    .filter((path) => !found.some((other) => other !== path && isWithin(path, other)))
+    .filter((path) => !copied.some((other) => isWithin(path, other) || isWithin(other, path)));
+  if (left.length === 0) return [];
+  const settings = left.map((path) => `directory=${quotePath(path)}`).join(' ');
+  const rename = others.some((one) => one.name === 'files') ? ` --name ${name}-files` : '';
+  return [
+    `koi does not copy ${left.join(', ')}. If the next master needs these files:`,
+    `  koi-setup add-service files ${settings}${rename}${groupOption(group)}`,
+  ];
+}
+
+/** Returns the lines about all that the new units leave behind. Other agents have none. */
+export function leftoverAdvice(all: Several<Situation>): readonly string[] {
+  const [{ draft }] = all;
+  const managed = [
+    ...all.map((one) => one.draft.settings),
+    ...draft.others.map(({ written }) => written),
+  ]
+    .flatMap((settings) => [...listIn(settings, 'unit'), ...listIn(settings, 'base-unit')])
+    .map(fullUnitName);
+  const found = all
+    .flatMap(({ targets }) => targets)
+    .flatMap(({ name: host, inventory }) =>
+      (inventory.unit?.leftovers ?? []).map((one) => ({ ...one, host })),
+    )
+    .filter(({ service }) => service === undefined || !managed.includes(service));
+  const jobs = [...new Map(found.map((one) => [one.name, one])).values()].flatMap((one) => {
+    const hosts = new Set(found.filter(({ name }) => name === one.name).map(({ host }) => host));
+    return jobAdvice(one, [...hosts].join(', '), draft.group);
+  });
+  const directories = found.filter(({ kind }) => kind === 'directory').map(({ name }) => name);
+  return [...directoryAdvice(directories, draft), ...jobs];
+}
