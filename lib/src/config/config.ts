@@ -176,7 +176,7 @@ export function configSchema(folder: string) {
             v.pipe(
               v.string(),
               v.regex(
-                /^[^./]+(\.[a-z0-9-]+)?$/,
+                /^[^./]+(\.[a-z0-9-]+|\.status\.(master|standby))?$/,
                 'must be a service like web, or a setting like web.port',
               ),
             ),

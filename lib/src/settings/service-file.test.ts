@@ -7,6 +7,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { makeAgents, PROXY } from './agent.fixture.ts';
 import { shippedAgents } from './agent-folders.ts';
 import { parseServiceFile, readServiceFile, type ServiceSettings } from './service-file.ts';
+import { runsOnlyOnMaster } from './setting-digests.ts';
 
 async function read(
   t: ExecutionContext,
@@ -347,4 +348,15 @@ test('K1: a database refuses checks by name', async (t) => {
   const text = 'agent: redis\npassword-file: /etc/koi/secret\nstatus:\n  standby: [id]\n';
   const [problem = ''] = await refused(t, text, shippedAgents());
   t.regex(problem, /^4:3: status.standby.*cannot be used with the agent redis/);
+});
+
+test('the digests show whether a standby runs the unit or program', async (t) => {
+  for (const [text, expected] of [
+    ['agent: systemd-unit\nunit: a.service', true],
+    ['agent: systemd-unit\nunit: a.service\nbase-unit: b.service', false],
+    ['agent: command\ncommand: [/bin/true]\nwhen: master', true],
+    ['agent: command\ncommand: [/bin/true]\nwhen: always', false],
+    ['{}', false],
+  ] as const)
+    t.is(runsOnlyOnMaster((await read(t, text, shippedAgents())).digests), expected, text);
 });

@@ -1,6 +1,5 @@
 // Reads the koi-service.yaml of a service: the agent whose scripts it uses, that agent's settings, the rules for its
 // status and its failures, and timeouts.
-import { createHash } from 'node:crypto';
 import { dirname } from 'node:path';
 import * as v from 'valibot';
 import {
@@ -28,6 +27,7 @@ import { checkSetting } from './check-setting.ts';
 import { hashOfAgent, localActionsIn } from './local-agent.ts';
 import { readRanges } from './number-ranges.ts';
 import { notAChoice, valueSchema, variableOf } from './setting.ts';
+import { digestOf } from './setting-digests.ts';
 import { defaultPostgresCluster, leavesClusterOpen } from './usual-cluster.ts';
 
 /** The name of this file in a service's directory. */
@@ -241,14 +241,6 @@ function traitsOf(agent: Agent, traits: AgentTraits, variables: ServiceSettings[
       idle !== undefined && Object.entries(idle).every(([name, text]) => textOf(name) === text),
     digests: [`agent=${digestOf(agent.name)}`, ...digests].join(' '),
   };
-}
-
-/**
- * Returns a digest of a setting's value, so short that it reveals no password in a command line. The order of a list's
- * entries does count.
- */
-function digestOf(text: string): string {
-  return createHash('sha256').update(text).digest('hex').slice(0, 4);
 }
 
 /** The agent that a file names. Its settings are unknown without it, so a wrong name is refused at once. */

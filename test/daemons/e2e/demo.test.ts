@@ -76,7 +76,7 @@ test.serial(
     const [, crash = ''] = await demo.says(/curl -X POST (\S+)/);
     t.regex(await (await fetch(crash, { method: 'POST' })).text(), /crashes/);
     // The failover below has epoch 2, so this restart has needed no election.
-    await demo.says(/web.*status exited with code 1: koi restarts it in place/);
+    await demo.says(/web.*status exited with code 1.*: koi restarts it in place/);
     const answer = () => fetch(new URL('/', crash)).then((response) => response.text());
     t.is(await until(() => answer().catch(() => undefined)), `${master}\n`);
     const command = demo.text.match(/sh examples\/demo\/kill-host \S+ /)?.[0] ?? 'no command';

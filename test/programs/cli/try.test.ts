@@ -314,3 +314,15 @@ test.serial(
     t.false(existsSync(join(host.folder, 'pid')));
   },
 );
+
+test.serial('the checks of both roles are tried', async (t) => {
+  const host = new TrialHost(t);
+  const text = 'status: { master: [id], standby: [sh, -c, "echo no settings; exit 1"] }';
+  host.write('20-web/koi-service.yaml', text, 0o644);
+  host.write('20-web/promote', '#!/bin/sh\n');
+  const { exit, out } = await tried(t, host, 'web', '--only-here');
+  t.is(exit, 1);
+  t.regex(out, /^ {2}check +status.master passes/m);
+  t.regex(out, /^- status.standby fails: sh exited with code 1: no settings$/m);
+  t.notRegex(out, /always gives the same answer/);
+});

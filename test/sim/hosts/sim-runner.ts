@@ -55,6 +55,8 @@ export class SimRunner {
   services: readonly ServiceDefinition[];
   /** The services that a story has moved out of that directory. */
   removed: readonly ServiceDefinition[] = [];
+  /** Why the checks of its applications fail. Empty: they pass. */
+  checkProblem = '';
   /** Whether koi-runner runs this group. It does from the moment at which it has seen the group's directory. */
   isOpen: boolean;
   /** Whether the group's directory exists. */
@@ -205,7 +207,7 @@ export class SimRunner {
   #scriptEffects(
     feed: (input: Input) => void,
     does: (point: CrashPoint, act: () => void) => void,
-  ): Pick<ByKind<Effect>, 'run' | 'cut-short' | 'kill'> {
+  ): Pick<ByKind<Effect>, 'run' | 'cut-short' | 'kill' | 'check' | 'cancel-check'> {
     const { scripts } = this;
     return {
       run: (order) => {
@@ -215,6 +217,11 @@ export class SimRunner {
         else does(action, () => scripts.run(order));
       },
       'cut-short': ({ run }) => scripts.cutShort(run),
+      check: ({ run }) =>
+        this.#daemon?.process.deliver(() =>
+          feed({ kind: 'check-ended', run, problem: this.checkProblem }),
+        ),
+      'cancel-check': () => {},
       kill: ({ service }) => does('kill', () => scripts.kill(service)),
     };
   }

@@ -2,6 +2,7 @@
 import { editorOf, type Mutant } from './mutant.ts';
 
 const containment = editorOf('services/runner/src/core/service/containment.ts');
+const checks = editorOf('services/runner/src/core/service/application-checks.ts');
 const kills = editorOf('services/runner/src/core/service/kills.ts');
 const restarts = editorOf('services/runner/src/core/service/restarts.ts');
 const service = editorOf('services/runner/src/core/service/service.ts');
@@ -16,6 +17,13 @@ const HAS_MOVED = { mustHold: 'r-b is master at the end' };
 const HAS_CONTINUED = { mustHold: 'the database of r-c has continued at the end' };
 
 export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
+  {
+    name: 'a host forgets that its check has failed as master',
+    rule: 'K2',
+    edits: [checks('if (failsHost) check', 'if (false) check')],
+    story: 'a-check-fails-on-all-hosts',
+    promise: { mustHold: 'at most 2 epochs' },
+  },
   {
     name: 'a service is never restarted in place',
     rule: 'F1',

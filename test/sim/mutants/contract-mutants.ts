@@ -248,7 +248,7 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a status that a service requests waits for the next round',
     rule: 'M11',
-    edits: [inputRouter('=> this.#parts.supervision.demandStatusOf(service)', '=> void service')],
+    edits: [inputRouter('this.#parts.supervision.demandStatusOf(service)', 'void service')],
     story: 'a-status-that-is-asked-for',
     promise: { mustHold: 'r-b is master at the end' },
   },

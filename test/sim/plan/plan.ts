@@ -121,7 +121,7 @@ export interface Talks {
 /** A service as defined by its folder. */
 export type ServicePlan = Pick<
   ServiceDefinition,
-  'name' | 'priority' | 'extra' | 'status' | 'onFailure'
+  'name' | 'priority' | 'extra' | 'status' | 'onFailure' | 'timeouts'
 >;
 
 /** M14: a service that passes clients on to the master. */

@@ -35,6 +35,7 @@ const DEFAULTS = {
   group: '',
   restarts: '',
   'no-failover': '',
+  checked: '',
   first: '1s',
   status: '10s',
   recovery: '2s',
@@ -240,6 +241,10 @@ class ClusterOptions {
         status,
         extra: name === PROXY.name ? PROXY.extra : extra,
         onFailure: this.#policyOf(name),
+        ...(this.list('checked').includes(name) && {
+          status: { ...status, master: { url: 'http://localhost/' } },
+          timeouts: { promote: 5_000 },
+        }),
       };
     });
   }

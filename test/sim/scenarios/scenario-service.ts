@@ -27,6 +27,9 @@ export const SERVICE_COMMANDS: readonly CommandForm[] = [
     scripts.hanging = false;
     scripts.behave();
   }),
+  form(`the checks of (${RUNNER}) fail`, ({ stage }, name) => {
+    runner(stage, name).checkProblem = 'it answers 500';
+  }),
   form(`break (\\S+) of (${RUNNER})`, ({ stage }, service, name) => {
     scriptsOf(stage, name, service).break(service);
   }),

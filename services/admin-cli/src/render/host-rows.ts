@@ -2,9 +2,15 @@
 import { durationMs } from '@bufbuild/protobuf/wkt';
 import type { Elector } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Runner, RunnerMode, RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
-import { CheckResult, ReadReplicaState, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
+import {
+  CheckResult,
+  ReadReplicaState,
+  type Service,
+  ServiceState,
+} from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
+import { runsOnlyOnMaster } from '@koi/lib/settings/setting-digests';
 import { line, type Page, type Row, type Span, span, tree } from '@koi/lib/terminal/page';
 import {
   formatAge,
@@ -131,7 +137,10 @@ function serviceRows(services: readonly Service[], detail: Detail): readonly Row
     remarksOn(one, detail).every(({ text }) => text === '');
   const shares = detail === 'brief' && services.length > OWN_ROWS_MAX && services.every(isPlain);
   if (first === undefined || !shares) return services.map((one) => serviceRow(one, detail));
-  const cells = [services.map(({ name }) => name).join(', '), serviceStateSpan(first.state)];
+  const cells = [
+    services.map(({ name }) => name).join(', '),
+    stateOf(services.find(({ digests }) => runsOnlyOnMaster(digests)) ?? first),
+  ];
   const below = services.flatMap((one) =>
     healthLines(one, detail).map((text) => line(`${one.name}: `, text)),
   );
@@ -140,12 +149,18 @@ function serviceRows(services: readonly Service[], detail: Detail): readonly Row
 
 /** Returns a service's row: priority, name, state and remarks, with the lines on its health below. */
 export function serviceRow(service: Service, detail: Detail): Row {
-  const { priority, name, state } = service;
+  const { priority, name } = service;
   const order = span(priority === undefined ? '' : String(priority).padStart(2, '0'), 'quiet');
   return {
-    cells: [order, name, serviceStateSpan(state), ...remarksOn(service, detail)],
+    cells: [order, name, stateOf(service), ...remarksOn(service, detail)],
     below: healthLines(service, detail),
   };
+}
+
+/** Returns a service's state. People would read "started" as a unit or program that runs. */
+function stateOf({ state, digests }: Service): Span {
+  const isIdle = state === ServiceState.STARTED && runsOnlyOnMaster(digests);
+  return isIdle ? span('standing by') : serviceStateSpan(state);
 }
 
 function remarksOn(service: Service, detail: Detail): readonly Span[] {

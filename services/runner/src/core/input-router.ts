@@ -77,7 +77,15 @@ export class InputRouter {
       this.#parts.supervision.onStarted(run, processId, now),
     'script-ended': (input, now) => this.#onScriptEnd(input, now),
     killed: ({ service }) => this.#parts.supervision.kills.onKilled(service),
-    'status-wanted': ({ service }) => this.#parts.supervision.demandStatusOf(service),
+    'status-wanted': ({ service }, now) => {
+      this.#parts.supervision.demandStatusOf(service);
+      this.#parts.checks.onStatusWanted(service, now);
+    },
+    'check-ended': ({ run, problem }, now) => {
+      const promotion = this.#parts.checks.onEnded(run, problem, now);
+      if (promotion)
+        this.#parts.reporting.scriptClock.note(promotion.service, 'promote', promotion.took);
+    },
   };
 
   #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {
@@ -96,7 +104,8 @@ export class InputRouter {
     };
     const failure = supervision.onEnded(run, { end, reported }, circumstances, now);
     if (failure !== undefined) this.#parts.fail([failure], now);
-    if (end.kind === 'exited') {
+    // K2: such a promotion is measured when its check passes.
+    if (end.kind === 'exited' && !(running.action === 'promote' && service.awaitsCheck)) {
       reporting.scriptClock.note(name, running.action, now - running.since);
     }
     if (failure === undefined && hasDeclined(running.action, end, reported)) {

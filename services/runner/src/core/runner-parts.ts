@@ -13,6 +13,7 @@ import { BulletinSubscriber } from './report/bulletin-subscriber.ts';
 import { ElectorContact } from './report/elector-contact.ts';
 import { Reporting } from './report/reporting.ts';
 import { stateOf } from './report/runner-state.ts';
+import { ApplicationChecks } from './service/application-checks.ts';
 import { Recovery, type ServiceFailure } from './service/failure-recovery.ts';
 import { HeldDeclines } from './service/held-declines.ts';
 import type { Role } from './service/held-failures.ts';
@@ -27,6 +28,7 @@ export class RunnerParts {
   readonly say: Say;
   readonly ownLease: OwnLease;
   readonly supervision: Supervision;
+  readonly checks: ApplicationChecks;
   readonly recovery: Recovery;
   readonly lostRecord: LostRecord;
   readonly lostLease: LostLeaseSteps;
@@ -59,6 +61,7 @@ export class RunnerParts {
     this.roundAt = now;
     this.ownLease = new OwnLease(this.options, this.say, found?.lease);
     this.supervision = new Supervision(this.options, emit, found);
+    this.checks = new ApplicationChecks(this.supervision, this.options, emit);
     this.#heldDeclines = new HeldDeclines(this.supervision, this.say);
     this.recovery = new Recovery(this.options, found?.recovery);
     this.lostRecord = new LostRecord(options.heartbeat, this.supervision, now, found);

@@ -172,7 +172,7 @@ test.serial('is a dangling link: it is ignored, and warned about once', async (t
 });
 
 const failing: readonly (readonly [string, string, RegExp])[] = [
-  ['fails', 'fails with a code', /^start exited with code 3$/],
+  ['fails', 'fails with a code', /^start exited with code 3: \w/],
   ['closes-output', 'closes its output, and fails later', /^start exited with code 4$/],
   ['dies-by-signal', 'exits by signal', /^start was ended by SIGABRT$/],
   ['bad-interpreter', 'has a bad interpreter', /the interpreter of .*start, does not exist/],

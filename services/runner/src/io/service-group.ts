@@ -32,6 +32,7 @@ import { servicesInHandBack } from './hand-back-notes.ts';
 import { stateDiskWarning } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
 import { describeFoundRecord, RecordStore } from './record-store.ts';
+import { CheckRunner } from './script/check-runner.ts';
 import { inBatches } from './script/event-batches.ts';
 import { FolderLock } from './script/folder-lock.ts';
 import { type KnownScript, ScriptRunner } from './script/script.ts';
@@ -108,6 +109,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     ...inBatches(feed),
   });
   scripts.place(places);
+  const checks = new CheckRunner((service) => scripts.plans.checkPlaceOf(service), feed);
   const hookEnvironment = { PATH: SCRIPT_PATH, KOI_CLUSTER: cluster, KOI_NODE: name };
   const deadmanLink = new DeadmanLink({
     stateDirectory,
@@ -172,6 +174,8 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     },
     run: (order) => scripts.run(order),
     'cut-short': ({ run }) => scripts.cutShort(run),
+    check: (order) => void checks.run(order).catch(onFault),
+    'cancel-check': ({ run }) => checks.cancel(run),
     kill: ({ service, reason }) => scripts.kill(service, reason),
     'read-folder': () => void readFolder().catch(onFault),
     reconfigure: () => void reload.reload('told by the leader').catch(unlessConfigError(onFault)),

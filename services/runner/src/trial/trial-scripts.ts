@@ -128,6 +128,8 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
         runner.run({ run: runs, service: entry.name, action, timeout, environment });
       });
     },
+    /** Where the command of a check runs. */
+    checkPlace: () => runner.plans.checkPlaceOf(entry.name),
     /** The last lines of the last script's output. */
     lastLines: () => lastLines,
     /** Whether the last script had to replace a resident agent that had ended or hung. */

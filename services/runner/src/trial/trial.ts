@@ -4,13 +4,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters';
-import type { TakedownReason } from '@koi/lib/base/service-action';
+import type { CheckedRole, TakedownReason } from '@koi/lib/base/service-action';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { scriptTimeouts } from '@koi/lib/config/config';
-import { timeoutOf } from '../core/facts/options.ts';
+import { checkTimesOf, timeoutOf } from '../core/facts/options.ts';
 import type { Level } from '../core/facts/record.ts';
 import type { Action } from '../core/facts/service-definition.ts';
 import { describeEnd, type Outcome, outcomeOf } from '../core/service/script-outcome.ts';
+import { runCheck } from '../io/script/check-runner.ts';
 import {
   isExpectedStatus,
   judgeStatus,
@@ -67,11 +68,14 @@ export async function runTrial(
   let over = '';
   /** The highest state in which the service may be. */
   let level: Level = 'stopped';
+  /** Ends the running check. */
+  let checkStop = new AbortController();
 
   /** Ends the trial and its running script early. The service is then taken down. */
   function interrupt(reason: string): void {
     over ||= reason;
     scripts.cutShort();
+    checkStop.abort();
   }
 
   async function run(): Promise<void> {
@@ -85,7 +89,9 @@ export async function runTrial(
     }
     try {
       await tryAll();
-      findings.push(...judgeStatus(answers));
+      // A check can take the place of a status script.
+      if (!entry.status?.master || !entry.missing?.includes('status'))
+        findings.push(...judgeStatus(answers));
     } catch (error) {
       if (!(error instanceof Interruption)) throw error;
       say(`\nthe trial ends early: ${over}\n`);
@@ -123,10 +129,11 @@ export async function runTrial(
   async function tryAll(): Promise<void> {
     if ((await twice('start')) === undefined) return;
     const isReady = await askStatus('start');
+    await tryCheck('standby');
     untried = objection;
     if (!isReady) untried ||= 'its status does not say that it can be promoted';
     const isMaster = untried === '' && (await twice('promote')) !== undefined;
-    if (isMaster) await askStatus('promote');
+    if (isMaster && (await askStatus('promote'))) await tryCheck('master');
     if (level === 'promoted') {
       const took = await twice('demote', 'lost-lease');
       findings.push(...judgeTime('demote', took ?? 0, config));
@@ -136,6 +143,32 @@ export async function runTrial(
     await askStatus('stop');
     await clear();
     if (isMaster) await tryKill();
+  }
+
+  /** Runs the check of a role, if there is one. That of the master is repeated for as long as a start may take. */
+  async function tryCheck(role: CheckedRole): Promise<void> {
+    const check = entry.status?.[role];
+    if (check === undefined) return;
+    const { timeout, start } = checkTimesOf(entry, scriptTimeouts(config));
+    const begun = performance.now();
+    const attempt = async () => {
+      checkStop = new AbortController();
+      const found = over || (await runCheck(check, scripts.checkPlace(), timeout, checkStop));
+      if (over !== '') throw new Interruption();
+      return found;
+    };
+    let problem = await attempt();
+    if (role === 'master' && problem !== '')
+      say(`  check    status.master is awaited for ${describeDuration(start)}: ${problem}\n`);
+    while (role === 'master' && problem !== '' && performance.now() - begun < start) {
+      await sleep(ASK_AGAIN);
+      problem = await attempt();
+    }
+    const took = performance.now() - begun;
+    const result = `status.${role} ${problem === '' ? 'passes' : `fails: ${problem}`}`;
+    say(`  check    ${result}, ${describeDuration(took)}\n`);
+    steps.push({ action: 'status', result, ms: Math.round(took) });
+    if (problem !== '') findings.push(result);
   }
 
   /** Promotes and kills the service, and checks what survives and what its status reports. */

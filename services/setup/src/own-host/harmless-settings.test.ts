@@ -64,3 +64,8 @@ test('koi.yaml loses its comments and its webhook', (t) => {
   t.deepEqual(parse(text), { cluster: 'shop', notify: { webhook: '(hidden)' } });
   t.is(redactConfig('notify: /bin/page').text, 'notify: /bin/page\n');
 });
+
+test('a check is hidden, even an argument that is a number', (t) => {
+  const written = 'status: { master: "http://a:1234@b/", standby: [login, 1234], fall: 3 }';
+  t.notRegex(redactService(written, []).text, /1234/);
+});

@@ -68,7 +68,7 @@ export function redactService(written: string, agents: readonly Agent[]): Redact
   const agent = agents.find(({ name }) => name === Object(content).agent);
   return redact(content, KEY, (value, [key, ...below]) => {
     if (key === 'agent') return value === agent?.name;
-    if (ACTIONS.some((action) => action === key)) return AMOUNT.test(value);
+    if (ACTIONS.some((action) => action === key)) return below.length <= 1 && AMOUNT.test(value);
     const setting = agent?.settings.find(({ name }) => name === key);
     // koi cannot know what the texts of a local agent mean.
     if (agent?.name.startsWith(LOCAL_PREFIX) && setting?.type === 'text') return false;

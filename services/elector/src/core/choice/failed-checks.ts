@@ -1,6 +1,6 @@
 // Finds the checks of a runner's services that have failed. They never make a runner unelectable: a host that may not
 // work is better than none.
-import { type Report, RUNNING_CHECK } from '@koi/lib/protocol/report';
+import { APPLICATION_CHECKS, type Report, RUNNING_CHECK } from '@koi/lib/protocol/report';
 import type { Check, Prevented } from '@koi/lib/protocol/service-health';
 
 export type FailedCheck = Check & { readonly service: string };
@@ -32,11 +32,40 @@ export function containedOutages(
 }
 
 /**
- * Returns the first failed check that may explain why a host cannot be master, or undefined if there is none. Ignores
- * contained services, without which a host keeps its role.
+ * Returns the first failed check that may explain why a host cannot be master, or undefined if there is none. Only the
+ * services count that are not promotable, or if all are, those that replicate data. A host keeps its role without a
+ * contained service.
  */
 export function explainingCheck({ services }: Report): FailedCheck | undefined {
-  return failedChecks({ services: services.filter(({ contained }) => !contained) })[0];
+  const needed = services.filter(({ contained }) => !contained);
+  const unready = needed.filter(({ promotable }) => !promotable);
+  const causes = unready.length > 0 ? unready : needed.filter(({ replication }) => replication);
+  return failedChecks({ services: causes })[0];
+}
+
+/**
+ * K2, K3: whether a standby's failed check says nothing against moving other services there: `status.standby` of a
+ * contained service, or a failure of `status.master` in the past.
+ */
+export function concernsOnlyItsService(
+  { name, service }: FailedCheck,
+  { services }: Report,
+): boolean {
+  if (name !== APPLICATION_CHECKS.standby) return name === APPLICATION_CHECKS.master;
+  return services.some((one) => one.name === service && one.contained);
+}
+
+/** K2, K3: whether this is an application's check that is only awaited, as after each change of the role. */
+export function isAwaitedApplication({ name, untried = false }: Check): boolean {
+  return untried && (name === APPLICATION_CHECKS.master || name === APPLICATION_CHECKS.standby);
+}
+
+/** K2: returns the last answer of an application whose promotion waits for its check, as ": TEXT", or else ''. */
+export function awaitedAnswer(report: Report | undefined): string {
+  const awaited = failedChecks(report ?? { services: [] }).find(
+    (check) => isAwaitedApplication(check) && check.text !== '',
+  );
+  return awaited === undefined ? '' : `: ${awaited.text}`;
 }
 
 /**

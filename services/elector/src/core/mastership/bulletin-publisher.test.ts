@@ -210,3 +210,21 @@ test('a service that fails on all hosts alike hides no healthy standby from the 
   const member = driver.assigned('r')?.bulletin?.members.find(({ name }) => name === 's');
   t.like(member, { healthyStandby: undefined, healthyIn: ['address'] });
 });
+
+test('K3: the check of an application without failover hides no healthy standby from a database', (t) => {
+  const failing = (name: string) => [{ name, result: 'failed', text: '' } as const];
+  const web = serviceReportOf('web', { contained: true, checks: failing('status-standby') });
+  const driver = led();
+  attachAll(driver);
+  const r = {
+    ...HOLDING,
+    services: [serviceReportOf('db', { checks: failing('disk') })],
+    bulletin: 0,
+  };
+  reporting(driver, LED_AT + 50, LED_AT + 500, {
+    r,
+    s: { services: [serviceReportOf('db'), web] },
+  });
+  reporting(driver, LED_AT + 550, LED_AT + 550, { r });
+  t.true(driver.assigned('r')?.bulletin?.members.find(({ name }) => name === 's')?.healthyStandby);
+});

@@ -4,7 +4,7 @@ import type { Instant } from '@koi/lib/base/time';
 import { type Bulletin, bulletinOf, type Member, VALUES_MAX } from '@koi/lib/protocol/bulletin';
 import { isEstablished } from '@koi/lib/protocol/report';
 import { rejection } from '../choice/eligibility.ts';
-import { failedChecks, hasFailedCheck } from '../choice/failed-checks.ts';
+import { concernsOnlyItsService, failedChecks, hasFailedCheck } from '../choice/failed-checks.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import { homeOrdersOf } from '../choice/service-homes.ts';
 import type { Charter } from '../facts/charter.ts';
@@ -51,9 +51,13 @@ export class BulletinPublisher {
     const { roster, options } = this.#dependencies;
     const other = roster.get(name);
     if (report === undefined || !hasFailedCheck(report) || other?.report === undefined) return {};
-    const [troubled = [], own = []] = [report, other.report].map((one) =>
-      failedChecks(one).map(({ service }) => service),
-    );
+    const standby = other.report;
+    const troubled = failedChecks(report).map(({ service }) => service);
+    const own = failedChecks(standby)
+      .filter(
+        (check) => troubled.includes(check.service) || !concernsOnlyItsService(check, standby),
+      )
+      .map(({ service }) => service);
     // A host without the service has no failed check either.
     const services = other.report.services.filter(isEstablished).map((one) => one.name);
     if (

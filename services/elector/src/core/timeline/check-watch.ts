@@ -7,6 +7,7 @@ import {
   type FailedCheck,
   failedChecks,
   hasFailedCheck,
+  isAwaitedApplication,
 } from '../choice/failed-checks.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { EventNote } from './timeline-writer.ts';
@@ -39,7 +40,10 @@ export class CheckWatch {
   update(report: Report | undefined, now: Instant): EventNote | undefined {
     if (report === undefined || hasFailedCheck(report)) {
       this.#calmSince = NEVER;
-      return report && this.#onFailed(failedChecks(report));
+      return (
+        report &&
+        this.#onFailed(failedChecks(report).filter((check) => !isAwaitedApplication(check)))
+      );
     }
     if (!this.#isFailing) return undefined;
     this.#calmSince = Math.min(this.#calmSince, now);

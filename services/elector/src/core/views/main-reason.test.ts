@@ -15,7 +15,7 @@ const BROKEN: Partial<Report> = {
 
 const CASES: readonly (readonly [string, Runners, Partial<Charter>, string, 'planned'?])[] = [
   ['a dead standby', { p: PASSIVE }, { runners: ['p', 'r', 's'] }, 's does not answer'],
-  ['a failed service', { p: PASSIVE, s: BROKEN }, {}, 'db has failed on s'],
+  ['a failed service', { p: PASSIVE, s: BROKEN }, {}, 'db has failed on s: start: it ended with 1'],
   [
     'a failed check',
     { p: PASSIVE, s: FULL },
@@ -27,6 +27,20 @@ const CASES: readonly (readonly [string, Runners, Partial<Charter>, string, 'pla
     { p: PASSIVE, s: needing({ backlog: 60_000 }) },
     {},
     'a takeover by s would take too long',
+  ],
+  [
+    "a service that is not ready, beside another one's failed check",
+    {
+      s: {
+        state: 'live',
+        services: [
+          serviceReportOf('web', { checks }),
+          serviceReportOf('db', { promotable: false }),
+        ],
+      },
+    },
+    {},
+    's is not ready to take over',
   ],
   ['only passive hosts', { p: PASSIVE }, {}, 'there is no standby'],
   [
@@ -43,7 +57,12 @@ const CASES: readonly (readonly [string, Runners, Partial<Charter>, string, 'pla
     'an administrator has stopped s',
     'planned',
   ],
-  ['a failure beside planned work', { s: {}, u: BROKEN }, { stopped: ['s'] }, 'db has failed on u'],
+  [
+    'a failure beside planned work',
+    { s: {}, u: BROKEN },
+    { stopped: ['s'] },
+    'db has failed on u: start: it ended with 1',
+  ],
 ];
 
 for (const [title, runners, charter, text, planned] of CASES) {

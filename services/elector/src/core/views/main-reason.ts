@@ -54,7 +54,8 @@ export function unelectable(host: string, input: RuleInput): MainReason | undefi
   const predicate = PREDICATES[rule];
   if (predicate !== undefined && rule !== 'not-in-sync') return unplanned(`${host} ${predicate}`);
   const failed = report?.services.filter(isEssential).find(({ failure }) => failure !== '');
-  if (failed !== undefined) return unplanned(`${failed.name} has failed on ${host}`);
+  if (failed !== undefined)
+    return unplanned(`${failed.name} has failed on ${host}: ${failed.failure}`);
   const check = report && explainingCheck(report);
   if (check !== undefined) return failedCheckOn(host, check);
   return unplanned(`${host} ${predicate ?? 'is not ready to take over'}`);

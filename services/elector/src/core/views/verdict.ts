@@ -1,7 +1,12 @@
 // Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages show this verdict,
 // and have no rules of their own.
 import { awaitedServices, isComplete, isEstablished } from '@koi/lib/protocol/report';
-import { checksAgainst, containedOutages, describeFailedChecks } from '../choice/failed-checks.ts';
+import {
+  awaitedAnswer,
+  checksAgainst,
+  containedOutages,
+  describeFailedChecks,
+} from '../choice/failed-checks.ts';
 import { type ClusterView, type RunnerView, VERDICT_STATES, type Verdict } from '../facts/view.ts';
 import { lastTopicEvent, TOPICS } from '../timeline/protection-events.ts';
 
@@ -52,7 +57,7 @@ function outagesOn({ name, state, report }: RunnerView, view: NamedView): readon
   const isReported =
     lastTopicEvent(TOPICS.outage, view.decisions, view.name || undefined)?.rule ===
     TOPICS.outage.bad;
-  return isReported ? [`the master ${name} does not run its services`] : [];
+  return isReported ? [`the master ${name} does not run its services${awaitedAnswer(report)}`] : [];
 }
 
 /** Names the services that the master still has to promote. Until then its clients fare as without a master. */
@@ -61,7 +66,9 @@ function unfinishedPromotion({ name, report }: RunnerView): string | undefined {
     (one) => isEstablished(one) && one.state !== 'promoted' && !one.restarting,
   );
   if (open.length === 0) return undefined;
-  return `${name} has not promoted ${open.map((one) => one.name).join(', ')} yet`;
+  const leaving = open.filter(({ state }) => state === 'demoting');
+  if (leaving.length > 0) return `${name} is demoting ${leaving.map((one) => one.name).join(', ')}`;
+  return `${name} has not promoted ${open.map((one) => one.name).join(', ')} yet${awaitedAnswer(report)}`;
 }
 
 /** Describes the services that koi has stopped for a hand-back, and that systemd has not started. */

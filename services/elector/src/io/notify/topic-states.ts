@@ -1,6 +1,7 @@
 // Says for each topic that people hear of how a group of services stands at this moment.
 import { isComplete } from '@koi/lib/protocol/report';
 import {
+  awaitedAnswer,
   checksAgainst,
   containedOutages,
   describeFailedChecks,
@@ -80,7 +81,9 @@ export function outageStateOf(view: ClusterView): TopicState {
     return { state: 'good', text: `up again: ${holder.name} serves as master` };
   const isMeant = manual || (runners.length > 0 && runners.every(({ stopped }) => stopped));
   const cause =
-    master === undefined ? 'nobody is master' : `the master ${master} does not run its services`;
+    master === undefined
+      ? 'nobody is master'
+      : `the master ${master} does not run its services${awaitedAnswer(holder?.report)}`;
   return {
     state: isMeant || (holder && restartsService(holder)) ? 'planned' : 'bad',
     text: `down: ${cause}${waiting && `. koi waits: ${waiting}`}`,

@@ -94,6 +94,8 @@ export type Input =
   | { readonly kind: 'elector-heard'; readonly elector: string; readonly fewer?: boolean }
   | { readonly kind: 'assignment'; readonly elector: string; readonly assignment: Assignment }
   | ScriptEvent
+  /** K1: `problem` says why the check has failed, and is empty if it has passed. */
+  | { readonly kind: 'check-ended'; readonly run: number; readonly problem: string }
   /**
    * A batch of script events, in order. A step examines all services, so one step per event would be slow with many
    * services.

@@ -56,6 +56,22 @@ export function isTimeoutSet(
   return own?.[action] !== undefined || setTimeouts.includes(action);
 }
 
+/** The defaults of `checkTimesOf`. */
+const CHECK_TIMEOUT: Duration = 10_000;
+const APPLICATION_START_MAX: Duration = 120_000;
+
+/** K2: returns the `timeout` of one check, and how long an application may take to `start` until it passes. */
+export function checkTimesOf(
+  definition: ServiceDefinition,
+  options: Pick<RunnerOptions, 'timeouts'>,
+): { readonly timeout: Duration; readonly start: Duration } {
+  const { status = CHECK_TIMEOUT, promote } = definition.timeouts ?? {};
+  return {
+    timeout: status,
+    start: promote ?? Math.max(APPLICATION_START_MAX, options.timeouts.promote),
+  };
+}
+
 /** The options that a reload can change. */
 export type ChangeableOptions = Pick<
   RunnerOptions,

@@ -1,5 +1,6 @@
 // Defines the record that lets the next koi-runner process continue where the last one ended (M6). The core only
 // builds the record; io/record-store.ts stores it under /run, with times since boot.
+import type { CheckedRole } from '@koi/lib/base/service-action';
 import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Assignment, FailureReport, ServiceState } from '@koi/lib/protocol/report';
 import type { Action, ScriptSettings, ServiceDefinition } from './service-definition.ts';
@@ -79,6 +80,20 @@ export type RestartStage = 'none' | 'failed' | 'stopping' | 'starting';
 /** S1: a frozen primary is `kept` for a new lease. One that is `ending` is killed next, and never thawed. */
 export type SuspensionStage = 'kept' | 'ending';
 
+/**
+ * K2, for `status.master`. `starting`: the promotion waits for its first pass. `new`: it was written while the service
+ * was promoted, and has not passed since, so the check itself may be wrong. `in-force`: its failures count.
+ */
+export type CheckStage = 'starting' | 'new' | 'in-force';
+
+/** The stored fields of a `CheckState`. */
+export interface CheckRecord {
+  readonly stage: CheckStage;
+  readonly role?: CheckedRole | undefined;
+  readonly problem?: string | undefined;
+  readonly pastFailure: string;
+}
+
 /** The stored fields of a `Service`, where they are described. */
 export interface ServiceRecord {
   readonly definition: ServiceDefinition;
@@ -103,6 +118,8 @@ export interface ServiceRecord {
   readonly probation?: ProbationRecord | undefined;
   /** Absent: it has reported no data. */
   readonly hasData?: boolean | undefined;
+  /** Absent: it has neither `status.master` nor `status.standby`. */
+  readonly check?: CheckRecord | undefined;
   /** Absent: it was never restarted in place. */
   readonly restarts?: RestartsRecord | undefined;
   /** The settings that its scripts get until its restart. Absent: those of its definition. */

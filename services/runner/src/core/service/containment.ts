@@ -14,6 +14,7 @@ import type { Say } from '../facts/effect.ts';
 import type { RunnerOptions } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Probation } from './probation.ts';
+import { withLastLine } from './script-outcome.ts';
 import type { Service } from './service.ts';
 import type { ServiceList } from './service-list.ts';
 import { maySuspend } from './suspension.ts';
@@ -63,14 +64,26 @@ export class Containment {
     // F1: a restart that hangs until its timeout does not count as time without failures.
     if (service.restarts.stage === 'failed') service.restarts.failedAt = now;
     service.restarts.stage = 'none';
-    if (service.probation) return this.#retryLater(service, service.probation, failure.text, now);
+    const text = withLastLine(failure.text, failure.output);
+    if (service.probation) return this.#retryLater(service, service.probation, text, now);
     const isLate = isLeaseLost && (failure.action === 'demote' || service.killing);
     if (!isLate || service.hasData || !this.#list.all.some(maySuspend))
-      return this.#applyPolicy(service, failure.text, now);
+      return this.#applyPolicy(service, text, now);
     // F6: the failure of the host would end the suspension.
     this.#restartAfter(service, 0, now);
     this.#say('warn', `${service.name} is restarted, so that the primary can stay suspended`);
     return 'contained';
+  }
+
+  /** Whether the host would continue if this promoted service failed now. */
+  wouldContain(
+    { probation, isOptional, restarts, policy, complaint }: Service,
+    now: Instant,
+  ): boolean {
+    if (probation !== undefined || isOptional) return true;
+    const calm = restarts.stage === 'failed' ? 0 : now - (restarts.failedAt ?? LONG_AGO);
+    const used = calm >= this.#options.recovery.reset ? 0 : restarts.count;
+    return used < (policy.restarts ?? 0) && complaint === '';
   }
 
   /** Schedules the next attempt of a service that has failed on probation. */
@@ -129,7 +142,7 @@ export class Containment {
   expire(now: Instant): void {
     for (const service of this.#list.all) {
       if (service.restarts.waits && isTakenDown(service)) this.#retry(service, now);
-      if (service.restarts.stage !== 'none') advance(service);
+      if (service.restarts.stage !== 'none' && !service.awaitsCheck) advance(service);
       if (service.restarts.failure !== '') this.#watch(service, now);
     }
   }
@@ -154,9 +167,9 @@ export class Containment {
 
   /** F4: ends the failure of a service that is back, or asks for the status that has to show that. */
   #watch(service: Service, now: Instant): void {
-    const { restarts, state } = service;
+    const { restarts, isServing } = service;
     const needsMaster = restarts.hasFailedAsMaster && service.isOptional;
-    const isBack = restarts.stage === 'none' && (needsMaster ? state === 'promoted' : service.up);
+    const isBack = restarts.stage === 'none' && (needsMaster ? isServing : service.up);
     restarts.noteRunning(isBack, now);
     const isOld = now >= (restarts.failedAt ?? now) + this.#options.recovery.reset;
     if (isBack ? restarts.proofTime === 0 : isOld && service.isPastFailure) restarts.endFailure();

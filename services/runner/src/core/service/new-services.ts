@@ -69,7 +69,7 @@ export class NewServices {
     )
       return;
     if (!probation.isProvedAt(now)) return;
-    if (service.state === 'promoted') {
+    if (service.isServing) {
       this.#end(service, 'it works');
     } else if (service.wanted !== 'promoted') {
       probation.hasStoodBy = true;

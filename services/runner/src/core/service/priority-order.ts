@@ -3,6 +3,7 @@
 
 import type { Action } from '../facts/service-definition.ts';
 import type { Service } from './service.ts';
+import { isApplication } from './user-services.ts';
 
 /**
  * The order among the services at one moment. Results are cached, so the services are not scanned again for each one.
@@ -16,12 +17,27 @@ export class PriorityOrder {
   }
 
   /** Whether the priorities allow a service to run this script now. */
-  mayAct(action: Action, { definition: { priority }, counts }: Service): boolean {
+  mayAct(action: Action, service: Service): boolean {
+    const { definition, counts } = service;
+    const { priority } = definition;
     if (priority === undefined) return true;
     const key = `${action} ${counts}`;
     const range = this.#ranges.get(key) ?? this.#rangeFor(action, counts);
     this.#ranges.set(key, range);
-    return priority >= range.from && priority <= range.to;
+    if (priority < range.from || priority > range.to) return false;
+    return action !== 'promote' || !this.#awaitsCheckBelow(service, priority);
+  }
+
+  /**
+   * K2: whether an application waits for the first pass of a lower one. Databases and addresses do not: the check may
+   * need them, and so do other clients.
+   */
+  #awaitsCheckBelow(service: Service, priority: number): boolean {
+    const awaited = this.#all.filter((one) => one.awaitsCheck && one.counts && !one.isLeftBehind);
+    return (
+      isApplication(service) &&
+      awaited.some((one) => (one.definition.priority ?? priority) < priority)
+    );
   }
 
   /**

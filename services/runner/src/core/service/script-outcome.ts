@@ -3,6 +3,7 @@
 import { describeDuration, type Instant } from '@koi/lib/base/time';
 import type { ScriptEnd, ScriptReport } from '../facts/input.ts';
 import type { Action } from '../facts/service-definition.ts';
+import { withoutUrlPasswords } from './url-passwords.ts';
 
 /** A running script. Each service has one at most. */
 export interface RunningScript {
@@ -118,4 +119,10 @@ export function describeEnd(action: Action, end: ScriptEnd): string {
     case 'not-started':
       return `${action} could not be started: ${end.reason}`;
   }
+}
+
+/** Returns the text of a failure with the last line of the script's output, which usually names the cause. */
+export function withLastLine(text: string, output = ''): string {
+  const line = (output.split('\n').at(-1) ?? '').replace(/[\p{C}\s]+/gu, ' ').trim();
+  return text.includes(line) ? text : `${text}: ${withoutUrlPasswords(line)}`;
 }

@@ -3,7 +3,13 @@
 import type { Instant } from '@koi/lib/base/time';
 import type { ScriptEnd, ScriptReport } from '../facts/input.ts';
 import type { Action } from '../facts/service-definition.ts';
-import { describeEnd, type Outcome, outcomeOf, type ScriptResult } from './script-outcome.ts';
+import {
+  describeEnd,
+  type Outcome,
+  outcomeOf,
+  type ScriptResult,
+  withLastLine,
+} from './script-outcome.ts';
 import type { Service } from './service.ts';
 import { RUNS, type Step, TRANSITIONS } from './transition.ts';
 import { PROVES_NOTHING, transitionInDoubt } from './unproven-state.ts';
@@ -38,6 +44,8 @@ export function beginScript(
     // The service follows no master now, so it must be notified of the next one, even if it has followed that one
     // before.
     service.knownMaster = undefined;
+    service.check.stage = 'starting';
+    service.check.promotingSince = now;
   }
   if (service.state === 'failing') service.remaining = service.remaining.slice(1);
 }
@@ -120,8 +128,9 @@ export function endScript(
   const doubt = row.doubt ?? (settled ? 'none' : service.doubt);
   service.doubt = doubt === 'none' ? undefined : doubt;
   if (outcome === 'found-promoted') service.epoch = before === 'promoted' ? service.epoch : 0;
+  if (outcome === 'found-promoted' && before !== 'promoted') service.check.onStartByHand();
   const failed = row.next === 'failing';
-  if (failed) service.fail(text, row.remaining ?? []);
+  if (failed) service.fail(withLastLine(text, reported.output), row.remaining ?? []);
   const isSuspended = reported.isSuspended && before === 'demoting' && outcome === 'succeeded';
   if (isSuspended && !wasEnding) service.suspend();
   const { reason, kill = false } = row;

@@ -15,6 +15,9 @@ const WAITS =
 const KEYS_IGNORED =
   'failed.restarts and failed.failover do not apply, because it reports data: remove them from its koi-service.yaml';
 
+const CHECKS_IGNORED =
+  'status.master and status.standby do not apply, because it reports data: remove them from its koi-service.yaml';
+
 /**
  * Builds a service's entry in the runner's report, for the leader and administrators. `lackOfRoom`: why its host has
  * too many services. `reported`: checks from its status, to which koi-runner adds its own.
@@ -62,14 +65,15 @@ export function reportOf(
  * Returns the state to report. After an interrupted promote, a service only counts as promoted until its demote. It is
  * shown as `demoting`, so that no proxy sends clients there.
  */
-function shownState({ state, ceiling }: Service): Service['state'] {
+function shownState({ state, ceiling, awaitsCheck }: Service): Service['state'] {
+  if (awaitsCheck && ceiling === 'promoted') return 'promoting';
   return state === 'promoted' && ceiling !== 'promoted' ? 'demoting' : state;
 }
 
 /** The checks that koi-runner itself makes. */
 function ownChecks(service: Service, lackOfRoom: string | undefined): readonly Check[] {
   const { probation, complaint, hasData } = service;
-  const { remark, onFailure } = service.definition;
+  const { remark, onFailure, status } = service.definition;
   const checks: Check[] = [];
   const cause = probation && !probation.hasStoodBy ? complaint || probation.failure : '';
   if (cause !== '') {
@@ -81,6 +85,9 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
     checks.push({ name: RUNNING_CHECK, result: 'failed', text: outage, prevents: 'serving' });
   if (onFailure !== undefined && hasData)
     checks.push({ name: 'failure-keys', result: 'warning', text: KEYS_IGNORED });
+  checks.push(...service.check.notPassed(service.wanted !== 'promoted'));
+  if ((status?.master ?? status?.standby) !== undefined && hasData)
+    checks.push({ name: 'status-keys', result: 'warning', text: CHECKS_IGNORED });
   if (lackOfRoom !== undefined)
     checks.push({ name: 'demotes-in-time', result: 'failed', text: lackOfRoom });
   if (remark !== undefined) checks.push({ name: 'service-files', result: 'warning', text: remark });

@@ -1,10 +1,12 @@
 // Holds the state of one service, and tells which script it needs next. script-transitions.ts and kill-transitions.ts
 // change that state. Priorities, leases and other services are not considered here.
-import type { FailurePolicy } from '@koi/lib/base/service-action';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { FailurePolicy, StatusRule } from '@koi/lib/base/service-action';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import type { ServiceState } from '@koi/lib/protocol/report';
 import type { InDoubtStep, Level, ServiceRecord, SuspensionStage } from '../facts/record.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
+import { CheckState } from './check-state.ts';
 import { pendingSettings, settingsInForce, settingsOf } from './held-settings.ts';
 import { LastHealth } from './last-health.ts';
 import { Probation } from './probation.ts';
@@ -15,6 +17,7 @@ import { END_SUSPENSION, lowerLevel, RESTING, RESUME, STEPS, type Step, UP } fro
 import { promotable, stepInDoubt } from './unproven-state.ts';
 
 const NO_POLICY: FailurePolicy = {};
+const NO_RULE: StatusRule = {};
 
 /** The state of one service on this host. */
 export class Service {
@@ -34,6 +37,7 @@ export class Service {
   removed = false;
   readonly status = new StatusSchedule();
   readonly health = new LastHealth();
+  readonly check: CheckState;
   /** How much data it has, by its last report. Empty: it does not report that. */
   data = '';
   /** Whether it has reported how much data it has, or how it replicates them. */
@@ -96,8 +100,9 @@ export class Service {
   constructor(definition: ServiceDefinition, found?: ServiceRecord) {
     this.definition = definition;
     this.restarts = new Restarts(found?.restarts);
+    this.check = new CheckState(found?.check);
     if (found === undefined) return;
-    const { running, probation, held, restarts: _, ...seen } = found;
+    const { running, probation, held, restarts: _, check: __, ...seen } = found;
     Object.assign(this, seen);
     this.probation = probation && new Probation(probation);
     this.#held = held;
@@ -126,6 +131,7 @@ export class Service {
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),
       ...(restarts && { restarts }),
+      ...(this.hasChecks && { check: this.check.record }),
       ...(this.hasData && { hasData: true }),
       ...(this.held && { held: this.held }),
       ...(this.suspendFor && { suspendFor: this.suspendFor }),
@@ -160,6 +166,29 @@ export class Service {
    */
   get policy(): FailurePolicy {
     return (this.hasData ? undefined : this.definition.onFailure) ?? NO_POLICY;
+  }
+
+  /** K1: the keys for its checks. They do not apply to a service with data. */
+  get statusRule(): StatusRule {
+    return this.hasData ? NO_RULE : (this.definition.status ?? NO_RULE);
+  }
+
+  get hasChecks(): boolean {
+    return (this.statusRule.master ?? this.statusRule.standby) !== undefined;
+  }
+
+  /** K2: whether its promote script has ended, and its promotion still waits for `status.master`. */
+  get awaitsCheck(): boolean {
+    return (
+      this.state === 'promoted' &&
+      this.check.stage === 'starting' &&
+      this.statusRule.master !== undefined
+    );
+  }
+
+  /** Whether its promotion has ended. */
+  get isServing(): boolean {
+    return this.state === 'promoted' && !this.awaitsCheck;
   }
 
   /** F2: whether its host can be master or standby without it. */
@@ -198,6 +227,8 @@ export class Service {
    */
   assumeRepaired(): void {
     this.retry();
+    this.check.pastFailure = '';
+    this.check.dueAt = LONG_AGO;
     if (this.wanted === 'promoted') return;
     this.restarts.hasFailedAsMaster = false;
     if (this.restarts.stage === 'none') this.restarts.endFailure();
@@ -236,6 +267,11 @@ export class Service {
   redefine(definition: ServiceDefinition): void {
     const before = this.held ?? settingsOf(this.definition);
     const wanted = settingsOf(definition);
+    const { role = 'master' } = this.check;
+    if (!deepEqual(this.definition.status?.[role], definition.status?.[role])) {
+      this.check.reset();
+      if (this.isServing) this.check.stage = 'new';
+    }
     this.definition = definition;
     const waits = before !== undefined && pendingSettings(before, wanted).length > 0;
     this.#held = waits ? settingsInForce(before, wanted) : undefined;

@@ -2,7 +2,7 @@
 // `ScriptScheduler` starts and ends their scripts, and `Kills` kills them.
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { ServiceReport } from '@koi/lib/protocol/report';
-import type { Readings } from '@koi/lib/protocol/service-health';
+import type { Health, Readings } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
 import type { RunnerOptions } from '../facts/options.ts';
@@ -33,6 +33,8 @@ import { assumeStartByHand } from './start-by-hand.ts';
 import { explainKill } from './suspension.ts';
 import type { TakedownCapacity } from './takedown-capacity.ts';
 import { isTakedownUnverified } from './unproven-state.ts';
+
+const NO_HEALTH: Health = { checks: [], lags: [], progress: undefined };
 
 export class Supervision {
   readonly data = new DataRound();
@@ -122,14 +124,20 @@ export class Supervision {
   }
 
   get readingsVersion(): number {
-    return this.services.reduce((sum, { health }) => sum + health.version, 0);
+    return this.services.reduce(
+      (sum, { health, check }) => sum + health.version + check.results,
+      0,
+    );
   }
 
   readings(now: Instant): readonly Readings[] {
     const share = this.#healthShare;
     return this.services
       .filter(({ health }) => health.version > 0)
-      .map(({ name, health }) => ({ service: name, ...health.readings(share, now) }));
+      .map(({ name, health, check }) => ({
+        service: name,
+        ...check.addTo(health.readings(share, now), share, now),
+      }));
   }
 
   /** When a waiting script may start, or a status is due. */
@@ -241,7 +249,9 @@ export class Supervision {
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;
     if (action === 'status') {
-      const changes = service.health.note(reported?.health, end.kind === 'exited', now);
+      // The readings also carry the result of `status.master` or `status.standby`.
+      const health = reported?.health ?? (service.hasChecks ? NO_HEALTH : undefined);
+      const changes = service.health.note(health, end.kind === 'exited', now);
       for (const change of changes) logCheckChange(this.#say, service, change);
     } else if (result.moved) {
       service.health.endWork();
@@ -253,6 +263,7 @@ export class Supervision {
     if (result.failed)
       return { service: name, action, text: result.text, ...(output && { output }) };
     const isGood = end.kind === 'exited' && result.doubtful !== true;
+    if (action === 'status') service.check.onStatus(isGood, since, service.statusRule);
     this.newServices.onEnded(service, action, isGood, now);
     if (action === 'status' && isGood) this.containment.onGoodStatus(service, now);
     return undefined;

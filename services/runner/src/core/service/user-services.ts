@@ -16,3 +16,8 @@ export function mayNeed({ priority = 0 }: Service['definition'], other: Service)
 export function hasUserScripts({ definition: { inSuspension } }: Service): boolean {
   return inSuspension === undefined || inSuspension === 'replaced';
 }
+
+/** K2: whether a service is neither one with data, nor one of koi's addresses and proxies. */
+export function isApplication(service: Service): boolean {
+  return hasUserScripts(service) && !service.hasData;
+}

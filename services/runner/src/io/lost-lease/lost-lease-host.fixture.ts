@@ -99,6 +99,8 @@ const world: ByKind<Effect> = {
   report: ({ report }) => setImmediate(() => answer(report)),
   run: (order) => scripts.run(order),
   'cut-short': ({ run }) => scripts.cutShort(run),
+  check: () => {},
+  'cancel-check': () => {},
   kill: ({ service, reason }) => scripts.kill(service, reason),
   'read-folder': () => void readFolder().catch(onFault),
   reconfigure: () => {},

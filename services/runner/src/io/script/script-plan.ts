@@ -131,6 +131,13 @@ export class ScriptPlans {
     };
   }
 
+  /** K1: returns the directory and the environment for the command of a service's check. */
+  checkPlaceOf(service: string): Pick<ScriptPlan, 'directory' | 'environment'> {
+    const { place } = this.#places.get(service) ?? {};
+    const directory = place?.kind === 'directory' ? place.directory : '/';
+    return { directory, environment: { ...this.#environment, KOI_SERVICE: service } };
+  }
+
   /** Returns what koi-deadman runs if a service is removed or moved after its plan was made. */
   removalOf(service: string, held: ScriptEnvironment['held']): Removal | undefined {
     const place = this.#placeOf(service, held);

@@ -1,0 +1,22 @@
+// Makes and reads the words `NAME=DIGEST` by which a host reports a service's agent, and its settings that differ from
+// their defaults.
+import { createHash } from 'node:crypto';
+
+/**
+ * Returns a digest of a setting's value, so short that it reveals no password in a command line. The order of a list's
+ * entries does count.
+ */
+export function digestOf(text: string): string {
+  return createHash('sha256').update(text).digest('hex').slice(0, 4);
+}
+
+/** The agents of applications, each with the setting without which it runs nothing on a standby. */
+const STANDBY_SETTINGS = { 'systemd-unit': 'base-unit', command: 'when' };
+
+/** Whether these are the digests of a unit or program that runs only on the master. */
+export function runsOnlyOnMaster(digests = ''): boolean {
+  return Object.entries(STANDBY_SETTINGS).some(
+    ([agent, setting]) =>
+      digests.startsWith(`agent=${digestOf(agent)}`) && !digests.includes(` ${setting}=`),
+  );
+}

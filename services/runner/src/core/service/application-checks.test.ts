@@ -1,0 +1,155 @@
+// Tests when the checks of an application run, and what follows from their results (K2, K3).
+import test from 'ava';
+import type { ServiceDefinition } from '../facts/service-definition.ts';
+import { begun, definition, reports, Trial } from '../runner-core.fixture.ts';
+
+const CHECK = { url: 'http://localhost/' };
+const DATABASE: ServiceDefinition = { ...definition('db', 10), inSuspension: 'frozen' };
+const APP = {
+  ...definition('app', 20),
+  status: { every: 1_000, master: CHECK },
+  onFailure: { restarts: 1 },
+};
+const LEASE = 3_600_000;
+
+const appOf = (trial: Trial) => trial.runner.services.find(({ name }) => name === 'app');
+const checksOf = (trial: Trial) => trial.effects.filter((one) => one.kind === 'check');
+const hasStopped = (trial: Trial) => begun(trial.effects).includes('app stop');
+
+/** Lets time pass. All checks end with `problem`, and all scripts succeed, except those of the service `hanging`. */
+function answer(trial: Trial, problem: string, seconds: number, hanging = ''): void {
+  for (let step = 0; step < 2 * seconds; step += 1) {
+    trial.feed({ kind: 'check-ended', run: checksOf(trial).at(-1)?.run ?? 0, problem });
+    trial.pass(500);
+    for (const { service } of trial.running.values()) if (service !== hanging) trial.end(service);
+  }
+}
+
+function promoted(app: ServiceDefinition = APP, ...others: readonly ServiceDefinition[]): Trial {
+  const trial = Trial.master(DATABASE, app, ...others);
+  trial.promote(1, LEASE);
+  return trial;
+}
+
+function serving(app?: ServiceDefinition): Trial {
+  const trial = promoted(app);
+  answer(trial, '', 2);
+  return trial;
+}
+
+test('K2: the promotion and its measured time end with the first pass, and only applications wait', (t) => {
+  const address = { ...definition('address', 30), inSuspension: 'needless' } as const;
+  const trial = promoted(APP, address, definition('worker', 40));
+  answer(trial, 'refused', 60);
+  t.like(appOf(trial), { state: 'promoting', checks: [{ untried: true, text: 'refused' }] });
+  t.deepEqual([trial.stateOf('address'), trial.stateOf('worker')], ['promoted', 'started']);
+  answer(trial, '', 12);
+  t.is(trial.stateOf('worker'), 'promoted');
+  t.like(trial.runner.serviceViews[1], { checks: [{ name: 'status-master', result: 'passed' }] });
+  const times = reports(trial.effects).flatMap(({ scriptTimes = [] }) => scriptTimes);
+  const promotion = times.findLast((one) => one.service === 'app' && one.action === 'promote');
+  t.true((promotion?.total ?? 0) >= 60_000);
+});
+
+test('K2: a start that never passes fails after promote.timeout', (t) => {
+  const trial = promoted({ ...APP, timeouts: { promote: 5_000 } });
+  answer(trial, 'refused', 9);
+  t.true(hasStopped(trial));
+  t.regex(appOf(trial)?.checks?.[0]?.text ?? '', /refused .*promote.timeout/);
+});
+
+test('K2: fall applies, and the restart is reported until the check passes', (t) => {
+  const trial = serving({ ...APP, status: { ...APP.status, fall: 3 } });
+  answer(trial, '500', 2);
+  t.is(appOf(trial)?.checks, undefined);
+  answer(trial, '500', 20);
+  t.like(appOf(trial), { state: 'promoting', restarts: 1, checks: [{ name: 'keeps-running' }] });
+  answer(trial, '', 2);
+  t.like(appOf(trial), { state: 'promoted', checks: undefined });
+});
+
+test('K2: without a healthy standby the host stays master, and the error outlasts koi-runner', (t) => {
+  const trial = serving({ ...APP, onFailure: undefined });
+  answer(trial, '500', 10);
+  trial.restart();
+  t.false(hasStopped(trial));
+  t.like(appOf(trial)?.checks, [{ text: '500', prevents: 'serving', untried: undefined }]);
+});
+
+test('K2: a failure does not count while the database is silent, or does not serve', (t) => {
+  const trial = serving();
+  answer(trial, '500', 10, 'db');
+  const checks = [{ name: 'disk', result: 'failed', text: '', prevents: 'serving' }] as const;
+  const reported = { health: { checks, lags: [], progress: undefined } };
+  trial.feed({
+    kind: 'script-ended',
+    run: trial.script('db').run,
+    end: { kind: 'exited', code: 90 },
+    reported,
+  });
+  answer(trial, '500', 130, 'db');
+  t.false(hasStopped(trial));
+});
+
+test('K2: a restart by hand gets the time of a start, but only once', (t) => {
+  const trial = serving();
+  for (const isLate of [false, true]) {
+    trial.feed({ kind: 'status-wanted', service: 'app' });
+    answer(trial, 'refused', 65);
+    t.is(hasStopped(trial), isLate);
+  }
+});
+
+test('K2: a check that is added or changed stops nothing until it has passed', (t) => {
+  for (const status of [{}, { master: { url: 'http://localhost/old' } }]) {
+    const trial = serving({ ...APP, status });
+    trial.folder(DATABASE, { ...APP, fingerprint: '2' });
+    answer(trial, '404', 130);
+    t.like(appOf(trial), { state: 'promoted', restarts: undefined, checks: [{ text: '404' }] });
+    answer(trial, '', 2);
+    answer(trial, '500', 4);
+    t.true(hasStopped(trial));
+  }
+});
+
+test('K2: a hanging check delays no demotion', (t) => {
+  const effects = Trial.master(APP).pass(1_700);
+  t.true(effects.some(({ kind }) => kind === 'cancel-check'));
+  t.true(effects.some(({ kind }) => kind === 'cut-short') || begun(effects).includes('app demote'));
+});
+
+test('K2: no check runs in maintenance', (t) => {
+  const trial = serving();
+  trial.promote(1, LEASE, { maintenance: { on: true, change: 1 } });
+  const before = checksOf(trial).length;
+  answer(trial, '500', 10);
+  t.deepEqual([checksOf(trial).length, appOf(trial)?.checks], [before, undefined]);
+});
+
+test('K3: a failing standby is reported, and is still promoted', (t) => {
+  const trial = Trial.standby({ ...APP, status: { standby: CHECK } });
+  t.like(appOf(trial)?.checks, [{ untried: true }]);
+  answer(trial, 'syntax error', 1);
+  t.like(appOf(trial), {
+    promotable: true,
+    checks: [{ text: 'syntax error', prevents: 'serving' }],
+  });
+  trial.promote(1);
+  trial.finish();
+  t.like(appOf(trial), { state: 'promoted', checks: undefined });
+});
+
+test("a failure has the script's last line, without a password", (t) => {
+  const trial = serving();
+  trial.feed({ kind: 'status-wanted', service: 'app' });
+  const reported = { output: 'starting\nno answer from redis://me:secret@db' };
+  trial.feed({
+    kind: 'script-ended',
+    run: trial.script('app').run,
+    end: { kind: 'exited', code: 1 },
+    reported,
+  });
+  const text = 'status exited with code 1: no answer from redis://me:***@db';
+  t.is(appOf(trial)?.failure, text);
+  t.true(appOf(trial)?.checks?.[0]?.text.endsWith(text));
+});

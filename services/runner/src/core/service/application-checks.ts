@@ -1,0 +1,229 @@
+// K2, K3: decides when the checks `status.master` and `status.standby` run, and when their failure is the service's.
+// They run next to the scripts, so no script waits for one. Reporting a failure does no harm, and is done early. Acting
+// on it ends a running application, and so waits until nothing else explains it.
+import type { CheckedRole } from '@koi/lib/base/service-action';
+import { type Duration, earliest, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
+import type { Member } from '@koi/lib/protocol/bulletin';
+import { CHECKS_MAX } from '@koi/lib/protocol/service-health';
+import type { Effect, Say } from '../facts/effect.ts';
+import { checkTimesOf, type RunnerOptions } from '../facts/options.ts';
+import type { ServiceFailure } from './failure-recovery.ts';
+import type { Orders } from './permission.ts';
+import type { Service } from './service.ts';
+import type { Supervision } from './supervision.ts';
+import { isApplication } from './user-services.ts';
+
+/** The limits of the pause before a master's failing check is repeated. During a start, it grows by a step. */
+const RETRY_MIN: Duration = 100;
+const RETRY_STEP: Duration = 20;
+const RETRY_MAX: Duration = 1_000;
+
+type Supervised = Pick<Supervision, 'services' | 'containment'>;
+
+export class ApplicationChecks {
+  /** When the next check is due. */
+  deadline: Instant = NEVER;
+  readonly #supervision: Supervised;
+  readonly #options: RunnerOptions;
+  readonly #emit: (effect: Effect) => void;
+  readonly #say: Say;
+  /** The number of the last check. */
+  #run = 0;
+  /** Whether checks may run: not in maintenance, and not before the first leader is heard. */
+  #mayRun = false;
+
+  constructor(supervision: Supervised, options: RunnerOptions, emit: (effect: Effect) => void) {
+    this.#supervision = supervision;
+    this.#options = options;
+    this.#emit = emit;
+    this.#say = (level, text) => emit({ kind: 'log', level, text });
+  }
+
+  /** Starts the checks that are due, and ends those whose service has left its role. */
+  schedule({ scripts, leaving }: Orders, now: Instant): void {
+    const hasPaused = !this.#mayRun;
+    this.#mayRun = scripts === 'all' && !leaving;
+    this.deadline = NEVER;
+    for (const service of this.#supervision.services) {
+      const { check, state, aim } = service;
+      const role = checkedRoleOf(service);
+      const mayRun = this.#mayRun && role !== undefined && state === aim;
+      if (role !== check.role || !mayRun) this.#cancel(service);
+      if (role !== check.role) check.reset(role);
+      if (!mayRun) continue;
+      if (role === 'master') this.#findExcuse(service, hasPaused, now);
+      if (check.running !== undefined) continue;
+      if (now >= check.dueAt) this.#begin(service, role, now);
+      else this.deadline = earliest(this.deadline, check.dueAt);
+    }
+  }
+
+  /** Gives a service the time of a start while something that it may need is away. */
+  #findExcuse(service: Service, hasPaused: boolean, now: Instant): void {
+    const { check } = service;
+    const isStarting = (one: Service) => !one.isServing && !one.removed;
+    if (hasPaused || this.#foundationsOf(service).some(isAway)) check.excuse(now);
+    else if (this.#supervision.services.some(isStarting)) allowStart(service, now);
+  }
+
+  /**
+   * Handles a service's request for its status, with which agents announce a restart by hand. The checks of its
+   * neighbours may go through it, as that of a web server does.
+   */
+  onStatusWanted(name: string, now: Instant): void {
+    const { services } = this.#supervision;
+    if (!services.some((one) => one.name === name && isApplication(one))) return;
+    for (const service of services) if (service.check.role === 'master') allowStart(service, now);
+  }
+
+  /** Returns the databases, addresses and proxies that are not promoted later than this service. */
+  #foundationsOf(service: Service): readonly Service[] {
+    const { priority = NEVER } = service.definition;
+    return this.#supervision.services
+      .filter((one) => one !== service && !isApplication(one) && one.counts && !one.isContained)
+      .filter((one) => (one.definition.priority ?? 0) <= priority);
+  }
+
+  #begin(service: Service, role: CheckedRole, now: Instant): void {
+    const { check, definition, name } = service;
+    const target = service.statusRule[role];
+    if (target === undefined) return;
+    const decides = [service, ...this.#foundationsOf(service)].every(
+      (one) => one.check.goodStatusAt >= check.suspectedAt,
+    );
+    this.#run += 1;
+    check.running = { run: this.#run, since: now, decides };
+    const { timeout } = checkTimesOf(definition, this.#options);
+    this.#emit({ kind: 'check', run: this.#run, service: name, check: target, timeout });
+  }
+
+  #cancel({ check }: Service): void {
+    if (check.running !== undefined) this.#emit({ kind: 'cancel-check', run: check.running.run });
+    check.running = undefined;
+    check.hasFailed = false;
+  }
+
+  /** Applies the result of a check. Returns the service and the time of its promotion, if that has ended now. */
+  onEnded(run: number, problem: string, now: Instant) {
+    const service = this.#supervision.services.find(({ check }) => check.running?.run === run);
+    if (service?.check.running === undefined) return undefined;
+    const { check, statusRule } = service;
+    const { since, decides } = service.check.running;
+    check.running = undefined;
+    // Usually the next status script starts the check. This time is for one that rests or hangs.
+    check.dueAt = now + (statusRule.every ?? this.#options.statusInterval) + RETRY_MAX;
+    if (check.role === 'standby') this.#show(service, problem, now);
+    else if (problem === '') return this.#onPassed(service, since, now);
+    else this.#onFailed(service, problem, decides, now);
+    return undefined;
+  }
+
+  #onPassed(service: Service, since: Instant, now: Instant) {
+    const { check, name, restarts } = service;
+    const { stage, promotingSince, startingSince = LONG_AGO } = check;
+    this.#show(service, '', now);
+    check.stage = 'in-force';
+    check.failures = 0;
+    check.pastFailure = '';
+    // An answer from before a restart does not end the time for it.
+    check.excuse(since < startingSince ? startingSince : undefined);
+    if (stage !== 'starting') return undefined;
+    service.probation?.startAnew(now);
+    // The wait for a repair says nothing about the next takeover.
+    if (promotingSince === undefined || restarts.failure !== '') return undefined;
+    return { service: name, took: now - promotingSince };
+  }
+
+  #onFailed(service: Service, problem: string, decides: boolean, now: Instant): void {
+    const { check, definition } = service;
+    const { fall = 1 } = service.statusRule;
+    const hasPassed = check.problem === '';
+    check.failures += 1;
+    // One more attempt after the last of `fall` gets over a reload.
+    if (!hasPassed || check.failures > fall) this.#show(service, problem, now);
+    else
+      this.#say(
+        'info',
+        `${service.name}: status.master: ${problem}: it is asked again before that counts`,
+      );
+    if (hasPassed && check.failures < fall) return;
+    const waited = now - (check.startingSince ?? LONG_AGO);
+    const pause = check.stage === 'starting' ? RETRY_MIN + check.failures * RETRY_STEP : RETRY_MAX;
+    check.dueAt = now + Math.min(pause, RETRY_MAX);
+    check.hasFailed = decides;
+    const isEarly = waited < checkTimesOf(definition, this.#options).start;
+    if (isEarly || check.stage === 'new' || check.suspectedAt !== NEVER) return;
+    check.suspectedAt = now;
+    for (const one of [service, ...this.#foundationsOf(service)]) one.status.due = true;
+  }
+
+  /** Puts a result into the reports, and logs a change between passing and failing. */
+  #show({ check, name }: Service, problem: string, now: Instant): void {
+    const subject = `${name}: status.${check.role}`;
+    const isAwaited = check.role === 'master' && check.stage === 'starting';
+    if (problem === '' && check.problem !== '') this.#say('info', `${subject} passes`);
+    else if (problem !== '' && !check.problem)
+      this.#say(
+        isAwaited ? 'info' : 'warn',
+        `${subject} ${isAwaited ? 'is awaited' : 'fails'}: ${problem}`,
+      );
+    check.problem = problem;
+    check.triedAt = now;
+    check.results += 1;
+  }
+
+  /**
+   * Fails the services whose check has failed for good, and returns their failures. If that would fail the host, and no
+   * standby would do better, the service continues instead: stopping everything repairs no bad deployment.
+   */
+  takeFailures(members: readonly Member[], now: Instant): readonly ServiceFailure[] {
+    const { services, containment } = this.#supervision;
+    const failures: ServiceFailure[] = [];
+    for (const service of services) {
+      const { check, state, running, name } = service;
+      if (!check.hasFailed || state !== 'promoted' || running !== undefined) continue;
+      check.hasFailed = false;
+      if (this.#foundationsOf(service).some(isAway)) continue;
+      const advice = check.stage === 'starting' ? ' (a slower start needs promote.timeout)' : '';
+      check.stage = 'in-force';
+      const failsHost = !containment.wouldContain(service, now);
+      if (failsHost && !members.some((member) => this.#wouldDoBetter(member))) continue;
+      if (failsHost) check.pastFailure = check.problem ?? '';
+      const text = `status.master: ${check.problem}${advice}`;
+      service.state = 'failing';
+      service.promotable = false;
+      service.fail(text, ['failed', 'stop']);
+      this.#say('error', `${name} has failed: ${text}; its failed script runs, then stop`);
+      failures.push({ service: name, action: 'status', text });
+    }
+    return failures;
+  }
+
+  /** Whether the leader knows no fault of this standby in any essential service whose check fails here. */
+  #wouldDoBetter({ healthyStandby, healthyIn = [] }: Member): boolean {
+    const failing = this.#supervision.services.filter(
+      (one) => one.check.problem && !one.isOptional,
+    );
+    return healthyStandby === true || failing.every(({ name }) => healthyIn.includes(name));
+  }
+}
+
+/** Returns the role whose check applies to a service now, if it has one. */
+function checkedRoleOf({ state, wanted, statusRule, objection }: Service): CheckedRole | undefined {
+  if (objection !== '') return undefined;
+  if (state === 'promoted') return statusRule.master && 'master';
+  return state === 'started' && wanted === 'started' ? statusRule.standby && 'standby' : undefined;
+}
+
+/** Gives a service the time of a start. Only a pass renews it, so a neighbour that keeps restarting hides nothing. */
+function allowStart({ check }: Service, now: Instant): void {
+  if (check.startingSince === undefined) check.excuse(now);
+}
+
+/** Whether a database, address or proxy does not serve clients now. */
+function isAway({ state, health }: Service): boolean {
+  const failed = health
+    .notPassed(CHECKS_MAX)
+    .filter((one) => one.result === 'failed' && !one.untried);
+  return state !== 'promoted' || failed.some(({ prevents }) => prevents === 'serving');
+}
