@@ -2,6 +2,7 @@ summary: an existing systemd unit that is active only on the master
 description: |
   koi starts the unit on the master, and stops it before another host becomes master. A second unit, `base-unit`, is
   active on every host and starts first: for example a database that replicates everywhere, and is promoted by `unit`.
+  The ending `.service` of both names is optional.
 
   While koi manages a unit, systemd does not restart it. It counts the unit as ended when its processes have ended, even
   with `RemainAfterExit=`, and stops it after koi-runner at a shutdown. A drop-in below /run/systemd/system sets this,
@@ -9,16 +10,16 @@ description: |
   `failed.restarts` or `failed.failover` say otherwise. A stop ends all of its processes, even with `KillMode=process`.
 
   A clean end is no failure if the unit has `Restart=always` or `on-success`, or a socket in `triggers`: koi starts it
-  again after `RestartSec=`,
-  under its lease, and not during maintenance. Clean means exit code 0, those of `SuccessExitStatus=`, or SIGTERM, SIGINT,
-  SIGHUP or SIGPIPE. Among these, `RestartForceExitStatus=` and `RestartPreventExitStatus=` apply. An end by `RuntimeMaxSec=`
-  is no failure either, if `Restart=` covers it. A unit that reaches its start limit has failed.
+  again after `RestartSec=`, under its lease, and not during maintenance. Clean means exit code 0, those of
+  `SuccessExitStatus=`, or SIGTERM, SIGINT, SIGHUP or SIGPIPE. Among these, `RestartForceExitStatus=` and
+  `RestartPreventExitStatus=` apply. An end by `RuntimeMaxSec=` is no failure either, if `Restart=` covers it. A unit
+  that reaches its start limit has failed.
 
-  On a standby, `unit-can-start` fails within 10 s if the unit is missing or masked, or lacks its program, user, group or a
-  required `EnvironmentFile=`. koi skips files that may appear only on a master: those in /run and /tmp, and those outside of
-  the system's directories that `ExecStartPre=`, a mount or a lower service could provide. koi warns if the unit's files or
-  its package's version differ from the master's. To allow that, list `SERVICE.unit-file` or `SERVICE.unit-package` in
-  `runner.differs`.
+  On a standby, `unit-can-start` fails within 10 s if the unit is missing or masked, or lacks its program, user, group
+  or a required `EnvironmentFile=`. koi skips files that may appear only on a master: those in /run and /tmp, and those
+  outside of the system's directories that `ExecStartPre=`, a mount or a lower service could provide. koi warns if the
+  unit's files or its package's version differ from the master's. To allow that, list `SERVICE.unit-file` or
+  `SERVICE.unit-package` in `runner.differs`.
 
   `systemctl restart` on the master is no failure if it succeeds, but after 30 s the check `unit-active` makes the verdict
   DOWN until it has ended. koi notices a crash or a finished start by hand at once, through a unit `koi-notice-UNIT`. It
@@ -48,7 +49,7 @@ description: |
   `container-under-control` warns if it does not, and `image-present` fails on a standby that lacks the image.
 settings:
   unit:
-    summary: the service that is active only on the master; `.service` is optional
+    summary: the service that is active only on the master
     type: text
     required: true
     example: nginx.service

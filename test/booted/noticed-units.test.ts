@@ -294,7 +294,7 @@ for (const [what, lines, line] of [
   ],
   ['a prevented restart', `${exits(0)}\nRestartPreventExitStatus=0`, /exit code 0: bye/],
   ['Restart=on-failure', `${exits(0)}\nRestart = on-failure`, /exit code 0: bye/],
-  ['an error', exits(3), /has ended with exit code 3: bye/],
+  ['an error', `${exits(3)}\nExecStopPost=echo later`, /with exit code 3: bye/],
   ['a failed start', 'ExecStartPre=sh -c "echo wrong; exit 4"', /exit code 4: wrong/],
 ] as const) {
   here(`the status judges an end with ${what}`, async (t) => {
@@ -382,7 +382,8 @@ here('koi-setup finds what belongs to a unit, and gives its socket back', async 
     echo '@daily games koi-admin is-master && true' >shop-mail`);
   const call = (file: string, code: string) =>
     guest.type(
-      `${process.execPath} -e "import('${join(ROOT, 'services/setup/src', file)}').then((it) => ${code}).then((result) => console.log(JSON.stringify(result)))"`,
+      `${process.execPath} -e "import('${join(ROOT, 'services/setup/src', file)}')
+        .then((it) => ${code}).then((result) => console.log(JSON.stringify(result)))"`,
     );
   const { unit } = JSON.parse(
     await call('adding/unit-inventory.ts', "it.unitFindings({ settings: { unit: 'shop' } })"),

@@ -66,6 +66,33 @@ withValkey('Valkey is installed, configured, switched over and handed back', asy
   }
 });
 
+here('a server with a socket and its worker are added together, and handed back', async (t) => {
+  t.timeout(600_000);
+  await desk.typeOnPair(String.raw`cd /etc/systemd/system && touch /etc/site.env &&
+    printf '[Service]\nExecStart=sleep 9999\nEnvironmentFile=/etc/site.env\nStateDirectory=site\n' >site1.0.service &&
+    printf '[Socket]\nListenStream=/run/site.sock\n[Install]\nWantedBy=sockets.target\n' >site1.0.socket &&
+    printf '[Service]\nExecStart=sh -c "echo >>/run/batches; sleep 5"\nRestart=always\nRestartSec=2\n' >jobs.service &&
+    systemctl enable --now site1.0.socket && systemctl start site1.0 jobs`);
+  const said = await desk.type('koi-setup add-service systemd-unit unit=site1.0 unit=jobs');
+  t.log(said);
+  t.regex(said, /READY: site1_0, jobs run on .*add-service files directory=\/var\/lib\/site/s);
+  const first = await desk.untilReady();
+  const next = otherThan(first);
+  const listens = 'systemctl is-active site1.0.socket';
+  t.deepEqual(await untilSucceeds(first, listens), [first]);
+  await desk.host(next).type('rm /etc/site.env && echo Nice=1 >>/etc/systemd/system/jobs.service');
+  await untilSucceeds(first, "koi-admin get-cluster | grep 'BLOCKED.*site.env'");
+  await untilSucceeds(first, 'koi-admin get-cluster 2>&1 | grep jobs.unit-file');
+  await desk.host(next).type('touch /etc/site.env && : >/run/batches');
+  t.is(await desk.untilReady(), first);
+  await desk.host(first).type(`koi-admin promote ${next} --wait`);
+  await untilSucceeds(next, '[ $(wc -l </run/batches) -ge 3 ]');
+  t.deepEqual(await untilSucceeds(next, listens), [next]);
+  t.is(await desk.host(next).type('koi-admin failures'), 'no failures are on record\n');
+  await desk.typeLines(new MarkedPage('operation/leaving.md').lines('hand-back'));
+  t.deepEqual(await untilSucceeds(next, 'systemctl is-enabled site1.0.socket'), [next]);
+});
+
 here("a unit's alias is refused before the unit is disabled", async (t) => {
   t.timeout(120_000);
   const said = await desk.type('! koi-setup add-service systemd-unit unit=sshd --yes 2>&1');

@@ -174,7 +174,7 @@ export function unitFindings({ settings }: InventoryQuestion): AgentInventory {
   if (property(unit, 'Type') === 'oneshot') {
     const parts = property(unit, 'ConsistsOf');
     return {
-      obstacle: `${unit} is of Type=oneshot, so koi cannot watch it: name the unit that keeps running${parts && `: ${parts}`}`,
+      obstacle: `${unit} is of Type=oneshot, which koi cannot watch: name what keeps running${parts && `: ${parts}`}`,
     };
   }
   // An init script is enabled by a target alone.
