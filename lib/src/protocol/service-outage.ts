@@ -3,8 +3,8 @@ import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1
 import { APPLICATION_CHECKS, RUNNING_CHECK } from './report.ts';
 
 /**
- * Returns why a service is down or keeps failing, by its check `keeps-running`, or why it is promoted and does not serve
- * (K2). Undefined if neither is so.
+ * Returns why a service is down or keeps failing, by its check `keeps-running`, or why it is promoted and does not
+ * serve (K2). Undefined if neither is so.
  */
 export function outageOf({ checks, state }: Service): string | undefined {
   const isOutage = (name: string) =>

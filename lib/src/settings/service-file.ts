@@ -199,7 +199,7 @@ function checkPolicy(
   if (!REPLICATING_AGENTS.includes(agent)) return;
   const text = `cannot be used with the agent ${agent}: after a failure, koi must compare the data. Remove this key`;
   const problems = Object.keys(policy).map((key) => source.atKey(['failed', key], text));
-  const misplaced = `cannot be used with the agent ${agent}, which has its own checks. Move this key to the application's service`;
+  const misplaced = `cannot be used with the agent ${agent}: move this key to the application's service`;
   for (const role of CHECKED_ROLES)
     if (status[role]) problems.push(source.atKey(['status', role], misplaced));
   if (problems.length > 0) throw new ConfigError(problems);

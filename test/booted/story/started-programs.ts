@@ -141,6 +141,17 @@ here('a script gets an ordinary priority, a cgroup, a log and a locked directory
   t.is((await cluster.guest('a').attempt('flock --nonblock /etc/koi/services true')).code, 1);
 });
 
+// script/command-check.ts
+here('the command of a check gets its user, and an ordinary priority', async (t) => {
+  const guest = cluster.guest((await cluster.untilSettled()).master);
+  const file = '/etc/koi/services/probe/koi-service.yaml';
+  await guest.type(script('check', `echo "$(id -un) $(${schedulingOf('$$')})" >>/tmp/checked`));
+  await guest.type('install /etc/koi/check /usr/local/bin/probe-check && rm /etc/koi/check');
+  await guest.type(`echo 'status: { master: { command: [probe-check], user: nobody } }' >${file}`);
+  t.is(await guest.untilSucceeds('grep -m1 . /tmp/checked'), `nobody ${ORDINARY}\n`);
+  await guest.type(`rm ${file}`);
+});
+
 // process/priority.ts, clients/client-waker.ts
 here('a lost lease raises the priority of services, and their clients are woken', async (t) => {
   const { master } = await cluster.untilSettled();

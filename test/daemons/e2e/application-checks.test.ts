@@ -1,4 +1,4 @@
-// Tests with real daemons that an application's own errors reach the verdict (K1 to K3). The service has no status script.
+// Tests with real daemons that an application's own errors reach the verdict (K1 to K3), without a status script.
 import { once } from 'node:events';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';

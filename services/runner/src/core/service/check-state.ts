@@ -67,7 +67,7 @@ export class CheckState {
     this.promotingSince = undefined;
   }
 
-  /** Notes the end of a status script that began at `since`. The check follows it, unless it is being repeated anyway. */
+  /** Notes the end of a status script that began at `since`. The check follows it, unless it is repeated anyway. */
   onStatus(isGood: boolean, since: Instant, { fall = 1 }: StatusRule): void {
     this.goodStatusAt = isGood ? since : LONG_AGO;
     if (isGood && this.failures < fall) this.dueAt = LONG_AGO;
@@ -91,7 +91,7 @@ export class CheckState {
       checks.push({ ...failed(role, problem ?? ''), ...(isAwaited && { untried: true }) });
     }
     if (isStandby && pastFailure !== '' && role !== 'master') {
-      const text = `it has failed while this host was master: ${pastFailure}. Repair it, and type \`koi-admin recover\``;
+      const text = `it failed while this host was master: ${pastFailure}. Repair it, and type \`koi-admin recover\``;
       checks.push(failed('master', text));
     }
     return checks;

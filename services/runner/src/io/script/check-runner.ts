@@ -1,5 +1,5 @@
-// K1: runs the checks `status.master` and `status.standby` within their time limits. They end with this process, and the
-// next one runs them again.
+// K1: runs the checks `status.master` and `status.standby` within their time limits. They end with this process, and
+// the next one runs them again.
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { ApplicationCheck } from '@koi/lib/base/service-action';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
