@@ -75,6 +75,8 @@ const DIRECTORY_ORDER = {
     'redis',
     'pgbouncer/core',
     'pgbouncer',
+    'files/core',
+    'files',
   ],
   'services/admin-cli/src': [
     'terminal',
@@ -133,10 +135,11 @@ const PURE_FILES = [
   'protocol/service-data',
   'protocol/service-health',
   'protocol/service-view',
+  'services/file-directories',
   'services/service-description',
 ];
 
-const DATABASES = 'mysql|postgresql|redis|pgbouncer';
+const DATABASES = 'mysql|postgresql|redis|pgbouncer|files';
 
 const HERE = '.dependency-cruiser.js';
 

@@ -30,6 +30,7 @@ jobs:
           - mariadb
           - mysql
           - redis
+          - files
           - power-cuts
           - clients
           - addresses

@@ -14,6 +14,7 @@ import { crashedProgramFigure } from './crashed-program.ts';
 import { electorRestartFigure } from './elector-restart.ts';
 import { failoverFigure } from './failover.ts';
 import { describeResult, type Figure, keeps, type Result } from './figure.ts';
+import { filesFigure } from './files.ts';
 import { getClusterFigure } from './get-cluster-time.ts';
 import { groupCostFigure, groupFailoverFigure } from './groups.ts';
 import { handoverSystemdFigure } from './handover-systemd.ts';
@@ -58,6 +59,7 @@ const figures: readonly Figure[] = [
   switchoverFigure,
   watchersFigure,
   crashedProgramFigure,
+  filesFigure,
   leaderKilledFigure,
   scaleFigure,
   leaseEndFigure,

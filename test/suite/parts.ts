@@ -132,6 +132,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
   ),
   part('redis', 'real Redis servers', lane('waiting', 'test/databases/redis/*')),
   part(
+    'files',
+    'directories that follow the master, by real rsync',
+    lane('waiting', 'test/daemons/files/*'),
+  ),
+  part(
     'power-cuts',
     "power cuts in upgrades and in MySQL's copies, and mutants without their sync",
     lane('alone', 'test/databases/power-cuts/*'),

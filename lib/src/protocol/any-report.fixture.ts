@@ -63,7 +63,15 @@ const readings = fc.record({
   service: serviceName,
   statusAge: duration,
   checks: fc.array(check, { maxLength: 3 }),
-  lags: fc.array(fc.record({ host: name, bytes: count, replayBytes: bytes }), { maxLength: 3 }),
+  lags: fc.array(
+    fc.record({
+      host: name,
+      bytes: count,
+      replayBytes: bytes,
+      delay: fc.option(duration, { nil: undefined }),
+    }),
+    { maxLength: 3 },
+  ),
   progress: fc.option(fc.record({ text: fc.string(), doneBytes: bytes, totalBytes: bytes }), {
     nil: undefined,
   }),

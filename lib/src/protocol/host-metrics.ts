@@ -50,6 +50,11 @@ const HEALTH_GAUGES: readonly HealthGauge[] = [
       lags.map(({ host, replayBytes }) => [replayBytes, { standby: host }]),
   },
   {
+    name: 'standby_lag_seconds',
+    samples: ({ lags = [] }) =>
+      lags.map(({ host, delay }) => [delay && delay / 1_000, { standby: host }]),
+  },
+  {
     name: 'progress_active',
     samples: ({ statusAge, progress }) =>
       statusAge === undefined ? [] : [[progress !== undefined]],

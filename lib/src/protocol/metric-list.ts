@@ -61,6 +61,12 @@ export const METRICS = {
     'service',
     'standby',
   ),
+  standby_lag_seconds: metric(
+    'gauge',
+    'For a service with files: the age of the oldest write of this master that a standby may lack.',
+    'service',
+    'standby',
+  ),
   standby_replay_lag_bytes: metric(
     'gauge',
     'Replication lag: how much of the data of this master a standby has not replayed yet.',

@@ -43,6 +43,8 @@ export interface Lag {
   readonly bytes: number;
   /** The bytes that it has not replayed yet. Undefined: not known. */
   readonly replayBytes: number | undefined;
+  /** Only for a service that copies files: the age of the oldest write that it may lack. */
+  readonly delay?: Duration | undefined;
 }
 
 export interface Progress {

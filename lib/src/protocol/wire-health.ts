@@ -2,6 +2,7 @@
 import {
   type Check as WireCheck,
   CheckResult as WireCheckResult,
+  type Lag as WireLag,
   Prevents as WirePrevents,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Readings as WireReadings } from '@koi/gen/koi/runner/v1/runner_service_pb';
@@ -47,14 +48,14 @@ export const checks = w.listOf<Check, WireCheck, ReturnType<typeof check.toWire>
   CHECKS_MAX,
 );
 
-export const lags = w.listOf(
-  w.message('lag', {
-    host: w.name,
-    bytes: w.count,
-    replayBytes: w.maybe(w.count),
-  } satisfies w.Table<Lag>),
-  LAGS_MAX,
-);
+const lag = w.message('lag', {
+  host: w.name,
+  bytes: w.count,
+  replayBytes: w.maybe(w.count),
+  delay: w.maybe(w.duration),
+} satisfies w.Table<Lag>);
+
+export const lags = w.listOf<Lag, WireLag, ReturnType<typeof lag.toWire>>(lag, LAGS_MAX);
 
 export const progress = w.maybe(
   w.message('progress', {

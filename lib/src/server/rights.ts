@@ -27,6 +27,11 @@ export const RIGHTS: readonly Right[] = [
   },
   { service: 'koi.runner.v1.ClientListService', roles: ['runner'], condition: '' },
   {
+    service: 'koi.files.v1.FilesService',
+    roles: ['runner'],
+    condition: 'at the agent `files`, and only a runner of its group',
+  },
+  {
     service: 'koi.admin.v1.AdminService',
     roles: ['elector', 'admin', 'root'],
     reads: [

@@ -3,11 +3,11 @@ import { agentNameOf } from '../settings/agent-folders.ts';
 import type { FolderEntry } from './service-place.ts';
 
 const DATABASES = ['postgresql', 'mariadb', 'mysql', 'redis'];
-const WITHOUT_CLIENTS = ['virtual-ip', 'dns'];
+const WITHOUT_CLIENTS = ['virtual-ip', 'dns', 'files'];
 
 /**
  * Returns the configured ports of the databases among a group's services. Empty if the group has any service besides
- * databases, virtual-ip and dns, since that may be the one that clients want at the virtual address.
+ * databases, virtual-ip, dns and files, since that may be the one that clients want at the virtual address.
  */
 export function serverPortsOf(entries: readonly Pick<FolderEntry, 'place'>[]): readonly string[] {
   const ports: string[] = [];

@@ -13,6 +13,7 @@ const PARTS: ReadonlyMap<string, Part> = new Map([
   ['mysql', 'frozen'],
   ['redis', 'demoted'],
   ['virtual-ip', 'needless'],
+  ['files', 'needless'],
   ['dns', 'needless'],
   ['pgbouncer', 'needless'],
 ]);

@@ -6,6 +6,7 @@ import { Health } from '@koi/gen/grpc/health/v1/health_pb';
 import { ServerReflection } from '@koi/gen/grpc/reflection/v1/reflection_pb';
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { ElectionService } from '@koi/gen/koi/election/v1/election_service_pb';
+import { FilesService } from '@koi/gen/koi/files/v1/files_service_pb';
 import { LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
 import { ClientListService } from '@koi/gen/koi/runner/v1/client_list_service_pb';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
@@ -26,6 +27,7 @@ const SERVICES: readonly DescService[] = [
   AdminService,
   ClientListService,
   ElectionService,
+  FilesService,
   LocalService,
   RunnerService,
   Health,

@@ -88,7 +88,9 @@ function passedLines(checks: readonly Check[]): readonly Span[] {
   return [span(`passed in the last ${describeDuration(oldest)}: ${names}`, 'quiet')];
 }
 
-function describeLag({ host, bytes, replayBytes }: Lag): string {
+function describeLag({ host, bytes, replayBytes, delay }: Lag): string {
+  // While a standby compares all files, the bytes that it lacks are unknown.
+  if (delay !== undefined) return `lag of ${host}: ${describeDuration(durationMs(delay))}`;
   const replay = replayBytes === undefined ? '' : `, ${formatBytes(replayBytes)} in replay`;
   return `lag of ${host}: ${formatBytes(bytes)} on disk${replay}`;
 }

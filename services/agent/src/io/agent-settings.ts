@@ -2,6 +2,14 @@
 // Durations are in milliseconds. A text or a list without a value is empty, and a number is undefined.
 import * as v from 'valibot';
 
+export const FILES_SETTINGS = v.object({
+  directory: v.optional(v.array(v.string()), []),
+  exclude: v.optional(v.array(v.string()), []),
+  firstHost: v.optional(v.string(), ''),
+  port: v.number(),
+});
+export type FilesSettings = Readonly<v.InferOutput<typeof FILES_SETTINGS>>;
+
 export const MARIADB_SETTINGS = v.object({
   firstHost: v.optional(v.string(), ''),
   passwordFile: v.optional(v.string(), ''),

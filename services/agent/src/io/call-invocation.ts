@@ -26,6 +26,9 @@ const RULE_SETTINGS = v.partial(
   ]),
 );
 
+/** The lists of the agent `files`, whose entries may contain spaces. */
+const LISTS_OF_PATHS = ['directory', 'exclude'];
+
 /**
  * Converts a call's first message and its settings to the `Invocation` that the rules read. A dry run gets the action
  * `status`.
@@ -116,7 +119,7 @@ function valueIn({ value }: Setting, name: string): SettingValue {
     case 'duration':
       return durationFromWire(value.value, name);
     case 'list':
-      return value.value.values.flatMap((one) => wordsOf(valueIn(one, name)));
+      return value.value.values.flatMap((one) => wordsOf(valueIn(one, name), name));
     default:
       return value.value;
   }
@@ -126,6 +129,7 @@ function valueIn({ value }: Setting, name: string): SettingValue {
  * Splits a list entry at whitespace. All list settings of the databases hold names, and users may write several in one
  * entry: `read-replicas: d e`.
  */
-function wordsOf(entry: SettingValue): readonly SettingValue[] {
+function wordsOf(entry: SettingValue, setting: string): readonly SettingValue[] {
+  if (LISTS_OF_PATHS.includes(setting)) return [entry];
   return typeof entry === 'string' ? entry.split(/\s+/).filter((word) => word !== '') : [entry];
 }

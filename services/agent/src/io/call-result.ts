@@ -37,10 +37,12 @@ function reportOf(
       result: checkResult.toWire(result),
       age: durationToWire(Math.max(0, Math.round(now - triedAt))),
     })),
-    lags: lags.map(({ host, unflushed, unreplayed }) => ({
+    lags: lags.map(({ host, unflushed, ...lag }) => ({
       host,
       bytes: bytesOf(unflushed),
-      replayBytes: bytesOf(unreplayed),
+      ...('delay' in lag
+        ? { delay: durationToWire(Math.round(lag.delay)) }
+        : { replayBytes: bytesOf(lag.unreplayed) }),
     })),
     progress: progress && {
       text: progress.activity,

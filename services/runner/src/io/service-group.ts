@@ -105,6 +105,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     workingDirectory,
     stateDirectory,
     electors,
+    tls: config.tls,
     log: alarms,
     ...inBatches(feed),
   });

@@ -57,6 +57,7 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
     cluster,
     node,
     electors,
+    tls: config.tls,
     group,
     workingDirectory,
     stateDirectory: directory,

@@ -24,6 +24,12 @@ export interface Lag {
   readonly unreplayed: bigint;
 }
 
+/** The lag of a standby that copies files, and so replays nothing. */
+interface FileLag extends Omit<Lag, 'unreplayed'> {
+  /** The age of the oldest write that it may lack. */
+  readonly delay: Duration;
+}
+
 /** How long this standby would need if the master's host died now. */
 export interface Takeover {
   /** Work that continues by itself, while koi waits for the end of the lease. */
@@ -46,7 +52,7 @@ export interface Reports {
   readonly keep?: string;
   /** The settings that need a restart. */
   readonly pending?: readonly string[];
-  readonly lags?: readonly Lag[];
+  readonly lags?: readonly (Lag | FileLag)[];
   readonly takeover?: Takeover;
   readonly checks?: readonly Check[];
   readonly progress?: Repair;

@@ -128,6 +128,8 @@ function lagOf(host: string, runners: readonly RunnerView[]): number | undefined
     runners.find(({ state }) => state === 'master')?.report?.services ?? [];
   const lags = services
     .filter(({ replication, lags = [] }) => replication !== undefined || lags.length > 0)
+    // Files that lag keep no reader from a database.
+    .filter(({ lags = [] }) => lags.every(({ delay }) => delay === undefined))
     .map(({ lags = [] }) => lags.find((lag) => lag.host === host))
     .map((lag) => lag?.replayBytes ?? lag?.bytes);
   const known = lags.filter((lag) => lag !== undefined);

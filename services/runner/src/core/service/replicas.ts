@@ -51,9 +51,11 @@ export class Replicas {
    * because TCP may wait long after an outage.
    */
   followAnew(services: Iterable<Service>): void {
-    for (const service of services)
-      if (['frozen', 'demoted'].includes(service.definition.inSuspension ?? ''))
-        service.knownMaster = undefined;
+    for (const service of services) {
+      const { inSuspension = '' } = service.definition;
+      const hasFiles = inSuspension === 'needless' && service.hasData;
+      if (hasFiles || ['frozen', 'demoted'].includes(inSuspension)) service.knownMaster = undefined;
+    }
   }
 
   /**

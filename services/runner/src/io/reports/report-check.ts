@@ -201,9 +201,14 @@ function checkOf(entry: Extract<ReportEntry, { kind: 'check' }>): Check {
   return { name, result, age, text, untried: entry.untried, prevents: entry.prevents };
 }
 
-function lagOf({ host, bytes, replayBytes }: Lag): Lag {
+function lagOf({ host, bytes, replayBytes, delay }: Lag): Lag {
   const what = `the lag of ${nameOf(host, NAME_PATTERN, 'the lag of a host')}`;
-  return { host, bytes: countOf(bytes, what), replayBytes: knownCountOf(replayBytes, what) };
+  return {
+    host,
+    bytes: countOf(bytes, what),
+    replayBytes: knownCountOf(replayBytes, what),
+    ...(delay !== undefined && { delay: countOf(delay, what) }),
+  };
 }
 
 function progressOf({ text, doneBytes, totalBytes }: Progress): Progress {

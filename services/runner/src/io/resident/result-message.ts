@@ -50,8 +50,14 @@ function* healthIn(report: Report): Iterable<ReportEntry> {
       ...meaning,
     };
   }
-  for (const { host, bytes, replayBytes } of lags)
-    yield { kind: 'lag', host, bytes: Number(bytes), replayBytes: optional(replayBytes, Number) };
+  for (const { host, bytes, replayBytes, delay } of lags)
+    yield {
+      kind: 'lag',
+      host,
+      bytes: Number(bytes),
+      replayBytes: optional(replayBytes, Number),
+      delay: optional(delay, millisecondsFromWire),
+    };
   if (progress !== undefined) {
     const [doneBytes, totalBytes] = [progress.doneBytes, progress.totalBytes].map((bytes) =>
       optional(bytes, Number),

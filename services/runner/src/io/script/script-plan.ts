@@ -3,7 +3,7 @@
 import { existsSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import type { ElectorEntry } from '@koi/lib/config/config';
+import type { Config, ElectorEntry } from '@koi/lib/config/config';
 import { electorHosts } from '@koi/lib/config/config-address';
 import { canStart, SCRIPT_PATH } from '@koi/lib/config/script-check';
 import { isUnchanged } from '@koi/lib/services/script-fingerprint';
@@ -33,6 +33,8 @@ export interface ScriptPlanOptions {
   readonly workingDirectory: string;
   /** The electors in koi.yaml. */
   readonly electors?: readonly Pick<ElectorEntry, 'name' | 'address'>[] | undefined;
+  /** The certificates in koi.yaml, which the agent `files` uses too. */
+  readonly tls?: Config['tls'] | undefined;
 }
 
 /** The places to which scripts write their output, and their reports to koi besides exit codes. */
@@ -49,11 +51,16 @@ export class ScriptPlans {
   readonly #own: ScriptPlaces;
   /** The part of the environment that all scripts share. */
   readonly #environment: Readonly<Record<string, string>>;
+  readonly #certificates: Readonly<Record<string, string>>;
   readonly #places = new Map<string, FolderEntry>();
   #serverPorts: { readonly KOI_SERVER_PORTS?: string } = {};
 
   constructor(options: ScriptPlanOptions, own: ScriptPlaces) {
-    const { cluster, node, group, workingDirectory, electors = [] } = options;
+    const { cluster, node, group, workingDirectory, electors = [], tls } = options;
+    this.#certificates =
+      typeof tls === 'object'
+        ? { KOI_TLS_CA: tls.ca, KOI_TLS_CERTIFICATE: tls.certificate, KOI_TLS_KEY: tls.key }
+        : {};
     this.#workingDirectory = workingDirectory;
     this.#isGroup = group !== undefined;
     this.#own = own;
@@ -122,6 +129,7 @@ export class ScriptPlans {
         KOI_TELL: this.#own.reportFiles.directoryOf(service),
         ...scriptVariablesOf(environment, service),
         ...(agentName === 'virtual-ip' && this.#serverPorts),
+        ...(agentName === 'files' && this.#certificates),
         ...(isRemoved && { KOI_IS_REMOVED: '1' }),
         ...(tree?.kind === 'cgroup' && { KOI_CGROUP: tree.directory }),
         // From the service's koi-service.yaml.

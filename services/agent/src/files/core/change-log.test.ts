@@ -1,0 +1,91 @@
+// Tests when the master offers a change, and how a standby tells its own writes from those of others.
+import test from 'ava';
+import { type Change, ChangeLog, PATHS_MAX } from './change-log.ts';
+import { ForeignChanges } from './foreign-changes.ts';
+
+const FIRST = 100;
+const NONE = { entries: [], trees: [], removed: [] };
+
+const written = (path: string): Change => ({ path, kind: 'file', wasDirectory: false, bytes: 7 });
+const removed = (path: string): Change => ({ ...written(path), kind: 'nothing', bytes: 0 });
+
+function logOf(...changes: readonly Change[]): ChangeLog {
+  const log = new ChangeLog(FIRST, 0);
+  for (const change of changes) log.note(change, 0);
+  return log;
+}
+
+function offeredAt(log: ChangeLog, now: number) {
+  log.release(now);
+  return log.since(FIRST);
+}
+
+test('a file is offered once it is quiet, and counts as lag before', (t) => {
+  const log = logOf(written('/d/a'));
+  t.deepEqual(offeredAt(log, 499), NONE);
+  t.deepEqual([log.bytesSince(FIRST), log.pendingFor(499)], [7, 499]);
+  t.deepEqual(offeredAt(log, 500), { ...NONE, entries: ['/d/a'] });
+  t.deepEqual(log.since(log.head), NONE);
+});
+
+test('a file that is written all the time is offered after 10 s', (t) => {
+  const log = logOf(written('/d/a'));
+  log.note(written('/d/a'), 9_900);
+  t.deepEqual(offeredAt(log, 9_999), NONE);
+  t.deepEqual(offeredAt(log, 10_000)?.entries, ['/d/a']);
+});
+
+test('removals and comparisons wait while many files go, and new files do not', (t) => {
+  const log = logOf(removed('/d/first'), written('/d/new'));
+  for (let index = 0; index < 20; index += 1) log.note(removed(`/d/${index}`), 4_500);
+  log.noteUnseen('certain');
+  t.deepEqual(offeredAt(log, 5_000), { ...NONE, entries: ['/d/new'] });
+  t.is(offeredAt(log, 5_500), undefined);
+});
+
+test('a replaced directory stands for its contents, also after a later change', (t) => {
+  const log = logOf(removed('/d/t/x'), { ...removed('/d/t'), wasDirectory: true });
+  t.deepEqual(offeredAt(log, 1_000), { ...NONE, removed: ['/d/t'] });
+  log.note({ ...written('/d/t'), kind: 'directory' }, 1_000);
+  t.deepEqual(offeredAt(log, 2_000), { ...NONE, trees: ['/d/t'] });
+  t.true(log.hasChanged('/d/t/unlisted'));
+});
+
+test('a new directory explains no file that another host has in it', (t) => {
+  t.false(logOf({ ...written('/d/t'), kind: 'directory' }).hasChanged('/d/t/x'));
+});
+
+test('the last pass gets all changes, and a number that no standby has yet', (t) => {
+  const log = logOf(written('/d/a'), removed('/d/b'));
+  const number = log.releaseAll(1);
+  t.deepEqual(log.since(FIRST), { ...NONE, entries: ['/d/a'], removed: ['/d/b'] });
+  t.true(log.releaseAll(2) > number);
+  log.noteUnseen('slight');
+  t.deepEqual(offeredAt(log, 3)?.entries, ['/d/a']);
+  log.releaseAll(3);
+  t.is(log.since(number), undefined);
+});
+
+test('a standby compares all files each day, and after too many changes', (t) => {
+  t.is(offeredAt(logOf(), 86_400_000), undefined);
+  const log = logOf();
+  for (let index = 0; index <= PATHS_MAX; index += 1) log.note(written(`/d/${index}`), 0);
+  log.release(1_000);
+  t.is(log.since(log.head - 1), undefined);
+});
+
+test('only what rsync has not written is a foreign change', (t) => {
+  const foreign = new ForeignChanges();
+  t.true(foreign.beginPass());
+  foreign.onChange(written('/d/a'));
+  foreign.onChange({ ...written('/d/t'), kind: 'directory' });
+  foreign.onWritten('/d/a');
+  foreign.endPass();
+  t.false(foreign.beginPass());
+  foreign.onChange(removed('/d/b'));
+  foreign.endPass();
+  t.true(foreign.beginPass());
+  foreign.endPass();
+  foreign.onChange(written('/d/a'));
+  t.true(foreign.beginPass());
+});

@@ -1,0 +1,43 @@
+// Tells whether somebody other than koi has changed a standby's files. It then compares all of them with the master's.
+import { type Change, PATHS_MAX } from './change-log.ts';
+import type { RawPath } from './paths.ts';
+
+export class ForeignChanges {
+  /** At first nothing is known of the files. */
+  areSuspected = true;
+  /** During a pass: the paths that the kernel has reported, and those that rsync has. */
+  #pass: { readonly seen: Set<RawPath>; readonly written: Set<RawPath> } | undefined;
+
+  onChange({ path, kind, wasDirectory }: Change): void {
+    if (this.#pass === undefined) this.areSuspected = true;
+    // rsync sets the dates of directories without saying so.
+    else if (kind !== 'directory' || wasDirectory) this.#add(this.#pass.seen, path);
+  }
+
+  onUnseen(doubt: 'slight' | 'certain'): void {
+    if (doubt === 'certain') this.areSuspected = true;
+  }
+
+  onWritten(path: RawPath): void {
+    if (this.#pass !== undefined) this.#add(this.#pass.written, path);
+  }
+
+  /** Returns whether this pass has to compare all files. */
+  beginPass(): boolean {
+    const { areSuspected } = this;
+    this.areSuspected = false;
+    this.#pass = { seen: new Set(), written: new Set() };
+    return areSuspected;
+  }
+
+  endPass(): void {
+    const { seen = [], written } = this.#pass ?? {};
+    this.#pass = undefined;
+    for (const path of seen) if (!written?.has(path)) this.areSuspected = true;
+  }
+
+  #add(paths: Set<RawPath>, path: RawPath): void {
+    if (paths.size < PATHS_MAX) paths.add(path);
+    else this.areSuspected = true;
+  }
+}

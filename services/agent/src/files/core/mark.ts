@@ -1,0 +1,87 @@
+// What a host records about its files, and what follows from that: whether a copy is complete (R2), and which displaced
+// files are spare (R5).
+import type { WallTime } from '@koi/lib/base/time';
+import type { RawPath } from './paths.ts';
+
+/** The files of a master's epoch, with all writes up to a time of its clock. */
+export interface Origin {
+  readonly epoch: number;
+  readonly until: WallTime;
+}
+
+export interface DirectoryMark {
+  /** Names the cluster's files, of which this is a complete copy. Empty: it is none. */
+  readonly token: string;
+  /** Tells this directory from another one with the same path. */
+  readonly identity: string;
+  /** Where its file system is mounted. */
+  readonly mount: RawPath;
+  /** Some files that it had at `sampledAt`. */
+  readonly samples: readonly RawPath[];
+  readonly sampledAt: WallTime;
+  /** The boot in which a first copy has written files without syncing them. Empty: all are on disk. */
+  readonly unsyncedIn: string;
+}
+
+export interface Mark extends Origin {
+  /** The number of the last change that this host has of that epoch. */
+  readonly number: number;
+  /** When koi last wrote files here, or found nothing to write, by this host's clock. */
+  readonly copiedAt: WallTime;
+  /** Only if this host was the master of that epoch: what it had at its promotion. */
+  readonly inherited?: Origin | undefined;
+  readonly directories: Readonly<Record<RawPath, DirectoryMark>>;
+}
+
+export const NO_MARK: Mark = { epoch: 0, until: 0, number: 0, copiedAt: 0, directories: {} };
+
+/** With fewer files than this, the removal of all of them on the master is an ordinary deletion. */
+export const SAMPLES = 5;
+
+/** Stands for all changes, or all times. */
+export const ALL = Number.MAX_SAFE_INTEGER;
+
+/** Returns the mark of a host that becomes master. */
+export function promotedMark(mark: Mark, epoch: number, time: WallTime): Mark {
+  if (isMasterIn(mark, epoch)) return mark;
+  const inherited = { epoch: mark.epoch, until: mark.inherited ? time : mark.until };
+  return { ...mark, epoch, number: ALL, inherited };
+}
+
+export function isMasterIn(mark: Mark, epoch: number): boolean {
+  return mark.inherited !== undefined && mark.epoch === epoch;
+}
+
+/** Why a directory is no complete copy. */
+export type Lack = 'never-copied' | 'unmounted' | 'replaced' | 'emptied';
+
+/** R2: returns what a directory lacks as far as its place shows. `identity` is undefined if it does not exist. */
+export function lackOf(
+  mark: DirectoryMark | undefined,
+  identity: string | undefined,
+  mounts: readonly RawPath[],
+): Lack | undefined {
+  if (mark === undefined) return 'never-copied';
+  if (mark.identity !== identity) return mounts.includes(mark.mount) ? 'replaced' : 'unmounted';
+  if (mark.token !== '') return undefined;
+  return mark.unsyncedIn === '' ? 'emptied' : 'never-copied';
+}
+
+/** R5: returns the time up to which the present master has had whatever was written on this host. */
+export function sharedUntil(mark: Mark, epoch: number, inherited: Origin): WallTime {
+  if (mark.epoch === epoch) return mark.copiedAt;
+  if (mark.epoch !== inherited.epoch) return 0;
+  return mark.inherited ? inherited.until : Math.min(mark.copiedAt, inherited.until);
+}
+
+/** A file that a copy has removed or overwritten. */
+export interface Displaced {
+  readonly writtenAt: WallTime;
+  /** The master has seen its path being changed or removed. */
+  readonly isChangedOnMaster: boolean;
+}
+
+/** R5: whether the application has replaced or removed this very version. Its mere absence proves nothing. */
+export function isSuperseded(file: Displaced, shared: WallTime): boolean {
+  return file.isChangedOnMaster && shared > 0 && file.writtenAt <= shared;
+}

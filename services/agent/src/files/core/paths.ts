@@ -1,0 +1,41 @@
+// The paths of users' files, and the patterns that leave some out.
+import { isWithin, tidyPath } from '@koi/lib/services/file-directories';
+
+/** An absolute path with one character for each byte, since a file's name need not be valid UTF-8. */
+export type RawPath = string;
+
+/** While a standby copies, this directory at the top has the unfinished files and the displaced ones. */
+export const WORK_DIRECTORY = '.koi-files';
+
+export function parentOf(path: RawPath): RawPath {
+  return path.slice(0, path.lastIndexOf('/'));
+}
+
+/** Whether any directory above a path fulfils a condition. */
+export function hasAncestor(path: RawPath, holds: (ancestor: RawPath) => boolean): boolean {
+  for (let above = parentOf(path); above !== ''; above = parentOf(above))
+    if (holds(above)) return true;
+  return false;
+}
+
+/** Returns rsync's patterns for one directory. People may also write a whole path. */
+export function patternsFor(directory: string, exclude: readonly string[]): readonly string[] {
+  const own = exclude
+    .map(tidyPath)
+    .map((one) => (one.startsWith(`${directory}/`) ? one.slice(directory.length) : one));
+  return [`/${WORK_DIRECTORY}`, '/lost+found', ...own];
+}
+
+/** Returns a test of whether a path is copied: it lies in the directory, and rsync would not skip it or its parents. */
+export function copiedIn(directory: RawPath, patterns: readonly string[]) {
+  const sources = patterns.map((pattern) => {
+    const source = pattern
+      .replaceAll(/[$()+.[\\\]^{|}]/g, '\\$&')
+      .replaceAll('?', '[^/]')
+      .replaceAll('*', '[^/]*');
+    return `${pattern.startsWith('/') ? '^' : '/'}${source}`;
+  });
+  const excluded = new RegExp(`(${sources.join('|')})(/|$)`);
+  return (path: RawPath): boolean =>
+    isWithin(path, directory) && !excluded.test(path.slice(directory.length));
+}

@@ -1,0 +1,181 @@
+// What a host tells koi about its files: checks, positions, and on the master the standbys.
+import { quotePath } from '@koi/lib/base/quote-path';
+import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { type Check, checkOf } from '../../core/facts/check.ts';
+import type { Invocation } from '../../core/facts/invocation.ts';
+import type { Reports } from '../../core/facts/move.ts';
+import { firstHostChecks } from '../../core/rules/first-host.ts';
+import type { Directory, FilesSituation, Following, Serving } from './snapshot.ts';
+import { incompleteOf, tokensIn, valueFor, whyIncomplete } from './value.ts';
+
+/** R4: a standby that is further behind would lose more than the last seconds. */
+const BEHIND_MAX: Duration = 15_000;
+
+/** Errors are usual for a moment after a change of the master. */
+const TROUBLE_SHOWS_AFTER: Duration = 5_000;
+
+/** Files that are set aside are counted no further. */
+export const ASIDE_MAX = 1_000;
+
+/** Returns how recent this host's files are, in koi's form. It is "0" unless they are complete. */
+export function positionOf({ directories, invocation, mark }: FilesSituation): string {
+  const isComplete = whyIncomplete(directories, invocation.value) === undefined;
+  return isComplete ? `${Math.max(1, mark.epoch)}.${mark.number}` : '0';
+}
+
+/** Before the first master, `first-host` comes first, and then the host with the most files. */
+function dataOf(situation: FilesSituation): string {
+  const { invocation, directories } = situation;
+  if (invocation.value !== '') return positionOf(situation);
+  const files = directories.reduce((sum, one) => sum + (one.files ?? 0), 0);
+  return `0.${Number(invocation.firstHost === invocation.host)}.${files}`;
+}
+
+function firstOf({ directories }: FilesSituation, textOf: (one: Directory) => string | undefined) {
+  return directories.map(textOf).find((text) => text !== undefined);
+}
+
+function acceptance({ stateDirectory }: FilesSituation): string {
+  return `touch ${quotePath(`${stateDirectory}/accept`)}`;
+}
+
+function describeAside({ filesAside, stateDirectory, service }: FilesSituation) {
+  if (filesAside === 0) return undefined;
+  const files =
+    filesAside === 1
+      ? '1 file is'
+      : `${filesAside}${filesAside < ASIDE_MAX ? '' : ' or more'} files are`;
+  const remedy = `Type koi-setup restore-files ${quotePath(service)}, or remove that directory`;
+  return `${files} set aside in ${stateDirectory}/aside, which the master lacks or has in another version. ${remedy}`;
+}
+
+function describeRisk({ fragile }: Directory): string | undefined {
+  const remedy = 'Such data need DRBD or shared storage';
+  return fragile && `the copy of ${fragile} can be inconsistent after a power cut. ${remedy}`;
+}
+
+/** Returns the lines of a dry run about one directory. */
+export function describePlan(directory: Directory, invocation: Invocation): readonly string[] {
+  const { path, exists, files, key } = directory;
+  const { host, firstHost, master, value } = invocation;
+  const source = (value === '' && firstHost) || master?.name || host;
+  const here = exists
+    ? `${path} has ${files} ${files === 1 ? 'file' : 'files'}`
+    : `${path} does not exist`;
+  const plan =
+    source === host
+      ? `the other hosts get it as it is here${tokensIn(value).has(key) ? ', if it is complete' : ''}`
+      : `it becomes a copy of that on ${source}, and files that differ are set aside`;
+  const risk = describeRisk(directory);
+  return [`${here}: ${plan}`, ...(risk === undefined ? [] : [`warning: ${risk}`])];
+}
+
+/** The checks of every role. `missing`: a directory that the master cannot adopt. */
+function commonChecks(situation: FilesSituation, missing?: string): readonly Check[] {
+  const { now, fault, outdatedRsync, invocation } = situation;
+  const outdated =
+    outdatedRsync &&
+    `with rsync ${outdatedRsync}, a user who changes links on a standby can make root write elsewhere: install 3.5`;
+  const refusal = fault ?? firstOf(situation, (one) => one.refusal) ?? missing;
+  return [
+    checkOf('can-copy', 'failed', refusal, now),
+    checkOf('files-set-aside', 'warning', describeAside(situation), now),
+    checkOf('rsync-version', 'warning', outdated, now),
+    ...firstHostChecks(invocation, now),
+  ];
+}
+
+function masterChecks(situation: FilesSituation): readonly Check[] {
+  const { directories, invocation, now } = situation;
+  const value = valueFor(directories, invocation.value);
+  const lack = whyIncomplete(directories, value);
+  const loss =
+    lack &&
+    `${lack}, so the standbys keep their files. Switch over to one by koi-admin promote HOST. ` +
+      `If this is intended, type on ${invocation.host}: ${acceptance(situation)}`;
+  const missing = firstOf(situation, ({ path, exists }) =>
+    exists || lack ? undefined : `there is no directory ${path}: create it, or correct the setting`,
+  );
+  const unwatched = firstOf(situation, (one) => one.unwatched);
+  const delay = unwatched && `some files are copied only once a minute: ${unwatched}`;
+  return [
+    checkOf('has-all-files', 'failed', loss, now, 'serving'),
+    ...commonChecks(situation, missing),
+    checkOf('plain-files', 'warning', firstOf(situation, describeRisk), now),
+    checkOf('sees-changes', 'warning', delay, now),
+  ];
+}
+
+export function masterReports(situation: FilesSituation, { standbys }: Serving): Reports {
+  const { directories, invocation } = situation;
+  const value = valueFor(directories, invocation.value);
+  // R2: a complete copy stays in the set however far it lags, since only a member can take over.
+  const hosts = standbys
+    .filter(({ host, isComplete }) => isComplete ?? invocation.inSync?.members.includes(host))
+    .map(({ host }) => host);
+  return {
+    data: dataOf(situation),
+    ...(value !== invocation.value && { keep: value }),
+    ...(value !== '' && { replicas: { commits: 'off', hosts } }),
+    lags: standbys.map(({ host, lackedBytes, behind }) => ({
+      host,
+      unflushed: BigInt(lackedBytes),
+      delay: behind,
+    })),
+    checks: masterChecks(situation),
+  };
+}
+
+function followingChecks(role: Following, isComplete: boolean, now: number): readonly Check[] {
+  const { master, behind, trouble, unknownOwners } = role;
+  const isLate = isComplete && behind > BEHIND_MAX;
+  const cause = trouble ?? 'it is still copying or comparing files';
+  const text = isComplete
+    ? `it may lack the files that ${master.name} has got in the last ${describeDuration(behind)}: ${cause}`
+    : cause;
+  const isShown = isLate || (trouble !== undefined && behind > TROUBLE_SHOWS_AFTER);
+  const strangers =
+    unknownOwners.length === 0
+      ? undefined
+      : `this host has no ${unknownOwners.join(' and no ')}, so files have the master's numbers: add the accounts`;
+  return [
+    checkOf('follows', isLate ? 'failed' : 'warning', isShown ? text : undefined, now),
+    checkOf('knows-owners', 'warning', strangers, now),
+  ];
+}
+
+/** Says why a standby has no complete copy, and what happens next. */
+function describeLack(situation: FilesSituation): string | undefined {
+  const { directories, invocation, role } = situation;
+  const lack = whyIncomplete(directories, invocation.value);
+  const [first] = incompleteOf(directories, invocation.value);
+  if (first?.lack === 'unmounted')
+    return `${lack}: mount it. If it has moved for good, type on ${invocation.host}: ${acceptance(situation)}`;
+  if (first === undefined || role.kind !== 'following') return lack;
+  return `${lack}: ${role.trouble ?? `koi copies it from ${role.master.name}`}`;
+}
+
+export function standbyReports(situation: FilesSituation): Reports {
+  const { invocation, role, now } = situation;
+  const lack = describeLack(situation);
+  const isFollowing = role.kind === 'following';
+  const isCopying =
+    isFollowing && role.bytes > 0 && (lack !== undefined || role.behind > BEHIND_MAX);
+  const isSealing = invocation.isSealing && invocation.value !== '';
+  return {
+    data: dataOf(situation),
+    ...(isSealing && { position: positionOf(situation), replicas: { commits: 'off', hosts: [] } }),
+    ...(isCopying && {
+      progress: {
+        activity: `copies the files of ${role.master.name}`,
+        bytes: { done: role.bytes, total: undefined },
+        trouble: role.trouble,
+      },
+    }),
+    checks: [
+      checkOf('has-all-files', 'failed', lack, now),
+      ...commonChecks(situation),
+      ...(isFollowing ? followingChecks(role, lack === undefined, now) : []),
+    ],
+  };
+}

@@ -1,0 +1,288 @@
+// The agent `files` as the resident loop sees it: observes the directories, and changes the host's role.
+import { randomBytes } from 'node:crypto';
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
+import { compareServiceData } from '@koi/lib/protocol/service-data';
+import {
+  filesStateOf,
+  objectionToDirectory,
+  objectionToExclude,
+  tidyPath,
+} from '@koi/lib/services/file-directories';
+import type { Invocation, Master } from '../core/facts/invocation.ts';
+import { FILES_SETTINGS, type FilesSettings } from '../io/agent-settings.ts';
+import { type CallSettings, settingsOf } from '../io/call-settings.ts';
+import type { Agent, Database, Task } from '../io/database.ts';
+import { NoAnswer, now, unlessAborted, within } from '../io/waiting.ts';
+import { promotedMark } from './core/mark.ts';
+import { ASIDE_MAX, describePlan } from './core/reports.ts';
+import type { FilesSnapshot, FilesStep } from './core/snapshot.ts';
+import { sortDisplaced } from './displaced-files.ts';
+import type { HostFiles } from './host-files.ts';
+import { type DirectorySettings, LocalDirectory } from './local-directory.ts';
+import { MarkStore } from './mark-store.ts';
+import { MasterFiles } from './master-files.ts';
+import { filesBelow, rawOf } from './open-directory.ts';
+import { rsyncVersion } from './rsync.ts';
+import { StandbyFiles } from './standby-files.ts';
+import { Transport } from './transport.ts';
+import type { WatchListener } from './tree-watch.ts';
+
+/** R6: no call waits longer for a slow disk. The work goes on in the background. */
+const WAITS_FOR: Duration = 1_000;
+
+/** How often rsync, the certificates and the port are tried, unless there is a fault. */
+const CHECKS_HOST_EVERY: Duration = 10_000;
+
+/** The first has `--fsync`. The second follows no link that a user changes during a copy. */
+const RSYNC = { oldest: '3.2.4', safe: '3.5.0' };
+
+function directoriesIn({ directory, exclude }: FilesSettings): readonly DirectorySettings[] {
+  const wrong = exclude.find(objectionToExclude);
+  return directory.map((path, index) => {
+    const objection = objectionToDirectory(path, directory.slice(0, index));
+    const ofExclude = wrong && `exclude: ${wrong} ${objectionToExclude(wrong)}`;
+    return {
+      path: tidyPath(path),
+      exclude,
+      refusal: objection ? `${path} ${objection}` : ofExclude,
+    };
+  });
+}
+
+/** Waits for work, but only for a moment. */
+async function briefly(work: Promise<unknown>, limit = WAITS_FOR): Promise<void> {
+  await within(limit, work).catch((error) => {
+    if (!(error instanceof NoAnswer)) throw error;
+  });
+}
+
+export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFiles {
+  readonly agent: Agent;
+  readonly runningFile: string;
+  readonly owners: string;
+  readonly aside: string;
+  readonly marks: MarkStore;
+  invocation!: Invocation;
+  directories: readonly LocalDirectory[] = [];
+  readonly #service = process.env['KOI_SERVICE'] ?? '';
+  readonly #stateDirectory: string;
+  readonly #transport = new Transport(this, () => this.#master);
+  #call!: CallSettings;
+  #settings!: FilesSettings;
+  #master: MasterFiles | undefined;
+  #standby: StandbyFiles | undefined;
+  /** The work that changes files. There is one at a time. */
+  #job = { end: new AbortController(), ended: Promise.resolve() };
+  #rsync: string | undefined;
+  #fault: string | undefined;
+  #checkedAt: Instant = LONG_AGO;
+  #filesAside = 0;
+  #looking: Promise<void> | undefined;
+
+  constructor(agent: Agent, directory: string) {
+    const { KOI_CLUSTER: cluster = '', KOI_NODE: host = '' } = process.env;
+    this.agent = agent;
+    this.runningFile = `${directory}/started`;
+    this.owners = `${directory}/owners`;
+    this.#stateDirectory = filesStateOf(cluster, host, this.#service);
+    this.aside = `${this.#stateDirectory}/aside`;
+    this.marks = new MarkStore(`${this.#stateDirectory}/mark`, (text) => agent.log(text));
+    mkdirSync(this.owners, { recursive: true, mode: 0o700 });
+  }
+
+  async assign(invocation: Invocation, call: CallSettings): Promise<void> {
+    this.invocation = invocation;
+    this.#call = call;
+    const settings = settingsOf(FILES_SETTINGS, call.values);
+    if (deepEqual(settings, this.#settings)) return;
+    await this.#endJob();
+    this.#settings = settings;
+    this.#checkedAt = LONG_AGO;
+    const listening = () => this.#master ?? this.#standby?.foreignChanges;
+    const listener: WatchListener = {
+      onChange: (change) => listening()?.onChange(change),
+      onUnseen: (doubt) => listening()?.onUnseen(doubt),
+    };
+    for (const directory of this.directories) directory.close();
+    this.directories = directoriesIn(settings).map(
+      (one) => new LocalDirectory(one, this.marks, listener),
+    );
+    await briefly(this.#inspect());
+  }
+
+  async observe(_timeout: Duration, isThorough: boolean): Promise<FilesSnapshot> {
+    const isStarted = existsSync(this.runningFile);
+    if (isStarted && (isThorough || this.#checkedAt === LONG_AGO)) {
+      this.#looking ??= this.#look().finally(() => {
+        this.#looking = undefined;
+      });
+      await briefly(this.#looking, WAITS_FOR / 2);
+    }
+    const epoch = this.#master?.epoch;
+    return {
+      isStarted,
+      role: (epoch === undefined ? this.#standby?.facts : this.#master?.factsOf(epoch)) ?? {
+        kind: 'idle',
+      },
+      directories: this.directories.map(({ facts }) => facts),
+      mark: this.marks.mark,
+      fault: this.#fault ?? this.marks.failure,
+      outdatedRsync: this.#hasRsync(RSYNC.safe) ? undefined : this.#rsync,
+      service: this.#service,
+      stateDirectory: this.#stateDirectory,
+      filesAside: this.#filesAside,
+      isAccepted: existsSync(`${this.#stateDirectory}/accept`),
+      successor: this.#call.successor,
+      needed: this.#call.needed,
+    };
+  }
+
+  async perform(step: FilesStep, { signal }: Task): Promise<undefined> {
+    switch (step.kind) {
+      case 'start':
+        writeFileSync(this.runningFile, '');
+        break;
+      case 'stop':
+        rmSync(this.runningFile, { force: true });
+        await this.#rest();
+        if (this.marks.mark.epoch > 0) await briefly(this.marks.store());
+        break;
+      case 'rest':
+        await this.#rest();
+        break;
+      case 'follow':
+        await this.#rest();
+        this.#follow(step.master, step.value);
+        break;
+      case 'serve':
+        await this.#serve();
+        break;
+      case 'flush':
+        await unlessAborted(briefly(this.#master?.flush() ?? Promise.resolve()), signal);
+        break;
+      case 'adopt':
+        await briefly(this.#adopt(step.path, step.token ?? randomBytes(4).toString('hex')));
+        break;
+      case 'accept':
+        rmSync(`${this.#stateDirectory}/accept`);
+        for (const { raw, facts } of this.directories)
+          if (facts.lack === 'unmounted') await briefly(this.marks.storeDirectory(raw, undefined));
+    }
+  }
+
+  async dryRun(task: Task): Promise<void> {
+    this.#transport.certificates();
+    for (const directory of this.directories) {
+      await directory.catchUp();
+      if (directory.facts.refusal !== undefined) throw new Error(directory.facts.refusal);
+      for (const line of describePlan(directory.facts, this.invocation)) task.say(line);
+    }
+    await this.#checkRsync();
+  }
+
+  #inspect(): Promise<unknown> {
+    return Promise.all(this.directories.map((directory) => directory.inspect()));
+  }
+
+  async #look(): Promise<void> {
+    try {
+      await this.#inspect();
+      const isDue = this.#fault !== undefined || now() > this.#checkedAt + CHECKS_HOST_EVERY;
+      if (isDue || this.#filesAside < 10 || !existsSync(this.aside)) await this.#countAside();
+      if (isDue) await this.#checkHost();
+      this.#fault = undefined;
+      // A large tree may still be being read.
+      if (this.directories.every(({ facts }) => facts.files !== undefined))
+        await this.#master?.refresh();
+    } catch (error) {
+      this.#fault = messageOf(error);
+    }
+  }
+
+  async #countAside(): Promise<void> {
+    let count = 0;
+    if (existsSync(this.aside))
+      for await (const _ of filesBelow(rawOf(this.aside))) if (++count === ASIDE_MAX) break;
+    this.#filesAside = count;
+  }
+
+  async #checkHost(): Promise<void> {
+    this.#checkedAt = now();
+    await this.#transport.listen(this.#settings.port);
+    if (!this.#hasRsync(RSYNC.safe)) await this.#checkRsync();
+    if (this.marks.failure !== undefined) await this.marks.store();
+  }
+
+  #hasRsync(version: string): boolean {
+    return compareServiceData(this.#rsync ?? '', version) >= 0;
+  }
+
+  async #checkRsync(): Promise<void> {
+    this.#rsync = await rsyncVersion();
+    if (!this.#hasRsync(RSYNC.oldest))
+      throw new Error(
+        `this host has no rsync ${RSYNC.oldest} or later: apt install rsync, or dnf install rsync`,
+      );
+  }
+
+  #startJob(work: (signal: AbortSignal) => Promise<unknown>): void {
+    const end = new AbortController();
+    const ended = this.#job.ended
+      .then(async () => void (await work(end.signal)))
+      .catch((error) => void (end.signal.aborted || this.agent.log(messageOf(error))));
+    this.#job = { end, ended };
+  }
+
+  /** R1: the abort kills rsync at once. What may be left after a moment changes no served file. */
+  async #endJob(): Promise<void> {
+    this.#job.end.abort();
+    await briefly(this.#job.ended);
+    this.#standby = undefined;
+  }
+
+  async #rest(): Promise<void> {
+    if (this.#master?.epoch !== undefined) {
+      this.#master.epoch = undefined;
+      this.marks.mark = { ...this.marks.mark, copiedAt: Date.now() };
+    }
+    await this.#endJob();
+    await briefly(this.#inspect());
+  }
+
+  #follow(master: Master, value: string): void {
+    const standby = new StandbyFiles(this, master, value);
+    [this.#master, this.#standby] = [undefined, standby];
+    this.#startJob((signal) =>
+      standby.follow(() => this.#transport.dial(master, this.#settings.port, signal), signal),
+    );
+  }
+
+  async #serve(): Promise<void> {
+    const { epoch } = this.invocation;
+    await this.#endJob();
+    const storing = this.marks.store(promotedMark(this.marks.mark, epoch, Date.now()));
+    this.#master ??= new MasterFiles(this);
+    this.#master.serve(epoch);
+    // Nobody can confirm what an interrupted pass has displaced.
+    this.#startJob(async (signal) => {
+      const means = {
+        aside: this.aside,
+        signal,
+        confirm: async () => [],
+        log: (text: string) => this.agent.log(text),
+      };
+      for (const { raw, facts } of this.directories)
+        if (facts.refusal === undefined) await sortDisplaced({ ...means, directory: raw });
+    });
+    await briefly(storing);
+  }
+
+  async #adopt(path: string, token: string): Promise<void> {
+    const directory = this.directories.find(({ facts }) => facts.path === path);
+    using open = directory?.open();
+    if (open !== undefined) await directory?.markAs(open, { token, unsyncedIn: '' });
+  }
+}

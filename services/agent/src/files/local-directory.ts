@@ -1,0 +1,239 @@
+// One directory of this host: watches it, and knows whether it is a complete copy (R2).
+import { createHash } from 'node:crypto';
+import { chmodSync, statSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
+import { now } from '../io/waiting.ts';
+import { type DirectoryMark, type Lack, lackOf, SAMPLES } from './core/mark.ts';
+import { copiedIn, patternsFor, type RawPath } from './core/paths.ts';
+import type { Directory } from './core/snapshot.ts';
+import type { MarkStore } from './mark-store.ts';
+import {
+  filesBelow,
+  type OpenDirectory,
+  openDirectory,
+  rawOf,
+  shown,
+  statusOf,
+} from './open-directory.ts';
+import { TreeWatch, type WatchListener } from './tree-watch.ts';
+import {
+  databaseAbove,
+  isDatabaseFile,
+  isFragile,
+  mountOf,
+  objectionToPlace,
+  readMounts,
+} from './unfit-data.ts';
+
+const READS_MOUNTS_EVERY: Duration = 10_000;
+
+export interface DirectorySettings {
+  readonly path: string;
+  readonly exclude: readonly string[];
+  /** Why its settings are refused. */
+  readonly refusal: string | undefined;
+}
+
+/** Some file systems give a directory another inode after a boot, and old ones have no time of birth. */
+function identityOf(open: OpenDirectory): string {
+  const { birthtimeNs, ino } = statSync(open.path, { bigint: true });
+  return `${birthtimeNs || ino}`;
+}
+
+export class LocalDirectory {
+  readonly raw: RawPath;
+  readonly key: string;
+  readonly patterns: readonly string[];
+  readonly isCopied: (path: RawPath) => boolean;
+  /** While rsync works here, missing files prove nothing. */
+  isBeingWritten = false;
+  readonly #settings: DirectorySettings;
+  readonly #marks: MarkStore;
+  readonly #listener: WatchListener;
+  #watch: TreeWatch | undefined;
+  #identity: string | undefined;
+  #mounts: ReadonlyMap<RawPath, string> = new Map();
+  #mountsReadAt: Instant = LONG_AGO;
+  #objection: string | undefined;
+  #database: RawPath | undefined;
+  #fragile: RawPath | undefined;
+  #inspection: Promise<void> | undefined;
+  #sampleMissedAt: Instant = NEVER;
+  #hasNewFiles = true;
+  #isClosed = false;
+
+  constructor(settings: DirectorySettings, marks: MarkStore, listener: WatchListener) {
+    this.#settings = settings;
+    this.#marks = marks;
+    this.#listener = listener;
+    this.raw = rawOf(settings.path);
+    this.key = createHash('sha256').update(settings.path).digest('hex').slice(0, 8);
+    this.patterns = patternsFor(settings.path, settings.exclude);
+    this.isCopied = copiedIn(this.raw, this.patterns.map(rawOf));
+  }
+
+  get mark(): DirectoryMark | undefined {
+    return this.#marks.mark.directories[this.raw];
+  }
+
+  /** What the last `inspect` has found. */
+  get facts(): Directory {
+    const lack = this.#lack;
+    const fragile = this.#database ?? this.#fragile;
+    return {
+      path: this.#settings.path,
+      key: this.key,
+      token: lack === undefined ? (this.mark?.token ?? '') : '',
+      lack,
+      refusal: this.#refusal,
+      files: this.#watch?.files,
+      exists: this.#identity !== undefined,
+      fragile: fragile && shown(fragile),
+      unwatched: this.#watch?.failure,
+    };
+  }
+
+  /** Looks whether this is still the same directory, with its files. */
+  inspect(): Promise<void> {
+    this.#inspection ??= this.#inspect()
+      .catch((error) => {
+        this.#objection = `cannot be read: ${messageOf(error)}`;
+      })
+      .finally(() => {
+        this.#inspection = undefined;
+      });
+    return this.#inspection;
+  }
+
+  /** Resolves when the listener has all changes so far, and `facts` include them. */
+  async catchUp(): Promise<void> {
+    await this.#watch?.catchUp();
+    await this.inspect();
+    // That may have begun a new watch.
+    if (this.#watch?.files === undefined) await this.#watch?.catchUp();
+  }
+
+  /** Opens the directory that the last `inspect` has found, or throws. */
+  open(): OpenDirectory {
+    const open = openDirectory(this.raw);
+    if (open !== undefined && identityOf(open) === this.#identity) return open;
+    open?.[Symbol.dispose]();
+    throw new Error(`${this.#settings.path} was removed or replaced`);
+  }
+
+  /** Records that an open directory is a complete copy, or without a token, that it gets its first one. */
+  async markAs(
+    open: OpenDirectory,
+    state: Pick<DirectoryMark, 'token' | 'unsyncedIn'>,
+  ): Promise<void> {
+    // On an overlay, the first change gives a directory another identity.
+    chmodSync(open.path, statSync(open.path).mode);
+    const place = { identity: identityOf(open), mount: mountOf(this.raw, readMounts()) };
+    const storing = this.#marks.storeDirectory(this.raw, {
+      ...state,
+      ...place,
+      ...(await this.#sample()),
+    });
+    await Promise.all([storing, this.inspect()]);
+  }
+
+  /** Chooses new samples if there are too few, or if one has been missing for `patience`. */
+  async renewSamples(patience: Duration): Promise<void> {
+    const { mark } = this;
+    if (mark === undefined || this.#lack !== undefined) return;
+    const isWhole = () => mark.samples.every(statusOf);
+    this.#sampleMissedAt = isWhole() ? NEVER : Math.min(this.#sampleMissedAt, now());
+    const isOverdue = now() >= this.#sampleMissedAt + patience;
+    if (!isOverdue && (mark.samples.length === SAMPLES || !this.#hasNewFiles)) return;
+    this.#hasNewFiles = false;
+    const fresh = await this.#sample();
+    const hasGrown = fresh.samples.length > mark.samples.length && isWhole();
+    if (this.mark !== mark || !(isOverdue || hasGrown)) return;
+    this.#sampleMissedAt = NEVER;
+    await this.#marks.storeDirectory(this.raw, { ...mark, ...fresh });
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#watch?.close();
+  }
+
+  get #lack(): Lack | undefined {
+    return lackOf(this.mark, this.#identity, ['/', ...this.#mounts.keys()]);
+  }
+
+  get #refusal(): string | undefined {
+    // Later it only warns: the name of an upload must not end the copying.
+    const database = this.mark === undefined ? this.#database : undefined;
+    const objection =
+      this.#objection ??
+      (database &&
+        `would include a database, as ${shown(database)} shows: exclude it, and use its own agent`);
+    return this.#settings.refusal ?? (objection && `${this.#settings.path} ${objection}`);
+  }
+
+  async #inspect(): Promise<void> {
+    if (this.#settings.refusal !== undefined || this.#isClosed) return;
+    using open = openDirectory(this.raw);
+    const identity = open && identityOf(open);
+    const isOther = identity !== this.#identity;
+    this.#identity = identity;
+    if (
+      isOther ||
+      this.#objection !== undefined ||
+      now() > this.#mountsReadAt + READS_MOUNTS_EVERY
+    ) {
+      this.#mounts = readMounts();
+      this.#mountsReadAt = now();
+      this.#objection = objectionToPlace(this.raw, this.isCopied, this.#mounts);
+    }
+    if (this.#fragile && !statusOf(this.#fragile)) this.#fragile = undefined;
+    this.#renewWatch(isOther || (this.#database !== undefined && !statusOf(this.#database)));
+    const { mark } = this;
+    if (mark === undefined || this.#lack !== undefined || this.isBeingWritten) return;
+    // This lasts: a directory that is being filled again is not complete either.
+    if ((await this.#isEmptied(mark)) && this.mark === mark)
+      await this.#marks.storeDirectory(this.raw, { ...mark, token: '' });
+  }
+
+  #renewWatch(isOutdated: boolean): void {
+    // The events of a first copy would only cost time.
+    const isFirstCopy = this.isBeingWritten && this.#lack !== undefined;
+    const isWanted = this.#identity !== undefined && this.#objection === undefined && !isFirstCopy;
+    if (isOutdated || !isWanted || this.#watch?.isOutdated) {
+      this.#watch?.close();
+      this.#watch = undefined;
+    }
+    if (this.#watch !== undefined || !isWanted) return;
+    this.#database = databaseAbove(this.raw);
+    this.#listener.onUnseen('certain');
+    this.#watch = new TreeWatch(this.raw, this.isCopied, this.#listener, (path) => {
+      this.#hasNewFiles = true;
+      if (isDatabaseFile(path)) this.#database ??= path;
+      if (this.#fragile === undefined && isFragile(path)) this.#fragile = path;
+    });
+  }
+
+  /** Whether all files that were here at the time of the samples have gone. The application may have added new ones. */
+  async #isEmptied({ samples, sampledAt, identity }: DirectoryMark): Promise<boolean> {
+    const wasMaster = this.#marks.mark.inherited !== undefined;
+    if (samples.length < (wasMaster ? SAMPLES : 1) || samples.some(statusOf)) return false;
+    for await (const path of this.#visibleFiles())
+      if ((statusOf(path)?.birthtimeMs ?? NEVER) <= sampledAt) return false;
+    // It may have been unmounted meanwhile.
+    using open = openDirectory(this.raw);
+    return open !== undefined && identityOf(open) === identity;
+  }
+
+  async #sample(): Promise<Pick<DirectoryMark, 'samples' | 'sampledAt'>> {
+    const [samples, sampledAt] = [[] as RawPath[], Date.now()];
+    for await (const path of this.#visibleFiles()) if (samples.push(path) === SAMPLES) break;
+    return { samples, sampledAt };
+  }
+
+  /** `rm -r *` leaves the names at the top that begin with a dot. */
+  #visibleFiles(): AsyncIterable<RawPath> {
+    return filesBelow(this.raw, (path) => this.isCopied(path) && !path.startsWith(`${this.raw}/.`));
+  }
+}

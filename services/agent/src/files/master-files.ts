@@ -1,0 +1,224 @@
+// The master's side: collects the changes, and answers the standbys (R1).
+import { randomUUID } from 'node:crypto';
+import { EventEmitter, once } from 'node:events';
+import type { ListChangesRequest } from '@koi/gen/koi/files/v1/files_service_pb';
+import type { Duration, Instant } from '@koi/lib/base/time';
+import { ServerError, Status } from 'nice-grpc';
+import { namesIn } from '../io/owned-files.ts';
+import { now } from '../io/waiting.ts';
+import { type Change, ChangeLog } from './core/change-log.ts';
+import { ALL } from './core/mark.ts';
+import type { RawPath } from './core/paths.ts';
+import type { Serving, Standby } from './core/snapshot.ts';
+import { tokensIn, whyIncomplete } from './core/value.ts';
+import type { HostFiles } from './host-files.ts';
+import { bytesOf, shown } from './open-directory.ts';
+import { type Chunks, sendFiles } from './rsync.ts';
+import type { WatchListener } from './tree-watch.ts';
+
+/** How long a standby waits for changes before it has to ask again. */
+const LISTENS_FOR: Duration = 3_000;
+
+/** Changes are gathered, so that a standby starts rsync at most this often. */
+const RELEASES_EVERY: Duration = 250;
+
+/** Removals wait for as long, so the samples show a directory that is being emptied. */
+const SAMPLES_WAIT: Duration = 1_000;
+
+interface Caller {
+  readonly request: ListChangesRequest;
+  readonly calledAt: Instant;
+  /** It has all writes up to then. */
+  readonly caughtUpAt: Instant;
+  /** The same for the last answer, once it has copied that. */
+  offer?: { readonly number: number; readonly until: Instant } | undefined;
+}
+
+export function refusal(text: string): ServerError {
+  return new ServerError(Status.FAILED_PRECONDITION, text);
+}
+
+/** Numbers begin with the time, so that those of the next process are higher. */
+function newLog() {
+  return { id: randomUUID(), changes: new ChangeLog(Date.now() * 1_000, now()) };
+}
+
+export class MasterFiles implements WatchListener {
+  /** Undefined after a demotion. The changes are still collected, since this host may be elected again. */
+  epoch: number | undefined;
+  readonly #host: HostFiles;
+  readonly #callers = new Map<string, Caller>();
+  readonly #news = new EventEmitter();
+  #log = newLog();
+  #servesSince: Instant = now();
+  #flushed: number | undefined;
+  #refreshing: Promise<void> | undefined;
+
+  constructor(host: HostFiles) {
+    this.#host = host;
+  }
+
+  serve(epoch: number): void {
+    this.epoch = epoch;
+    this.#servesSince = now();
+    this.#callers.clear();
+  }
+
+  factsOf(epoch: number): Serving {
+    const { members, host } = this.#host.invocation;
+    const standbys = members
+      .filter(({ name }) => name !== host)
+      .map(({ name }) => this.#standby(name));
+    return { kind: 'serving', epoch, flushed: this.#flushed, standbys };
+  }
+
+  onChange(change: Change): void {
+    const { changes } = this.#log;
+    if (!changes.hasPending) this.#news.emit('news');
+    changes.note(change, now());
+  }
+
+  onUnseen(doubt: 'slight' | 'certain'): void {
+    this.#log.changes.noteUnseen(doubt);
+  }
+
+  /** Brings the list of changes up to date. */
+  refresh(): Promise<void> {
+    this.#refreshing ??= this.#refresh().finally(() => {
+      this.#refreshing = undefined;
+    });
+    return this.#refreshing;
+  }
+
+  /** R3: offers all changes so far. While it reads a large tree, no standby has them. */
+  async flush(): Promise<void> {
+    this.#flushed = ALL;
+    await this.#catchUp();
+    const hasFiles = this.#obstacle === undefined && this.#host.invocation.value !== '';
+    this.#flushed = hasFiles ? this.#log.changes.releaseAll(now()) : undefined;
+    this.#news.emit('news');
+  }
+
+  async listChanges(standby: string, request: ListChangesRequest) {
+    const caller = this.#noteCall(standby, request);
+    this.#admit(Number(request.epoch));
+    if (request.busy) return {};
+    const hasNews = () => this.#numberOf(request) < this.#log.changes.head;
+    while (!hasNews() && now() < caller.calledAt + LISTENS_FOR) {
+      const left = caller.calledAt + LISTENS_FOR - now();
+      const wait = this.#log.changes.hasPending ? RELEASES_EVERY : left;
+      const timer = setTimeout(() => this.#news.emit('news'), Math.ceil(wait) + 1);
+      await once(this.#news, 'news');
+      clearTimeout(timer);
+      await this.refresh();
+    }
+    if (this.#numberOf(request) === 0) await this.refresh();
+    this.#admit(Number(request.epoch));
+    return this.#offerTo(caller);
+  }
+
+  async *copy(epoch: number, path: RawPath, input: Chunks): Chunks {
+    const directory = this.#host.directories.find(({ raw }) => raw === path);
+    await directory?.inspect();
+    this.#admit(epoch);
+    if (directory === undefined || !tokensIn(this.#host.invocation.value).has(directory.key))
+      throw refusal(`the master does not offer ${shown(path)}`);
+    using open = directory.open();
+    yield* sendFiles(open, this.#host.owners, input);
+  }
+
+  async confirmChanges(epoch: number, paths: readonly RawPath[]): Promise<boolean[]> {
+    await this.#catchUp();
+    this.#admit(epoch);
+    return paths.map((path) => this.#log.changes.hasChanged(path));
+  }
+
+  async #catchUp(): Promise<void> {
+    for (const directory of this.#host.directories) await directory.catchUp();
+    // R2: the removals that have emptied a directory never count as the application's.
+    if (this.#obstacle !== undefined) this.#log = newLog();
+  }
+
+  async #refresh(): Promise<void> {
+    await this.#catchUp();
+    const { changes } = this.#log;
+    const before = changes.head;
+    changes.release(now());
+    if (changes.head > before) this.#news.emit('news');
+    if (changes.isRemovingMany(now())) return;
+    for (const directory of this.#host.directories) await directory.renewSamples(SAMPLES_WAIT);
+  }
+
+  get #obstacle(): string | undefined {
+    const { value } = this.#host.invocation;
+    const tokens = tokensIn(value);
+    const adopted = this.#host.directories
+      .filter(({ key }) => tokens.has(key))
+      .map(({ facts }) => facts);
+    return whyIncomplete(adopted, value) ?? adopted.find((one) => one.refusal)?.refusal;
+  }
+
+  #admit(epoch: number): void {
+    const { host } = this.#host.invocation;
+    if (epoch !== this.epoch) throw refusal(`${host} is not master in epoch ${epoch}`);
+    const obstacle = this.#obstacle;
+    if (obstacle !== undefined) throw refusal(`on ${host}, ${obstacle}`);
+  }
+
+  /** How far a standby is in the present list. 0: it has none of it. */
+  #numberOf(request: ListChangesRequest | undefined): number {
+    return request?.log === this.#log.id ? Number(request.number) : 0;
+  }
+
+  #noteCall(standby: string, request: ListChangesRequest): Caller {
+    const before = this.#callers.get(standby);
+    const { offer, caughtUpAt = this.#servesSince } = before ?? {};
+    const hasOffer = offer !== undefined && this.#numberOf(request) >= offer.number;
+    const caller = {
+      request,
+      offer,
+      calledAt: now(),
+      caughtUpAt: hasOffer ? offer.until : caughtUpAt,
+    };
+    this.#callers.set(standby, caller);
+    if (before?.request.complete !== request.complete) this.#host.agent.askStatus();
+    return caller;
+  }
+
+  #offerTo(caller: Caller) {
+    const { id, changes } = this.#log;
+    const paths = changes.since(this.#numberOf(caller.request));
+    const pendingFor = changes.pendingFor(now());
+    const { epoch = 0, until = 0 } = this.#host.marks.mark.inherited ?? {};
+    caller.offer = { number: changes.head, until: now() - pendingFor };
+    return {
+      log: id,
+      number: BigInt(changes.head),
+      everything: paths === undefined,
+      entries: paths?.entries.map(bytesOf) ?? [],
+      trees: paths?.trees.map(bytesOf) ?? [],
+      removed: paths?.removed.map(bytesOf) ?? [],
+      completeUntil: BigInt(Math.floor(Date.now() - pendingFor)),
+      inheritedEpoch: BigInt(epoch),
+      inheritedUntil: BigInt(until),
+      owners: [...namesIn(this.#host.owners)],
+    };
+  }
+
+  #standby(host: string): Standby {
+    const since = this.#servesSince;
+    const { request, calledAt = since, caughtUpAt = since } = this.#callers.get(host) ?? {};
+    const { changes } = this.#log;
+    const number = this.#numberOf(request);
+    const isCurrent = number === changes.head && request?.complete === true;
+    return {
+      host,
+      isComplete: request?.complete,
+      silentFor: now() - calledAt,
+      trouble: request?.trouble ?? '',
+      hasAll: request?.complete === true && number >= (this.#flushed ?? ALL),
+      lackedBytes: changes.bytesSince(number),
+      behind: isCurrent ? changes.pendingFor(now()) : now() - caughtUpAt,
+    };
+  }
+}

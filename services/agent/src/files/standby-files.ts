@@ -1,0 +1,228 @@
+// A standby's side: asks the master for its changes, and copies them, until it is told to end (R1).
+import { FilesService, type ListChangesResponse } from '@koi/gen/koi/files/v1/files_service_pb';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
+import type { Connection, RpcClient } from '@koi/lib/rpc/client-connection';
+import type { Master } from '../core/facts/invocation.ts';
+import { runProgram } from '../io/programs.ts';
+import { now, pause, unlessAborted, within } from '../io/waiting.ts';
+import { copyDirectory, NoRoom, type Pass } from './copy-pass.ts';
+import { ForeignChanges } from './core/foreign-changes.ts';
+import { ALL, sharedUntil } from './core/mark.ts';
+import type { Following } from './core/snapshot.ts';
+import { tokensIn, whyIncomplete } from './core/value.ts';
+import type { HostFiles } from './host-files.ts';
+import type { LocalDirectory } from './local-directory.ts';
+import { bytesOf, rawOf } from './open-directory.ts';
+import type { Chunks } from './rsync.ts';
+
+const ANSWERS_WITHIN: Duration = 10_000;
+
+/** During a long pass the standby shows that it lives, and hears whether the master still counts. */
+const CALLS_EVERY: Duration = 2_000;
+
+/** The pause after a failure doubles up to a limit. A failed pass has cost much more than a failed call. */
+const PAUSE = { first: 100, afterCall: 1_000, afterPass: 4_000, withoutRoom: 15_000 };
+
+/** A pass can fail because files move on the master. After so many in a row, the cause is a lasting one. */
+const FAILED_PASSES_MAX = 4;
+
+/** One connection to the master. */
+interface Link {
+  readonly client: RpcClient<typeof FilesService>;
+  readonly epoch: bigint;
+  readonly signal: AbortSignal;
+}
+
+export class StandbyFiles {
+  readonly foreignChanges = new ForeignChanges();
+  readonly #host: HostFiles;
+  readonly #master: Master;
+  readonly #value: string;
+  /** The last answer whose changes are on the disk. */
+  #copied = { log: '', number: 0n };
+  #caughtUpAt: Instant;
+  #trouble: string | undefined;
+  #failedPasses = 0;
+  #pause = PAUSE.first;
+  #bytes = 0;
+  /** Whether this host has each of the master's users and groups. */
+  readonly #owners = new Map<string, boolean>();
+
+  constructor(host: HostFiles, master: Master, value: string) {
+    this.#host = host;
+    this.#master = master;
+    this.#value = value;
+    const { copiedAt } = host.marks.mark;
+    this.#caughtUpAt = now() - (copiedAt === 0 ? 0 : Math.max(0, Date.now() - copiedAt));
+  }
+
+  get facts(): Following {
+    const unknown = [...this.#owners].filter(([, isKnown]) => !isKnown);
+    return {
+      kind: 'following',
+      master: this.#master,
+      value: this.#value,
+      behind: now() - this.#caughtUpAt,
+      trouble: this.#trouble,
+      bytes: this.#bytes,
+      unknownOwners: unknown.map(([owner]) => owner.replace(/^passwd/, 'user').replace(':', ' ')),
+    };
+  }
+
+  /** Follows the master until the signal aborts, and then rejects. No error ends it (R6). */
+  async follow(dial: () => Promise<Connection>, signal: AbortSignal): Promise<never> {
+    for (;;) {
+      let connection: Connection | undefined;
+      try {
+        connection = await dial();
+        const link = {
+          client: connection.client(FilesService),
+          epoch: BigInt(this.#master.epoch),
+          signal,
+        };
+        for (;;) await this.#take(await this.#ask(link, false), link);
+      } catch (error) {
+        signal.throwIfAborted();
+        this.#trouble = messageOf(error);
+        const longest = this.#failedPasses > 0 ? PAUSE.afterPass : PAUSE.afterCall;
+        this.#pause =
+          error instanceof NoRoom ? PAUSE.withoutRoom : Math.min(2 * this.#pause, longest);
+      } finally {
+        connection?.close();
+      }
+      await pause(this.#pause, signal);
+    }
+  }
+
+  get #isComplete(): boolean {
+    return (
+      whyIncomplete(
+        this.#host.directories.map(({ facts }) => facts),
+        this.#value,
+      ) === undefined
+    );
+  }
+
+  #ask({ client, epoch, signal }: Link, busy: boolean): Promise<ListChangesResponse> {
+    const trouble = this.#failedPasses >= FAILED_PASSES_MAX ? (this.#trouble ?? '') : '';
+    const request = { ...this.#copied, epoch, busy, trouble, complete: this.#isComplete };
+    return within(ANSWERS_WITHIN, client.listChanges(request, { signal }));
+  }
+
+  async #take(answer: ListChangesResponse, link: Link): Promise<void> {
+    const { marks, agent } = this.#host;
+    const [answeredAt, wasComplete] = [now(), this.#isComplete];
+    const lost = new AbortController();
+    using _ = setInterval(
+      () => this.#ask(link, true).catch((error) => lost.abort(error)),
+      CALLS_EVERY,
+    );
+    this.#failedPasses += 1;
+    await this.#checkOwners(answer.owners);
+    await this.#copyAll(answer, { ...link, signal: AbortSignal.any([link.signal, lost.signal]) });
+    link.signal.throwIfAborted();
+    const { log, number, completeUntil } = answer;
+    const origin = {
+      epoch: this.#master.epoch,
+      until: Number(completeUntil),
+      inherited: undefined,
+    };
+    marks.mark = { ...marks.mark, ...origin, number: Number(number), copiedAt: Date.now() };
+    if (number !== this.#copied.number) await marks.store();
+    if (!wasComplete || this.#copied.log !== log) agent.askStatus();
+    this.#copied = { log, number };
+    this.#caughtUpAt = answeredAt;
+    [this.#trouble, this.#failedPasses, this.#pause] = [undefined, 0, PAUSE.first];
+  }
+
+  /** A failure of one directory does not hold up the others. */
+  async #copyAll(answer: ListChangesResponse, link: Link): Promise<void> {
+    const { foreignChanges } = this;
+    const tokens = tokensIn(this.#value);
+    const adopted = this.#host.directories.filter(({ key }) => tokens.has(key));
+    for (const local of adopted) await unlessAborted(local.catchUp(), link.signal);
+    const isSuspect = foreignChanges.beginPass() || answer.log !== this.#copied.log;
+    const isWhole = isSuspect || answer.everything || this.#failedPasses > FAILED_PASSES_MAX;
+    const inherited = {
+      epoch: Number(answer.inheritedEpoch),
+      until: Number(answer.inheritedUntil),
+    };
+    const shared = isSuspect
+      ? sharedUntil(this.#host.marks.mark, this.#master.epoch, inherited)
+      : ALL;
+    const errors: unknown[] = [];
+    for (const local of adopted) {
+      const own = (paths: readonly Uint8Array[]) => paths.map(rawOf).filter(local.isCopied);
+      const changes = {
+        entries: own(answer.entries),
+        trees: own(answer.trees),
+        removed: own(answer.removed),
+      };
+      const token = tokens.get(local.key) ?? '';
+      if (!isWhole && local.facts.token === token && Object.values(changes).flat().length === 0)
+        continue;
+      const pass = {
+        ...this.#meansFor(local, link),
+        token,
+        shared,
+        changes: isWhole ? undefined : changes,
+      };
+      await copyDirectory(pass).catch((error) => errors.push(error));
+    }
+    await this.#endPass(adopted.filter(({ isBeingWritten }) => isBeingWritten));
+    if (errors.length === 0) return;
+    foreignChanges.areSuspected ||= isSuspect;
+    throw errors[0];
+  }
+
+  /** R2: samples that koi itself has removed are no sign of an emptied directory. */
+  async #endPass(written: readonly LocalDirectory[]): Promise<void> {
+    try {
+      for (const local of written) await local.catchUp();
+      this.foreignChanges.endPass();
+      const patience = this.foreignChanges.areSuspected ? NEVER : 0;
+      for (const local of written) await local.renewSamples(patience);
+    } finally {
+      this.#bytes = 0;
+      for (const local of written) local.isBeingWritten = false;
+    }
+    for (const local of written) await local.inspect();
+  }
+
+  #meansFor(local: LocalDirectory, link: Link): Omit<Pass, 'token' | 'shared' | 'changes'> {
+    const { client, epoch, signal } = link;
+    return {
+      local,
+      signal,
+      aside: this.#host.aside,
+      log: (text) => this.#host.agent.log(text),
+      onWritten: (path) => this.foreignChanges.onWritten(path),
+      connect: (input, ended) => this.#connect(local, input, { ...link, signal: ended }),
+      confirm: async (paths) =>
+        (await client.confirmChanges({ epoch, paths: paths.map(bytesOf) }, { signal })).changed,
+    };
+  }
+
+  async *#connect({ raw }: LocalDirectory, input: Chunks, { client, epoch, signal }: Link): Chunks {
+    async function* requests() {
+      yield { epoch, directory: bytesOf(raw) };
+      for await (const data of input) yield { data };
+    }
+    for await (const { data } of client.copy(requests(), { signal })) {
+      this.#bytes += data.length;
+      yield data;
+    }
+  }
+
+  /** R8: rsync keeps the number of an owner whose name is unknown here. A comparison corrects that once it is known. */
+  async #checkOwners(owners: readonly string[]): Promise<void> {
+    for (const owner of owners) {
+      const [, table, name = ''] = /^(passwd|group):(.+)$/.exec(owner) ?? [];
+      if (table === undefined || this.#owners.get(owner)) continue;
+      const { succeeded } = await runProgram('getent', ['--', table, name]);
+      if (succeeded && this.#owners.has(owner)) this.foreignChanges.areSuspected = true;
+      this.#owners.set(owner, succeeded);
+    }
+  }
+}

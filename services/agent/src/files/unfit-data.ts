@@ -1,0 +1,83 @@
+// R9: finds the places and the data that copies of single files cannot protect.
+import { closeSync, constants, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
+import { basename } from 'node:path';
+import { isWithin } from '@koi/lib/services/file-directories';
+import { parentOf, type RawPath } from './core/paths.ts';
+import { bytesOf, openDirectory, shown, statusOf, unlessGone } from './open-directory.ts';
+
+/** Names in the data directories of PostgreSQL, MariaDB, MySQL, Redis and MongoDB. */
+const DATABASE_FILES = [
+  'PG_VERSION',
+  'ibdata1',
+  'aria_log_control',
+  'dump.rdb',
+  'appendonlydir',
+  'WiredTiger',
+];
+
+const SHARED_TYPES =
+  /^(nfs4?|cifs|smb3|ceph|gfs2|ocfs2|fuse\.(glusterfs|sshfs|ceph-fuse|s3fs|rclone))$/;
+
+/** Returns the types of the mounted file systems, by their mount points. */
+export function readMounts(): ReadonlyMap<RawPath, string> {
+  const lines = readFileSync('/proc/self/mounts', 'latin1').trimEnd().split('\n');
+  const unescaped = (text: string) =>
+    text.replaceAll(/\\([0-7]{3})/g, (_, code) => String.fromCharCode(Number.parseInt(code, 8)));
+  return new Map(
+    lines.map((line) => line.split(' ')).map(([, path = '', type = '']) => [unescaped(path), type]),
+  );
+}
+
+/** Returns where the file system of a path is mounted. */
+export function mountOf(path: RawPath, mounts: ReadonlyMap<RawPath, string>): RawPath {
+  return path === '' || mounts.has(path) ? path || '/' : mountOf(parentOf(path), mounts);
+}
+
+/** Returns why a directory's place is refused, as the words after its path. */
+export function objectionToPlace(
+  path: RawPath,
+  isCopied: (path: RawPath) => boolean,
+  mounts: ReadonlyMap<RawPath, string>,
+): string | undefined {
+  const real = unlessGone(() => realpathSync.native(bytesOf(path), 'latin1')) ?? path;
+  if (real !== path) return `leads through a symbolic link: name ${shown(real)} instead`;
+  if (statusOf(path)?.isDirectory() === false) return 'is no directory: name the one that has it';
+  const type = mounts.get(mountOf(path, mounts)) ?? '';
+  if (SHARED_TYPES.test(type))
+    return `is on ${type}, which the hosts may share: such a directory needs no copy`;
+  const inner = [...mounts.keys()].find(
+    (one) => one !== path && isWithin(one, path) && isCopied(one),
+  );
+  return (
+    inner && `has a mount at ${shown(inner)}: exclude that, or name the directories one by one`
+  );
+}
+
+export function isDatabaseFile(path: RawPath): boolean {
+  return DATABASE_FILES.includes(basename(path));
+}
+
+/** Returns a file of an SQL database in whose data directory a path lies. */
+export function databaseAbove(path: RawPath): RawPath | undefined {
+  const parent = parentOf(path);
+  if (parent === '') return undefined;
+  return [`${parent}/PG_VERSION`, `${parent}/ibdata1`].find(statusOf) ?? databaseAbove(parent);
+}
+
+/** Whether this is a Git repository or an SQLite database, whose files only fit together at the same moment. */
+export function isFragile(path: RawPath): boolean {
+  if (path.endsWith('.git')) return statusOf(path)?.isDirectory() === true;
+  if (!/\.(db3?|sqlite3?)$/.test(path) || !statusOf(path)?.isFile()) return false;
+  using parent = openDirectory(parentOf(path));
+  const flags = constants.O_NOFOLLOW | constants.O_NONBLOCK;
+  const file =
+    parent && unlessGone(() => openSync(bytesOf(`${parent.path}/${basename(path)}`), flags));
+  if (file === undefined) return false;
+  try {
+    const start = Buffer.alloc(13);
+    readSync(file, start);
+    return start.toString() === 'SQLite format';
+  } finally {
+    closeSync(file);
+  }
+}

@@ -1,0 +1,108 @@
+// Tests what a standby copies, and what it sets aside, while the master stays.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import test from 'ava';
+import { DIRECTORY, FilesCluster, missingForFiles } from './files-cluster.ts';
+
+const here = skipIfMissing(test.serial, missingForFiles());
+let files: FilesCluster;
+
+const account = (name: string, id: number) => `echo ${name}:x:${id}:${id}::/: >>/etc/passwd`;
+
+here('a joining host gets the files, and sets aside those that only it has', async (t) => {
+  const prepare = {
+    a: `${account('wiki', 4001)}; mkdir old; for n in {1..9}; do echo $n >old/$n; done; echo a >both; echo x >same`,
+    b: `${account('wiki', 4002)}; mkdir cache; echo b | tee both own cache/kept; echo x >same`,
+  };
+  files = await FilesCluster.start({ prepare });
+  await files.untilReady('a');
+  await files.untilEqual();
+  await files.untilCheck('b', 'files-set-aside', /^2 files .* koi-setup restore-files files/);
+  t.deepEqual(files.takeAside('b'), ['both:b', 'own:b']);
+  t.is(files.type('b', 'cat cache/kept'), 'b\n');
+});
+
+test.after.always(() => files?.close());
+
+const CHANGES: Readonly<Record<string, string>> = {
+  'names are data': String.raw`for n in '#x' ' y ' --delete '*' '[a]' '$(id)' '\#012' $'a\nb' $'\xff' ä; do
+    mkdir -- "$n"; echo 1 >"$n/$n"; done`,
+  'a change may keep size and date':
+    'touch -r both /srv/date; echo c >both; touch -r /srv/date both',
+  'a directory is renamed': 'mv old renamed; echo 10 >renamed/10',
+  'a directory is replaced': 'mkdir /srv/next; echo n >/srv/next/n; mv ä /srv/last; mv /srv/next ä',
+  'files and directories swap their kinds': 'rm -r both ä; mkdir both; echo 1 | tee both/x ä',
+  'removals are copied': String.raw`rm -r -- '*' $'\xff' $'a\nb' renamed/1`,
+};
+
+for (const [title, lines] of Object.entries(CHANGES)) {
+  here(title, async (t) => {
+    files.type('a', lines);
+    await files.untilEqual();
+    t.deepEqual(files.takeAside('b'), []);
+  });
+}
+
+here('owners go by name, and attributes stay', async (t) => {
+  files.type(
+    'a',
+    'echo 1 >f; chown wiki f; setfacl -m u:wiki:r f; setfattr -n user.k -v v f; chmod 2750 f; ln f g',
+  );
+  await files.untilEqual();
+  t.is(files.type('b', 'stat -c "%u %h" f'), '4002 2\n');
+  t.regex(files.type('b', 'getfacl f; getfattr -d f'), /user:wiki:r--.*user.k="v"/s);
+  files.type('a', `${account('late', 4003)}; chown late same`);
+  await files.untilCheck('b', 'knows-owners', /no user late/);
+  files.type('b', account('late', 4004));
+  await files.untilEqual();
+});
+
+here('no link leads out of the directory', async (t) => {
+  for (const host of ['a', 'b']) files.type(host, `mkdir /srv/secret; echo ${host} >/srv/secret/x`);
+  files.type('a', 'echo 2 >both/x; rm -r both; ln -s /srv/secret both');
+  await files.untilEqual();
+  files.type('a', 'rm both; mkdir both; echo 3 >both/x');
+  await files.untilEqual();
+  t.is(files.type('b', 'cat /srv/secret/*'), 'b\n');
+});
+
+here('what somebody changes on the standby is set aside, and copied again', async (t) => {
+  files.type('b', 'echo mine | tee stray same; rm renamed/2');
+  await files.untilEqual();
+  t.deepEqual(files.takeAside('b'), ['same:mine', 'stray:mine']);
+});
+
+here("changes arrive although the kernel's queue of events has overflowed", async (t) => {
+  const [agent = Number.NaN] = files.processesOf('a', /koi-agent/);
+  const events = '$(</proc/sys/fs/inotify/max_queued_events)';
+  const flood = `exec 3>p 4>q; for ((n = 0; n < ${events}; n += 2)); do echo >&3; echo >&4; done`;
+  files.type('a', `kill -STOP ${agent}; ${flood}; mkdir unseen; kill -CONT ${agent}`);
+  await files.untilEqual();
+  files.type('a', 'echo 1 >unseen/x');
+  await files.untilEqual();
+  t.deepEqual(files.takeAside('b'), []);
+});
+
+here('a work directory that another user has got is set aside', async (t) => {
+  files.type('b', 'mkdir -p .koi-files/new; echo 1 >.koi-files/new/x; chown -R wiki .koi-files');
+  files.type('a', 'echo 2 >unseen/x');
+  await files.untilEqual();
+  t.regex(files.takeAside('b').join(), /^\.koi-files\..*\/new\/x:1$/);
+});
+
+here('SQLite is warned of', async (t) => {
+  files.type('a', 'echo picture >Thumbs.db; echo SQLite format 3 >app.db');
+  await t.notThrowsAsync(files.untilCheck('a', 'plain-files', /app\.db.* inconsistent/));
+});
+
+here("a further directory is adopted, unless it has a database's files", async (t) => {
+  const { epoch } = await files.untilReady('a');
+  files.type('a', 'mkdir /srv/more; echo 15 | tee /srv/more/{x,PG_VERSION}');
+  files.configure(`directory: [${DIRECTORY}, /srv/more/]\nexclude: /cache`);
+  await files.untilCheck('a', 'can-copy', /would include a database/);
+  files.type('a', 'rm /srv/more/PG_VERSION');
+  await files.cluster.untilTrue(
+    'b has it',
+    () => files.type('b', 'ls -A /srv/more || :') === 'x\n',
+  );
+  t.is((await files.untilReady('a')).epoch, epoch);
+});

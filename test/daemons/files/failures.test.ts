@@ -1,0 +1,105 @@
+// Tests which host's files count after switchovers, failures and administrators' accidents.
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import test from 'ava';
+import { FilesCluster, missingForFiles, serviceOn } from './files-cluster.ts';
+
+const here = skipIfMissing(test.serial, missingForFiles());
+let files: FilesCluster;
+
+const FILL = 'for n in {1..12}; do echo $n >$n; done';
+
+async function leader() {
+  const view = await files.cluster.until('somebody leads', () => true);
+  return files.cluster.admin.of(view.leader);
+}
+
+here('a switchover and a shutdown lose nothing, and set nothing aside', async (t) => {
+  files = await FilesCluster.start({
+    prepare: { a: FILL, b: 'mount -t tmpfs -o size=40m disk "$D"' },
+  });
+  await files.untilReady('a');
+  files.type('a', 'echo last >last; rm 1');
+  await files.switchTo('b');
+  t.is(files.type('b', 'cat last; test ! -e 1; echo later >last; rm 2'), 'last\n');
+  await files.cluster.host('b').stop('runner');
+  await files.cluster.untilSettled('a');
+  await files.untilCheck('a', 'sees-changes', /^$/);
+  t.is(files.type('a', 'cat last; test ! -e 2; echo again >last; rm 3'), 'later\n');
+  files.cluster.host('b').start();
+  await files.untilEqual();
+  t.deepEqual([files.takeAside('a'), files.takeAside('b')], [[], []]);
+});
+
+test.after.always(() => files?.close());
+
+here('a full disk and killed agents fail no host', async (t) => {
+  const { epoch } = await files.untilReady('a');
+  files.type('a', 'head -c 50M /dev/urandom >large');
+  await files.untilCheck('b', 'follows', /nearly full|No space/);
+  t.notRegex(files.type('b', 'ls'), /large/);
+  for (const host of ['a', 'b'])
+    for (const id of files.processesOf(host, /koi-agent/)) process.kill(id, 'SIGKILL');
+  files.type('a', 'rm large; echo 1 >small');
+  await files.untilEqual();
+  t.is((await files.untilReady('a')).epoch, epoch);
+});
+
+here('a lagging standby gets no switchover, but a failover. The rest is set aside', async (t) => {
+  const open = files.block('a');
+  files.type('a', 'echo only a | tee lost 4');
+  const view = await files.untilCheck('b', 'follows', /may lack the files/);
+  t.true((serviceOn('a', view)?.lags[0]?.delay?.seconds ?? 0n) > 0n);
+  await (await leader()).promoteRunner({ runner: 'b' });
+  await files.cluster.untilTrue('a declines', () =>
+    files.cluster
+      .host('a')
+      .lines('runner')
+      .some((line) => line.includes('b lacks the last files')),
+  );
+  files.cluster.host('a').kill();
+  await files.untilCheck('b', 'sees-changes', /^$/);
+  files.type('b', 'echo b | tee 4 5; rm 6');
+  open();
+  files.cluster.host('a').start();
+  await files.untilEqual();
+  t.deepEqual(files.takeAside('a'), ['4:only a', 'lost:only a']);
+});
+
+here('a master without its mount is no source, and gets no copy until it is mounted', async (t) => {
+  await files.untilReady('b');
+  const before = files.listingOf('a');
+  files.type('b', 'cd /; mkdir /srv/away; mount --move "$D" /srv/away');
+  await files.untilCheck('b', 'has-all-files', /is not mounted, so the standbys keep/);
+  await (await leader()).promoteRunner({ runner: 'a' });
+  await files.untilCheck('b', 'has-all-files', /is not mounted: mount it/);
+  t.is(files.type('b', 'ls -A; cd /; mount --move /srv/away "$D"'), '');
+  await files.untilReady('a');
+  t.is(files.listingOf('a'), before);
+});
+
+here('an emptied master empties no standby, until an administrator accepts that', async (t) => {
+  await files.untilEqual();
+  const before = files.listingOf('b');
+  files.type('a', 'rm -r ./*; echo 1 >new');
+  await files.untilCheck('b', 'follows', /on a, .* was emptied/);
+  t.is(files.listingOf('b'), before);
+  files.type('a', `touch ${files.stateOf('a')}/accept`);
+  await files.untilEqual();
+  t.true(files.takeAside('b').includes('12:12'));
+});
+
+here('an emptied standby becomes master only by an accepted loss', async (t) => {
+  await files.untilReady('a');
+  const open = files.block('a');
+  files.type('b', 'rm new');
+  await files.untilCheck('b', 'has-all-files', /was emptied/);
+  files.cluster.host('a').kill();
+  await files.cluster.until('koi waits', ({ waiting }) => waiting.includes('--accept-loss'));
+  await (await leader()).promoteRunner({ runner: 'b', acceptLoss: true });
+  await files.untilCheck('b', 'sees-changes', /^$/);
+  open();
+  files.cluster.host('a').start();
+  await files.untilReady('b');
+  await files.untilEqual();
+  t.deepEqual(files.takeAside('a'), ['new:1']);
+});
