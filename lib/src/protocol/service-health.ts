@@ -11,6 +11,9 @@ export type CheckResult = (typeof CHECK_RESULTS)[number];
 export const PREVENTED = ['serving', 'some-clients', 'move', 'restart', 'restore'] as const;
 export type Prevented = (typeof PREVENTED)[number];
 
+/** R5: the warning of the agent `files` that a host has set files aside. */
+export const ASIDE_CHECK = 'files-set-aside';
+
 /** The valid names of checks and of rules. koi_is_name in koi-service.sh accepts the same names. */
 export const CHECK_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/;
 

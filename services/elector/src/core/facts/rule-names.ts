@@ -45,6 +45,9 @@ export const CHANGE = {
   up: 'up',
   archiveStuck: 'archive-stuck',
   archiveWorks: 'archive-works',
+  /** The same for files that a host has set aside (R5). */
+  filesSetAside: 'files-set-aside',
+  noFilesAside: 'no-files-aside',
 } as const;
 
 export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];

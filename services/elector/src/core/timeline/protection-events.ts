@@ -12,6 +12,7 @@ export const TOPICS = {
   protection: { good: CHANGE.protected, bad: CHANGE.unprotected },
   outage: { good: CHANGE.up, bad: CHANGE.down },
   archive: { good: CHANGE.archiveWorks, bad: CHANGE.archiveStuck },
+  files: { good: CHANGE.noFilesAside, bad: CHANGE.filesSetAside },
 } as const;
 
 export type Topic = (typeof TOPICS)[keyof typeof TOPICS];
@@ -52,7 +53,7 @@ export function transitionOf(
 }
 
 /**
- * Commits an event about a group's protection, outage or archive to the timeline. Does nothing if the leader cannot
+ * Commits an event about one of a group's topics to the timeline. Does nothing if the leader cannot
  * commit now, or if `follows` is not the topic's last event, as when another one already waits for its commit.
  */
 export function recordProtection(

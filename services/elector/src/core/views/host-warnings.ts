@@ -1,7 +1,9 @@
 // Finds what an administrator should put right on the hosts before a failover shows it: services that differ, are
 // disabled, have never worked or lack a third host, and clocks that are off.
+
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
+import { ASIDE_CHECK } from '@koi/lib/protocol/service-health';
 import { checksAgainst, describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { ReportedEntry } from '../choice/roster.ts';
 import {
@@ -66,6 +68,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
     ...(master === undefined ? [] : outagesOn(master)),
     ...differences,
     ...untried,
+    ...heardRunners(source).flatMap(({ name, report }) => asideWarnings(name, report)),
     ...disabledEverywhere(active),
     ...failedProxies(source),
     ...strictPairs(source),
@@ -130,6 +133,15 @@ function failedProxies(source: ViewSource): readonly string[] {
         ? []
         : `the clients of ${name} may not reach the master: ${failure}`;
     });
+}
+
+/** R5: returns a warning for each service of which a host has set files aside. */
+export function asideWarnings(host: string, { services }: Report): readonly string[] {
+  return services.flatMap(({ name: service, checks = [] }) =>
+    checks
+      .filter(({ name, result }) => name === ASIDE_CHECK && result === 'warning')
+      .map(({ text }) => `${service} on ${host}: ${text}`),
+  );
 }
 
 function differencesOf(host: Report, master: Report): readonly string[] {

@@ -37,6 +37,9 @@ const STUCK: Part = {
     prevents: 'restore',
   }),
 };
+const ASIDE: Part = {
+  runners: runnersWith({ name: 'files-set-aside', result: 'warning', text: '2 files' }),
+};
 const RESTART: Part = {
   ...LOST,
   restart: {
@@ -254,6 +257,30 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     ['down: db on a fails the check disk: it is full', UP],
   ],
   ['a demotion by an administrator', [[600, { ...DOWN, ...PLANNED, manual: true }]], []],
+  [
+    'files that are set aside, and then restored',
+    [
+      [60, ASIDE],
+      [60, READY],
+    ],
+    ['db on a: 2 files', 'no host reports files that are set aside any more'],
+  ],
+  [
+    'files that are set aside, while a host is silent',
+    [
+      [60, ASIDE],
+      [
+        60,
+        {
+          runners: [
+            ...runners,
+            { ...master, name: 'b', state: 'disconnected', report: reportOf(1) },
+          ],
+        },
+      ],
+    ],
+    ['db on a: 2 files'],
+  ],
   [
     'a stuck archive',
     [

@@ -1,5 +1,6 @@
 // Decides when a trouble, or its end, has lasted long enough for people to hear of it. It has no clock and no I/O.
 // Every elector counts, so a new leader does not begin at zero.
+
 import type { Duration } from '@koi/lib/base/time';
 import { isComplete } from '@koi/lib/protocol/report';
 import { containedOutages } from '../../core/choice/failed-checks.ts';
@@ -15,6 +16,7 @@ import {
   type Topic,
   transitionOf,
 } from '../../core/timeline/protection-events.ts';
+import { asideStateOf } from './files-topic.ts';
 import { PlannedWork } from './planned-work.ts';
 import {
   archiveStateOf,
@@ -115,7 +117,7 @@ export class ProtectionJudge {
       ];
       // A cluster that is still being set up has no outage.
       if (!isNew) standings.push([TOPICS.outage, outageStateOf(group)]);
-      standings.push([TOPICS.archive, archiveStateOf(group)]);
+      standings.push([TOPICS.archive, archiveStateOf(group)], [TOPICS.files, asideStateOf(group)]);
       const work = this.#work.get(group.name) ?? new PlannedWork();
       this.#work.set(group.name, work);
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
@@ -183,7 +185,7 @@ interface Judged {
 
 /**
  * Returns the event to record if the lasting state differs from the recorded one. Without an event a group counts as
- * unprotected, as up, and as having no stuck archive.
+ * unprotected, and as good in all other topics.
  */
 function changeOf({ topic, text, lasting, last }: Judged): Wording | undefined {
   const known = last?.rule ?? (topic === TOPICS.protection ? topic.bad : topic.good);
@@ -197,6 +199,8 @@ const STILL = {
   [CHANGE.unprotected]: 'still not protected',
   [CHANGE.down]: 'still down',
   [CHANGE.archiveStuck]: 'backups still lack data',
+  [CHANGE.filesSetAside]: 'files are still set aside',
+  [CHANGE.noFilesAside]: undefined,
   [CHANGE.up]: undefined,
   [CHANGE.archiveWorks]: undefined,
 };
