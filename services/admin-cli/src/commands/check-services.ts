@@ -1,4 +1,5 @@
 // Checks the services directory for `koi-admin check-config`, as koi-runner does when it starts.
+
 import { existsSync } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
@@ -12,6 +13,7 @@ import { type ClusterHosts, checkHostNames } from '@koi/lib/settings/host-settin
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { adviceOnApplications } from './check-applications.ts';
 import { checkDns } from './check-dns.ts';
+import { checkFiles, filesOrderWarnings } from './check-files.ts';
 import { checkNamedFiles } from './check-named-files.ts';
 import { checkInterface, checkProviderTimes, checkVirtualAddresses } from './check-virtual-ip.ts';
 
@@ -41,6 +43,7 @@ export async function checkServices(
   const entries = await readdir(directory).catch(() => []);
   const groups = entries.toSorted().filter((entry) => groupOfFolder(entry) !== undefined);
   const services = [];
+  const all: FolderEntry[] = [];
   const problems: ConfigProblem[] = [];
   for (const folder of [directory, ...groups.map((entry) => join(directory, entry))]) {
     const found = await stat(folder).catch(() => undefined);
@@ -56,6 +59,8 @@ export async function checkServices(
       continue;
     }
     advice.push(...adviceOnApplications(contents.services));
+    warnings.push(...filesOrderWarnings(contents.services));
+    all.push(...contents.services);
     const group = groupOfFolder(basename(folder));
     for (const entry of contents.services) {
       const { name, priority = null, disabled, place } = entry;
@@ -74,6 +79,7 @@ export async function checkServices(
       services.push({ name, priority, disabled, agent: agent || null, ...(group && { group }) });
     }
   }
+  problems.push(...(await checkFiles(all, surroundings.config)));
   return { services, problems, unusable, advice };
 }
 
