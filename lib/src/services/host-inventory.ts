@@ -176,6 +176,8 @@ export const AgentInventory = v.object({
   /** Another cluster manager that runs, such as Patroni. */
   manager: v.optional(v.string()),
   unit: v.optional(FoundUnit),
+  /** For the agent `files`: the directories that this host lacks, and what the others contain. */
+  directories: v.optional(v.object({ missing: Names, files: v.number(), bytes: v.number() })),
   /** The addresses of each interface, with their prefix lengths. */
   interfaces: v.optional(v.record(v.string(), Names)),
 });

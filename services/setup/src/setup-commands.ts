@@ -1,4 +1,5 @@
 // Describes the commands of koi-setup, in the order of the help.
+
 import { PRESET_NAMES } from '@koi/lib/config/timing-rules';
 import { GENERAL_OPTIONS, KoiCommand } from '@koi/lib/terminal/koi-command';
 import { runProgram } from '@koi/lib/terminal/run-program';
@@ -9,6 +10,7 @@ import { registerAddService } from './adding/adding-commands.ts';
 import { registerCopyConfig } from './configuration/configuration-commands.ts';
 import { DRY_RUN, REACH, STEPS, USER } from './hosts/setup-options.ts';
 import { registerHandBack } from './leaving/leaving-commands.ts';
+import { registerRestoreFiles } from './restoring/restoring-commands.ts';
 
 /** Runs koi-setup with these command-line arguments, and returns its exit code. */
 export function run(args: readonly string[], terminal: Terminal): Promise<number> {
@@ -30,6 +32,7 @@ export function describeSetup(terminal: Terminal): KoiCommand {
   registerCopyConfig(program);
   addHostChanges(program);
   addRoutineCommands(program);
+  registerRestoreFiles(program);
   addUpgrade(program);
   registerHandBack(program);
   addPki(program);

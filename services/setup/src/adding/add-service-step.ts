@@ -12,6 +12,7 @@ import { pipedLine } from '../own-host/earlier-release.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { tryPort } from '../own-host/port-trial.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
+import { filesInventory } from './files-inventory.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
 import { installPackages } from './package-installer.ts';
@@ -37,13 +38,17 @@ async function stopCluster(cluster: string): Promise<void> {
 
 /** Carries out the request on this host. Returns the text to print for the caller, or undefined if there is none. */
 async function serve(session: CommandRun, request: AddingRequest): Promise<string | undefined> {
-  const { name, runner } = await readConfig(session);
+  const config = await readConfig(session);
+  const { name, runner } = config;
   const services = runner.servicesDirectory;
   switch (request.kind) {
     case 'catalog':
       return JSON.stringify(await catalogOf(services, request.agent));
     case 'inventory':
-      return JSON.stringify(await inventoryOf(services, request));
+      return JSON.stringify({
+        ...(await inventoryOf(services, request)),
+        ...(request.agent === 'files' && filesInventory(request.settings, config)),
+      });
     case 'install':
       return void (await installPackages(request.packages, request.version));
     case 'create-cluster': {

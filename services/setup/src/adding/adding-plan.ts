@@ -20,6 +20,7 @@ import { applicationRemarks } from './application-defaults.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { databaseRecipe } from './database-recipe.ts';
 import { dnsRecipe } from './dns-recipe.ts';
+import { filesRecipe } from './files-recipe.ts';
 import type { Obstacles } from './obstacles.ts';
 import { poolerRecipe } from './pooler-recipe.ts';
 import { pathOf, serviceTextOf } from './service-draft.ts';
@@ -45,6 +46,7 @@ const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacl
   pgbouncer: poolerRecipe,
   'virtual-ip': addressRecipe,
   dns: dnsRecipe,
+  files: filesRecipe,
   'systemd-unit': unitRecipe,
 };
 
@@ -101,7 +103,7 @@ function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
   }
   const kind = DATABASE_KINDS[name];
   // A host with an obstacle may be the one with the data.
-  if (kind !== undefined) obstacles.requireNone();
+  if (kind !== undefined || name === 'files') obstacles.requireNone();
   const recipe = obstacles.try(() =>
     kind === undefined
       ? (RECIPES[name] ?? usualRecipe)(situation, obstacles)
@@ -183,13 +185,13 @@ function passwordSteps(file: string, work: PlanContext): readonly AddingStep[] {
 }
 
 /**
- * Returns the step that tests the database's port between the hosts. It is omitted once a host has the service, since
+ * Returns the step that tests the service's port between the hosts. It is omitted once a host has the service, since
  * the test could take the port from its server.
  */
-function portSteps({ recipe: { database }, targets, draft }: PlanContext): readonly AddingStep[] {
+function portSteps({ recipe, targets, draft }: PlanContext): readonly AddingStep[] {
   const hosts = targets.filter(({ address }) => address !== '');
-  if (database === undefined || draft.existing !== undefined || hosts.length < 2) return [];
-  const { port } = database;
+  const { port } = recipe.database ?? recipe;
+  if (port === undefined || draft.existing !== undefined || hosts.length < 2) return [];
   const requests = hosts.map((host) => {
     const peers = hosts
       .filter((one) => one !== host)

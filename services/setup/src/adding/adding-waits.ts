@@ -1,4 +1,5 @@
 // Decides from the leader's view whether a wait of `add-service` is over.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
@@ -6,6 +7,7 @@ import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { outageOf, staysDown } from '@koi/lib/protocol/service-outage';
 import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
+import { filesServicesIn } from '../hosts/files-services.ts';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { groupOf } from './adding-survey.ts';
 import type { AddingWait } from './adding-work.ts';
@@ -20,6 +22,8 @@ const CHECK_AGE_MAX: Duration = 15_000;
 const ELECTION_MAX: Duration = 30_000;
 
 const WORKING: readonly ServiceState[] = [ServiceState.STARTING, ServiceState.PROMOTING];
+
+const COPY_CHECKS = ['repair', 'can-copy'];
 
 type Group = ReturnType<typeof groupOf>;
 
@@ -91,7 +95,7 @@ function progressOn(group: Group, host: string, service: string): readonly strin
  */
 function failedCopyOn(group: Group, host: string, service: string): Delay | undefined {
   const check = serviceOn(group, host, service)?.checks.find(
-    ({ name, result }) => name === 'repair' && result === CheckResult.FAILED,
+    ({ name, result }) => COPY_CHECKS.includes(name) && result === CheckResult.FAILED,
   );
   return check && { missing: `${host} has no copy of the data yet: ${check.text}` };
 }
@@ -143,6 +147,12 @@ function whyHostsUnready(cluster: Cluster, { group: name, service, names }: Addi
   if (progress.length > 0) return { missing: progress.join('; '), isBusy: true };
   const failure = failures.find(Boolean);
   if (failure !== undefined) return failure;
+  // Until then a standby has nothing to copy, and looks ready.
+  if (
+    filesServicesIn(cluster).includes(service) &&
+    !group?.replicated.some((set) => set.service === service)
+  )
+    return { missing: `the master has not read all files of ${service} yet` };
   const isStopped = (host: string) =>
     group?.runners.some((one) => one.name === host && one.stopped);
   const started = names.filter((host) => !isStopped(host));

@@ -1,5 +1,6 @@
 // Decides the name and the place of a new service, and writes its koi-service.yaml. A service that exists counts as it
 // is, so that a command continues with the decisions of the one that was interrupted.
+
 import { basename } from 'node:path';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { folderOfGroup } from '@koi/lib/base/group-name';
@@ -16,6 +17,7 @@ import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { notAChoice } from '@koi/lib/settings/setting';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { Document, isCollection, visit } from 'yaml';
+import { filesName, requireFilesSettings } from './files-draft.ts';
 import { usualPriority } from './start-order.ts';
 import { differingSettings, missingSetting, readTypedSettings } from './typed-settings.ts';
 
@@ -148,8 +150,9 @@ function usualPasswords({ settings, passwords }: AgentFacts, service: string): W
 export function draftService(wish: ServiceArguments, catalogs: readonly Catalog[]): Draft {
   const agent = agentIn(catalogs, wish.agent);
   const typed = withUnitSuffixes(agent.name, readTypedSettings(wish.words, agent));
-  const name = wish.name ?? usualName(agent, typed);
   const all = catalogs.flatMap(({ services }) => services);
+  const isFiles = agent.name === 'files';
+  const name = wish.name ?? (isFiles ? filesName(typed, all) : usualName(agent, typed));
   const copies = all.filter((one) => one.name === name);
   const others = [...new Map(all.map((one) => [one.name, one])).values()].filter(
     (one) => one.name !== name,
@@ -160,12 +163,13 @@ export function draftService(wish: ServiceArguments, catalogs: readonly Catalog[
     const { group, priority, written } = existing;
     return { agent, name, group, priority, settings: { ...typed, ...written }, existing, others };
   }
+  if (isFiles) requireFilesSettings(typed, others);
   const pooled = agent.name === 'pgbouncer' ? pooledService(typed, others) : undefined;
   const group = wish.group ?? pooled?.group ?? '';
   if (pooled !== undefined && pooled.group !== group)
     throw refused(`a pooler must be in the group of ${pooled.name}`, 'leave out --group');
   const neighbours = others.filter((one) => one.group === group);
-  const priority = wish.priority ?? usualPriority(agent.name, neighbours);
+  const priority = wish.priority ?? usualPriority(agent.name, neighbours, typed);
   const settings = { ...usualPasswords(agent, name), ...typed };
   return { agent, name, group, priority, settings, existing, others };
 }

@@ -51,8 +51,10 @@ export interface Recipe {
   readonly blank?: { readonly source: Target; readonly hosts: readonly Target[] };
   /** The steps that run after the checks, and before the service starts. */
   readonly takeover?: readonly AddingStep[];
-  /** On these hosts the agent's dry run must succeed, although the service has no data. */
+  /** On these hosts the agent's dry run must succeed, although the service is no database. */
   readonly tried?: readonly Target[];
+  /** The port on which the hosts reach each other, if the service is no database. */
+  readonly port?: number;
   readonly database?: {
     /** The port on which the servers reach each other. */
     readonly port: number;

@@ -1,10 +1,12 @@
 // Chooses the priority of a new service. A database starts first, then its address, and then the applications, which
-// may connect to that address at their start.
-import { type InstalledService, textIn } from '@koi/lib/services/host-inventory';
+// may connect to that address at their start. Their files come between the database and them.
+import { orderToFiles } from '@koi/lib/services/files-rules';
+import { type InstalledService, textIn, type Written } from '@koi/lib/services/host-inventory';
 import { DATABASE_AGENTS } from '@koi/lib/settings/service-file';
 
 const USUAL_PRIORITY = 50;
 const PRIORITY_STEP = 10;
+const FILES_STEP = 5;
 const PRIORITY_MAX = 99;
 
 /** These agents lead clients to the master. */
@@ -48,6 +50,22 @@ function addressPriority(neighbours: readonly GroupMember[]): number {
   return Math.min(limit - 1, after(listeners.filter((one) => one < limit)));
 }
 
+/** Whether a service with these settings has to start before the `files` of its group, or after them. */
+export function orderOf(written: Written) {
+  return orderToFiles(textIn(written, 'agent'), (name) => textIn(written, name));
+}
+
+/** R3: if there is no room between the databases and the applications, it matters more to be below the applications. */
+function filesPriority(neighbours: readonly GroupMember[]): number {
+  const having = (order: string) =>
+    prioritiesOf(neighbours.filter(({ written }) => orderOf(written) === order));
+  const limit = Math.min(PRIORITY_MAX, ...having('after'));
+  return Math.max(
+    0,
+    Math.min(limit - 1, Math.max(USUAL_PRIORITY, ...having('before')) + FILES_STEP),
+  );
+}
+
 /**
  * Returns the default start priority of a new service among the others of its group. Lower numbers start first.
  * Undefined for a pooler, which waits for no other service.
@@ -55,9 +73,19 @@ function addressPriority(neighbours: readonly GroupMember[]): number {
 export function usualPriority(
   agent: string,
   neighbours: readonly GroupMember[],
+  settings: Written = {},
 ): number | undefined {
   if (agent === 'pgbouncer') return undefined;
   if (ADDRESS_AGENTS.includes(agent)) return addressPriority(neighbours);
+  if (agent === 'files') return filesPriority(neighbours);
+  const files = prioritiesOf(neighbours.filter(({ written }) => written['agent'] === 'files'));
+  const usual = priorityWithoutFiles(agent, neighbours);
+  return orderOf({ ...settings, agent }) === 'before'
+    ? Math.max(0, Math.min(usual, Math.min(...files) - 1))
+    : Math.min(PRIORITY_MAX, Math.max(usual, Math.max(...files) + 1));
+}
+
+function priorityWithoutFiles(agent: string, neighbours: readonly GroupMember[]): number {
   const { databases, addresses } = rolesIn(neighbours);
   // This leaves room for an address that is added later.
   if (APPLICATION_AGENTS.includes(agent) && databases.length > 0)

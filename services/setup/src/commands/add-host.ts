@@ -32,6 +32,7 @@ import {
   writeList,
   writeTimes,
 } from '../hosts/elector-list.ts';
+import { filesServicesIn } from '../hosts/files-services.ts';
 import { copyFence, copyReceivers } from '../hosts/hook-copy.ts';
 import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
@@ -381,8 +382,17 @@ function copyServices(copy: NewServices, seen: Survey, options: AddOptions): rea
   const { host, without: services } = copy;
   const title = `makes ${host.name} passive, without ${services.join(', ')}`;
   const write: Step = { kind: 'write-without', host, services, title };
+  const needsRsync = filesServicesIn(seen.cluster).some(
+    (one) => !copy.config.runner.differs.includes(one),
+  );
+  const install: Step = {
+    kind: 'install-rsync',
+    host,
+    title: `installs rsync on ${host.name}, unless it is there`,
+  };
   return [
     ...(services.length === 0 ? [] : [write]),
+    ...(needsRsync ? [install] : []),
     // This step fails if a database's package is missing. Without that package's user, the password would belong to
     // root.
     ...configureStandby(copy, seen, options.keepConfig === true),
@@ -405,6 +415,7 @@ function configureStandby(
     const databases = (runners.find(({ name }) => name === from.name)?.services ?? []).filter(
       ({ name, data, replication, proxy }) =>
         (data !== '' || replication !== undefined || proxy) &&
+        !filesServicesIn(cluster).includes(name) &&
         !config.runner.differs.includes(name),
     );
     return databases.map(({ name: service }) => ({

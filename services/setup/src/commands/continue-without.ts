@@ -27,6 +27,7 @@ import {
   restart,
   writeList,
 } from '../hosts/elector-list.ts';
+import { filesServicesIn } from '../hosts/files-services.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
@@ -178,6 +179,7 @@ function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
 }
 
 function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonly string[] {
+  const files = filesServicesIn(cluster);
   const hosts = lost.join(' and ');
   const sets = (cluster === undefined ? [] : groupsIn(cluster)).flatMap(
     ({ replicated }) => replicated,
@@ -188,7 +190,7 @@ function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonl
     `risk: what ${hosts} have decided without the others is lost, such as orders and changes of the master`,
     ...sets.map(
       ({ service, inSync }) =>
-        `risk: commits of ${service} that only ${hosts} have are lost for good ` +
+        `risk: ${files.includes(service) ? 'files' : 'commits'} of ${service} that only ${hosts} have are lost for good ` +
         `(last known to be in sync: ${inSync.join(', ')})`,
     ),
   ];

@@ -24,6 +24,7 @@ import {
   endMaintenance,
   noteChange,
 } from '../hosts/elector-list.ts';
+import { asideWarnings } from '../hosts/files-services.ts';
 import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
@@ -119,6 +120,7 @@ function planRemoval(
       ? { host: leaving, runsServices: runs(leaving.facts, 'runner') }
       : undefined;
   return [
+    ...(voteOnly ? [] : asideWarnings(cluster, name).map(remark)),
     ...(changesList ? [] : [noteChange(seen.via, note)]),
     ...(voteOnly
       ? []

@@ -25,6 +25,7 @@ type On<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind; host: Ho
 
 type InstallAction =
   | On<'require-koi'>
+  | On<'install-rsync'>
   | On<'install', { file: string; format: PackageFormat }>
   /** Lets ssh ask the person whether the host's key is right. */
   | On<'learn-key'>

@@ -61,6 +61,10 @@ const LINES: Lines = {
     );
     return `${on(host, line)} <${words(file)}`;
   },
+  'install-rsync'({ host }) {
+    const request = JSON.stringify({ kind: 'install', packages: ['rsync'], version: '' });
+    return on(host, `command -v rsync || ${words('koi-setup', 'add-service-step', request)}`);
+  },
   'learn-key': ({ host }) => asUser(host, 'true'),
   'create-cluster'({ host, cluster, nodes }) {
     const named = nodes.map(({ name, address }) => (address ? `${name}=${address}` : name));

@@ -70,7 +70,7 @@ function act(action: ShellAction, limit: Duration): Promise<ShellResult> {
     return runLine(lineOf(action));
   if (action.kind === 'collect')
     return runLine(lineOf({ ...action, host: withTimeLimit(action.host, limit) }), limit);
-  return run(action.kind === 'install' ? 'uncut' : limit, (at) =>
+  return run(action.kind === 'install' || action.kind === 'install-rsync' ? 'uncut' : limit, (at) =>
     lineOf({
       ...action,
       host: at(action.host),

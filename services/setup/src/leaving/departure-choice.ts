@@ -11,7 +11,7 @@ import { HANDED_BACK, type Handover, type HostService } from '@koi/lib/services/
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
 
-/** The agents whose services systemd can run, in the order of their start. */
+/** The agents whose services can leave koi, in the order of their start. */
 export const AGENTS = [
   'virtual-ip',
   'postgresql',
@@ -21,6 +21,7 @@ export const AGENTS = [
   'systemd-unit',
   'pgbouncer',
   'dns',
+  'files',
 ] as const;
 
 export type LeavingAgent = (typeof AGENTS)[number];
@@ -205,7 +206,7 @@ function departureOf(copies: readonly Copy[], situation: HandBackSituation): Dep
     const isNoted = note !== undefined && isSameHandover(note.handover, handover);
     if (!isInstalled || isNoted) continue;
     if (isDatabase(agent)) requireFit(host, handover, situation.cluster);
-    else if (host === handover.primary) requireReachable(handover, situation.cluster);
+    else if (host === handover.primary) requireSoundPrimary(handover, situation.cluster);
   }
   return departure;
 }
@@ -286,9 +287,9 @@ function requireNoRival({ handover, installed }: Departure, cluster: Cluster): v
 
 /**
  * Throws if an address or a DNS name may not lead to the primary. After the hand-back nobody would ask the provider or
- * the name server again.
+ * the name server again. Also throws if the primary has lost files that the standbys still have.
  */
-function requireReachable({ service, primary }: Handover, cluster: Cluster): void {
+function requireSoundPrimary({ service, primary }: Handover, cluster: Cluster): void {
   const checks = reportedOn(primary, service, cluster)?.checks ?? [];
   const wait = 'wait until `koi-admin why` shows no such check';
   for (const { name, result, text } of checks) {
@@ -297,6 +298,8 @@ function requireReachable({ service, primary }: Handover, cluster: Cluster): voi
         `the provider may not route ${service} to ${primary}: ${text}`,
         `${wait}, or remove the setting provider`,
       );
+    if (name === 'has-all-files' && result === CheckResult.FAILED)
+      throw refused(`${primary} may lack files of ${service}: ${text}`);
     // A warning of this check is only about the key's file.
     if (name === 'dns-name' && result === CheckResult.FAILED)
       throw refused(`the name of ${service} may not point to ${primary}: ${text}`, wait);

@@ -64,6 +64,11 @@ export async function handBack(
     ...departures.flatMap(describeDeparture),
     ...notes,
     'risk: afterwards no other host takes over if one of these services fails',
+    ...(staying.length > 0 && departures.some(({ agent }) => agent === 'files')
+      ? [
+          'risk: an application that stays with koi finds outdated files after a change of the master',
+        ]
+      : []),
     ...staying.map(describeStaying),
   ]);
   if (!options.yes && !options.dryRun)

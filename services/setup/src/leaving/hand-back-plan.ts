@@ -120,7 +120,7 @@ function releaseStep(share: HostDepartures): Step {
 
 /** Whether systemd starts anything for the service on this host. */
 function runsOn(host: string, { agent, handover }: Departure): boolean {
-  if (agent === 'dns') return false;
+  if (agent === 'dns' || agent === 'files') return false;
   if (host === handover.primary || agent === 'pgbouncer') return true;
   return handover.keepsStandbys && agent !== 'virtual-ip';
 }
@@ -171,6 +171,10 @@ export function describeDeparture(departure: Departure): readonly string[] {
       `${service}: the addresses stay on ${primary}, where a new systemd unit adds them at each boot`,
     ];
   if (agent === 'dns') return [`${service}: the name stays on ${primary}, and no longer moves`];
+  if (agent === 'files')
+    return [
+      `${service}: the files stay on all hosts, and are no longer copied. Those on ${primary} are the right ones`,
+    ];
   const restart = `${service}: restarts on ${primary} under systemd. Clients have to connect again`;
   if (others === '') return [restart];
   if (agent === 'systemd-unit')
@@ -190,5 +194,7 @@ export function describeDeparture(departure: Departure): readonly string[] {
 export function describeStaying({ name, agent }: HostService): string {
   if (agent === 'virtual-ip' || agent === 'dns')
     return `risk: ${name} stays with koi, and moves with its master, even away from a server that has left koi`;
+  if (agent === 'files')
+    return `risk: ${name} stays with koi. If its master moves, koi sets aside what an application writes on the former one`;
   return `${name} stays with koi, and stops when you uninstall koi`;
 }

@@ -1,4 +1,5 @@
 // `koi-setup hand-back-step REQUEST`: one step of a hand-back on this host. Each can be taken twice.
+
 import { existsSync, mkdirSync, readdirSync, readFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
@@ -24,12 +25,14 @@ import { serviceEntries } from '../own-host/service-entries.ts';
 import { DatabaseRelease } from './database-release.ts';
 import { isSameHandover, type LeavingAgent, leavingAgentOf } from './departure-choice.ts';
 import { DNS } from './dns-release.ts';
+import { FILES } from './files-release.ts';
 import type { LeavingService, Release } from './service-release.ts';
 import { SYSTEMD_UNIT, VIRTUAL_IP } from './unit-release.ts';
 
 const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
   'virtual-ip': VIRTUAL_IP,
   dns: DNS,
+  files: FILES,
   postgresql: new DatabaseRelease('postgresql'),
   mariadb: new DatabaseRelease('mariadb'),
   mysql: new DatabaseRelease('mysql'),
@@ -189,6 +192,7 @@ function leaverOf(
   const standby = handover.keepsStandbys ? 'follower' : 'parked';
   return {
     ...handover,
+    cluster: config.cluster,
     host: config.name,
     role: handover.primary === config.name ? 'primary' : standby,
     record: `/run/koi-${config.cluster}-${config.name}-${handover.service}`,

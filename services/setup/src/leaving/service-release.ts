@@ -4,6 +4,7 @@ import type { LeavingRole } from '@koi/lib/services/server-release';
 
 /** One host's copy of a service that leaves koi. */
 export interface LeavingService extends Handover {
+  readonly cluster: string;
   readonly host: string;
   readonly role: LeavingRole;
   /** The path at which the agent keeps its state until the next boot, as in agents/command/basics. */

@@ -28,10 +28,12 @@ test('a host without services hears nothing', (t) => {
 test('each service gets the steps of its agent, with its own settings', (t) => {
   const told = toldAbout(t, {
     '50-db': 'agent: postgresql\ncluster: "99/shop"\ndata: /pgdata\n',
+    '55-files': 'agent: files\n',
     'web.group/web': 'agent: systemd-unit\nbase-unit: base.service\nunit: nginx.service\n',
   });
   t.regex(told, /ONLY ON THE HOST\sTHAT WAS MASTER LAST/);
   t.regex(told, /50-db:\n.*synchronous_standby_names\/d \/pgdata\/postgresql\.auto\.conf/);
   t.regex(told, /rm -rf \/pgdata\/pg_replslot\/koi__wal_\*/);
+  t.regex(told, /55-files:\n.*master last has the right files/);
   t.regex(told, /web:\n +systemctl enable --now base\.service nginx\.service\n/);
 });

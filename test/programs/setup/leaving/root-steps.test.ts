@@ -1,6 +1,6 @@
 // Tests the files and units that root writes in a hand-back.
 import { execFileSync } from 'node:child_process';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import {
   missingNamespaces,
   missingProgram,
@@ -71,4 +71,15 @@ test('the unit of an address repeats no word, unless an earlier hand-back has na
     'address-address.service': '# Written by koi-setup hand-back.\n',
   });
   t.deepEqual(host.take('check').notes, ['address: its unit is address-address.service']);
+});
+
+test('directories lose their mark, and the files that were set aside stay', (t) => {
+  const settings = { agent: 'files', directory: '/srv/uploads' };
+  const host = new LeavingHost(t, { settings, mounts: 'mount --bind lib /var/lib' });
+  const state = `lib/koi-files/${basename(host.folder)}-a-trial`;
+  host.write(state, { mark: '{}', 'aside/time/srv/uploads/one': '1' });
+  host.take('note');
+  host.take('withdraw');
+  t.regex(host.take('release').notes.join(), /-a-trial\/aside stays/);
+  t.deepEqual(host.read(state), { 'aside/time/srv/uploads/one': '1' });
 });

@@ -1,4 +1,6 @@
 // Interrupts `koi-setup add-host` at every moment.
+import { create } from '@bufbuild/protobuf';
+import { ServiceSchema } from '@koi/gen/koi/cluster/v1/service_pb';
 import assert from 'node:assert/strict';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
@@ -197,3 +199,22 @@ for (const [hosts, hook, says] of [
     t.notRegex(await planned(true), /fence/);
   });
 }
+
+test('add-host: a service with files needs rsync, and has no configuration to copy', async (t) => {
+  const executor = executorOn(clusterOf({ ...THREE, blank: 'd' }));
+  const files = create(ServiceSchema, {
+    name: 'uploads',
+    data: '1.1',
+    checks: [{ name: 'files-set-aside' }],
+  });
+  const cluster: typeof executor.cluster = async (host) => {
+    const view = structuredClone(await executor.cluster(host));
+    view?.runners[0]?.services.push(files);
+    return view;
+  };
+  const steps = await prepare({ ...executor, cluster }, quietSession(), ['d'], FRESH);
+  t.deepEqual(
+    steps.filter(({ title }) => /rsync|uploads/.test(title)).map(({ kind }) => kind),
+    ['install-rsync'],
+  );
+});

@@ -119,6 +119,9 @@ export const FILE_ACTIONS: Twins = {
     const text = shell.source(from).disk.read(SERVER_CONFIG);
     shell.effect('configuring the standby', () => shell.machine.disk.store(SERVER_CONFIG, text));
   },
+  'install-rsync'(shell) {
+    shell.effect('installing rsync', () => shell.machine.disk.store('/usr/bin/rsync', 'rsync'));
+  },
   'remove-upload'(shell, { directory }) {
     shell.effect('removing the upload', () => shell.machine.disk.remove(directory));
   },

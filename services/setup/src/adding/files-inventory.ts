@@ -1,0 +1,42 @@
+// Finds what this host has for a new service of the agent `files`.
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { Config } from '@koi/lib/config/config';
+import { tidyPath } from '@koi/lib/services/file-directories';
+import { NEEDS_CERTIFICATES, objectionByConfig } from '@koi/lib/services/files-rules';
+import { type AgentInventory, listIn, type Written } from '@koi/lib/services/host-inventory';
+import { tryProgram } from '../own-host/local-programs.ts';
+import { rawOf, sizeOf } from '../own-host/user-files.ts';
+
+const OLDEST_RSYNC = '3.2.4';
+
+function objectionToPlace(path: string): string | undefined {
+  const present = [path, dirname(path)].find((one) => existsSync(one));
+  if (present === undefined)
+    return `is missing, and so is ${dirname(path)}: correct the name, install the application, or create that directory`;
+  const real = realpathSync(present);
+  if (real !== present)
+    return `leads through a symbolic link: name ${real}${path.slice(present.length)} instead`;
+  return statSync(present).isDirectory() ? undefined : 'is no directory: name the one that has it';
+}
+
+export function filesInventory(settings: Written, config: Config): AgentInventory {
+  if (typeof config.tls === 'string') return { obstacle: NEEDS_CERTIFICATES };
+  const paths = listIn(settings, 'directory').map(tidyPath);
+  for (const path of paths) {
+    const objection = objectionByConfig(path, config) ?? objectionToPlace(path);
+    if (objection !== undefined) return { obstacle: `${path} ${objection}` };
+  }
+  const version = /version v?(\d+\.\d+\.\d+)/.exec(tryProgram(['rsync', '--version']).out)?.[1];
+  if (version !== undefined && version.localeCompare(OLDEST_RSYNC, 'en', { numeric: true }) < 0)
+    return {
+      obstacle: `rsync is ${version}, and koi needs ${OLDEST_RSYNC} or later: upgrade it, or install one into /usr/local/bin`,
+    };
+  return {
+    packages: version === undefined ? ['rsync'] : [],
+    directories: {
+      missing: paths.filter((path) => !existsSync(path)),
+      ...sizeOf(...paths.map(rawOf)),
+    },
+  };
+}

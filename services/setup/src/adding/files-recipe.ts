@@ -1,0 +1,113 @@
+// The recipe for the agent `files`: the host with the live files comes first, and the others copy it.
+import { orderWarning } from '@koi/lib/services/files-rules';
+import { formatBytes } from '@koi/lib/terminal/byte-size';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { countOfFiles } from '../hosts/files-services.ts';
+import { type Draft, withAgent } from './service-draft.ts';
+import {
+  installSteps,
+  namesOf,
+  newcomersOf,
+  type Recipe,
+  type Situation,
+  type Target,
+} from './service-recipe.ts';
+import { orderOf } from './start-order.ts';
+import { textInForce } from './typed-settings.ts';
+
+/** A host clearly has the live files if it has so many times those of each other host. */
+const CLEAR_LEAD = 2;
+
+function contentOf({ inventory }: Target) {
+  return inventory.directories ?? { missing: [], files: 0, bytes: 0 };
+}
+
+function describeContent(host: Target): string {
+  const { files, bytes } = contentOf(host);
+  return `${host.name} has ${countOfFiles(files)} (${formatBytes(BigInt(bytes))})`;
+}
+
+function applicationsOf({ others, group }: Draft) {
+  return others.filter((one) => one.group === group && orderOf(one.written) === 'after');
+}
+
+/** Whether a host has clearly more than another, or the same, as after a new installation. */
+function covers(host: Target, rival: Target): boolean {
+  const [own, other] = [contentOf(host), contentOf(rival)];
+  if (own.files === other.files && own.bytes === other.bytes)
+    return own.missing.length <= other.missing.length;
+  return own.files >= CLEAR_LEAD * other.files && own.bytes >= other.bytes;
+}
+
+function chooseFirst({ draft, targets, promoted, usual }: Situation): Target {
+  const named = promoted ?? targets.find(({ name }) => name === draft.settings['first-host']);
+  if (named !== undefined) return named;
+  const fullest = [usual, ...targets].find((host) => targets.every((rival) => covers(host, rival)));
+  // If only others have files, they may be those of an application that koi does not run yet.
+  const isInUse = contentOf(usual).files > 0 || fullest === usual;
+  const first = applicationsOf(draft).length === 0 ? fullest : isInUse && usual;
+  if (first) return first;
+  throw refused(
+    `koi cannot tell which host has the right files: ${targets.map(describeContent).join(', ')}`,
+    'name it with first-host=HOST. It becomes master, and files that differ on the others are set aside',
+  );
+}
+
+function requireDirectories(first: Target, { targets }: Situation): void {
+  const [path] = first.hasService ? [] : contentOf(first).missing;
+  if (path === undefined) return;
+  const holders = targets.filter((host) => !contentOf(host).missing.includes(path));
+  if (holders.length === 0)
+    throw refused(`no host has ${path}`, `correct the name, or create it on ${first.name}`);
+  throw refused(
+    `the others would get the files of ${first.name}, but ${path} is only on ${namesOf(holders)}`,
+    `copy it to ${first.name}, or name another host with first-host=HOST`,
+  );
+}
+
+function choosePort({ draft: { agent, settings, others, existing }, targets }: Situation): number {
+  let port = Number(textInForce(agent, settings, 'port'));
+  if (existing !== undefined) return port;
+  const used = [
+    ...withAgent(others, agent.name).map(({ written }) =>
+      Number(textInForce(agent, written, 'port')),
+    ),
+    ...targets.flatMap(({ inventory }) => inventory.ports),
+  ];
+  if ('port' in settings && used.includes(port))
+    throw refused(`the port ${port} is in use`, 'leave out port=, so that koi chooses a free one');
+  while (used.includes(port)) port += 1;
+  return port;
+}
+
+/** Returns the part of the `add-service` plan that is specific to directories. */
+export function filesRecipe(situation: Situation): Recipe {
+  const { draft } = situation;
+  const first = chooseFirst(situation);
+  requireDirectories(first, situation);
+  const port = choosePort(situation);
+  const isUsualPort = `${port}` === textInForce(draft.agent, {}, 'port');
+  const newcomers = newcomersOf(situation);
+  const filled = newcomers.filter((host) => host !== first && contentOf(host).files > 0);
+  return {
+    first,
+    port,
+    found: { 'first-host': first.name, ...(!isUsualPort && { port: `${port}` }) },
+    remarks: [
+      `the other hosts get the files of ${first.name}, by TCP port ${port}: their firewalls must pass it in both directions`,
+      ...filled.map(
+        (host) =>
+          `${describeContent(host)}: those that ${first.name} lacks, or has with other content, are set aside in /var/lib/koi-files`,
+      ),
+      ...applicationsOf(draft).flatMap((one) => orderWarning(draft, one) ?? []),
+    ],
+    preparation: newcomers.flatMap((host) => installSteps(host)),
+    tried: newcomers,
+    advice:
+      filled.length === 0
+        ? []
+        : [
+            `\`koi-setup restore-files ${draft.name} --dry-run\` shows whether files were set aside on ${namesOf(filled)}.`,
+          ],
+  };
+}

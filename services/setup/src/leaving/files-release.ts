@@ -1,0 +1,22 @@
+// Hands directories back. Their files stay on all hosts, and nothing copies them any more.
+import { rmSync } from 'node:fs';
+import { filesStateOf } from '@koi/lib/services/file-directories';
+import { filesAt } from '../own-host/user-files.ts';
+import type { LeavingService, Release } from './service-release.ts';
+
+function stateOf({ cluster, host, service }: LeavingService): string {
+  return filesStateOf(cluster, host, service);
+}
+
+export const FILES: Release = {
+  inspect: () => ({ units: [], places: {}, settings: {} }),
+  release(leaver) {
+    const state = stateOf(leaver);
+    // With its mark, an outdated copy could count as complete if koi gets the service again.
+    for (const name of ['mark', 'accept']) rmSync(`${state}/${name}`, { force: true });
+    const left = [`${state}/aside`, `${state}/kept`].filter((path) => !filesAt(path).next().done);
+    return Promise.resolve(
+      left.map((path) => `${path} stays, with files that may exist nowhere else`),
+    );
+  },
+};
