@@ -94,6 +94,7 @@ const DIRECTORY_ORDER = {
     'configuration',
     'adding',
     'leaving',
+    'restoring',
     'commands',
   ],
   'test/sim': [

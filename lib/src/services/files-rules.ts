@@ -5,7 +5,7 @@ import { DATABASE_AGENTS } from '../settings/service-file.ts';
 import { isWithin, tidyPath } from './file-directories.ts';
 
 export const NEEDS_CERTIFICATES =
-  "the agent files needs the cluster's certificates, and koi.yaml has none: see operation/certificates.md in the manual";
+  "the agent files needs the cluster's certificates in koi.yaml: see operation/certificates.md in the manual";
 
 const WITHOUT_FILES = ['files', 'virtual-ip', 'dns', 'pgbouncer'];
 
@@ -38,7 +38,7 @@ export function orderToFiles(agent: string, setting: (name: string) => string) {
 /** Returns a warning if an application would still run during the last copy, or undefined. */
 export function orderWarning(files: Ordered, application: Ordered): string | undefined {
   if ((application.priority ?? -Infinity) > (files.priority ?? Infinity)) return undefined;
-  const cause = `${application.name} does not stop before ${files.name}, so a switchover can miss the last files that it writes`;
+  const cause = `${application.name} does not stop before ${files.name}, so a switchover can miss its last files`;
   return `${cause}: number their directories so that ${application.name} has the higher priority`;
 }
 

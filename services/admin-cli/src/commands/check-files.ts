@@ -1,11 +1,12 @@
-// Checks the services of the agent `files`, for `koi-admin check-config`. koi-runner accepts these mistakes, since files
-// must not keep a database down (R6).
-import { objectionToDirectory, objectionToExclude } from '@koi/lib/services/file-directories';
+// Checks the services of the agent `files`, for `koi-admin check-config`. koi-runner accepts these mistakes, since
+// files must not keep a database down (R6).
+
 import { join } from 'node:path';
 import type { Config } from '@koi/lib/config/config';
 import type { ConfigProblem } from '@koi/lib/config/config-error';
 import { readConfigText } from '@koi/lib/config/config-file';
 import { ConfigSource } from '@koi/lib/config/config-source';
+import { objectionToDirectory, objectionToExclude } from '@koi/lib/services/file-directories';
 import {
   NEEDS_CERTIFICATES,
   objectionByConfig,

@@ -13,7 +13,7 @@ const OLDEST_RSYNC = '3.2.4';
 function objectionToPlace(path: string): string | undefined {
   const present = [path, dirname(path)].find((one) => existsSync(one));
   if (present === undefined)
-    return `is missing, and so is ${dirname(path)}: correct the name, install the application, or create that directory`;
+    return `is missing, and so is ${dirname(path)}: correct the name, install the application, or create the latter`;
   const real = realpathSync(present);
   if (real !== present)
     return `leads through a symbolic link: name ${real}${path.slice(present.length)} instead`;
@@ -30,7 +30,7 @@ export function filesInventory(settings: Written, config: Config): AgentInventor
   const version = /version v?(\d+\.\d+\.\d+)/.exec(tryProgram(['rsync', '--version']).out)?.[1];
   if (version !== undefined && version.localeCompare(OLDEST_RSYNC, 'en', { numeric: true }) < 0)
     return {
-      obstacle: `rsync is ${version}, and koi needs ${OLDEST_RSYNC} or later: upgrade it, or install one into /usr/local/bin`,
+      obstacle: `rsync is ${version}, and koi needs ${OLDEST_RSYNC} or later: install one, as in /usr/local/bin`,
     };
   return {
     packages: version === undefined ? ['rsync'] : [],

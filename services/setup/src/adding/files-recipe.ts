@@ -94,10 +94,10 @@ export function filesRecipe(situation: Situation): Recipe {
     port,
     found: { 'first-host': first.name, ...(!isUsualPort && { port: `${port}` }) },
     remarks: [
-      `the other hosts get the files of ${first.name}, by TCP port ${port}: their firewalls must pass it in both directions`,
+      `the other hosts get the files of ${first.name}, by TCP port ${port}: each host's firewall must pass it`,
       ...filled.map(
         (host) =>
-          `${describeContent(host)}: those that ${first.name} lacks, or has with other content, are set aside in /var/lib/koi-files`,
+          `${describeContent(host)}: those that ${first.name} lacks, or has with other content, are set aside`,
       ),
       ...applicationsOf(draft).flatMap((one) => orderWarning(draft, one) ?? []),
     ],
@@ -107,7 +107,7 @@ export function filesRecipe(situation: Situation): Recipe {
       filled.length === 0
         ? []
         : [
-            `\`koi-setup restore-files ${draft.name} --dry-run\` shows whether files were set aside on ${namesOf(filled)}.`,
+            `\`koi-setup restore-files ${draft.name} --dry-run\` shows what was set aside on ${namesOf(filled)}.`,
           ],
   };
 }

@@ -190,8 +190,8 @@ function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonl
     `risk: what ${hosts} have decided without the others is lost, such as orders and changes of the master`,
     ...sets.map(
       ({ service, inSync }) =>
-        `risk: ${files.includes(service) ? 'files' : 'commits'} of ${service} that only ${hosts} have are lost for good ` +
-        `(last known to be in sync: ${inSync.join(', ')})`,
+        `risk: ${files.includes(service) ? 'files' : 'commits'} of ${service} that only ${hosts} have ` +
+        `are lost for good (last known to be in sync: ${inSync.join(', ')})`,
     ),
   ];
 }

@@ -195,6 +195,6 @@ export function describeStaying({ name, agent }: HostService): string {
   if (agent === 'virtual-ip' || agent === 'dns')
     return `risk: ${name} stays with koi, and moves with its master, even away from a server that has left koi`;
   if (agent === 'files')
-    return `risk: ${name} stays with koi. If its master moves, koi sets aside what an application writes on the former one`;
+    return `risk: ${name} stays with koi. If its master moves, koi sets aside what is written on the former one`;
   return `${name} stays with koi, and stops when you uninstall koi`;
 }

@@ -1,7 +1,8 @@
 // Interrupts `koi-setup add-host` at every moment.
+
+import assert from 'node:assert/strict';
 import { create } from '@bufbuild/protobuf';
 import { ServiceSchema } from '@koi/gen/koi/cluster/v1/service_pb';
-import assert from 'node:assert/strict';
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test from 'ava';
