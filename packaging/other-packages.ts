@@ -98,7 +98,7 @@ License: Apache-2.0
 AutoReqProv: no
 Requires: /bin/sh /bin/bash /usr/bin/perl /usr/bin/chrt systemd
 Requires: perl(Cwd) perl(Fcntl) perl(File::Basename) perl(POSIX) perl(Socket)
-Suggests: rsync >= 3.2.4
+Suggests: rsync >= 3.2.5
 %global debug_package %{nil}
 %global _build_id_links none
 %global __os_install_post %{nil}

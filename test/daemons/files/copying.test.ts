@@ -24,12 +24,15 @@ here('a joining host gets the files, and sets aside those that only it has', asy
 test.after.always(() => files?.close());
 
 const CHANGES: Readonly<Record<string, string>> = {
-  'names are data': String.raw`for n in '#x' ' y ' --delete '*' '[a]' '$(id)' '\#012' $'a\nb' $'\xff' ä; do
+  'names are data': String.raw`for n in '#x' ' y ' --delete '*' '[a]' 'e\*' '$(id)' '\#012' $'a\nb' $'\xff' ä; do
     mkdir -- "$n"; echo 1 >"$n/$n"; done`,
   'a change may keep size and date':
     'touch -r both /srv/date; echo c >both; touch -r /srv/date both',
+  'the directory itself gets other rights': 'chmod 750 .',
   'a directory is renamed': 'mv old renamed; echo 10 >renamed/10',
   'a directory is replaced': 'mkdir /srv/next; echo n >/srv/next/n; mv ä /srv/last; mv /srv/next ä',
+  'its files may keep size and date':
+    'cp -a ä /srv/next; echo m >/srv/next/n; touch -r ä/n /srv/next/n; rm -r ä; mv /srv/next ä',
   'files and directories swap their kinds': 'rm -r both ä; mkdir both; echo 1 | tee both/x ä',
   'removals are copied': String.raw`rm -r -- '*' $'\xff' $'a\nb' renamed/1`,
 };
@@ -89,6 +92,19 @@ here('a work directory that another user has got is set aside', async (t) => {
   t.regex(files.takeAside('b').join(), /^\.koi-files\..*\/new\/x:1$/);
 });
 
+here('an excluded file outlasts the removal of its directory', async (t) => {
+  files.type('b', 'echo own >unseen/cache');
+  files.type('a', 'rm -r unseen');
+  await files.cluster.untilTrue('b follows', () => files.type('b', 'ls unseen') === 'cache\n');
+  t.is(files.type('b', 'cat unseen/cache; rm -r unseen'), 'own\n');
+});
+
+here('an old file that somebody moves into a standby is set aside', async (t) => {
+  files.type('b', 'mv /srv/secret/x both/moved');
+  await files.untilEqual();
+  t.deepEqual(files.takeAside('b'), ['both/moved:b']);
+});
+
 here('SQLite is warned of', async (t) => {
   files.type('a', 'echo picture >Thumbs.db; echo SQLite format 3 >app.db');
   await t.notThrowsAsync(files.untilCheck('a', 'plain-files', /app\.db.* inconsistent/));
@@ -97,7 +113,7 @@ here('SQLite is warned of', async (t) => {
 here("a further directory is adopted, unless it has a database's files", async (t) => {
   const { epoch } = await files.untilReady('a');
   files.type('a', 'mkdir /srv/more; echo 15 | tee /srv/more/{x,PG_VERSION}');
-  files.configure(`directory: [${DIRECTORY}, /srv/more/]\nexclude: /cache`);
+  files.configure(`directory: [${DIRECTORY}, /srv/more/]\nexclude: cache`);
   await files.untilCheck('a', 'can-copy', /would include a database/);
   files.type('a', 'rm /srv/more/PG_VERSION');
   await files.cluster.untilTrue(

@@ -63,6 +63,7 @@ here('a lagging standby gets no switchover, but a failover. The rest is set asid
   files.cluster.host('a').start();
   await files.untilEqual();
   t.deepEqual(files.takeAside('a'), ['4:only a', 'lost:only a']);
+  t.is(files.type('a', `cat ${files.stateOf('a')}/superseded/*/"$D"/[56]`), '5\n6\n');
 });
 
 here('a master without its mount is no source, and gets no copy until it is mounted', async (t) => {
@@ -80,7 +81,10 @@ here('a master without its mount is no source, and gets no copy until it is moun
 here('an emptied master empties no standby, until an administrator accepts that', async (t) => {
   await files.untilEqual();
   const before = files.listingOf('b');
-  files.type('a', 'rm -r ./*; echo 1 >new');
+  files.type(
+    'a',
+    'sample=$(ls -U | head -1); for n in *; do rm $n; sleep 0.3; done; echo 1 | tee new $sample',
+  );
   await files.untilCheck('b', 'follows', /on a, .* was emptied/);
   t.is(files.listingOf('b'), before);
   files.type('a', `touch ${files.stateOf('a')}/accept`);
@@ -91,15 +95,16 @@ here('an emptied master empties no standby, until an administrator accepts that'
 here('an emptied standby becomes master only by an accepted loss', async (t) => {
   await files.untilReady('a');
   const open = files.block('a');
-  files.type('b', 'rm new');
+  files.type('b', 'rm ./*');
   await files.untilCheck('b', 'has-all-files', /was emptied/);
   files.cluster.host('a').kill();
   await files.cluster.until('koi waits', ({ waiting }) => waiting.includes('--accept-loss'));
   await (await leader()).promoteRunner({ runner: 'b', acceptLoss: true });
   await files.untilCheck('b', 'sees-changes', /^$/);
+  files.type('b', 'echo fresh >new');
   open();
   files.cluster.host('a').start();
   await files.untilReady('b');
   await files.untilEqual();
-  t.deepEqual(files.takeAside('a'), ['new:1']);
+  t.true(files.takeAside('a').includes('new:1'));
 });

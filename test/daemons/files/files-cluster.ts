@@ -84,7 +84,7 @@ export class FilesCluster {
       runners: false,
       network: { addressOf: (host) => network.addressOf(host), enter: (host) => files.enter(host) },
     });
-    if (!options.addsLater) files.configure(`directory: ${DIRECTORY}\nexclude: /cache`);
+    if (!options.addsLater) files.configure(`directory: ${DIRECTORY}\nexclude: cache`);
     for (const host of files.holders) files.cluster.host(host).startDaemon('runner');
     return files;
   }

@@ -6,16 +6,11 @@ import { readBootId } from '@koi/lib/loop/uptime';
 import { syncPath } from '../io/owned-files.ts';
 import type { Changes } from './core/change-log.ts';
 import { parentOf, type RawPath } from './core/paths.ts';
-import {
-  prepareWork,
-  roomAt,
-  type Sorting,
-  sortDisplaced,
-  syncFileSystem,
-} from './displaced-files.ts';
+import { optionsForWork, prepareWork, type Sorting, sortDisplaced } from './displaced-files.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { bytesOf, type OpenDirectory, openDirectory, shown } from './open-directory.ts';
 import { receiveFiles, type Transfer } from './rsync.ts';
+import { roomAt, syncFileSystem } from './shelves.ts';
 
 const CHECKS_ROOM_EVERY: Duration = 50;
 
@@ -25,7 +20,7 @@ const RECURSIVE = ['--recursive', '--delete-delay'];
 /** In this order. A changed file may have its old size and date. */
 const RUNS = [
   ['entries', ['--checksum', '--ignore-missing-args']],
-  ['trees', [...RECURSIVE, '--ignore-missing-args']],
+  ['trees', [...RECURSIVE, '--checksum', '--ignore-missing-args']],
   ['removed', ['--delete-missing-args']],
 ] as const;
 
@@ -35,8 +30,9 @@ export interface Pass extends Omit<Sorting, 'directory'>, Pick<Transfer, 'connec
   readonly local: LocalDirectory;
   /** That of the cluster's files. */
   readonly token: string;
-  /** Undefined: all files are compared. */
-  readonly changes: Changes | undefined;
+  readonly changes: Changes;
+  /** Whether it then compares all files, by their sizes and dates. */
+  readonly comparesAll: boolean;
   /** R5: the master has had whatever was written here up to this time. */
   readonly shared: WallTime;
   /** Gets each path that the pass changes. */
@@ -55,9 +51,6 @@ export async function copyDirectory(pass: Pass): Promise<void> {
     await (isFirst ? copyFirst(pass, top) : copyChanges(pass, top));
   } catch (error) {
     signal.throwIfAborted();
-    // The master may have removed the files that fill this disk.
-    if (error instanceof NoRoom && !isFirst)
-      await run(pass, top, [...RECURSIVE, '--existing', '--ignore-existing']);
     await sort();
     throw error;
   }
@@ -104,12 +97,13 @@ async function copyChanges(pass: Pass, top: OpenDirectory): Promise<void> {
   await whileThereIsRoom(pass, top, async (signal) => {
     const copy = (options: readonly string[], paths?: readonly RawPath[]) =>
       run({ ...pass, signal }, top, [...options, '--fsync'], { paths, onChanged });
-    if (changes === undefined) return await copy(RECURSIVE);
+
     for (const [kind, options] of RUNS) {
       // Without the dot, rsync would take a name with # for a comment.
       const paths = changes[kind].map((path) => `.${path.slice(local.raw.length)}`);
       if (paths.length > 0) await copy(options, paths);
     }
+    if (pass.comparesAll) await copy(RECURSIVE);
   });
   for (const parent of parents) {
     pass.signal.throwIfAborted();
@@ -124,10 +118,9 @@ async function run(
   own: readonly string[],
   { paths, onChanged }: Partial<Transfer> = {},
 ): Promise<void> {
-  // With p, an excluded file does not keep a directory that the master has removed.
-  const filters = local.patterns.map((pattern) => `--filter=-p ${pattern}`);
-  const work = prepareWork(local.raw, directory, shared);
-  const options = [...own, '--force', ...filters, ...work];
+  const filters = local.patterns.map((pattern) => `--filter=- ${pattern}`);
+  using work = prepareWork(local.raw, directory);
+  const options = [...own, '--force', ...filters, ...optionsForWork(work, shared)];
   await receiveFiles({ directory, options, paths, connect, onChanged }, signal);
 }
 

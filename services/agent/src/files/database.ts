@@ -36,8 +36,8 @@ const WAITS_FOR: Duration = 1_000;
 /** How often rsync, the certificates and the port are tried, unless there is a fault. */
 const CHECKS_HOST_EVERY: Duration = 10_000;
 
-/** The first has `--fsync`. The second follows no link that a user changes during a copy. */
-const RSYNC = { oldest: '3.2.4', safe: '3.5.0' };
+/** The first has all options that koi needs. The second follows no link that a user changes during a copy. */
+const RSYNC = { oldest: '3.2.5', safe: '3.5.0' };
 
 function directoriesIn({ directory, exclude }: FilesSettings): readonly DirectorySettings[] {
   const wrong = exclude.find(objectionToExclude);
@@ -63,12 +63,12 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   readonly agent: Agent;
   readonly runningFile: string;
   readonly owners: string;
-  readonly aside: string;
+  readonly stateDirectory: string;
   readonly marks: MarkStore;
   invocation!: Invocation;
   directories: readonly LocalDirectory[] = [];
   readonly #service = process.env['KOI_SERVICE'] ?? '';
-  readonly #stateDirectory: string;
+  readonly #aside: string;
   readonly #transport = new Transport(this, () => this.#master);
   #call!: CallSettings;
   #settings!: FilesSettings;
@@ -87,10 +87,14 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     this.agent = agent;
     this.runningFile = `${directory}/started`;
     this.owners = `${directory}/owners`;
-    this.#stateDirectory = filesStateOf(cluster, host, this.#service);
-    this.aside = `${this.#stateDirectory}/aside`;
-    this.marks = new MarkStore(`${this.#stateDirectory}/mark`, (text) => agent.log(text));
+    this.stateDirectory = filesStateOf(cluster, host, this.#service);
+    this.#aside = `${this.stateDirectory}/aside`;
+    this.marks = new MarkStore(`${this.stateDirectory}/mark`, (text) => agent.log(text));
     mkdirSync(this.owners, { recursive: true, mode: 0o700 });
+  }
+
+  get exclude(): readonly string[] {
+    return this.#settings.exclude;
   }
 
   async assign(invocation: Invocation, call: CallSettings): Promise<void> {
@@ -132,9 +136,9 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       fault: this.#fault ?? this.marks.failure,
       outdatedRsync: this.#hasRsync(RSYNC.safe) ? undefined : this.#rsync,
       service: this.#service,
-      stateDirectory: this.#stateDirectory,
+      stateDirectory: this.stateDirectory,
       filesAside: this.#filesAside,
-      isAccepted: existsSync(`${this.#stateDirectory}/accept`),
+      isAccepted: existsSync(`${this.stateDirectory}/accept`),
       successor: this.#call.successor,
       needed: this.#call.needed,
     };
@@ -167,7 +171,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
         await briefly(this.#adopt(step.path, step.token ?? randomBytes(4).toString('hex')));
         break;
       case 'accept':
-        rmSync(`${this.#stateDirectory}/accept`);
+        rmSync(`${this.stateDirectory}/accept`);
         for (const { raw, facts } of this.directories)
           if (facts.lack === 'unmounted') await briefly(this.marks.storeDirectory(raw, undefined));
     }
@@ -191,7 +195,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     try {
       await this.#inspect();
       const isDue = this.#fault !== undefined || now() > this.#checkedAt + CHECKS_HOST_EVERY;
-      if (isDue || this.#filesAside < 10 || !existsSync(this.aside)) await this.#countAside();
+      if (isDue || this.#filesAside < 10 || !existsSync(this.#aside)) await this.#countAside();
       if (isDue) await this.#checkHost();
       this.#fault = undefined;
       // A large tree may still be being read.
@@ -204,8 +208,8 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
 
   async #countAside(): Promise<void> {
     let count = 0;
-    if (existsSync(this.aside))
-      for await (const _ of filesBelow(rawOf(this.aside))) if (++count === ASIDE_MAX) break;
+    if (existsSync(this.#aside))
+      for await (const _ of filesBelow(rawOf(this.#aside))) if (++count === ASIDE_MAX) break;
     this.#filesAside = count;
   }
 
@@ -263,13 +267,13 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   async #serve(): Promise<void> {
     const { epoch } = this.invocation;
     await this.#endJob();
-    const storing = this.marks.store(promotedMark(this.marks.mark, epoch, Date.now()));
+    const storing = this.marks.store(promotedMark(this.marks.mark, epoch));
     this.#master ??= new MasterFiles(this);
     this.#master.serve(epoch);
     // Nobody can confirm what an interrupted pass has displaced.
     this.#startJob(async (signal) => {
       const means = {
-        aside: this.aside,
+        stateDirectory: this.stateDirectory,
         signal,
         confirm: async () => [],
         log: (text: string) => this.agent.log(text),
@@ -283,6 +287,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   async #adopt(path: string, token: string): Promise<void> {
     const directory = this.directories.find(({ facts }) => facts.path === path);
     using open = directory?.open();
+    this.marks.mark = { ...this.marks.mark, adoptedAt: Date.now() };
     if (open !== undefined) await directory?.markAs(open, { token, unsyncedIn: '' });
   }
 }

@@ -10,8 +10,9 @@ export interface HostFiles {
   readonly invocation: Invocation;
   readonly directories: readonly LocalDirectory[];
   readonly marks: MarkStore;
-  /** Where files are set aside. */
-  readonly aside: string;
+  readonly exclude: readonly string[];
+  /** Where the mark is, and where displaced files go. */
+  readonly stateDirectory: string;
   /** The directory in which rsync's daemon notes the names of owners. */
   readonly owners: string;
 }

@@ -218,7 +218,9 @@ export class LocalDirectory {
   /** Whether all files that were here at the time of the samples have gone. The application may have added new ones. */
   async #isEmptied({ samples, sampledAt, identity }: DirectoryMark): Promise<boolean> {
     const wasMaster = this.#marks.mark.inherited !== undefined;
-    if (samples.length < (wasMaster ? SAMPLES : 1) || samples.some(statusOf)) return false;
+    if (samples.length < (wasMaster ? SAMPLES : 1)) return false;
+    // The application may have made its log or its index again.
+    if (samples.filter(statusOf).length > samples.length / 2) return false;
     for await (const path of this.#visibleFiles())
       if ((statusOf(path)?.birthtimeMs ?? NEVER) <= sampledAt) return false;
     // It may have been unmounted meanwhile.

@@ -23,6 +23,7 @@ const STORED_MARK = v.pipe(
     ...ORIGIN,
     number: v.number(),
     copiedAt: v.number(),
+    adoptedAt: v.optional(v.number(), 0),
     inherited: v.optional(v.object(ORIGIN)),
     directories: v.record(v.string(), DIRECTORY),
   }),

@@ -6,7 +6,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import { ServerError, Status } from 'nice-grpc';
 import { namesIn } from '../io/owned-files.ts';
 import { now } from '../io/waiting.ts';
-import { type Change, ChangeLog } from './core/change-log.ts';
+import { type Change, ChangeLog, REMOVAL } from './core/change-log.ts';
 import { ALL } from './core/mark.ts';
 import type { RawPath } from './core/paths.ts';
 import type { Serving, Standby } from './core/snapshot.ts';
@@ -21,9 +21,6 @@ const LISTENS_FOR: Duration = 3_000;
 
 /** Changes are gathered, so that a standby starts rsync at most this often. */
 const RELEASES_EVERY: Duration = 250;
-
-/** Removals wait for as long, so the samples show a directory that is being emptied. */
-const SAMPLES_WAIT: Duration = 1_000;
 
 interface Caller {
   readonly request: ListChangesRequest;
@@ -51,6 +48,8 @@ export class MasterFiles implements WatchListener {
   readonly #news = new EventEmitter();
   #log = newLog();
   #servesSince: Instant = now();
+  /** The list has the writes up to then. */
+  #seenUntil: Instant = 0;
   #flushed: number | undefined;
   #refreshing: Promise<void> | undefined;
 
@@ -79,7 +78,7 @@ export class MasterFiles implements WatchListener {
   }
 
   onUnseen(doubt: 'slight' | 'certain'): void {
-    this.#log.changes.noteUnseen(doubt);
+    this.#log.changes.noteUnseen(doubt, now());
   }
 
   /** Brings the list of changes up to date. */
@@ -134,7 +133,9 @@ export class MasterFiles implements WatchListener {
   }
 
   async #catchUp(): Promise<void> {
+    const begunAt = now();
     for (const directory of this.#host.directories) await directory.catchUp();
+    this.#seenUntil = begunAt;
     // R2: the removals that have emptied a directory never count as the application's.
     if (this.#obstacle !== undefined) this.#log = newLog();
   }
@@ -145,8 +146,9 @@ export class MasterFiles implements WatchListener {
     const before = changes.head;
     changes.release(now());
     if (changes.head > before) this.#news.emit('news');
-    if (changes.isRemovingMany(now())) return;
-    for (const directory of this.#host.directories) await directory.renewSamples(SAMPLES_WAIT);
+    // The samples wait as long as the removals, so they show a directory that is being emptied.
+    const patience = changes.isRemoving(now()) ? REMOVAL.longest : REMOVAL.quiet;
+    for (const directory of this.#host.directories) await directory.renewSamples(patience);
   }
 
   get #obstacle(): string | undefined {
@@ -198,7 +200,11 @@ export class MasterFiles implements WatchListener {
       entries: paths?.entries.map(bytesOf) ?? [],
       trees: paths?.trees.map(bytesOf) ?? [],
       removed: paths?.removed.map(bytesOf) ?? [],
-      completeUntil: BigInt(Math.floor(Date.now() - pendingFor)),
+      completeUntil: BigInt(
+        Math.floor(Date.now() - now() + changes.completeUntil(this.#seenUntil, now())),
+      ),
+      adoptedAt: BigInt(this.#host.marks.mark.adoptedAt),
+      exclude: [...this.#host.exclude],
       inheritedEpoch: BigInt(epoch),
       inheritedUntil: BigInt(until),
       owners: [...namesIn(this.#host.owners)],

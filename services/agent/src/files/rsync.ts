@@ -20,7 +20,7 @@ const ERRORS_MAX = 4_000;
 
 /** R8. Devices, sockets and pipes stay on their host. Times are compared to the nanosecond. */
 const PRESERVING =
-  '--links --hard-links --perms --owner --group --acls --xattrs --times --sparse --modify-window=-1'.split(
+  '--links --hard-links --perms --owner --group --acls --xattrs --times --modify-window=-1'.split(
     ' ',
   );
 
@@ -87,7 +87,8 @@ export interface Transfer {
 export async function receiveFiles(transfer: Transfer, signal: AbortSignal): Promise<void> {
   signal.throwIfAborted();
   const { directory, options, paths, connect, onChanged } = transfer;
-  const list = paths ? ['--from0', '--files-from=-'] : [];
+  // rsync's check of the names that it gets refuses some with a backslash.
+  const list = paths ? ['--from0', '--files-from=-', '--trust-sender'] : [];
   const report = onChanged ? ['--out-format=%i /%n'] : [];
   const words = [...PRESERVING, ...options, ...list, ...report, 'rsync://master/files/', '.'];
   const child = startRsync(words, {

@@ -1,7 +1,7 @@
 // A standby's side: asks the master for its changes, and copies them, until it is told to end (R1).
 import { FilesService, type ListChangesResponse } from '@koi/gen/koi/files/v1/files_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
-import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
+import { type Duration, type Instant, NEVER, type WallTime } from '@koi/lib/base/time';
 import type { Connection, RpcClient } from '@koi/lib/rpc/client-connection';
 import type { Master } from '../core/facts/invocation.ts';
 import { runProgram } from '../io/programs.ts';
@@ -122,7 +122,11 @@ export class StandbyFiles {
     await this.#checkOwners(answer.owners);
     await this.#copyAll(answer, { ...link, signal: AbortSignal.any([link.signal, lost.signal]) });
     link.signal.throwIfAborted();
-    const { log, number, completeUntil } = answer;
+    const { log, number, completeUntil, exclude } = answer;
+    const more = this.#host.exclude.find((pattern) => !exclude.includes(pattern));
+    if (more !== undefined)
+      throw new Error(`it excludes ${more}, and the master does not: type koi-setup copy-services`);
+    await this.#forgetOtherDirectories();
     const origin = {
       epoch: this.#master.epoch,
       until: Number(completeUntil),
@@ -136,6 +140,13 @@ export class StandbyFiles {
     [this.#trouble, this.#failedPasses, this.#pause] = [undefined, 0, PAUSE.first];
   }
 
+  /** R2: a directory that nobody copies any more is no complete copy when it is added again. */
+  async #forgetOtherDirectories(): Promise<void> {
+    const { marks, directories } = this.#host;
+    for (const path of Object.keys(marks.mark.directories))
+      if (!directories.some(({ raw }) => raw === path)) await marks.storeDirectory(path, undefined);
+  }
+
   /** A failure of one directory does not hold up the others. */
   async #copyAll(answer: ListChangesResponse, link: Link): Promise<void> {
     const { foreignChanges } = this;
@@ -143,37 +154,35 @@ export class StandbyFiles {
     const adopted = this.#host.directories.filter(({ key }) => tokens.has(key));
     for (const local of adopted) await unlessAborted(local.catchUp(), link.signal);
     const isSuspect = foreignChanges.beginPass() || answer.log !== this.#copied.log;
-    const isWhole = isSuspect || answer.everything || this.#failedPasses > FAILED_PASSES_MAX;
-    const inherited = {
-      epoch: Number(answer.inheritedEpoch),
-      until: Number(answer.inheritedUntil),
-    };
-    const shared = isSuspect
-      ? sharedUntil(this.#host.marks.mark, this.#master.epoch, inherited)
-      : ALL;
+    // The master's list may be what rsync fails on.
+    const isStuck = this.#failedPasses > FAILED_PASSES_MAX;
+    const comparesAll = isSuspect || isStuck || answer.everything;
+    const shared = isSuspect ? this.#sharedUntil(answer) : ALL;
     const errors: unknown[] = [];
     for (const local of adopted) {
-      const own = (paths: readonly Uint8Array[]) => paths.map(rawOf).filter(local.isCopied);
+      const own = (paths: readonly Uint8Array[]) =>
+        isStuck ? [] : paths.map(rawOf).filter(local.isCopied);
       const changes = {
         entries: own(answer.entries),
         trees: own(answer.trees),
         removed: own(answer.removed),
       };
       const token = tokens.get(local.key) ?? '';
-      if (!isWhole && local.facts.token === token && Object.values(changes).flat().length === 0)
+      if (!comparesAll && local.facts.token === token && Object.values(changes).flat().length === 0)
         continue;
-      const pass = {
-        ...this.#meansFor(local, link),
-        token,
-        shared,
-        changes: isWhole ? undefined : changes,
-      };
+      const pass = { ...this.#meansFor(local, link), token, shared, changes, comparesAll };
       await copyDirectory(pass).catch((error) => errors.push(error));
     }
     await this.#endPass(adopted.filter(({ isBeingWritten }) => isBeingWritten));
     if (errors.length === 0) return;
     foreignChanges.areSuspected ||= isSuspect;
     throw errors[0];
+  }
+
+  #sharedUntil({ log, inheritedEpoch, inheritedUntil, adoptedAt }: ListChangesResponse): WallTime {
+    if (log === this.#copied.log) return this.#host.marks.mark.copiedAt;
+    const inherited = { epoch: Number(inheritedEpoch), until: Number(inheritedUntil) };
+    return sharedUntil(this.#host.marks.mark, this.#master.epoch, inherited, Number(adoptedAt));
   }
 
   /** R2: samples that koi itself has removed are no sign of an emptied directory. */
@@ -190,17 +199,25 @@ export class StandbyFiles {
     for (const local of written) await local.inspect();
   }
 
-  #meansFor(local: LocalDirectory, link: Link): Omit<Pass, 'token' | 'shared' | 'changes'> {
+  #meansFor(
+    local: LocalDirectory,
+    link: Link,
+  ): Omit<Pass, 'token' | 'shared' | 'changes' | 'comparesAll'> {
     const { client, epoch, signal } = link;
     return {
       local,
       signal,
-      aside: this.#host.aside,
+      stateDirectory: this.#host.stateDirectory,
       log: (text) => this.#host.agent.log(text),
       onWritten: (path) => this.foreignChanges.onWritten(path),
       connect: (input, ended) => this.#connect(local, input, { ...link, signal: ended }),
-      confirm: async (paths) =>
-        (await client.confirmChanges({ epoch, paths: paths.map(bytesOf) }, { signal })).changed,
+      confirm: async (paths) => {
+        const request = { epoch, paths: paths.map(bytesOf) };
+        const { changed } = await client.confirmChanges(request, { signal });
+        return paths.map(
+          (path, index) => changed[index] === true && !this.foreignChanges.has(path),
+        );
+      },
     };
   }
 

@@ -36,6 +36,11 @@ function identityOf({ ino, birthtimeMs }: Stats): string {
   return `${ino} ${birthtimeMs}`;
 }
 
+function rightsOf(path: RawPath): string {
+  const { mode, uid, gid } = statusOf(path) ?? {};
+  return `${mode} ${uid} ${gid}`;
+}
+
 /** All watches of this process share one queue of the kernel. */
 const shared = { watches: 0, eventsInTurn: 0, overflows: 0 };
 
@@ -52,7 +57,10 @@ export class TreeWatch {
   readonly #eventsMax = inotifyLimit('max_queued_events') / 2;
   readonly #overflows = shared.overflows;
   readonly #root: Watched;
-  #events = new Map<Watched, Set<string>>();
+  /** The names with events, and how often each was created, removed or renamed. */
+  #events = new Map<Watched, Map<string, number>>();
+  /** Those of the directory itself, which no list of changes can name. */
+  #rights: string;
   #work: Promise<void>;
   #isEnded = false;
 
@@ -66,6 +74,7 @@ export class TreeWatch {
     this.#isCopied = isCopied;
     this.#listener = listener;
     this.#onFound = onFound;
+    this.#rights = rightsOf(path);
     this.#root = { path, identity: '', watcher: undefined };
     this.#work = this.#read(this.#root, false).then((files) => {
       this.files = files;
@@ -112,7 +121,7 @@ export class TreeWatch {
         const path = `${directory.path}/${entry.name}`;
         if (!this.#isCopied(path)) continue;
         if (isNew || entry.isDirectory()) {
-          files += await this.#look(directory, entry.name, isNew);
+          files += await this.#look(directory, entry.name, isNew ? 1 : undefined);
         } else {
           this.#onFound(path);
           files += 1;
@@ -130,8 +139,8 @@ export class TreeWatch {
       return;
     }
     // Node names an event of the directory itself after the end of this path.
-    directory.watcher = watch(`${openPath}/.`, { encoding: 'latin1' }, (_, name) =>
-      this.#onEvent(directory, name ?? '.'),
+    directory.watcher = watch(`${openPath}/.`, { encoding: 'latin1' }, (event, name) =>
+      this.#onEvent(directory, name ?? '.', event === 'rename'),
     );
     shared.watches += 1;
   }
@@ -140,7 +149,7 @@ export class TreeWatch {
     this.failure = hasCode(error, 'ENOSPC') ? MORE_WATCHES : `${shown(path)}: ${messageOf(error)}`;
   }
 
-  #onEvent(directory: Watched, name: string): void {
+  #onEvent(directory: Watched, name: string, isRename: boolean): void {
     // Node drops the kernel's notice of a full queue. But it reads the whole queue in one turn.
     if (shared.eventsInTurn === 0)
       setImmediate(() => {
@@ -151,7 +160,8 @@ export class TreeWatch {
     if (name === '.' ? directory !== this.#root : !this.#isCopied(`${directory.path}/${name}`))
       return;
     if (this.#events.size === 0) setTimeout(() => this.#takeEvents(), GATHERS_FOR);
-    this.#events.set(directory, (this.#events.get(directory) ?? new Set<string>()).add(name));
+    const names = this.#events.get(directory) ?? new Map<string, number>();
+    this.#events.set(directory, names.set(name, (names.get(name) ?? 0) + Number(isRename)));
   }
 
   #takeEvents(): Promise<void> {
@@ -159,10 +169,10 @@ export class TreeWatch {
       const events = this.#events;
       this.#events = new Map();
       for (const [directory, names] of events) {
-        for (const name of names) {
+        for (const [name, renames] of names) {
           await giveWay();
           if (directory.watcher === undefined) break;
-          const looking = name === '.' ? this.#lookAtRoot() : this.#look(directory, name, true);
+          const looking = name === '.' ? this.#lookAtRoot() : this.#look(directory, name, renames);
           await looking.catch((error) => this.#fail(`${directory.path}/${name}`, error));
         }
       }
@@ -174,11 +184,16 @@ export class TreeWatch {
   async #lookAtRoot(): Promise<void> {
     const changedAt = statusOf(this.#root.path)?.ctimeMs ?? 0;
     if (Date.now() - changedAt > 2_000) this.close();
-    else this.#listener.onUnseen('slight');
+    const rights = rightsOf(this.#root.path);
+    if (rights !== this.#rights) this.#listener.onUnseen('certain');
+    this.#rights = rights;
   }
 
-  /** Finds out what has become of a name. Returns the number of files in a directory that is new to this watch. */
-  async #look(parent: Watched, name: string, isChange: boolean): Promise<number> {
+  /**
+   * Finds out what has become of a name. Returns the number of files in a directory that is new to this watch.
+   * The first reading has no `renames`, and reports no change.
+   */
+  async #look(parent: Watched, name: string, renames: number | undefined): Promise<number> {
     const path = `${parent.path}/${name}`;
     const status = statusOf(path);
     const identity = status?.isDirectory() ? identityOf(status) : undefined;
@@ -189,20 +204,25 @@ export class TreeWatch {
       parent.children?.delete(name);
     }
     if (status !== undefined) this.#onFound(path);
-    if (isChange) this.#report(path, status, wasDirectory);
+    if (renames !== undefined) this.#report({ path, wasDirectory }, status, renames);
     if (identity === undefined || before?.identity === identity) return 0;
     const child = { path, identity, watcher: undefined };
     parent.children = (parent.children ?? new Map<string, Watched>()).set(name, child);
-    return await this.#read(child, isChange);
+    return await this.#read(child, renames !== undefined);
   }
 
-  #report(path: RawPath, status: Stats | undefined, wasDirectory: boolean): void {
+  #report(
+    place: Pick<Change, 'path' | 'wasDirectory'>,
+    status: Stats | undefined,
+    renames: number,
+  ): void {
     const present = status?.isDirectory() ? 'directory' : 'file';
     const kind = status === undefined ? 'nothing' : present;
     this.#listener.onChange({
-      path,
+      ...place,
       kind,
-      wasDirectory,
+      isTransient: renames > 1,
+      isMoved: renames > 0 && Date.now() - (status?.birthtimeMs || Date.now()) > 1_000,
       bytes: status?.isFile() ? status.size : 0,
     });
     // The file's other names have no event.

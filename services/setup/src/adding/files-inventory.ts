@@ -8,7 +8,7 @@ import { type AgentInventory, listIn, type Written } from '@koi/lib/services/hos
 import { tryProgram } from '../own-host/local-programs.ts';
 import { rawOf, sizeOf } from '../own-host/user-files.ts';
 
-const OLDEST_RSYNC = '3.2.4';
+const OLDEST_RSYNC = '3.2.5';
 
 function objectionToPlace(path: string): string | undefined {
   const present = [path, dirname(path)].find((one) => existsSync(one));

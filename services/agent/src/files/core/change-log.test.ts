@@ -35,18 +35,35 @@ test('a file that is written all the time is offered after 10 s', (t) => {
   t.deepEqual(offeredAt(log, 10_000)?.entries, ['/d/a']);
 });
 
-test('removals and comparisons wait while many files go, and new files do not', (t) => {
+test('a renamed log is offered before its old name goes', (t) => {
+  const log = logOf(removed('/d/log'), { ...written('/d/log.1'), isMoved: true });
+  log.note(written('/d/log.1'), 450);
+  t.deepEqual(offeredAt(log, 500), { ...NONE, entries: ['/d/log.1'] });
+});
+
+test('an answer claims no write that is pending or unseen', (t) => {
+  const log = logOf();
+  t.is(log.completeUntil(9_000, 9_100), 9_000);
+  log.note(written('/d/a'), 9_000);
+  t.is(log.completeUntil(9_000, 9_100), 7_000);
+  log.noteUnseen('slight', 9_200);
+  log.release(20_000);
+  t.is(log.completeUntil(20_000, 20_000), 7_200);
+});
+
+test('removals and comparisons wait while files go, and new files do not', (t) => {
   const log = logOf(removed('/d/first'), written('/d/new'));
-  for (let index = 0; index < 20; index += 1) log.note(removed(`/d/${index}`), 4_500);
-  log.noteUnseen('certain');
+  log.note(removed('/d/next'), 4_000);
+  log.note({ ...removed('/d/temporary'), isTransient: true }, 5_000);
+  log.noteUnseen('certain', 4_000);
   t.deepEqual(offeredAt(log, 5_000), { ...NONE, entries: ['/d/new'] });
   t.is(offeredAt(log, 5_500), undefined);
 });
 
 test('a replaced directory stands for its contents, also after a later change', (t) => {
   const log = logOf(removed('/d/t/x'), { ...removed('/d/t'), wasDirectory: true });
-  t.deepEqual(offeredAt(log, 1_000), { ...NONE, removed: ['/d/t'] });
-  log.note({ ...written('/d/t'), kind: 'directory' }, 1_000);
+  t.deepEqual(offeredAt(log, 1_500), { ...NONE, removed: ['/d/t'] });
+  log.note({ ...written('/d/t'), kind: 'directory' }, 1_500);
   t.deepEqual(offeredAt(log, 2_000), { ...NONE, trees: ['/d/t'] });
   t.true(log.hasChanged('/d/t/unlisted'));
 });
@@ -60,7 +77,7 @@ test('the last pass gets all changes, and a number that no standby has yet', (t)
   const number = log.releaseAll(1);
   t.deepEqual(log.since(FIRST), { ...NONE, entries: ['/d/a'], removed: ['/d/b'] });
   t.true(log.releaseAll(2) > number);
-  log.noteUnseen('slight');
+  log.noteUnseen('slight', 2);
   t.deepEqual(offeredAt(log, 3)?.entries, ['/d/a']);
   log.releaseAll(3);
   t.is(log.since(number), undefined);
@@ -85,6 +102,7 @@ test('only what rsync has not written is a foreign change', (t) => {
   foreign.onChange(removed('/d/b'));
   foreign.endPass();
   t.true(foreign.beginPass());
+  t.deepEqual([foreign.has('/d/a'), foreign.has('/d/b')], [false, true]);
   foreign.endPass();
   foreign.onChange(written('/d/a'));
   t.true(foreign.beginPass());

@@ -1,5 +1,5 @@
 // The master's list of changed paths. A change is pending at first, and gets a number when standbys should copy it.
-import type { Duration, Instant } from '@koi/lib/base/time';
+import { type Duration, earliest, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import { hasAncestor, type RawPath } from './paths.ts';
 
 export interface Change {
@@ -9,6 +9,10 @@ export interface Change {
   /** A directory was there, and has gone with its contents. */
   readonly wasDirectory: boolean;
   readonly bytes: number;
+  /** An older file has got this name. */
+  readonly isMoved?: boolean;
+  /** The name was created and removed within a moment, as that of a temporary file is. */
+  readonly isTransient?: boolean;
 }
 
 /** The paths that a standby has to copy: alone, with their contents, or to remove. */
@@ -22,9 +26,11 @@ interface Pending extends Change {
 /** A file is copied when nobody has written it for a moment, and one that is written all the time now and then. */
 const WRITE = { quiet: 500, longest: 10_000 };
 
-/** R2: removals wait while there are many, so that an emptied directory is noticed before standbys follow it. */
-const REMOVAL = { quiet: 1_000, longest: 60_000 };
-const MANY_REMOVALS = 20;
+/** R2: removals wait while more follow, so that an emptied directory is noticed before standbys follow it. */
+export const REMOVAL = { quiet: 1_500, longest: 60_000 };
+
+/** The time between a write and its entry here, even on a busy host. */
+const NOTICED_WITHIN: Duration = 2_000;
 
 /** Standbys compare all files each day, for writes that the kernel does not report. After a doubt they do so sooner. */
 const COMPARES = { every: 86_400_000, inDoubt: 60_000 };
@@ -46,9 +52,11 @@ export class ChangeLog {
   /** A standby with a lower number has to compare all files. */
   #floor: number;
   #floorAt: Instant;
-  /** When few files were being removed for the last time. */
+  /** When a file was last removed, and when there was last a pause in the removals. */
+  #removedAt: Instant = LONG_AGO;
   #calmAt: Instant;
   #doubt: 'none' | 'slight' | 'certain' = 'none';
+  #doubtedSince: Instant = NEVER;
   readonly #pending = new Map<RawPath, Pending>();
   /** In the order of the numbers. */
   readonly #numbered = new Map<RawPath, Change & { readonly number: number }>();
@@ -68,35 +76,38 @@ export class ChangeLog {
     const before = this.#pending.get(change.path);
     const wasDirectory = change.wasDirectory || before?.wasDirectory === true;
     const firstAt = before?.firstAt ?? now;
-    this.#pending.set(change.path, { ...change, wasDirectory, firstAt, lastAt: now });
-    if (dropOldest(this.#pending).length > 0) this.noteUnseen('certain');
+    const isMoved = change.isMoved === true || before?.isMoved === true;
+    const isTemporary = change.isTransient || (before?.kind === 'file' && !isMoved);
+    if (change.wasDirectory || (removes(change) && !isTemporary)) this.#removedAt = now;
+    this.#pending.set(change.path, { ...change, wasDirectory, isMoved, firstAt, lastAt: now });
+    if (dropOldest(this.#pending).length > 0) this.noteUnseen('certain', now);
   }
 
   /** Records that there are changes whose paths are unknown, or that there may be. */
-  noteUnseen(doubt: 'slight' | 'certain'): void {
+  noteUnseen(doubt: 'slight' | 'certain', now: Instant): void {
+    this.#doubtedSince = earliest(this.#doubtedSince, now);
     if (this.#doubt !== 'certain') this.#doubt = doubt;
   }
 
-  /** Whether many files have been removed in the last moment, so that more may follow. */
-  isRemovingMany(now: Instant): boolean {
-    let count = 0;
-    for (const change of this.#pending.values())
-      if (removes(change) && now < change.lastAt + REMOVAL.quiet) count += 1;
-    return count >= MANY_REMOVALS;
+  /** Whether a file was removed in the last moment, so that more may follow. */
+  isRemoving(now: Instant): boolean {
+    return now < this.#removedAt + REMOVAL.quiet;
   }
 
   /** Numbers the changes that have waited long enough. */
   release(now: Instant): void {
-    const isRemovingMany = this.isRemovingMany(now);
+    const isRemoving = this.isRemoving(now);
     for (const change of this.#pending.values()) {
       const { quiet, longest } = removes(change) ? REMOVAL : WRITE;
-      const isQuiet = now >= change.lastAt + quiet && !(removes(change) && isRemovingMany);
+      // A renamed log is still being written, but must arrive before its old name goes.
+      const since = change.isMoved ? change.firstAt : change.lastAt;
+      const isQuiet = now >= since + quiet && !(removes(change) && isRemoving);
       if (isQuiet || now >= change.firstAt + longest) this.#number(change);
     }
     const pause = { none: COMPARES.every, slight: COMPARES.inDoubt, certain: 0 }[this.#doubt];
-    if (!isRemovingMany) this.#calmAt = now;
+    if (!isRemoving) this.#calmAt = now;
     // A comparison would copy the removals too.
-    const isHeld = isRemovingMany && now < this.#calmAt + REMOVAL.longest;
+    const isHeld = isRemoving && now < this.#calmAt + REMOVAL.longest;
     if (now >= this.#floorAt + pause && !isHeld) this.#demandComparison(now);
   }
 
@@ -111,12 +122,14 @@ export class ChangeLog {
   /** Returns the changes after a number, or undefined if the standby has to compare all files. */
   since(number: number): Changes | undefined {
     if (number < this.#floor) return undefined;
-    const isReplaced = (path: RawPath) => {
-      const known = this.#numbered.get(path);
-      if (known?.wasDirectory && known.number > number) return true;
-      return this.#pending.get(path)?.wasDirectory === true;
-    };
-    const changes = this.#after(number).filter(({ path }) => !hasAncestor(path, isReplaced));
+    // A removed or replaced directory stands for its contents. But new files in it need not wait for that removal.
+    const isCovered = (change: Change) =>
+      hasAncestor(change.path, (path) => {
+        const [known, pending] = [this.#numbered.get(path), this.#pending.get(path)];
+        if (pending?.wasDirectory) return removes(change) || pending.kind !== 'directory';
+        return known?.wasDirectory === true && known.number > number;
+      });
+    const changes = this.#after(number).filter((change) => !isCovered(change));
     if (changes.reduce((sum, { path }) => sum + path.length + PATH_OVERHEAD, 0) > ANSWER_MAX)
       return undefined;
     const paths = (fits: (change: Change) => boolean) =>
@@ -139,6 +152,13 @@ export class ChangeLog {
     for (const { kind, firstAt } of this.#pending.values())
       if (kind !== 'nothing') return now - firstAt;
     return 0;
+  }
+
+  /** Returns the time up to which the numbered changes have all writes. `seenUntil`: the kernel's events are read. */
+  completeUntil(seenUntil: Instant, now: Instant): Instant {
+    const pendingFor = this.pendingFor(now);
+    const oldest = earliest(pendingFor > 0 ? now - pendingFor : NEVER, this.#doubtedSince);
+    return earliest(seenUntil, oldest - NOTICED_WITHIN);
   }
 
   /** R5: whether this master has seen the path being changed, or a directory above it being removed. */
@@ -169,6 +189,7 @@ export class ChangeLog {
     this.#floor = this.head;
     this.#floorAt = now;
     this.#doubt = 'none';
+    this.#doubtedSince = NEVER;
   }
 }
 

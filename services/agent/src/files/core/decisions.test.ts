@@ -63,7 +63,7 @@ const NEW = having({ token: '', lack: 'never-copied' });
 function serving(standby: Partial<Standby> = {}) {
   const standbys = [{ ...STANDBY, ...standby }];
   return {
-    mark: promotedMark(IDLE.mark, 5, 0),
+    mark: promotedMark(IDLE.mark, 5),
     role: { kind: 'serving', epoch: 5, flushed: 20, standbys },
   } as const;
 }

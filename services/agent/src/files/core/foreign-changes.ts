@@ -5,11 +5,13 @@ import type { RawPath } from './paths.ts';
 export class ForeignChanges {
   /** At first nothing is known of the files. */
   areSuspected = true;
+  /** The paths that others have changed, until a comparison has dealt with them. */
+  readonly #paths = new Set<RawPath>();
   /** During a pass: the paths that the kernel has reported, and those that rsync has. */
   #pass: { readonly seen: Set<RawPath>; readonly written: Set<RawPath> } | undefined;
 
   onChange({ path, kind, wasDirectory }: Change): void {
-    if (this.#pass === undefined) this.areSuspected = true;
+    if (this.#pass === undefined) this.#suspect(path);
     // rsync sets the dates of directories without saying so.
     else if (kind !== 'directory' || wasDirectory) this.#add(this.#pass.seen, path);
   }
@@ -25,6 +27,7 @@ export class ForeignChanges {
   /** Returns whether this pass has to compare all files. */
   beginPass(): boolean {
     const { areSuspected } = this;
+    if (!areSuspected) this.#paths.clear();
     this.areSuspected = false;
     this.#pass = { seen: new Set(), written: new Set() };
     return areSuspected;
@@ -33,7 +36,16 @@ export class ForeignChanges {
   endPass(): void {
     const { seen = [], written } = this.#pass ?? {};
     this.#pass = undefined;
-    for (const path of seen) if (!written?.has(path)) this.areSuspected = true;
+    for (const path of seen) if (!written?.has(path)) this.#suspect(path);
+  }
+
+  has(path: RawPath): boolean {
+    return this.#paths.has(path);
+  }
+
+  #suspect(path: RawPath): void {
+    this.areSuspected = true;
+    this.#add(this.#paths, path);
   }
 
   #add(paths: Set<RawPath>, path: RawPath): void {

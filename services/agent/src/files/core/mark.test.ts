@@ -1,6 +1,6 @@
 // Tests which directories are complete, which paths are copied, and which displaced files may be deleted.
 import test from 'ava';
-import { ALL, isSuperseded, lackOf, NO_MARK, promotedMark, sharedUntil } from './mark.ts';
+import { ALL, fateOf, lackOf, NO_MARK, promotedMark, sharedUntil } from './mark.ts';
 import { copiedIn, patternsFor } from './paths.ts';
 
 const COMPLETE = {
@@ -24,21 +24,26 @@ test('a copy counts only in the directory that has got it', (t) => {
 });
 
 test('a returning host shares with the master only what that has had', (t) => {
-  const master = promotedMark(STANDBY, 5, 900);
+  const master = promotedMark(STANDBY, 5);
   t.like(master, { epoch: 5, number: ALL, inherited: { epoch: 4, until: 700 } });
-  t.is(promotedMark(master, 5, 950), master);
-  t.is(sharedUntil(STANDBY, 4, { epoch: 3, until: 1 }), 800);
-  t.is(sharedUntil(STANDBY, 5, { epoch: 4, until: 600 }), 600);
-  t.is(sharedUntil(STANDBY, 5, { epoch: 4, until: 900 }), 800);
-  t.is(sharedUntil(master, 6, { epoch: 5, until: 990 }), 990);
-  t.is(sharedUntil(master, 7, { epoch: 6, until: 990 }), 0);
+  t.is(promotedMark(master, 5), master);
+  t.is(sharedUntil(STANDBY, 4, { epoch: 3, until: 1 }, 0), 800);
+  t.is(sharedUntil(STANDBY, 5, { epoch: 4, until: 600 }, 0), 600);
+  t.is(sharedUntil(STANDBY, 5, { epoch: 4, until: 900 }, 0), 800);
+  t.is(sharedUntil(master, 6, { epoch: 5, until: 990 }, 0), 990);
+  t.is(sharedUntil(master, 7, { epoch: 6, until: 990 }, 0), 0);
+  t.is(sharedUntil(STANDBY, 4, { epoch: 3, until: 1 }, 701), 0);
+  t.deepEqual(promotedMark(master, 6).inherited, { epoch: 5, until: 800 });
 });
 
 test('a displaced file is spare only if the master has had it, and has changed it', (t) => {
-  t.true(isSuperseded({ writtenAt: 5, isChangedOnMaster: true }, 5));
-  t.false(isSuperseded({ writtenAt: 6, isChangedOnMaster: true }, 5));
-  t.false(isSuperseded({ writtenAt: 5, isChangedOnMaster: false }, ALL));
-  t.false(isSuperseded({ writtenAt: 0, isChangedOnMaster: true }, 0));
+  const file = { writtenAt: 5, isChangedOnMaster: true, isNewer: false };
+  t.is(fateOf(file, ALL), 'spare');
+  t.is(fateOf({ ...file, isChangedOnMaster: false }, ALL), 'aside');
+  t.is(fateOf(file, 5), 'superseded');
+  t.is(fateOf(file, 4), 'aside');
+  t.is(fateOf({ ...file, isNewer: true }, 5), 'aside');
+  t.is(fateOf({ ...file, writtenAt: 0 }, 0), 'aside');
 });
 
 test('excluded paths are those that rsync skips', (t) => {

@@ -26,14 +26,23 @@ export interface DirectoryMark {
 export interface Mark extends Origin {
   /** The number of the last change that this host has of that epoch. */
   readonly number: number;
-  /** When koi last wrote files here, or found nothing to write, by this host's clock. */
+  /** When the last pass ended here, or the last time as master, by this host's clock. */
   readonly copiedAt: WallTime;
   /** Only if this host was the master of that epoch: what it had at its promotion. */
   readonly inherited?: Origin | undefined;
+  /** When this host last declared a directory complete. */
+  readonly adoptedAt: WallTime;
   readonly directories: Readonly<Record<RawPath, DirectoryMark>>;
 }
 
-export const NO_MARK: Mark = { epoch: 0, until: 0, number: 0, copiedAt: 0, directories: {} };
+export const NO_MARK: Mark = {
+  epoch: 0,
+  until: 0,
+  number: 0,
+  copiedAt: 0,
+  adoptedAt: 0,
+  directories: {},
+};
 
 /** With fewer files than this, the removal of all of them on the master is an ordinary deletion. */
 export const SAMPLES = 5;
@@ -42,9 +51,10 @@ export const SAMPLES = 5;
 export const ALL = Number.MAX_SAFE_INTEGER;
 
 /** Returns the mark of a host that becomes master. */
-export function promotedMark(mark: Mark, epoch: number, time: WallTime): Mark {
+export function promotedMark(mark: Mark, epoch: number): Mark {
   if (isMasterIn(mark, epoch)) return mark;
-  const inherited = { epoch: mark.epoch, until: mark.inherited ? time : mark.until };
+  // A master that has lost power may have lost files too. Its `copiedAt` is then from before its epoch.
+  const inherited = { epoch: mark.epoch, until: mark.inherited ? mark.copiedAt : mark.until };
   return { ...mark, epoch, number: ALL, inherited };
 }
 
@@ -68,7 +78,13 @@ export function lackOf(
 }
 
 /** R5: returns the time up to which the present master has had whatever was written on this host. */
-export function sharedUntil(mark: Mark, epoch: number, inherited: Origin): WallTime {
+export function sharedUntil(
+  mark: Mark,
+  epoch: number,
+  inherited: Origin,
+  adoptedAt: WallTime,
+): WallTime {
+  if (mark.until < adoptedAt) return 0;
   if (mark.epoch === epoch) return mark.copiedAt;
   if (mark.epoch !== inherited.epoch) return 0;
   return mark.inherited ? inherited.until : Math.min(mark.copiedAt, inherited.until);
@@ -76,12 +92,22 @@ export function sharedUntil(mark: Mark, epoch: number, inherited: Origin): WallT
 
 /** A file that a copy has removed or overwritten. */
 export interface Displaced {
+  /** The later of its creation and its last write. */
   readonly writtenAt: WallTime;
-  /** The master has seen its path being changed or removed. */
+  /** The master has seen its path being changed or removed, and this host has not. */
   readonly isChangedOnMaster: boolean;
+  /** The file that has taken its place has an earlier date. */
+  readonly isNewer: boolean;
 }
 
-/** R5: whether the application has replaced or removed this very version. Its mere absence proves nothing. */
-export function isSuperseded(file: Displaced, shared: WallTime): boolean {
-  return file.isChangedOnMaster && shared > 0 && file.writtenAt <= shared;
+/**
+ * R5: what becomes of a displaced file. That the master lacks it proves nothing.
+ * - spare: this host has followed without a break, so the application has replaced or removed this very version.
+ * - superseded: only dates say so, and programs can set those. It is kept for a while, without a warning.
+ * - aside: the master may never have had it.
+ */
+export function fateOf(file: Displaced, shared: WallTime): 'spare' | 'superseded' | 'aside' {
+  if (!file.isChangedOnMaster) return 'aside';
+  if (shared === ALL) return 'spare';
+  return shared > 0 && file.writtenAt <= shared && !file.isNewer ? 'superseded' : 'aside';
 }

@@ -1,0 +1,81 @@
+// Moves displaced files out of the served directory, to SHELF/TIME/PATH, where PATH is their absolute path.
+import { statfsSync } from 'node:fs';
+import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { hasCode } from '@koi/lib/base/caught-error';
+import type { Duration, WallTime } from '@koi/lib/base/time';
+import { namesIn } from '../io/owned-files.ts';
+import { outputOf } from '../io/programs.ts';
+import type { RawPath } from './core/paths.ts';
+import { bytesOf, entriesOf, filesBelow, rawOf, statusOf } from './open-directory.ts';
+
+/** R6: what copies leave free for a database on the same disk. */
+const RESERVE = { share: 0.05, bytesMax: 2 ** 30 };
+
+/** Returns how many bytes koi may still write to the file system of a path. */
+export function roomAt(path: string): number {
+  const { bsize, blocks, bavail, files, ffree } = statfsSync(path);
+  if (ffree < Math.min(RESERVE.share * files, 10_000)) return 0;
+  return bavail * bsize - Math.min(RESERVE.share * blocks * bsize, RESERVE.bytesMax);
+}
+
+/** Removes the directories without any file below them. Returns whether that includes this one. */
+export async function removeIfEmpty(directory: RawPath): Promise<boolean> {
+  let isEmpty = true;
+  for (const entry of entriesOf(directory))
+    if (!entry.isDirectory() || !(await removeIfEmpty(`${directory}/${entry.name}`)))
+      isEmpty = false;
+  if (isEmpty) await rmdir(bytesOf(directory));
+  return isEmpty;
+}
+
+function nameOf(time: WallTime): string {
+  return new Date(time).toISOString().replaceAll(':', '');
+}
+
+/**
+ * Moves `files`, which come from `directory`, to a shelf. They appear there at once, and whole. Returns their new
+ * place, or undefined if the shelf has no room.
+ */
+export async function shelve(
+  files: string,
+  directory: RawPath,
+  shelf: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const top = `${shelf}/${nameOf(Date.now())}`;
+  const target = `${top}${bytesOf(directory)}`;
+  const move = async (from: string) => {
+    await mkdir(dirname(target), { recursive: true, mode: 0o700 });
+    await rename(from, target);
+  };
+  try {
+    await move(files);
+  } catch (error) {
+    if (!hasCode(error, 'EXDEV')) throw error;
+    await removeIfEmpty(rawOf(top));
+    // Until it is renamed, this has only copies.
+    const draft = `${shelf}.new`;
+    await rm(draft, { recursive: true, force: true });
+    let room = roomAt(shelf);
+    for await (const file of filesBelow(files)) room -= 512 * (statusOf(file)?.blocks ?? 0);
+    if (room < 0) return undefined;
+    await outputOf('nice', ['cp', '--archive', '--no-target-directory', files, draft], { signal });
+    await syncFileSystem(draft, signal);
+    await move(draft);
+    await syncFileSystem(shelf, signal);
+    await rm(files, { recursive: true });
+  }
+  return target;
+}
+
+/** Deletes what koi has put on a shelf more than `age` ago. */
+export async function clearShelf(shelf: string, age: Duration): Promise<void> {
+  for (const name of namesIn(shelf))
+    if (/^[\d-]+T[\d.]+Z$/.test(name) && name < nameOf(Date.now() - age))
+      await rm(`${shelf}/${name}`, { recursive: true });
+}
+
+export async function syncFileSystem(path: string, signal: AbortSignal): Promise<void> {
+  await outputOf('sync', ['--file-system', path], { signal });
+}
