@@ -1,6 +1,8 @@
 // Tests what a standby copies, and what it sets aside, while the master stays.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
+import { ROOT } from '../../../packaging/bundles.ts';
+import { TESTER } from '../cluster/cluster-pki.ts';
 import { DIRECTORY, FilesCluster, missingForFiles } from './files-cluster.ts';
 
 const here = skipIfMissing(test.serial, missingForFiles());
@@ -103,6 +105,23 @@ here('an old file that somebody moves into a standby is set aside', async (t) =>
   files.type('b', 'mv /srv/secret/x both/moved');
   await files.untilEqual();
   t.deepEqual(files.takeAside('b'), ['both/moved:b']);
+});
+
+here('the master answers only runners of its group, and only in its epoch', async (t) => {
+  const { epoch } = await files.untilReady('a');
+  const answerTo = (name: string, asked: bigint) => {
+    const { certificate, key } = files.cluster.pki?.tlsOf(name) ?? {};
+    const url = `https://${files.network.addressOf('a')}:42013/koi.files.v1.FilesService/ConfirmChanges`;
+    const options = `--protocol grpc --insecure --cert ${certificate} --key ${key} --schema ${ROOT}`;
+    return files.type(
+      'c',
+      `${ROOT}/node_modules/.bin/buf curl ${options} -d '{"epoch":${asked}}' ${url} 2>&1 || :`,
+    );
+  };
+  t.is(answerTo('b', epoch), '{}\n');
+  t.regex(answerTo('b', epoch + 1n), /a is not master in epoch/);
+  t.regex(answerTo('c', epoch), /does not know this host as a runner/);
+  t.regex(answerTo(TESTER, epoch), /needs the role runner/);
 });
 
 here('SQLite is warned of', async (t) => {

@@ -15,7 +15,7 @@ import anyTest, { type ExecutionContext } from 'ava';
 import type { Edit } from '../../sim/mutants/mutant.ts';
 import { LoopDisk } from './loop-disk.ts';
 
-const NEEDS = [
+export const NEEDS = [
   missingRoot(),
   missingNamespaces('mount'),
   existsSync('/dev/loop-control') ? undefined : 'loop devices',
