@@ -3,6 +3,9 @@
 /** The directories of one service. Each needs room in the value that the cluster stores. */
 export const DIRECTORIES_MAX = 32;
 
+/** This name at the top of a directory is not copied. It has unfinished files, and displaced ones. */
+export const WORK_DIRECTORY = '.koi-files';
+
 const STATE_ROOT = '/var/lib/koi-files';
 
 const OF_THE_HOST = "belongs to each host: name the application's own directory";

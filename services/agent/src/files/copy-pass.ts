@@ -1,16 +1,18 @@
 // Brings one directory of a standby up to date with one answer of the master.
 import { mkdirSync } from 'node:fs';
 import { basename } from 'node:path';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import { readBootId } from '@koi/lib/loop/uptime';
+import { roomAt } from '@koi/lib/services/spare-room';
 import { syncPath } from '../io/owned-files.ts';
 import type { Changes } from './core/change-log.ts';
 import { parentOf, type RawPath } from './core/paths.ts';
 import { optionsForWork, prepareWork, type Sorting, sortDisplaced } from './displaced-files.ts';
 import type { LocalDirectory } from './local-directory.ts';
-import { bytesOf, type OpenDirectory, openDirectory, shown } from './open-directory.ts';
+import { type OpenDirectory, openDirectory, shown } from './open-directory.ts';
 import { receiveFiles, type Transfer } from './rsync.ts';
-import { roomAt, syncFileSystem } from './shelves.ts';
+import { syncFileSystem } from './shelves.ts';
 
 const CHECKS_ROOM_EVERY: Duration = 50;
 

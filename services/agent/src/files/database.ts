@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
+import { rawOf } from '@koi/lib/base/raw-path';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import {
@@ -24,7 +25,7 @@ import type { HostFiles } from './host-files.ts';
 import { type DirectorySettings, LocalDirectory } from './local-directory.ts';
 import { MarkStore } from './mark-store.ts';
 import { MasterFiles } from './master-files.ts';
-import { filesBelow, rawOf } from './open-directory.ts';
+import { filesBelow } from './open-directory.ts';
 import { rsyncVersion } from './rsync.ts';
 import { StandbyFiles } from './standby-files.ts';
 import { Transport } from './transport.ts';

@@ -4,12 +4,13 @@ import { createHash, randomUUID } from 'node:crypto';
 import { constants, lstatSync, mkdirSync, readlinkSync, renameSync, statSync } from 'node:fs';
 import { mkdir, open, rename, rm, rmdir, unlink } from 'node:fs/promises';
 import { basename } from 'node:path';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
+import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 import { namesIn } from '../io/owned-files.ts';
 import { fateOf } from './core/mark.ts';
-import { parentOf, type RawPath, WORK_DIRECTORY } from './core/paths.ts';
+import { parentOf, type RawPath } from './core/paths.ts';
 import {
-  bytesOf,
   filesBelow,
   type OpenDirectory,
   openDirectory,

@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import { chmodSync, statSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { rawOf } from '@koi/lib/base/raw-path';
 import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import { now } from '../io/waiting.ts';
 import { type DirectoryMark, type Lack, lackOf, SAMPLES } from './core/mark.ts';
@@ -12,7 +13,6 @@ import {
   filesBelow,
   type OpenDirectory,
   openDirectory,
-  rawOf,
   shown,
   statusOf,
 } from './open-directory.ts';

@@ -2,6 +2,7 @@
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import type { ListChangesRequest } from '@koi/gen/koi/files/v1/files_service_pb';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { ServerError, Status } from 'nice-grpc';
 import { namesIn } from '../io/owned-files.ts';
@@ -12,7 +13,7 @@ import type { RawPath } from './core/paths.ts';
 import type { Serving, Standby } from './core/snapshot.ts';
 import { tokensIn, whyIncomplete } from './core/value.ts';
 import type { HostFiles } from './host-files.ts';
-import { bytesOf, shown } from './open-directory.ts';
+import { shown } from './open-directory.ts';
 import { type Chunks, sendFiles } from './rsync.ts';
 import type { WatchListener } from './tree-watch.ts';
 

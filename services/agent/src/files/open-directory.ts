@@ -11,20 +11,13 @@ import {
 import { setImmediate } from 'node:timers/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { quoted } from '@koi/lib/base/escape-control-characters';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration } from '@koi/lib/base/time';
 import { now } from '../io/waiting.ts';
 import type { RawPath } from './core/paths.ts';
 
 /** Blocking calls cost a fraction of the others. After this time they give way to koi-runner's calls. */
 const TURN: Duration = 10;
-
-export function bytesOf(path: RawPath): Buffer {
-  return Buffer.from(path, 'latin1');
-}
-
-export function rawOf(path: string | Uint8Array): RawPath {
-  return Buffer.from(path).toString('latin1');
-}
 
 /** Formats a path for a message. */
 export function shown(path: RawPath): string {

@@ -5,11 +5,12 @@ import { createInterface } from 'node:readline';
 import type { Duplex } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import { textOf } from '../io/owned-files.ts';
 import { runProgram } from '../io/programs.ts';
 import { signalQuietly } from '../io/server-processes.ts';
 import type { RawPath } from './core/paths.ts';
-import { bytesOf, type OpenDirectory } from './open-directory.ts';
+import type { OpenDirectory } from './open-directory.ts';
 
 export type Chunks = AsyncIterable<Uint8Array>;
 

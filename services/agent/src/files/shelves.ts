@@ -1,23 +1,14 @@
 // Moves displaced files out of the served directory, to SHELF/TIME/PATH, where PATH is their absolute path.
-import { statfsSync } from 'node:fs';
 import { mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
+import { roomAt } from '@koi/lib/services/spare-room';
 import { namesIn } from '../io/owned-files.ts';
 import { outputOf } from '../io/programs.ts';
 import type { RawPath } from './core/paths.ts';
-import { bytesOf, entriesOf, filesBelow, rawOf, statusOf } from './open-directory.ts';
-
-/** R6: what copies leave free for a database on the same disk. */
-const RESERVE = { share: 0.05, bytesMax: 2 ** 30 };
-
-/** Returns how many bytes koi may still write to the file system of a path. */
-export function roomAt(path: string): number {
-  const { bsize, blocks, bavail, files, ffree } = statfsSync(path);
-  if (ffree < Math.min(RESERVE.share * files, 10_000)) return 0;
-  return bavail * bsize - Math.min(RESERVE.share * blocks * bsize, RESERVE.bytesMax);
-}
+import { entriesOf, filesBelow, statusOf } from './open-directory.ts';
 
 /** Removes the directories without any file below them. Returns whether that includes this one. */
 export async function removeIfEmpty(directory: RawPath): Promise<boolean> {

@@ -1,6 +1,7 @@
 // A standby's side: asks the master for its changes, and copies them, until it is told to end (R1).
 import { FilesService, type ListChangesResponse } from '@koi/gen/koi/files/v1/files_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import { type Duration, type Instant, NEVER, type WallTime } from '@koi/lib/base/time';
 import type { Connection, RpcClient } from '@koi/lib/rpc/client-connection';
 import type { Master } from '../core/facts/invocation.ts';
@@ -13,7 +14,6 @@ import type { Following } from './core/snapshot.ts';
 import { tokensIn, whyIncomplete } from './core/value.ts';
 import type { HostFiles } from './host-files.ts';
 import type { LocalDirectory } from './local-directory.ts';
-import { bytesOf, rawOf } from './open-directory.ts';
 import type { Chunks } from './rsync.ts';
 
 const ANSWERS_WITHIN: Duration = 10_000;

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { isIPv6 } from 'node:net';
 import { type CopyRequest, FilesService } from '@koi/gen/koi/files/v1/files_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { rawOf } from '@koi/lib/base/raw-path';
 import type { Duration } from '@koi/lib/base/time';
 import { Connection } from '@koi/lib/rpc/client-connection';
 import { koiError } from '@koi/lib/rpc/errors';
@@ -13,7 +14,6 @@ import type { Member } from '../core/facts/invocation.ts';
 import { writtenAt } from '../io/owned-files.ts';
 import type { HostFiles } from './host-files.ts';
 import { type MasterFiles, refusal } from './master-files.ts';
-import { rawOf } from './open-directory.ts';
 import type { Chunks } from './rsync.ts';
 
 const CONNECTS_WITHIN: Duration = 3_000;

@@ -1,9 +1,10 @@
 // R9: finds the places and the data that copies of single files cannot protect.
 import { closeSync, constants, openSync, readFileSync, readSync, realpathSync } from 'node:fs';
 import { basename } from 'node:path';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { parentOf, type RawPath } from './core/paths.ts';
-import { bytesOf, openDirectory, shown, statusOf, unlessGone } from './open-directory.ts';
+import { openDirectory, shown, statusOf, unlessGone } from './open-directory.ts';
 
 /** Names in the data directories of PostgreSQL, MariaDB, MySQL, Redis and MongoDB. */
 const DATABASE_FILES = [

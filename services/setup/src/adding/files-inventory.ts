@@ -1,12 +1,13 @@
 // Finds what this host has for a new service of the agent `files`.
 import { existsSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { rawOf } from '@koi/lib/base/raw-path';
 import type { Config } from '@koi/lib/config/config';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { NEEDS_CERTIFICATES, objectionByConfig } from '@koi/lib/services/files-rules';
 import { type AgentInventory, listIn, type Written } from '@koi/lib/services/host-inventory';
 import { tryProgram } from '../own-host/local-programs.ts';
-import { rawOf, sizeOf } from '../own-host/user-files.ts';
+import { sizeOf } from '../own-host/user-files.ts';
 
 const OLDEST_RSYNC = '3.2.5';
 

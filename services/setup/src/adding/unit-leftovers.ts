@@ -2,6 +2,7 @@
 import { basename } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import { quotePath } from '@koi/lib/base/quote-path';
+import { isWithin, tidyPath } from '@koi/lib/services/file-directories';
 import { listIn, type UnitLeftover } from '@koi/lib/services/host-inventory';
 import { fullUnitName } from '@koi/lib/services/unit-name';
 import { type Draft, withAgent } from './service-draft.ts';
@@ -10,10 +11,6 @@ import type { Several } from './several-units.ts';
 
 /** The time and the user of a job in /etc/cron.d, for sed. */
 const JOB_START = String.raw`^\s*(@\w+|[0-9*]\S*(\s+\S+){4})\s+\S+\s+`;
-
-function isWithin(path: string, directory: string): boolean {
-  return `${path}/`.startsWith(directory.replace(/\/*$/, '/'));
-}
 
 /** Returns a sentence and a command for a socket or a job that is active on `hosts`. */
 function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, group: string) {
@@ -53,7 +50,9 @@ function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, gr
 
 /** Returns a sentence and a command for those directories that overlap with none of a `files` service. */
 function directoryAdvice(found: readonly string[], { name, group, others }: Draft) {
-  const copied = withAgent(others, 'files').flatMap(({ written }) => listIn(written, 'directory'));
+  const copied = withAgent(others, 'files').flatMap(({ written }) =>
+    listIn(written, 'directory').map(tidyPath),
+  );
   const left = [...new Set(found)]
     .filter((path) => !found.some((other) => other !== path && isWithin(path, other)))
     .filter((path) => !copied.some((other) => isWithin(path, other) || isWithin(other, path)));

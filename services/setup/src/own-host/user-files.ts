@@ -2,17 +2,8 @@
 // not be valid UTF-8.
 import { closeSync, constants, lstatSync, openSync, readdirSync, statfsSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
-
-/** R6: what a copy leaves free for a database on the same disk. */
-const RESERVE = { share: 0.05, bytesMax: 2 ** 30 };
-
-export function bytesOf(path: string): Buffer {
-  return Buffer.from(path, 'latin1');
-}
-
-export function rawOf(text: string): string {
-  return Buffer.from(text).toString('latin1');
-}
+import { bytesOf } from '@koi/lib/base/raw-path';
+import { roomAt } from '@koi/lib/services/spare-room';
 
 /** Returns the result of `work`, or undefined if it fails with one of these codes. */
 export function unless<Result>(codes: readonly string[], work: () => Result): Result | undefined {
@@ -73,8 +64,5 @@ export function sizeOf(...paths: readonly string[]) {
 
 /** Whether koi may write so many files and bytes to the file system of a path. */
 export function hasRoom(path: string, { files, bytes }: ReturnType<typeof sizeOf>): boolean {
-  const { bsize, blocks, bavail } = statfsSync(path);
-  return (
-    (bavail - files) * bsize - bytes > Math.min(RESERVE.share * blocks * bsize, RESERVE.bytesMax)
-  );
+  return roomAt(path) > bytes + files * statfsSync(path).bsize;
 }

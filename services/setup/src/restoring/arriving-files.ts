@@ -1,12 +1,14 @@
 // The master's part of `restore-files`. It works in the agent's work directory, which is on the right file system, and
 // which only root can enter. There, restore.ID has only copies, and kept.ID has versions that may exist nowhere else.
 import { existsSync, mkdirSync, renameSync, rmdirSync, statSync } from 'node:fs';
+import { rawOf } from '@koi/lib/base/raw-path';
+import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow } from '../own-host/local-programs.ts';
-import { hasRoom, namesIn, openBelow, rawOf, sizeOf, unless } from '../own-host/user-files.ts';
+import { hasRoom, namesIn, openBelow, sizeOf, unless } from '../own-host/user-files.ts';
 import { FileList } from './file-list.ts';
-import { type Fate, mergeInto, WORK_DIRECTORY } from './file-merge.ts';
+import { type Fate, mergeInto } from './file-merge.ts';
 import type { Parcel } from './restore-request.ts';
 
 const HEADINGS: Readonly<Record<Fate, string>> = {

@@ -2,16 +2,9 @@
 // of one directory appear there together, and never change.
 import { mkdirSync, mkdtempSync, renameSync, rmdirSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import { runOrThrow } from '../own-host/local-programs.ts';
-import {
-  bytesOf,
-  filesAt,
-  namesIn,
-  openBelow,
-  rawOf,
-  sizeOf,
-  unless,
-} from '../own-host/user-files.ts';
+import { filesAt, namesIn, openBelow, sizeOf, unless } from '../own-host/user-files.ts';
 import { FileList } from './file-list.ts';
 import type { Parcel, RestoreAnswer } from './restore-request.ts';
 

@@ -1,7 +1,7 @@
 // Counts files, and names the first ones for people.
 import { quoted } from '@koi/lib/base/escape-control-characters';
+import { bytesOf } from '@koi/lib/base/raw-path';
 import { countOfFiles } from '../hosts/files-services.ts';
-import { bytesOf } from '../own-host/user-files.ts';
 
 const NAMES_MAX = 20;
 

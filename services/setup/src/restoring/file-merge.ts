@@ -14,10 +14,9 @@ import {
   renameSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
-import { bytesOf, filesAt, namesIn, openBelow, statusOf, unless } from '../own-host/user-files.ts';
-
-/** The agent does not copy this name at the top of a directory. */
-export const WORK_DIRECTORY = '.koi-files';
+import { bytesOf } from '@koi/lib/base/raw-path';
+import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
+import { filesAt, namesIn, openBelow, statusOf, unless } from '../own-host/user-files.ts';
 
 export type Fate = 'added' | 'replaced' | 'equal' | 'not-restored';
 

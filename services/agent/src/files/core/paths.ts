@@ -1,11 +1,8 @@
 // The paths of users' files, and the patterns that leave some out.
-import { isWithin, tidyPath } from '@koi/lib/services/file-directories';
+import { isWithin, tidyPath, WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 
 /** An absolute path with one character for each byte, since a file's name need not be valid UTF-8. */
 export type RawPath = string;
-
-/** While a standby copies, this directory at the top has the unfinished files and the displaced ones. */
-export const WORK_DIRECTORY = '.koi-files';
 
 export function parentOf(path: RawPath): RawPath {
   return path.slice(0, path.lastIndexOf('/'));
