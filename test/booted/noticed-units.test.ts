@@ -282,6 +282,17 @@ here('a clean end waits for RestartSec=, and a stop in that pause counts', async
   t.is(await run('status', LEASED), 1);
 });
 
+here('a clean end just before the takeover from systemd is no failure', async (t) => {
+  await edit(t, 'RestartSec=1h', 'own');
+  t.is(await run('stop'), 0);
+  await systemctl('start');
+  await guest.untilSucceeds(`kill $(pgrep -xf 'sleep 1000')`);
+  await guest.untilSucceeds(`systemctl show -P SubState '${UNIT}' | grep -x auto-restart`);
+  t.is(await run('status', LEASED), 91);
+  await promote();
+  t.is(await run('status', LEASED), 90);
+});
+
 const exits = (code: number) => `ExecStart=\nExecStart=sh -c "echo bye; sleep 0.2; exit ${code}"`;
 
 for (const [what, lines, line] of [
