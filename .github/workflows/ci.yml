@@ -40,6 +40,7 @@ jobs:
           - existing-servers
           - packages
           - guides
+          - applications
           - operation
           - first-weeks
     uses: ./.github/workflows/tests.yml

@@ -1,4 +1,4 @@
-// Tests the guide to an application and its database by typing it for two hosts and a witness. Another client keeps one
+// Tests the guide to deploying an application by typing it for two hosts and a witness. Another client keeps one
 // session with PostgreSQL through all that happens to the application.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,7 +10,7 @@ import { trialPackage } from './trial-package.ts';
 import { DESK, PAIR, Workstation } from './workstation.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
-const page = new MarkedPage('guides/application-and-database.md', PAIR);
+const page = new MarkedPage('guides/deploying.md', PAIR);
 const ADDRESS = '192.0.2.10';
 const LIBRARIES = ['python3-psycopg2', 'python3-redis'];
 

@@ -182,6 +182,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
     lane('booting', 'test/booted/{application-page,mariadb-page,service-pages,three-commands}'),
   ),
   part(
+    'applications',
+    'MediaWiki with its database, files and checks on booted hosts',
+    lane('booting', 'test/booted/mediawiki'),
+  ),
+  part(
     'operation',
     'backups, read replicas and changing hosts on booted hosts',
     lane('booting', 'test/booted/{backup-pages,changing-hosts,replicas-page}'),
