@@ -170,7 +170,7 @@ async function restoreService(
       );
     const { parcels, notes } = await ask('list');
     await take(
-      remark(`${host.name} has set ${notes.length === 0 ? 'no ' : ''}files of ${service} aside`),
+      remark(`${service}: ${host.name} has set ${notes.length === 0 ? 'no ' : ''}files aside`),
     );
     // The copies of an interrupted command may take the room that this one needs.
     printNotes(session, options.dryRun ? notes : (await ask('tidy')).notes);
