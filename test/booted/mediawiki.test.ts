@@ -1,4 +1,4 @@
-// Types the guide to an application and its database for Debian 13's MediaWiki, while a logged-in user edits and uploads.
+// Types the guide to an application and its database for Debian 13's MediaWiki, while a user edits and uploads.
 // A guest's power cut loses no unsynced write: test/databases/power-cuts tests that.
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepText } from '@koi/lib/base/kept-logs.fixture';

@@ -1,4 +1,4 @@
-// A user of MediaWiki who logs in once, and then edits and uploads through its API. It remembers what the wiki has confirmed.
+// A user of MediaWiki who logs in once, edits and uploads through its API, and remembers what was confirmed.
 import { writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { keepText } from '@koi/lib/base/kept-logs.fixture';
