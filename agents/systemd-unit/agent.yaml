@@ -26,7 +26,7 @@ description: |
   notices `systemctl stop`, and a clean end without a restart, at the next status.
 
   A unit that already runs gets the drop-in without a restart, unless its status has a limit below 10 s.
-  The check `unit-under-control` warns if it lacks the drop-in. It also warns if a later one sets `Restart=`. A standby with
+  The check `unit-under-control` warns if it is enabled, lacks the drop-in, or if a later one sets `Restart=`. A standby with
   such a file cannot take over, and fails `unit-can-start`. If the master's `base-unit` fails, `base-unit-active` warns.
   To fail over then, give `unit` a `BindsTo=` on it.
 

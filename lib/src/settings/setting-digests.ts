@@ -10,13 +10,16 @@ export function digestOf(text: string): string {
   return createHash('sha256').update(text).digest('hex').slice(0, 4);
 }
 
+export function hasAgent(digests: string, agent: string): boolean {
+  return digests.startsWith(`agent=${digestOf(agent)}`);
+}
+
 /** The agents of applications, each with the setting without which it runs nothing on a standby. */
 const STANDBY_SETTINGS = { 'systemd-unit': 'base-unit', command: 'when' };
 
 /** Whether these are the digests of a unit or program that runs only on the master. */
 export function runsOnlyOnMaster(digests = ''): boolean {
   return Object.entries(STANDBY_SETTINGS).some(
-    ([agent, setting]) =>
-      digests.startsWith(`agent=${digestOf(agent)}`) && !digests.includes(` ${setting}=`),
+    ([agent, setting]) => hasAgent(digests, agent) && !digests.includes(` ${setting}=`),
   );
 }

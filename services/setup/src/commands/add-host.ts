@@ -5,6 +5,7 @@ import { X509Certificate } from 'node:crypto';
 import { certifiedNames } from '@koi/lib/base/identity';
 import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import { hostOf } from '@koi/lib/config/config-address';
+import { hasAgent } from '@koi/lib/settings/setting-digests';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { type ChangeNote, unfinishedChange } from '../hosts/change-note.ts';
@@ -51,7 +52,7 @@ import {
 } from '../hosts/service-copy.ts';
 import { type Host, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
-import { agentsIn } from '../hosts/tree-changes.ts';
+import { agentsIn, unitsIn } from '../hosts/tree-changes.ts';
 import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
 import type { WantedNode } from '../pki/node-address.ts';
 import { isHostSpecificAddress } from '../pki/pki-config.ts';
@@ -74,6 +75,8 @@ interface Authority {
 interface NewServices extends ServiceCopy {
   /** The services that the host does not get. */
   readonly without: readonly string[];
+  /** The units of the others. Their packages may have enabled and started them. */
+  readonly units: readonly string[];
 }
 
 /** What the survey has found for the addition of a host. */
@@ -366,16 +369,21 @@ async function findServices(
       `${model.name} has no service named ${unknown}`,
       `it has ${source.services.join(', ') || 'none'}`,
     );
+  const hasUnits = (cluster === undefined ? [] : groupsIn(cluster))
+    .flatMap(({ runners }) => runners.flatMap(({ services }) => services))
+    .some(({ digests = '' }) => hasAgent(digests, 'systemd-unit'));
+  const tree = hasUnits || without.length > 0 ? await executor.download(model) : {};
+  const units = unitsIn(tree, [...present.runner.differs, ...without]);
   if (without.length === 0)
-    return { ...(await surveyCopy(executor, host, present, source)), without };
+    return { ...(await surveyCopy(executor, host, present, source)), without, units };
   // A host that never becomes master has no use for the master's addresses.
-  const addresses = [...agentsIn(await executor.download(model))].filter(
+  const addresses = [...agentsIn(tree)].filter(
     ([, agent]) => agent === 'virtual-ip' || agent === 'dns',
   );
   const lacked = [...new Set([...without, ...addresses.map(([service]) => service)])];
   const differs = [...present.runner.differs, ...lacked];
   const config = { ...present, runner: { ...present.runner, mode: 'passive' as const, differs } };
-  return { ...(await surveyCopy(executor, host, config, source)), without: lacked };
+  return { ...(await surveyCopy(executor, host, config, source)), without: lacked, units };
 }
 
 function copyServices(copy: NewServices, seen: Survey, options: AddOptions): readonly Step[] {
@@ -393,6 +401,14 @@ function copyServices(copy: NewServices, seen: Survey, options: AddOptions): rea
   return [
     ...(services.length === 0 ? [] : [write]),
     ...(needsRsync ? [install] : []),
+    ...copy.units.map(
+      (unit): Step => ({
+        kind: 'disable-unit',
+        host,
+        unit,
+        title: `stops and disables ${unit} on ${host.name}`,
+      }),
+    ),
     // This step fails if a database's package is missing. Without that package's user, the password would belong to
     // root.
     ...configureStandby(copy, seen, options.keepConfig === true),

@@ -26,6 +26,8 @@ type On<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind; host: Ho
 type InstallAction =
   | On<'require-koi'>
   | On<'install-rsync'>
+  /** Does nothing if the host lacks the unit. */
+  | On<'disable-unit', { unit: string }>
   | On<'install', { file: string; format: PackageFormat }>
   /** Lets ssh ask the person whether the host's key is right. */
   | On<'learn-key'>

@@ -65,6 +65,11 @@ const LINES: Lines = {
     const request = JSON.stringify({ kind: 'install', packages: ['rsync'], version: '' });
     return on(host, `command -v rsync || ${words('koi-setup', 'add-service-step', request)}`);
   },
+  'disable-unit': ({ host, unit }) =>
+    on(
+      host,
+      `! systemctl cat -- ${words(unit)} >/dev/null 2>&1 || systemctl disable --now -- ${words(unit)}`,
+    ),
   'learn-key': ({ host }) => asUser(host, 'true'),
   'create-cluster'({ host, cluster, nodes }) {
     const named = nodes.map(({ name, address }) => (address ? `${name}=${address}` : name));

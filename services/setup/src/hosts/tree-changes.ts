@@ -1,7 +1,9 @@
 // Compares the services in a user's directory with those of a host.
 import { basename, dirname, isAbsolute, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
+import { listIn } from '@koi/lib/services/host-inventory';
 import { parseName } from '@koi/lib/services/service-entry';
+import { fullUnitName } from '@koi/lib/services/unit-name';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { parseDocument } from 'yaml';
 import {
@@ -35,16 +37,32 @@ function partsOf(tree: ServiceTree): ReadonlyMap<string, Part> {
   return parts;
 }
 
+/** Returns the services in the tree that have a koi-service.yaml, each with a function that reads one of its keys. */
+function settingsIn(tree: ServiceTree) {
+  return [...partsOf(tree)].flatMap(([name, { files }]) => {
+    const file = files[SERVICE_FILE];
+    if (file?.kind !== 'file') return [];
+    const content = parseDocument(Buffer.from(file.base64, 'base64').toString()).toJS();
+    return { name, valuesOf: (key: string) => listIn(content ?? {}, key) };
+  });
+}
+
 /** Maps the name of each service in the tree that has an agent to that agent's name. */
 export function agentsIn(tree: ServiceTree): ReadonlyMap<string, string> {
   return new Map(
-    [...partsOf(tree)].flatMap(([name, { files }]) => {
-      const file = files[SERVICE_FILE];
-      if (file?.kind !== 'file') return [];
-      const agent = parseDocument(Buffer.from(file.base64, 'base64').toString()).get('agent');
-      return typeof agent === 'string' ? [[name, agent] as const] : [];
-    }),
+    settingsIn(tree).flatMap(({ name, valuesOf }) =>
+      valuesOf('agent').map((agent) => [name, agent] as const),
+    ),
   );
+}
+
+/** Returns the units that only koi may start, and their triggers, except those of some services. */
+export function unitsIn(tree: ServiceTree, skipped: readonly string[]): readonly string[] {
+  return settingsIn(tree)
+    .filter(
+      ({ name, valuesOf }) => valuesOf('agent').includes('systemd-unit') && !skipped.includes(name),
+    )
+    .flatMap(({ valuesOf }) => [...valuesOf('triggers'), ...valuesOf('unit').map(fullUnitName)]);
 }
 
 /** One sentence for each service and agent, about what a copy does to it. */

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { create } from '@bufbuild/protobuf';
 import { ServiceSchema } from '@koi/gen/koi/cluster/v1/service_pb';
 import { PRESETS } from '@koi/lib/config/timing-rules';
+import { digestOf } from '@koi/lib/settings/setting-digests';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test from 'ava';
 import { prepare } from '../../../../services/setup/src/commands/add-host.ts';
@@ -217,5 +218,33 @@ test('add-host: a service with files needs rsync, and has no configuration to co
   t.deepEqual(
     steps.filter(({ title }) => /rsync|uploads/.test(title)).map(({ kind }) => kind),
     ['install-rsync'],
+  );
+});
+
+test('add-host: the units that a package has started are disabled', async (t) => {
+  const executor = executorOn(clusterOf({ ...THREE, blank: 'd' }));
+  const mail = create(ServiceSchema, {
+    name: 'mail',
+    digests: `agent=${digestOf('systemd-unit')}`,
+  });
+  const cluster: typeof executor.cluster = async (host) => {
+    const view = structuredClone(await executor.cluster(host));
+    view?.runners[0]?.services.push(mail);
+    return view;
+  };
+  const base64 = btoa('agent: systemd-unit\nunit: dovecot\ntriggers: [dovecot.socket]');
+  const download = async () =>
+    ({
+      'services/70-mail/koi-service.yaml': {
+        kind: 'file',
+        base64,
+        isExecutable: false,
+        isPrivate: false,
+      },
+    }) as const;
+  const steps = await prepare({ ...executor, cluster, download }, quietSession(), ['d'], FRESH);
+  t.deepEqual(
+    steps.flatMap((step) => (step.kind === 'disable-unit' ? step.unit : [])),
+    ['dovecot.socket', 'dovecot.service'],
   );
 });

@@ -122,6 +122,10 @@ export const FILE_ACTIONS: Twins = {
   'install-rsync'(shell) {
     shell.effect('installing rsync', () => shell.machine.disk.store('/usr/bin/rsync', 'rsync'));
   },
+  'disable-unit'(shell, { unit }) {
+    const link = `/etc/systemd/system/multi-user.target.wants/${unit}`;
+    shell.effect(`disabling ${unit}`, () => shell.machine.disk.remove(link));
+  },
   'remove-upload'(shell, { directory }) {
     shell.effect('removing the upload', () => shell.machine.disk.remove(directory));
   },
