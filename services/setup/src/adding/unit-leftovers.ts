@@ -49,19 +49,24 @@ function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, gr
 }
 
 /** Returns a sentence and a command for those directories that overlap with none of a `files` service. */
-function directoryAdvice(found: readonly string[], { name, group, others }: Draft) {
+function directoryAdvice(found: readonly string[], { name, group, others, agent }: Draft) {
   const copied = withAgent(others, 'files').flatMap(({ written }) =>
     listIn(written, 'directory').map(tidyPath),
   );
   const left = [...new Set(found)]
     .filter((path) => !found.some((other) => other !== path && isWithin(path, other)))
     .filter((path) => !copied.some((other) => isWithin(path, other) || isWithin(other, path)));
-  if (left.length === 0) return [];
+  const command = '  koi-setup add-service files';
+  const hint = [
+    'If the application keeps files that the next master needs, name their directories:',
+    `${command} directory=DIRECTORY${groupOption(group)}`,
+  ];
+  if (left.length === 0) return copied.length === 0 && agent.name === 'systemd-unit' ? hint : [];
   const settings = left.map((path) => `directory=${quotePath(path)}`).join(' ');
   const rename = others.some((one) => one.name === 'files') ? ` --name ${name}-files` : '';
   return [
-    `koi does not copy ${left.join(', ')}. If the next master needs these files:`,
-    `  koi-setup add-service files ${settings}${rename}${groupOption(group)}`,
+    `koi does not copy ${left.join(', ')}, and may have missed others. If the next master needs these files:`,
+    `${command} ${settings}${rename}${groupOption(group)}`,
   ];
 }
 

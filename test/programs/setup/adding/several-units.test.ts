@@ -108,3 +108,7 @@ test('what stays behind is named once, with its command', async (t) => {
     table('koi-admin is-master || exit 0; '),
   );
 });
+
+test('without a known directory, add-service says that it copies no files', async (t) => {
+  t.regex((await add(WIKI, { unit: RUNS })).said, /add-service files directory=DIRECTORY/);
+});
