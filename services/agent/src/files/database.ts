@@ -26,6 +26,7 @@ import { type DirectorySettings, LocalDirectory } from './local-directory.ts';
 import { MarkStore } from './mark-store.ts';
 import { MasterFiles } from './master-files.ts';
 import { filesBelow } from './open-directory.ts';
+import { unknownAmong } from './owners.ts';
 import { rsyncVersion } from './rsync.ts';
 import { StandbyFiles } from './standby-files.ts';
 import { Transport } from './transport.ts';
@@ -218,6 +219,10 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     this.#checkedAt = now();
     await this.#transport.listen(this.#settings.port);
     if (!this.#hasRsync(RSYNC.safe)) await this.#checkRsync();
+    // A standby looks for its missing owners before each pass.
+    const { unknownOwners } = this.marks.mark;
+    if (this.#master && (await unknownAmong(unknownOwners)).length < unknownOwners.length)
+      await this.marks.store({ unknownOwners: await unknownAmong(unknownOwners) });
     if (this.marks.failure !== undefined) await this.marks.store();
   }
 

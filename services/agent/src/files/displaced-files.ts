@@ -106,8 +106,10 @@ async function sortBackup(backup: string, shared: WallTime, sorting: Sorting): P
     // A socket or a pipe has no content.
     if (!status.isFile() && !status.isSymbolicLink()) return 'spare';
     const writtenAt = Math.max(status.mtimeMs, status.birthtimeMs);
-    const isNewer = status.mtimeMs > (statusOf(place) ?? status).mtimeMs;
-    const fate = fateOf({ writtenAt, isNewer, isChangedOnMaster }, shared);
+    const next = statusOf(place)?.mtimeMs;
+    const order = status.mtimeMs > (next ?? 0) ? 'earlier' : 'later';
+    const successor = next === undefined ? 'none' : order;
+    const fate = fateOf({ writtenAt, successor, isChangedOnMaster }, shared);
     return fate === 'spare' || (await areEqual(file, place, signal)) ? 'spare' : fate;
   }
   const names: RawPath[] = [];

@@ -5,7 +5,6 @@ import type { ListChangesRequest } from '@koi/gen/koi/files/v1/files_service_pb'
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { ServerError, Status } from 'nice-grpc';
-import { namesIn } from '../io/owned-files.ts';
 import { now } from '../io/waiting.ts';
 import { type Change, ChangeLog, REMOVAL } from './core/change-log.ts';
 import { ALL } from './core/mark.ts';
@@ -14,6 +13,7 @@ import type { Serving, Standby } from './core/snapshot.ts';
 import { tokensIn, whyIncomplete } from './core/value.ts';
 import type { HostFiles } from './host-files.ts';
 import { shown } from './open-directory.ts';
+import { ownersNotedIn } from './owners.ts';
 import { type Chunks, sendFiles } from './rsync.ts';
 import type { WatchListener } from './tree-watch.ts';
 
@@ -208,7 +208,7 @@ export class MasterFiles implements WatchListener {
       exclude: [...this.#host.exclude],
       inheritedEpoch: BigInt(epoch),
       inheritedUntil: BigInt(until),
-      owners: [...namesIn(this.#host.owners)],
+      owners: ownersNotedIn(this.#host.owners),
     };
   }
 

@@ -1,11 +1,11 @@
 // A standby's side: asks the master for its changes, and copies them, until it is told to end (R1).
 import { FilesService, type ListChangesResponse } from '@koi/gen/koi/files/v1/files_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { deepEqual } from '@koi/lib/base/deep-equal';
 import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import { type Duration, type Instant, NEVER, type WallTime } from '@koi/lib/base/time';
 import type { Connection, RpcClient } from '@koi/lib/rpc/client-connection';
 import type { Master } from '../core/facts/invocation.ts';
-import { runProgram } from '../io/programs.ts';
 import { now, pause, unlessAborted, within } from '../io/waiting.ts';
 import { copyDirectory, NoRoom, type Pass } from './copy-pass.ts';
 import { ForeignChanges } from './core/foreign-changes.ts';
@@ -14,6 +14,7 @@ import type { Following } from './core/snapshot.ts';
 import { tokensIn, whyIncomplete } from './core/value.ts';
 import type { HostFiles } from './host-files.ts';
 import type { LocalDirectory } from './local-directory.ts';
+import { unknownAmong } from './owners.ts';
 import type { Chunks } from './rsync.ts';
 
 const ANSWERS_WITHIN: Duration = 10_000;
@@ -46,8 +47,6 @@ export class StandbyFiles {
   #failedPasses = 0;
   #pause = PAUSE.first;
   #bytes = 0;
-  /** Whether this host has each of the master's users and groups. */
-  readonly #owners = new Map<string, boolean>();
 
   constructor(host: HostFiles, master: Master, value: string) {
     this.#host = host;
@@ -58,7 +57,6 @@ export class StandbyFiles {
   }
 
   get facts(): Following {
-    const unknown = [...this.#owners].filter(([, isKnown]) => !isKnown);
     return {
       kind: 'following',
       master: this.#master,
@@ -66,7 +64,6 @@ export class StandbyFiles {
       behind: now() - this.#caughtUpAt,
       trouble: this.#trouble,
       bytes: this.#bytes,
-      unknownOwners: unknown.map(([owner]) => owner.replace(/^passwd/, 'user').replace(':', ' ')),
     };
   }
 
@@ -232,14 +229,12 @@ export class StandbyFiles {
     }
   }
 
-  /** R8: rsync keeps the number of an owner whose name is unknown here. A comparison corrects that once it is known. */
+  /** Once this host has an owner that it lacked, a comparison corrects the files. */
   async #checkOwners(owners: readonly string[]): Promise<void> {
-    for (const owner of owners) {
-      const [, table, name = ''] = /^(passwd|group):(.+)$/.exec(owner) ?? [];
-      if (table === undefined || this.#owners.get(owner)) continue;
-      const { succeeded } = await runProgram('getent', ['--', table, name]);
-      if (succeeded && this.#owners.has(owner)) this.foreignChanges.areSuspected = true;
-      this.#owners.set(owner, succeeded);
-    }
+    const { marks } = this.#host;
+    const unknownOwners = await unknownAmong(owners);
+    if (deepEqual(unknownOwners, marks.mark.unknownOwners)) return;
+    this.foreignChanges.areSuspected = true;
+    await marks.store({ unknownOwners });
   }
 }

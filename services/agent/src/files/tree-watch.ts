@@ -221,6 +221,7 @@ export class TreeWatch {
     this.#listener.onChange({
       ...place,
       kind,
+      isNew: renames > 0 && kind === 'file',
       isTransient: renames > 1,
       isMoved: renames > 0 && Date.now() - (status?.birthtimeMs || Date.now()) > 1_000,
       bytes: status?.isFile() ? status.size : 0,

@@ -51,6 +51,14 @@ test('an answer claims no write that is pending or unseen', (t) => {
   t.is(log.completeUntil(20_000, 20_000), 7_200);
 });
 
+test('steady renames hold no removal back', (t) => {
+  const log = logOf(removed('/d/deleted'));
+  log.note(removed('/d/unread'), 1_000);
+  log.note({ ...written('/d/read'), isNew: true }, 1_000);
+  t.deepEqual(offeredAt(log, 1_500)?.removed, ['/d/deleted']);
+  t.is(log.pendingFor(1_500), 500);
+});
+
 test('removals and comparisons wait while files go, and new files do not', (t) => {
   const log = logOf(removed('/d/first'), written('/d/new'));
   log.note(removed('/d/next'), 4_000);

@@ -9,6 +9,8 @@ export interface Change {
   /** A directory was there, and has gone with its contents. */
   readonly wasDirectory: boolean;
   readonly bytes: number;
+  /** A file has got this name, by its creation or by a rename. */
+  readonly isNew?: boolean;
   /** An older file has got this name. */
   readonly isMoved?: boolean;
   /** The name was created and removed within a moment, as that of a temporary file is. */
@@ -28,6 +30,10 @@ const WRITE = { quiet: 500, longest: 10_000 };
 
 /** R2: removals wait while more follow, so that an emptied directory is noticed before standbys follow it. */
 export const REMOVAL = { quiet: 1_500, longest: 60_000 };
+
+/** In ordinary use, names also come. That ends the wait, however many have gone before. */
+const REMOVALS_PER_NEW_NAME = 2;
+const SHRINKING_MAX = 100;
 
 /** The time between a write and its entry here, even on a busy host. */
 const NOTICED_WITHIN: Duration = 2_000;
@@ -52,6 +58,8 @@ export class ChangeLog {
   /** A standby with a lower number has to compare all files. */
   #floor: number;
   #floorAt: Instant;
+  /** The recent removals that no new names outweigh. */
+  #shrinking = 0;
   /** When a file was last removed, and when there was last a pause in the removals. */
   #removedAt: Instant = LONG_AGO;
   #calmAt: Instant;
@@ -78,7 +86,12 @@ export class ChangeLog {
     const firstAt = before?.firstAt ?? now;
     const isMoved = change.isMoved === true || before?.isMoved === true;
     const isTemporary = change.isTransient || (before?.kind === 'file' && !isMoved);
-    if (change.wasDirectory || (removes(change) && !isTemporary)) this.#removedAt = now;
+    if (change.wasDirectory || (removes(change) && !isTemporary)) {
+      this.#shrinking = Math.min(SHRINKING_MAX, (this.isRemoving(now) ? this.#shrinking : 0) + 1);
+      this.#removedAt = now;
+    } else if (change.isNew) {
+      this.#shrinking = Math.max(0, this.#shrinking - REMOVALS_PER_NEW_NAME);
+    }
     this.#pending.set(change.path, { ...change, wasDirectory, isMoved, firstAt, lastAt: now });
     if (dropOldest(this.#pending).length > 0) this.noteUnseen('certain', now);
   }
@@ -89,9 +102,9 @@ export class ChangeLog {
     if (this.#doubt !== 'certain') this.#doubt = doubt;
   }
 
-  /** Whether a file was removed in the last moment, so that more may follow. */
+  /** Whether files have been going until a moment ago, and few have come. */
   isRemoving(now: Instant): boolean {
-    return now < this.#removedAt + REMOVAL.quiet;
+    return this.#shrinking > 0 && now < this.#removedAt + REMOVAL.quiet;
   }
 
   /** Numbers the changes that have waited long enough. */
@@ -147,11 +160,10 @@ export class ChangeLog {
     return [...numbered, ...this.#pending.values()].reduce((sum, { bytes }) => sum + bytes, 0);
   }
 
-  /** How long the oldest write has been pending. */
+  /** How long the oldest change has been pending. */
   pendingFor(now: Instant): Duration {
-    for (const { kind, firstAt } of this.#pending.values())
-      if (kind !== 'nothing') return now - firstAt;
-    return 0;
+    const [oldest] = this.#pending.values();
+    return now - (oldest?.firstAt ?? now);
   }
 
   /** Returns the time up to which the numbered changes have all writes. `seenUntil`: the kernel's events are read. */

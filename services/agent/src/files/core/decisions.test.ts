@@ -40,7 +40,6 @@ const FOLLOWING: Following = {
   behind: 0,
   trouble: undefined,
   bytes: 0,
-  unknownOwners: [],
 };
 const STANDBY: Standby = {
   host: 'b',
@@ -124,6 +123,11 @@ const ROWS: Readonly<
     SEALING,
     { role: { ...FOLLOWING, behind: 16_000 } },
     { ending: 'standby', failed: 'follows', position: '4.10' },
+  ],
+  'a copy without its owner is the last choice': [
+    SEALING,
+    { mark: { ...IDLE.mark, unknownOwners: ['passwd:vmail'] } },
+    { failed: 'knows-owners', data: '0.4.10', position: '4.10' },
   ],
   'an emptied copy is not ready': [
     ON_STANDBY,
@@ -225,7 +229,12 @@ const ROWS: Readonly<
     serving({ hasAll: false, trouble: 'full' }),
     { ending: 'ok', waited: 0, position: undefined },
   ],
-  'a failover waits for a second': [
+  "an application's failover waits longer": [
+    REBOOT,
+    serving({ hasAll: false }),
+    { waited: 15_000 },
+  ],
+  "a database's failover waits for a second": [
     { ...REBOOT, reason: 'failure' },
     serving({ hasAll: false }),
     { ending: 'ok', waited: 1_000 },

@@ -19,11 +19,22 @@ function successorOf({ invocation, successor, memory }: FilesSituation): string 
   return invocation.reason === 'planned' ? (memory.prepared ?? '') : '';
 }
 
-/** A switchover can be repeated, and a reboot cannot. R6: a failover hardly waits. */
+/**
+ * A switchover can be repeated, and a reboot cannot. No `before-demote` prepares the failover of an application. R6:
+ * that of a database hardly waits.
+ */
+const LIMITS = { switchover: 60_000, reboot: 120_000, unprepared: 15_000, failure: 1_000 };
+
+function occasionOf(situation: FilesSituation): keyof typeof LIMITS {
+  const { reason, action } = situation.invocation;
+  if (reason === 'failure') return 'failure';
+  if (action === 'demote' && situation.memory.prepared === undefined) return 'unprepared';
+  return successorOf(situation) === '' ? 'reboot' : 'switchover';
+}
+
 function limitOf(situation: FilesSituation): Duration {
-  const { reason, isTimeFixed, timeLimit } = situation.invocation;
-  const planned = successorOf(situation) === '' ? 120_000 : 60_000;
-  const limit = reason === 'failure' ? 1_000 : planned;
+  const { isTimeFixed, timeLimit } = situation.invocation;
+  const limit = LIMITS[occasionOf(situation)];
   return isTimeFixed ? Math.min(limit, 0.8 * timeLimit) : limit;
 }
 

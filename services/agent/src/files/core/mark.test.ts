@@ -37,12 +37,13 @@ test('a returning host shares with the master only what that has had', (t) => {
 });
 
 test('a displaced file is spare only if the master has had it, and has changed it', (t) => {
-  const file = { writtenAt: 5, isChangedOnMaster: true, isNewer: false };
+  const file = { writtenAt: 5, isChangedOnMaster: true, successor: 'none' } as const;
+  t.is(fateOf({ ...file, isChangedOnMaster: false, successor: 'later' }, ALL), 'superseded');
   t.is(fateOf(file, ALL), 'spare');
   t.is(fateOf({ ...file, isChangedOnMaster: false }, ALL), 'aside');
   t.is(fateOf(file, 5), 'superseded');
   t.is(fateOf(file, 4), 'aside');
-  t.is(fateOf({ ...file, isNewer: true }, 5), 'aside');
+  t.is(fateOf({ ...file, successor: 'earlier' }, 5), 'aside');
   t.is(fateOf({ ...file, writtenAt: 0 }, 0), 'aside');
 });
 

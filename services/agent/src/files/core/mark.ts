@@ -32,6 +32,8 @@ export interface Mark extends Origin {
   readonly inherited?: Origin | undefined;
   /** When this host last declared a directory complete. */
   readonly adoptedAt: WallTime;
+  /** The owners of the master's files that this host lacks, such as "passwd:www-data". */
+  readonly unknownOwners: readonly string[];
   readonly directories: Readonly<Record<RawPath, DirectoryMark>>;
 }
 
@@ -41,6 +43,7 @@ export const NO_MARK: Mark = {
   number: 0,
   copiedAt: 0,
   adoptedAt: 0,
+  unknownOwners: [],
   directories: {},
 };
 
@@ -96,8 +99,8 @@ export interface Displaced {
   readonly writtenAt: WallTime;
   /** The master has seen its path being changed or removed, and this host has not. */
   readonly isChangedOnMaster: boolean;
-  /** The file that has taken its place has an earlier date. */
-  readonly isNewer: boolean;
+  /** The file that has taken its place, by its date. */
+  readonly successor: 'none' | 'earlier' | 'later';
 }
 
 /**
@@ -107,7 +110,11 @@ export interface Displaced {
  * - aside: the master may never have had it.
  */
 export function fateOf(file: Displaced, shared: WallTime): 'spare' | 'superseded' | 'aside' {
-  if (!file.isChangedOnMaster) return 'aside';
+  // A master that has gone confirms nothing, but its later version has arrived.
+  if (!file.isChangedOnMaster)
+    return shared === ALL && file.successor === 'later' ? 'superseded' : 'aside';
   if (shared === ALL) return 'spare';
-  return shared > 0 && file.writtenAt <= shared && !file.isNewer ? 'superseded' : 'aside';
+  return shared > 0 && file.writtenAt <= shared && file.successor !== 'earlier'
+    ? 'superseded'
+    : 'aside';
 }

@@ -1,6 +1,7 @@
 // What a host tells koi about its files: checks, positions, and on the master the standbys.
 import { quotePath } from '@koi/lib/base/quote-path';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { ASIDE_CHECK } from '@koi/lib/protocol/service-health';
 import { type Check, checkOf } from '../../core/facts/check.ts';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
@@ -26,7 +27,9 @@ export function positionOf({ directories, invocation, mark }: FilesSituation): s
 /** Before the first master, `first-host` comes first, and then the host with the most files. */
 function dataOf(situation: FilesSituation): string {
   const { invocation, directories } = situation;
-  if (invocation.value !== '') return positionOf(situation);
+  // Files with wrong owners count less than any other complete copy.
+  if (invocation.value !== '')
+    return `${situation.mark.unknownOwners.length > 0 ? '0.' : ''}${positionOf(situation)}`;
   const files = directories.reduce((sum, one) => sum + (one.files ?? 0), 0);
   return `0.${Number(invocation.firstHost === invocation.host)}.${files}`;
 }
@@ -45,8 +48,17 @@ function describeAside({ filesAside, stateDirectory, service }: FilesSituation) 
     filesAside === 1
       ? '1 file is'
       : `${filesAside}${filesAside < ASIDE_MAX ? '' : ' or more'} files are`;
-  const remedy = `Type koi-setup restore-files ${quotePath(service)}, or remove that directory`;
+  const remedy = `Type koi-setup restore-files ${quotePath(service)} (--dry-run lists them), or remove that directory`;
   return `${files} set aside in ${stateDirectory}/aside, which the master lacks or has in another version. ${remedy}`;
+}
+
+function describeOwners({ mark, invocation }: FilesSituation): string | undefined {
+  const names = mark.unknownOwners.map((owner) =>
+    owner.replace(/^passwd/, 'user').replace(':', ' '),
+  );
+  if (names.length === 0) return undefined;
+  const remedy = `add the accounts${invocation.isPromoted ? ', and give them those files by chown' : ''}`;
+  return `this host has no ${names.join(' and no ')}, so some files belong to bare numbers: ${remedy}`;
 }
 
 function describeRisk({ fragile }: Directory): string | undefined {
@@ -79,7 +91,14 @@ function commonChecks(situation: FilesSituation, missing?: string): readonly Che
   const refusal = fault ?? firstOf(situation, (one) => one.refusal) ?? missing;
   return [
     checkOf('can-copy', 'failed', refusal, now),
-    checkOf('files-set-aside', 'warning', describeAside(situation), now),
+    checkOf(
+      'knows-owners',
+      'failed',
+      describeOwners(situation),
+      now,
+      invocation.isPromoted ? undefined : 'serving',
+    ),
+    checkOf(ASIDE_CHECK, 'warning', describeAside(situation), now),
     checkOf('rsync-version', 'warning', outdated, now),
     ...firstHostChecks(invocation, now),
   ];
@@ -127,21 +146,14 @@ export function masterReports(situation: FilesSituation, { standbys }: Serving):
 }
 
 function followingChecks(role: Following, isComplete: boolean, now: number): readonly Check[] {
-  const { master, behind, trouble, unknownOwners } = role;
+  const { master, behind, trouble } = role;
   const isLate = isComplete && behind > BEHIND_MAX;
   const cause = trouble ?? 'it is still copying or comparing files';
   const text = isComplete
     ? `it may lack the files that ${master.name} has got in the last ${describeDuration(behind)}: ${cause}`
     : cause;
   const isShown = isLate || (trouble !== undefined && behind > TROUBLE_SHOWS_AFTER);
-  const strangers =
-    unknownOwners.length === 0
-      ? undefined
-      : `this host has no ${unknownOwners.join(' and no ')}, so files have the master's numbers: add the accounts`;
-  return [
-    checkOf('follows', isLate ? 'failed' : 'warning', isShown ? text : undefined, now),
-    checkOf('knows-owners', 'warning', strangers, now),
-  ];
+  return [checkOf('follows', isLate ? 'failed' : 'warning', isShown ? text : undefined, now)];
 }
 
 /** Says why a standby has no complete copy, and what happens next. */

@@ -53,8 +53,6 @@ export interface Following {
   readonly trouble: string | undefined;
   /** What the present pass has received. */
   readonly bytes: number;
-  /** The master's users and groups that this host lacks. */
-  readonly unknownOwners: readonly string[];
 }
 
 export interface FilesSnapshot {

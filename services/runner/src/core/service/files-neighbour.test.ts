@@ -5,6 +5,7 @@ import { HeldFailures } from './held-failures.ts';
 import { Replicas } from './replicas.ts';
 import { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
+import { takedownReason } from './takedown-reason.ts';
 
 const say = () => {};
 
@@ -35,4 +36,13 @@ test('F5: a new master with files fails only when a standby follows', (t) => {
   const role = { host: 'b', epoch: 2, inSync: [set] };
   held.release(role, 0);
   t.true(held.hold({ service: 'web', action: 'promote', text: 'it has failed' }, role, 0));
+});
+
+test("R3: files are handed over in order after an application's failure, but not after a database's", (t) => {
+  const files = filesService();
+  const failed = Object.assign(new Service(definition('other')), { failure: 'it has ended' });
+  const step = { action: 'demote', during: 'demoting', reason: '' } as const;
+  t.is(takedownReason(step, files, [files, failed], { reason: 'failure' }), 'shutdown');
+  failed.hasData = true;
+  t.is(takedownReason(step, files, [files, failed], { reason: 'failure' }), 'failure');
 });

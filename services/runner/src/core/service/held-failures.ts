@@ -76,10 +76,7 @@ export class HeldFailures {
     const databases = all.filter(
       ({ name, heldDecline }) => !heldDecline && inSync.some(({ service }) => service === name),
     );
-    // The agent `files` never fails by itself.
-    const isSound = (one: Service) =>
-      one.definition.inSuspension === 'needless' || isSoundDatabase(one, all);
-    if (!databases.every((one) => one.promoted && isSound(one))) return false;
+    if (!databases.every((one) => one.promoted && isSoundDatabase(one, all))) return false;
     return !standbysOf(role).some((standby) => followsAll(standby, databases, this.#replicas));
   }
 }

@@ -5,6 +5,7 @@ import type { ScriptReplicationReport } from '../facts/input.ts';
 import type { Action } from '../facts/service-definition.ts';
 import type { Orders } from './permission.ts';
 import type { Service } from './service.ts';
+import { hasFiles } from './user-services.ts';
 
 /** The circumstances under which a script was started. */
 interface ScriptContext {
@@ -53,8 +54,9 @@ export class Replicas {
   followAnew(services: Iterable<Service>): void {
     for (const service of services) {
       const { inSuspension = '' } = service.definition;
-      const hasFiles = inSuspension === 'needless' && service.hasData;
-      if (hasFiles || ['frozen', 'demoted'].includes(inSuspension)) service.knownMaster = undefined;
+
+      if (hasFiles(service) || ['frozen', 'demoted'].includes(inSuspension))
+        service.knownMaster = undefined;
     }
   }
 

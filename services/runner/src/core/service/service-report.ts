@@ -7,6 +7,7 @@ import type { Say } from '../facts/effect.ts';
 import { type CheckChange, worstFirst } from './last-health.ts';
 import type { ScriptResult } from './script-outcome.ts';
 import type { Service } from './service.ts';
+import { hasFiles } from './user-services.ts';
 
 /** The reason of a service that is not promoted because enough others are. */
 const WAITS =
@@ -145,11 +146,11 @@ export function logCheckChange(say: Say, { name }: Service, change: CheckChange)
 /** M4: logs a warning if a demote script took longer than `grace`, since it would be killed after a lost lease. */
 export function warnOfSlowDemote(
   say: Say,
-  { name }: Service,
+  service: Service,
   took: Duration,
   grace: Duration,
 ): void {
-  if (took <= grace) return;
-  const text = `${name}: its demote took ${describeDuration(took)}, and demoteGrace is ${describeDuration(grace)}`;
-  say('warn', `${text}: after a lost lease, it would be killed`);
+  if (took <= grace || hasFiles(service)) return;
+  const text = `its demote took ${describeDuration(took)}, and demoteGrace is ${describeDuration(grace)}`;
+  say('warn', `${service.name}: ${text}: after a lost lease, it would be killed`);
 }

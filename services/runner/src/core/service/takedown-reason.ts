@@ -4,7 +4,7 @@ import type { Action } from '../facts/service-definition.ts';
 import type { Orders } from './permission.ts';
 import type { Service } from './service.ts';
 import { END_SUSPENSION, type Step } from './transition.ts';
-import { mayNeed } from './user-services.ts';
+import { hasFiles, mayNeed } from './user-services.ts';
 
 /** The scripts that take a service down, or prepare that. */
 const TAKEDOWN_ACTIONS: ReadonlySet<Action> = new Set(['before-demote', 'demote', 'stop']);
@@ -27,10 +27,10 @@ export function takedownReason(
 }
 
 /** Whether the service is a database of koi's own agents, and neither it nor a service that it may need has failed. */
-export function isSoundDatabase(
-  { definition, failure }: Service,
-  all: readonly Service[],
-): boolean {
+export function isSoundDatabase(service: Service, all: readonly Service[]): boolean {
+  // R3, R6: files get the time for their last copy, unless the failover of a database waits.
+  if (hasFiles(service)) return !all.some((one) => one.hasData && one.failure !== '');
+  const { definition, failure } = service;
   const isKnown = definition.inSuspension === 'frozen' || definition.inSuspension === 'demoted';
   return (
     isKnown && failure === '' && !all.some((one) => one.failure !== '' && mayNeed(definition, one))

@@ -21,3 +21,8 @@ export function hasUserScripts({ definition: { inSuspension } }: Service): boole
 export function isApplication(service: Service): boolean {
   return hasUserScripts(service) && !service.hasData;
 }
+
+/** Whether a service has the agent `files`: only that has data, and needs no work after a lost lease. */
+export function hasFiles({ definition, hasData }: Service): boolean {
+  return definition.inSuspension === 'needless' && hasData;
+}
