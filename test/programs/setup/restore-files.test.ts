@@ -10,7 +10,7 @@ import { CheckResult, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { missingProgram, missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import anyTest, { type ExecutionContext } from 'ava';
 import * as v from 'valibot';
-import { asideWarnings } from '../../../services/setup/src/hosts/files-services.ts';
+import { asideRisks, asideWarnings } from '../../../services/setup/src/hosts/files-services.ts';
 import type { Request } from '../../../services/setup/src/hosts/host-request.ts';
 import { REAL_CLOCK } from '../../../services/setup/src/hosts/setup-steps.ts';
 import { restoreFilesOn } from '../../../services/setup/src/restoring/restore-files.ts';
@@ -192,4 +192,6 @@ test("the master's own files come too, those of former directories are kept, and
 test('remove-host has a warning for files that are set aside on its host', (t) => {
   t.regex(asideWarnings(clusterOf('a'), 'b').join(), /set aside on b/);
   t.deepEqual(asideWarnings(clusterOf('a'), 'c'), []);
+  t.regex(asideRisks(clusterOf('a'), 'files').join(), /files on b .*restore-files/);
+  t.deepEqual(asideRisks(clusterOf('a'), 'other'), []);
 });

@@ -36,6 +36,14 @@ export function asideWarnings(cluster: Cluster | undefined, leaving: string): re
     );
 }
 
+/** Returns a risk for each host that has set aside files of a service that leaves koi. */
+export function asideRisks(cluster: Cluster | undefined, leaving: string): readonly string[] {
+  const remedy = 'type `koi-setup restore-files` first, since it needs the service';
+  return asideChecks(cluster)
+    .filter(({ service, result }) => service === leaving && result === CheckResult.WARNING)
+    .map(({ host }) => `risk: ${leaving} on ${host} has set files aside: ${remedy}`);
+}
+
 /** R2: returns why a host's files are not known to be complete, or undefined if they are. */
 export function whyIncomplete(service: Service | undefined): string | undefined {
   const check = service?.checks.find(({ name }) => name === 'has-all-files');

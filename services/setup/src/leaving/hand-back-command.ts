@@ -17,6 +17,7 @@ import { sshWith } from '../hosts/ssh-executor.ts';
 import { chooseDepartures, type DepartureChoice } from './departure-choice.ts';
 import { HandBackInterpreter } from './hand-back-interpreter.ts';
 import { departuresByHost, describeDeparture, describeStaying, stepsOf } from './hand-back-plan.ts';
+import { asideRisks } from '../hosts/files-services.ts';
 
 export interface HandBackOptions extends SurveyOptions {
   readonly keepStandbys?: boolean;
@@ -63,6 +64,7 @@ export async function handBack(
   printNotes(session, [
     ...departures.flatMap(describeDeparture),
     ...notes,
+    ...departures.flatMap(({ handover }) => asideRisks(seen.cluster, handover.service)),
     'risk: afterwards no other host takes over if one of these services fails',
     ...(staying.length > 0 && departures.some(({ agent }) => agent === 'files')
       ? [
