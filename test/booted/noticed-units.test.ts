@@ -415,3 +415,17 @@ here('koi-setup finds what belongs to a unit, and gives its socket back', async 
     'enabled\nactive\n',
   );
 });
+
+here(
+  'a unit that koi has found running on a standby is taken over, and must be disabled',
+  async (t) => {
+    await run('stop');
+    await edit(t, '[Install]\nWantedBy=multi-user.target');
+    await systemctl('enable --now');
+    t.is(await run('demote', ON_MASTER), 0);
+    // The first status gives it the drop-in.
+    for (const _ of [1, 2]) t.is(await run('status', { KOI_STATE: 'standby' }), 0);
+    await systemctl('disable');
+    t.regex(await takeChecks(), /unit-under-control.*at each boot/);
+  },
+);

@@ -14,7 +14,9 @@ export const FILES: Release = {
     const state = stateOf(leaver);
     // With its mark, an outdated copy could count as complete if koi gets the service again.
     for (const name of ['mark', 'accept']) rmSync(`${state}/${name}`, { force: true });
-    const left = ['aside', 'kept', 'superseded'].map((name) => `${state}/${name}`).filter((path) => !filesAt(path).next().done);
+    const left = ['aside', 'kept', 'superseded']
+      .map((name) => `${state}/${name}`)
+      .filter((path) => !filesAt(path).next().done);
     return Promise.resolve(
       left.map((path) => `${path} stays, with files that may exist nowhere else`),
     );

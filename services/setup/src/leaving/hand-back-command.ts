@@ -11,13 +11,13 @@ import {
   type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
+import { asideRisks } from '../hosts/files-services.ts';
 import type { Requester } from '../hosts/host-request.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { chooseDepartures, type DepartureChoice } from './departure-choice.ts';
 import { HandBackInterpreter } from './hand-back-interpreter.ts';
 import { departuresByHost, describeDeparture, describeStaying, stepsOf } from './hand-back-plan.ts';
-import { asideRisks } from '../hosts/files-services.ts';
 
 export interface HandBackOptions extends SurveyOptions {
   readonly keepStandbys?: boolean;

@@ -84,14 +84,12 @@ export class LastHealth {
       ...this.#work,
       ...(rules.length > 0 && { rules }),
       statusAge: now - this.#statusAt,
-      checks: this.#checks
-        .slice(0, share)
-        .map(({ name, result, text, triedAt }) => ({
-          name,
-          result,
-          text: result === 'passed' ? text : '',
-          age: now - triedAt,
-        })),
+      checks: this.#checks.slice(0, share).map(({ name, result, text, triedAt }) => ({
+        name,
+        result,
+        text: result === 'passed' ? text : '',
+        age: now - triedAt,
+      })),
       lags: this.#work.lags.slice(0, share),
     };
   }
