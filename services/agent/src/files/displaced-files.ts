@@ -19,6 +19,12 @@ import {
 } from './open-directory.ts';
 import { clearShelf, removeIfEmpty, shelve } from './shelves.ts';
 
+/**
+ * The directory for rsync's temporary files. By the path of the open directory, a copy would take twice as long. No
+ * link leads them astray: rsync does not create this directory, and no other place of root has one of this name.
+ */
+const UNFINISHED = 'koi-unfinished';
+
 const KEEPS_SUPERSEDED_FOR: Duration = 7 * 86_400_000;
 
 /** So many paths of the greatest length fit into one message. */
@@ -48,13 +54,13 @@ export function prepareWork(directory: RawPath, top: OpenDirectory): OpenDirecto
 }
 
 /**
- * Returns the options for one run of rsync. They name the open directory, since the application's user can rename it.
- * The name of the backup keeps `shared`, the time for `fateOf`, through a power cut.
+ * Returns the options for one run of rsync. The backup is in the open directory, which the application's user can
+ * rename. Its name keeps `shared`, the time for `fateOf`, through a power cut.
  */
 export function optionsForWork({ path }: OpenDirectory, shared: WallTime): readonly string[] {
-  mkdirSync(`${path}/new`, { recursive: true });
+  mkdirSync(`${path}/${UNFINISHED}`, { recursive: true });
   const backup = `${path}/old.${Math.floor(shared)}.${randomUUID()}`;
-  return [`--temp-dir=${path}/new`, '--backup', `--backup-dir=${backup}`];
+  return [`--temp-dir=${WORK_DIRECTORY}/${UNFINISHED}`, '--backup', `--backup-dir=${backup}`];
 }
 
 export interface Sorting {
@@ -74,7 +80,7 @@ export async function sortDisplaced(sorting: Sorting): Promise<void> {
   using top = openDirectory(directory);
   using work = top && openWork(directory, top);
   if (top === undefined || work === undefined) return;
-  await rm(`${work.path}/new`, { recursive: true, force: true });
+  await rm(`${work.path}/${UNFINISHED}`, { recursive: true, force: true });
   for (const name of namesIn(work.path)) {
     const shared = /^old\.(\d+)\.[\w-]+$/.exec(name)?.[1];
     if (shared !== undefined) await sortBackup(`${work.path}/${name}`, Number(shared), sorting);
