@@ -103,6 +103,18 @@ const SEALING = { ...ON_STANDBY, isSealing: true };
 const ROWS: Readonly<
   Record<string, readonly [Partial<Invocation>, Partial<FilesSnapshot>, object]>
 > = {
+  'it starts': [{ action: 'start' }, {}, { steps: 'start', ending: 'ok' }],
+  'it stops': [{ action: 'stop' }, {}, { steps: 'stop', ending: 'ok' }],
+  'a stopped one copies nothing': [
+    ON_STANDBY,
+    { isStarted: false },
+    { steps: '', ending: 'stopped' },
+  ],
+  'a master without its files waits for nobody': [
+    REBOOT,
+    { ...serving(), role: { ...serving({ hasAll: false }).role, flushed: undefined } },
+    { waited: 0, position: undefined },
+  ],
   'a standby follows the master': [ON_STANDBY, {}, { steps: 'follow', ending: 'standby' }],
   'it follows anew in a new epoch': [
     { ...ON_STANDBY, master: { ...B, epoch: 6 } },
