@@ -53,7 +53,9 @@ here('owners go by name, and attributes stay', async (t) => {
     'echo 1 >f; chown wiki f; setfacl -m u:wiki:r f; setfattr -n user.k -v v f; chmod 2750 f; ln f g',
   );
   await files.untilEqual();
-  t.is(files.type('b', 'stat -c "%u %h" f'), '4002 2\n');
+  t.is(files.type('b', 'stat -c %u f'), '4002\n');
+  // If the two names arrive apart, only the next comparison links them.
+  await files.cluster.untilTrue('f has two names', () => files.type('b', 'stat -c %h f') === '2\n');
   t.regex(files.type('b', 'getfacl f; getfattr -d f'), /user:wiki:r--.*user.k="v"/s);
   files.type('a', `${account('late', 4003)}; chown late same`);
   await files.untilCheck('b', 'knows-owners', /no user late/);
