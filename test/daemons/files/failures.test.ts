@@ -44,6 +44,16 @@ here('a full disk and killed agents fail no host', async (t) => {
   t.is((await files.untilReady('a')).epoch, epoch);
 });
 
+here('an idle host notices that its rsync has gone, and fails no host', async (t) => {
+  const { epoch } = await files.untilReady('a');
+  const rsync = files.type('b', 'command -v rsync').trim();
+  files.type('b', `mount --bind /dev/null ${rsync}`);
+  await files.untilCheck('b', 'can-copy', /has no rsync/);
+  files.type('b', `umount ${rsync}`);
+  await files.untilCheck('b', 'can-copy', /^$/);
+  t.is((await files.untilReady('a')).epoch, epoch);
+});
+
 here('a lagging standby gets no switchover, but a failover. The rest is set aside', async (t) => {
   const open = files.block('a');
   files.type('a', 'echo only a | tee lost 4');

@@ -16,7 +16,7 @@ import type { Invocation, Master } from '../core/facts/invocation.ts';
 import { FILES_SETTINGS, type FilesSettings } from '../io/agent-settings.ts';
 import { type CallSettings, settingsOf } from '../io/call-settings.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
-import { NoAnswer, now, unlessAborted, within } from '../io/waiting.ts';
+import { now, unlessAborted, waitAtMost } from '../io/waiting.ts';
 import { promotedMark } from './core/mark.ts';
 import { ASIDE_MAX, describePlan } from './core/reports.ts';
 import type { FilesSnapshot, FilesStep } from './core/snapshot.ts';
@@ -51,13 +51,6 @@ function directoriesIn({ directory, exclude }: FilesSettings): readonly Director
       exclude,
       refusal: objection ? `${path} ${objection}` : ofExclude,
     };
-  });
-}
-
-/** Waits for work, but only for a moment. */
-async function briefly(work: Promise<unknown>, limit = WAITS_FOR): Promise<void> {
-  await within(limit, work).catch((error) => {
-    if (!(error instanceof NoAnswer)) throw error;
   });
 }
 
@@ -116,7 +109,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     this.directories = directoriesIn(settings).map(
       (one) => new LocalDirectory(one, this.marks, listener),
     );
-    await briefly(this.#inspect());
+    await this.#briefly(this.#inspect());
   }
 
   async observe(_timeout: Duration, isThorough: boolean): Promise<FilesSnapshot> {
@@ -125,7 +118,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       this.#looking ??= this.#look().finally(() => {
         this.#looking = undefined;
       });
-      await briefly(this.#looking, WAITS_FOR / 2);
+      await this.#briefly(this.#looking, WAITS_FOR / 2);
     }
     const epoch = this.#master?.epoch;
     return {
@@ -154,7 +147,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       case 'stop':
         rmSync(this.runningFile, { force: true });
         await this.#rest();
-        if (this.marks.mark.epoch > 0) await briefly(this.marks.store());
+        if (this.marks.mark.epoch > 0) await this.#briefly(this.marks.store());
         break;
       case 'rest':
         await this.#rest();
@@ -167,15 +160,16 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
         await this.#serve();
         break;
       case 'flush':
-        await unlessAborted(briefly(this.#master?.flush() ?? Promise.resolve()), signal);
+        await unlessAborted(this.#briefly(this.#master?.flush() ?? Promise.resolve()), signal);
         break;
       case 'adopt':
-        await briefly(this.#adopt(step.path, step.token ?? randomBytes(4).toString('hex')));
+        await this.#briefly(this.#adopt(step.path, step.token ?? randomBytes(4).toString('hex')));
         break;
       case 'accept':
         rmSync(`${this.stateDirectory}/accept`);
         for (const { raw, facts } of this.directories)
-          if (facts.lack === 'unmounted') await briefly(this.marks.storeDirectory(raw, undefined));
+          if (facts.lack === 'unmounted')
+            await this.#briefly(this.marks.storeDirectory(raw, undefined));
     }
   }
 
@@ -187,6 +181,10 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       for (const line of describePlan(directory.facts, this.invocation)) task.say(line);
     }
     await this.#checkRsync();
+  }
+
+  #briefly(work: Promise<unknown>, limit = WAITS_FOR): Promise<void> {
+    return waitAtMost(limit, work, (error) => this.agent.log(messageOf(error)));
   }
 
   #inspect(): Promise<unknown> {
@@ -218,11 +216,13 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   async #checkHost(): Promise<void> {
     this.#checkedAt = now();
     await this.#transport.listen(this.#settings.port);
-    if (!this.#hasRsync(RSYNC.safe)) await this.#checkRsync();
+    await this.#checkRsync();
     // A standby looks for its missing owners before each pass.
-    const { unknownOwners } = this.marks.mark;
-    if (this.#master && (await unknownAmong(unknownOwners)).length < unknownOwners.length)
-      await this.marks.store({ unknownOwners: await unknownAmong(unknownOwners) });
+    if (this.#master) {
+      const before = this.marks.mark.unknownOwners;
+      const unknownOwners = await unknownAmong(before);
+      if (unknownOwners.length < before.length) await this.marks.store({ unknownOwners });
+    }
     if (this.marks.failure !== undefined) await this.marks.store();
   }
 
@@ -249,7 +249,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   /** R1: the abort kills rsync at once. What may be left after a moment changes no served file. */
   async #endJob(): Promise<void> {
     this.#job.end.abort();
-    await briefly(this.#job.ended);
+    await this.#briefly(this.#job.ended);
     this.#standby = undefined;
   }
 
@@ -259,7 +259,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       this.marks.mark = { ...this.marks.mark, copiedAt: Date.now() };
     }
     await this.#endJob();
-    await briefly(this.#inspect());
+    await this.#briefly(this.#inspect());
   }
 
   #follow(master: Master, value: string): void {
@@ -287,7 +287,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
       for (const { raw, facts } of this.directories)
         if (facts.refusal === undefined) await sortDisplaced({ ...means, directory: raw });
     });
-    await briefly(storing);
+    await this.#briefly(storing);
   }
 
   async #adopt(path: string, token: string): Promise<void> {

@@ -52,6 +52,18 @@ export function within<Value>(limit: Duration, work: Promise<Value>): Promise<Va
   });
 }
 
+/** Waits for `work`, but no longer than `limit`. If the work fails after that, `onLateError` gets the error. */
+export async function waitAtMost(
+  limit: Duration,
+  work: Promise<unknown>,
+  onLateError: (error: unknown) => void,
+): Promise<void> {
+  await within(limit, work).catch((error) => {
+    if (!(error instanceof NoAnswer)) throw error;
+    work.catch(onLateError);
+  });
+}
+
 /** Polls a condition, and resolves with whether it became true within `limit`. Rejects if the signal aborts. */
 export async function becomesTrue(
   isSo: () => boolean | Promise<boolean>,

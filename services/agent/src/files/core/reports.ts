@@ -49,7 +49,7 @@ function describeAside({ filesAside, stateDirectory, service }: FilesSituation) 
       ? '1 file is'
       : `${filesAside}${filesAside < ASIDE_MAX ? '' : ' or more'} files are`;
   const remedy = `Type koi-setup restore-files ${quotePath(service)} (--dry-run lists them), or remove that directory`;
-  return `${files} set aside in ${stateDirectory}/aside, which the master lacks or has in another version. ${remedy}`;
+  return `${files} set aside in ${stateDirectory}/aside. The master has another version, or none. ${remedy}`;
 }
 
 function describeOwners({ mark, invocation }: FilesSituation): string | undefined {
