@@ -2,27 +2,33 @@
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service } from '@koi/gen/koi/cluster/v1/service_pb';
 import { ASIDE_CHECK } from '@koi/lib/protocol/service-health';
+import { hasAgent } from '@koi/lib/settings/setting-digests';
 import { groupsIn } from './cluster-survey.ts';
 
 export function countOfFiles(count: number): string {
   return `${count.toLocaleString('en')} ${count === 1 ? 'file' : 'files'}`;
 }
 
-function asideChecks(cluster: Cluster | undefined) {
-  return (cluster === undefined ? [] : groupsIn(cluster))
-    .flatMap(({ runners }) => runners)
-    .flatMap(({ name: host, services }) =>
-      services.flatMap(({ name: service, checks }) =>
-        checks
-          .filter(({ name }) => name === ASIDE_CHECK)
-          .map((check) => ({ ...check, host, service })),
-      ),
-    );
+function runnersIn(cluster: Cluster | undefined) {
+  return (cluster === undefined ? [] : groupsIn(cluster)).flatMap(({ runners }) => runners);
 }
 
-/** Returns the names of the `files` services that run on some host. */
+function asideChecks(cluster: Cluster | undefined) {
+  return runnersIn(cluster).flatMap(({ name: host, services }) =>
+    services.flatMap(({ name: service, checks }) =>
+      checks
+        .filter(({ name }) => name === ASIDE_CHECK)
+        .map((check) => ({ ...check, host, service })),
+    ),
+  );
+}
+
+/** Returns the names of the `files` services that some host has, whether they run or not. */
 export function filesServicesIn(cluster: Cluster | undefined): readonly string[] {
-  return [...new Set(asideChecks(cluster).map(({ service }) => service))];
+  const found = runnersIn(cluster)
+    .flatMap(({ services }) => services)
+    .filter(({ digests = '' }) => hasAgent(digests, 'files'));
+  return [...new Set(found.map(({ name }) => name))];
 }
 
 /** Returns a warning for each service with files that are set aside on a host that leaves, by its last report. */

@@ -207,7 +207,7 @@ test('add-host: a service with files needs rsync, and has no configuration to co
   const files = create(ServiceSchema, {
     name: 'uploads',
     data: '1.1',
-    checks: [{ name: 'files-set-aside' }],
+    digests: `agent=${digestOf('files')}`,
   });
   const cluster: typeof executor.cluster = async (host) => {
     const view = structuredClone(await executor.cluster(host));
