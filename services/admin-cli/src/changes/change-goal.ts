@@ -90,7 +90,7 @@ export function promoteBestChange({ acceptLoss = false }): ClusterChange {
   if (!acceptLoss)
     throw misused("missing required argument 'runner'", '`koi-admin --help` lists the commands');
   const advice =
-    'if no master can be elected otherwise, the last commits of silent hosts are lost for good';
+    'if no master can be elected otherwise, the last writes of silent hosts are lost for good';
   return {
     call: 'acceptLoss',
     request: {},
