@@ -131,7 +131,8 @@ export class InputRouter {
     this.#parts.confirms = assignment.confirms === true;
     const { members } = subscriber;
     subscriber.hear(assignment.bulletin);
-    if (supervision.renamedDatabases.hear(subscriber.bulletin)) this.#parts.roundAt = now;
+    if (supervision.renamedDatabases.hear(subscriber.bulletin, ownLease.unreleased))
+      this.#parts.roundAt = now;
     if (supervision.admission.hear(subscriber.bulletin)) this.#parts.roundAt = now;
     const { data, replicas, services, newServices, containment } = supervision;
     newServices.hearProven(subscriber.bulletin?.proven ?? []);

@@ -49,5 +49,17 @@ test('D12: nor does it if koi-runner reads the directory before it hears the lea
 
 test('D12: a further database, or another kind of service, does not wait', (t) => {
   t.is(masterAfterChange(OLD, NEW).stateOf('new'), 'promoted');
-  t.is(masterAfterChange(definition('new', 50)).stateOf('new'), 'promoted');
+  t.is(masterAfterChange({ ...NEW, inSuspension: 'needless' }).stateOf('new'), 'promoted');
+});
+
+test("D12: a user's new service waits on the master, since its scripts may run that database", (t) => {
+  t.deepEqual(scriptsOfNew(masterAfterChange(definition('new', 50))), []);
+});
+
+test('D12: it does not wait on a host that is not master, such as one with only a proxy', (t) => {
+  const trial = Trial.standby(definition('proxy', 10));
+  trial.assign(KNOWN);
+  trial.folder(definition('proxy', 10), definition('new', 50));
+  trial.finish();
+  t.is(trial.stateOf('new'), 'started');
 });

@@ -1,5 +1,6 @@
 // D12: keeps a new SQL database out while the directory lacks one that has an in-sync set. It may be the same data
 // under another name, and would confirm commits that this set does not cover. No script runs for it meanwhile.
+// Any scripts of a user may run a database, so on the master such a new service waits too.
 import type { Bulletin } from '@koi/lib/protocol/bulletin';
 import type { Say } from '../facts/effect.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
@@ -11,6 +12,7 @@ export class RenamedDatabases {
   readonly #say: Say;
   #directory: readonly ServiceDefinition[] = [];
   #bulletin: Bulletin | undefined;
+  #isMaster = false;
   #held: readonly string[] = [];
 
   constructor(list: ServiceList, say: Say) {
@@ -26,8 +28,9 @@ export class RenamedDatabases {
   }
 
   /** Takes the leader's sets. True: a wait is over, so the directory should be read again. */
-  hear(bulletin: Bulletin | undefined): boolean {
-    if (bulletin === this.#bulletin) return false;
+  hear(bulletin: Bulletin | undefined, isMaster: boolean): boolean {
+    if (bulletin === this.#bulletin && isMaster === this.#isMaster) return false;
+    this.#isMaster = isMaster;
     this.#bulletin = bulletin;
     const before = this.#held;
     this.#review();
@@ -49,12 +52,14 @@ export class RenamedDatabases {
   }
 
   readonly #isNewDatabase = ({ name, inSuspension }: ServiceDefinition): boolean => {
-    if (inSuspension !== 'frozen' && inSuspension !== 'replaced') return false;
+    const service = this.#list.find(name);
+    const isSql = inSuspension === 'frozen' || inSuspension === 'replaced';
+    const isSuspect = inSuspension === undefined && this.#isMaster && !service?.proven;
+    if (!isSql && !isSuspect) return false;
     const { inSync = [], homes } = this.#bulletin ?? {};
-    if (inSync.some(({ service }) => service === name)) return false;
+    if (inSync.some((set) => set.service === name)) return false;
     // M16: one that comes from another group brings its own set.
     if (homes?.foreign.includes(name)) return false;
-    const service = this.#list.find(name);
     return service === undefined || !isInUse(service);
   };
 }
