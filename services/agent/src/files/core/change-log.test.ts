@@ -59,6 +59,16 @@ test('steady renames hold no removal back', (t) => {
   t.is(log.pendingFor(1_500), 500);
 });
 
+test('a lock file that comes and goes causes no growing lag', (t) => {
+  const log = logOf();
+  for (let now = 0; now <= 30_000; now += 1_000) {
+    log.note({ ...written('/d/lock'), isNew: true }, now);
+    log.note(removed('/d/lock'), now + 50);
+    log.release(now + 600);
+    t.true(log.pendingFor(now + 600) < 2_000);
+  }
+});
+
 test('removals and comparisons wait while files go, and new files do not', (t) => {
   const log = logOf(removed('/d/first'), written('/d/new'));
   log.note(removed('/d/next'), 4_000);

@@ -23,6 +23,8 @@ export type Changes = Readonly<Record<'entries' | 'trees' | 'removed', readonly 
 interface Pending extends Change {
   readonly firstAt: Instant;
   readonly lastAt: Instant;
+  /** When the name first went. NEVER: it has not. */
+  readonly goneAt: Instant;
 }
 
 /** A file is copied when nobody has written it for a moment, and one that is written all the time now and then. */
@@ -50,6 +52,14 @@ const PATH_OVERHEAD = 60;
 
 function removes({ kind, wasDirectory }: Change): boolean {
   return kind === 'nothing' || wasDirectory;
+}
+
+/** Returns the time from which a change has to wait. */
+function quietSince(change: Pending): Instant {
+  // A renamed log is still being written, but must arrive before its old name goes.
+  if (change.isMoved) return change.firstAt;
+  // A lock file comes and goes without a pause.
+  return change.kind === 'nothing' && !change.wasDirectory ? change.goneAt : change.lastAt;
 }
 
 export class ChangeLog {
@@ -92,7 +102,9 @@ export class ChangeLog {
     } else if (change.isNew) {
       this.#shrinking = Math.max(0, this.#shrinking - REMOVALS_PER_NEW_NAME);
     }
-    this.#pending.set(change.path, { ...change, wasDirectory, isMoved, firstAt, lastAt: now });
+    const goneAt = earliest(before?.goneAt ?? NEVER, removes(change) ? now : NEVER);
+    const times = { firstAt, lastAt: now, goneAt };
+    this.#pending.set(change.path, { ...change, wasDirectory, isMoved, ...times });
     if (dropOldest(this.#pending).length > 0) this.noteUnseen('certain', now);
   }
 
@@ -112,9 +124,7 @@ export class ChangeLog {
     const isRemoving = this.isRemoving(now);
     for (const change of this.#pending.values()) {
       const { quiet, longest } = removes(change) ? REMOVAL : WRITE;
-      // A renamed log is still being written, but must arrive before its old name goes.
-      const since = change.isMoved ? change.firstAt : change.lastAt;
-      const isQuiet = now >= since + quiet && !(removes(change) && isRemoving);
+      const isQuiet = now >= quietSince(change) + quiet && !(removes(change) && isRemoving);
       if (isQuiet || now >= change.firstAt + longest) this.#number(change);
     }
     const pause = { none: COMPARES.every, slight: COMPARES.inDoubt, certain: 0 }[this.#doubt];
