@@ -1,7 +1,15 @@
 // R5: rsync destroys nothing, but moves what it removes or overwrites into a work directory. This file decides which of
 // those files are deleted, and moves the others away.
 import { createHash, randomUUID } from 'node:crypto';
-import { constants, lstatSync, mkdirSync, readlinkSync, renameSync, statSync } from 'node:fs';
+import {
+  constants,
+  lstatSync,
+  mkdirSync,
+  readlinkSync,
+  renameSync,
+  type Stats,
+  statSync,
+} from 'node:fs';
 import { mkdir, open, rename, rm, rmdir, unlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { bytesOf } from '@koi/lib/base/raw-path';
@@ -67,6 +75,8 @@ export interface Sorting {
   readonly directory: RawPath;
   /** It has the shelves `aside` and `superseded`. */
   readonly stateDirectory: string;
+  /** When the pass began that has displaced the files. Absent: it is unknown. */
+  readonly begunAt?: WallTime;
   /** Returns for each path whether only the master has seen it change. */
   confirm(paths: readonly RawPath[]): Promise<readonly boolean[]>;
   log(text: string): void;
@@ -107,7 +117,7 @@ async function sortBackup(backup: string, shared: WallTime, sorting: Sorting): P
       await rename(bytesOf(file), bytesOf(superseded));
     }
   }
-  async function judge(file: RawPath, place: RawPath, isChangedOnMaster: boolean) {
+  async function judge(file: RawPath, place: RawPath, isConfirmed: boolean) {
     const status = lstatSync(bytesOf(file));
     // A socket or a pipe has no content.
     if (!status.isFile() && !status.isSymbolicLink()) return 'spare';
@@ -115,6 +125,7 @@ async function sortBackup(backup: string, shared: WallTime, sorting: Sorting): P
     const next = statusOf(place)?.mtimeMs;
     const order = status.mtimeMs > (next ?? 0) ? 'earlier' : 'later';
     const successor = next === undefined ? 'none' : order;
+    const isChangedOnMaster = isConfirmed && !isWrittenHere(status, sorting);
     const fate = fateOf({ writtenAt, successor, isChangedOnMaster }, shared);
     return fate === 'spare' || (await areEqual(file, place, signal)) ? 'spare' : fate;
   }
@@ -130,6 +141,15 @@ async function sortBackup(backup: string, shared: WallTime, sorting: Sorting): P
       `${stateDirectory} has no room for the files in ${work}: free some, or move them`,
     );
   sorting.log(`files that the master lacks are set aside in ${place}`);
+}
+
+/**
+ * Whether a program of this host has written a file during the pass, when its events look like rsync's. A copy has the
+ * master's date, which is from before its creation here.
+ */
+function isWrittenHere({ mtimeMs, birthtimeMs }: Stats, { begunAt }: Sorting): boolean {
+  if (begunAt === undefined) return false;
+  return mtimeMs >= Math.max(begunAt, birthtimeMs) && Math.floor(mtimeMs) <= Date.now();
 }
 
 /** Whether the file that has taken the place has the same content, as when only their dates differ. */

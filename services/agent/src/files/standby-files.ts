@@ -150,6 +150,7 @@ export class StandbyFiles {
     const tokens = tokensIn(this.#value);
     const adopted = this.#host.directories.filter(({ key }) => tokens.has(key));
     for (const local of adopted) await unlessAborted(local.catchUp(), link.signal);
+    const begunAt = Date.now();
     const isSuspect = foreignChanges.beginPass() || answer.log !== this.#copied.log;
     // The master's list may be what rsync fails on.
     const isStuck = this.#failedPasses > FAILED_PASSES_MAX;
@@ -167,7 +168,7 @@ export class StandbyFiles {
       const token = tokens.get(local.key) ?? '';
       if (!comparesAll && local.facts.token === token && Object.values(changes).flat().length === 0)
         continue;
-      const pass = { ...this.#meansFor(local, link), token, shared, changes, comparesAll };
+      const pass = { ...this.#meansFor(local, link), token, shared, changes, comparesAll, begunAt };
       await copyDirectory(pass).catch((error) => errors.push(error));
     }
     await this.#endPass(adopted.filter(({ isBeingWritten }) => isBeingWritten));
