@@ -90,13 +90,13 @@ export async function goBack(cluster: GuestCluster, takeover: Takeover): Promise
   }
   await cluster.changeServices(linesOf(takeover, 'remove-service'), -1);
   await cluster.untilSettled();
+  await cluster.guest('a').type(`koi-admin forget-service ${takeover.service}`);
   await cluster.untilTrue('both standbys follow again', async () => {
     const count = "select count(*) from pg_stat_replication where state = 'streaming'";
     return (await sql(cluster, 'a', count)) === '2' || undefined;
   });
 }
 
-/** The view also has the in-sync sets of the earlier takeovers. */
 async function untilInSync(cluster: GuestCluster, { service }: Takeover): Promise<void> {
   await cluster.untilSettled();
   const areInSync = stayInSync(guestNames);
@@ -116,7 +116,7 @@ END
 koi-admin reconfigure`);
 }
 
-/** koi remembers each service, so that every takeover has its own. */
+/** Returns a block of the page, with the name of this takeover's service. */
 function linesOf({ service }: Takeover, mark: string) {
   const named = (line: string) =>
     line

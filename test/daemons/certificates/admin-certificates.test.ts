@@ -83,7 +83,7 @@ test("a runner's certificate is not enough, and the message says what to do", as
     configurationOf('a', pki().tlsOf('a')),
     'get-cluster',
   );
-  t.is(code, 1);
+  t.is(code, 1, err);
   t.regex(
     err,
     /^koi-admin: error: the admin API needs an administrator's certificate, and this one is for/,
