@@ -78,11 +78,9 @@ test("any elector serves an administrator, and commands carry the administrator'
 });
 
 test("a runner's certificate is not enough, and the message says what to do", async (t) => {
-  const { code, err } = await run(
-    '--config',
-    configurationOf('a', pki().tlsOf('a')),
-    'get-cluster',
-  );
+  const file = configurationOf('a', pki().tlsOf('a'));
+  // Without `--elector`, koi-admin would blame the missing socket of a's elector.
+  const { code, err } = await run('--config', file, '--elector', cluster.address('b'), 'why');
   t.is(code, 1, err);
   t.regex(
     err,
