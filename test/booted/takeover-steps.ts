@@ -15,6 +15,8 @@ const gapMax = 20_000;
 /** A takeover: the name of its service, and the section of the page about the old manager. */
 export interface Takeover {
   readonly service: string;
+  /** The role koi is left from an earlier takeover, so add-service asks whether it may have it. */
+  readonly isRepeated?: boolean;
   readonly section: 'No manager' | 'Patroni' | 'repmgr';
 }
 
@@ -117,11 +119,11 @@ koi-admin reconfigure`);
 }
 
 /** Returns a block of the page, with the name of this takeover's service. */
-function linesOf({ service }: Takeover, mark: string) {
+function linesOf({ service, isRepeated }: Takeover, mark: string) {
   const named = (line: string) =>
     line
       .replace(/(?<=try |release |50-)postgresql/, service)
-      .replace('first-host=a', `$& --name ${service}`);
+      .replace('first-host=a', `$& --name ${service}${isRepeated ? ' --yes' : ''}`);
   return page.lines(mark).map(({ host, line }) => ({ host, line: named(line) }));
 }
 

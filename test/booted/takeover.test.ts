@@ -42,5 +42,5 @@ for (const [section, make] of olds) {
 
 here('a cluster that was given back can be taken over again', async (t) => {
   t.timeout(900_000);
-  await takeOver(t, cluster, { service: 'database', section: 'Patroni' });
+  await takeOver(t, cluster, { service: 'database', section: 'Patroni', isRepeated: true });
 });
