@@ -2,9 +2,11 @@
 import { NAME_PATTERN } from '../base/name-pattern.ts';
 import type { Config, Daemon, ElectorEntry } from './config.ts';
 import { isLoopback, readAddress } from './config-address.ts';
+import { formatDuration } from './config-duration.ts';
 import type { ConfigProblem } from './config-error.ts';
 import type { ConfigSource, KeyPath } from './config-source.ts';
 import { checkTimes } from './timing-rules.ts';
+import { WATCHDOG_TIMEOUT_MIN } from './watchdog-device.ts';
 
 /**
  * Returns the problems that involve several keys: a name or address used twice, unsafe times, an address other than
@@ -24,6 +26,14 @@ export function checkConfig(
     refuse(['name'], `is missing, and this host's own name "${name}" cannot be used: write one`);
   }
   for (const { key, text } of checkTimes(timing, listed.length)) refuse(['timing', key], text);
+  if (config.runner.watchdog !== undefined && timing.demoteGrace < WATCHDOG_TIMEOUT_MIN) {
+    const least = `needs a timing.demoteGrace of at least ${formatDuration(WATCHDOG_TIMEOUT_MIN)}`;
+    const remedy = 'choose longer times with koi-setup set-times, or remove this key';
+    refuse(
+      ['runner', 'watchdog'],
+      `${least}, not ${formatDuration(timing.demoteGrace)}, because its timer counts whole seconds: ${remedy}`,
+    );
+  }
   const open = listed.findIndex(({ address }) => !isLoopback(address));
   if (tls === 'absent' && open >= 0) {
     // One report is enough: one decision repairs all of them.

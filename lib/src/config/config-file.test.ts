@@ -43,6 +43,7 @@ test('the shortest file gets every default', (t) => {
       stateDirectory: '/run/koi',
       socket: '/run/koi/runner.sock',
       fence: undefined,
+      watchdog: undefined,
     },
     timing: {
       heartbeat: 200,

@@ -144,6 +144,17 @@ const refusals: readonly (readonly [what: string, text: string, ...expected: str
     '7:24: timing.demoteGrace: is 99 ms but must be at least 100 ms',
   ],
   [
+    'a grace too short for any watchdog',
+    `${THREE}timing: fast\nrunner: { watchdog: softdog }\n`,
+    '8:21: runner.watchdog: needs a timing.demoteGrace of at least 1 s, not 250 ms, because its timer counts whole ' +
+      'seconds: choose longer times with koi-setup set-times, or remove this key',
+  ],
+  [
+    'a watchdog that is no device',
+    `${MINIMAL}runner: { watchdog: off }\n`,
+    '4:21: runner.watchdog: must be a path like /dev/watchdog0, or "softdog", not "off"',
+  ],
+  [
     'tls that is neither word nor files',
     `${MINIMAL}tls: off\n`,
     '4:6: tls: must be "insecure" or a section with ca, certificate and key, not "off"',

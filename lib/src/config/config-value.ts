@@ -9,6 +9,7 @@ import { isSafeToPrint } from '../base/escape-control-characters.ts';
 import { NAME_PATTERN } from '../base/name-pattern.ts';
 import { readAddress } from './config-address.ts';
 import { DURATION_MAX, formatDuration, readDuration } from './config-duration.ts';
+import { isWatchdogDevice, SOFTDOG } from './watchdog-device.ts';
 
 /** Formats a configuration value for an error message: as JSON cut to 60 characters, or "nothing" if it is missing. */
 export function shown(value: unknown): string {
@@ -178,6 +179,11 @@ export function pathIn(folder: string) {
       : wanted('a path')({ input });
   });
 }
+
+/** A schema for a watchdog: `softdog`, or the full path of a device. */
+export const watchdog = text(`a path like /dev/watchdog0, or "${SOFTDOG}"`, (written) =>
+  isWatchdogDevice(written) ? written : undefined,
+);
 
 function isSection(input: unknown): boolean {
   return typeof input === 'object' && input !== null && !Array.isArray(input);

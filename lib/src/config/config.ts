@@ -193,6 +193,8 @@ export function configSchema(folder: string) {
       socket: v.optional(path, '/run/koi/runner.sock'),
       /** The program that fences this host. */
       fence: v.nullish(path),
+      /** The timer that resets this host if services are not demoted in time. */
+      watchdog: v.nullish(value.watchdog),
     }),
     timing: v.optional(timing, {}),
     services,
@@ -231,6 +233,7 @@ export function completeConfig(content: Content, file: string, hostName: string)
       ...runner,
       workingDirectory: runner.workingDirectory ?? runner.servicesDirectory,
       fence: runner.fence ?? undefined,
+      watchdog: runner.watchdog ?? undefined,
     },
     notify: content.notify ?? undefined,
     /** Without certificates, daemons listen on loopback only. */

@@ -158,6 +158,13 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   httpProblem: fc.constantFrom(undefined, 'the port is taken'),
   handingBack: fc.constantFrom(undefined, ['db']),
   waiting: fc.constantFrom(undefined, ['web']),
+  fenceHook: fc.constantFrom(undefined, false, true),
+  watchdog: fc.constantFrom(
+    undefined,
+    { device: 'softdog', state: 'armed', problem: '', shortest: 1_000 } as const,
+    { device: '/dev/watchdog0', state: 'failed', problem: 'it is busy', shortest: 0 } as const,
+  ),
+  memoryProblem: fc.constantFrom(undefined, 'no cgroup has the memory controller'),
   leaseLow: fc.option(
     fc.record({ left: duration, lowTime: fc.integer({ min: 1 }) }, { noNullPrototype: true }),
     { nil: undefined },

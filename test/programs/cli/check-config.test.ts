@@ -54,20 +54,21 @@ after a lost lease, within these times by the clock of that host:
       takeoverMs: 880,
       fenceMs: 1_000,
       fence: null,
+      watchdog: null,
       promotionMs: 1_078,
       promotionAtDriftMs: 1_000,
     },
   });
 });
 
-test('check-config shows the steps after a lost lease, and the fence hook', async (t) => {
+test('check-config shows the steps after a lost lease, the fence hook and the watchdog', async (t) => {
   const config = writeConfig(
     t,
     `cluster: shop
 name: a
 electors: [{ name: a, address: "127.0.0.1:1" }]
 timing: { demoteGrace: 5s, drift: 5% }
-runner: { fence: /nowhere/fence }
+runner: { fence: /nowhere/fence, watchdog: softdog }
 `,
   );
   const { out, err } = await koiAdmin(['check-config', config]);
@@ -80,6 +81,7 @@ runner: { fence: /nowhere/fence }
     out,
     /\n {2}\+ *5\.33 s {2}the earliest promotion elsewhere; 5 s if clocks differ by 5 %/,
   );
+  t.regex(out, /\+ *5 s {2}if a service is still promoted, the watchdog resets the host \(softdog/);
   t.regex(err, /warning: runner\.fence: \/nowhere\/fence does not exist/);
   const json = await koiAdmin(['check-config', config, '-o', 'json']);
   t.regex(JSON.parse(json.out).warnings[0], /^runner\.fence: /);

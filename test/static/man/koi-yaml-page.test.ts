@@ -165,6 +165,7 @@ test('every key has the documented default', (t) => {
       'listen',
       'workingDirectory',
       'fence',
+      'watchdog',
       'takeoverLimit',
       'people',
       'webhook',

@@ -167,6 +167,7 @@ function configFacts({ cluster, name, electors, timing: times, runner }: Config)
       takeoverMs: roundUp(steps.takeover),
       fenceMs: roundUp(steps.fence),
       fence: runner.fence ?? null,
+      watchdog: runner.watchdog ?? null,
       promotionMs: roundDown(steps.promotion),
       promotionAtDriftMs: roundDown(steps.promotionAtDrift),
     },
@@ -221,6 +222,7 @@ function factsPage(config: Config, facts: Facts): Page {
 /** M4: the steps after a lost lease, one per line. */
 function lostLeaseLines(lost: Facts['lostLease'], drift: string): readonly string[] {
   const hook = lost.fence ?? 'none: runner.fence is not set';
+  const reset = `if a service is still promoted, the watchdog resets the host (${lost.watchdog})`;
   const late = formatDuration(lost.promotionAtDriftMs);
   const steps: readonly (readonly [moment: number, text: string])[] = [
     [0, 'the lease ends; koi-runner starts the demote scripts, highest priority first'],
@@ -229,6 +231,7 @@ function lostLeaseLines(lost: Facts['lostLease'], drift: string): readonly strin
     [lost.killMs, 'services that are still promoted are killed, then their stop scripts run'],
     [lost.takeoverMs, 'if koi-runner hangs during this, koi-deadman kills it and continues'],
     [lost.fenceMs, `if a service is still promoted, the fence hook runs (${hook})`],
+    ...(lost.watchdog === null ? [] : [[lost.fenceMs, reset] as const]),
     [lost.promotionMs, `the earliest promotion elsewhere; ${late} if clocks differ by ${drift}`],
   ];
   const moments = steps.map(([moment]) => formatDuration(moment));

@@ -14,6 +14,7 @@ import { createLoop } from '@koi/lib/loop/loop';
 import type { LagWatch } from '@koi/lib/loop/loop-lag';
 import { readBootId, uptime } from '@koi/lib/loop/uptime';
 import type { Report, ScriptTimes } from '@koi/lib/protocol/report';
+import type { WatchdogState } from '@koi/lib/protocol/watchdog-state';
 import { renewOnChange } from '@koi/lib/rpc/link-renewal';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import type { SharedConnection } from '@koi/lib/rpc/shared-connection';
@@ -55,6 +56,10 @@ export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'w
   readonly onFolder?: () => void;
   /** Why this daemon's listener for HTTP is not open, for the reports. */
   readonly httpProblem?: () => string | undefined;
+  /** Which part of this daemon's protection against a lack of memory the host refuses, for the reports. */
+  readonly memoryProblem?: () => string | undefined;
+  /** The state of the host's watchdog, for the reports. Undefined: `runner.watchdog` is not set. */
+  readonly watchdog?: () => WatchdogState | undefined;
 }
 
 export type ServiceGroup = Awaited<ReturnType<typeof openServiceGroup>>;
@@ -168,8 +173,14 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     report: ({ report, except }) => {
       lastReport = report;
       scriptTimes = report.scriptTimes ?? scriptTimes;
-      const httpProblem = options.httpProblem?.();
-      const whole = { ...report, httpProblem, handingBack };
+      const whole = {
+        ...report,
+        handingBack,
+        httpProblem: options.httpProblem?.(),
+        memoryProblem: options.memoryProblem?.(),
+        watchdog: options.watchdog?.(),
+        fenceHook: fence !== undefined,
+      };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
       clients.onReport(report);
     },

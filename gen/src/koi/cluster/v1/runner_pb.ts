@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/runner.proto.
  */
 export const file_koi_cluster_v1_runner: GenFile = /*@__PURE__*/
-  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxIvQECgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCSrHAQoLUnVubmVyU3RhdGUSHAoYUlVOTkVSX1NUQVRFX1VOU1BFQ0lGSUVEEAASFwoTUlVOTkVSX1NUQVRFX0ZBSUxFRBABEh0KGVJVTk5FUl9TVEFURV9ESVNDT05ORUNURUQQAhIYChRSVU5ORVJfU1RBVEVfU1RPUFBFRBADEhUKEVJVTk5FUl9TVEFURV9MSVZFEAQSGAoUUlVOTkVSX1NUQVRFX1NUQU5EQlkQBRIXChNSVU5ORVJfU1RBVEVfTUFTVEVSEAYqWgoKUnVubmVyTW9kZRIbChdSVU5ORVJfTU9ERV9VTlNQRUNJRklFRBAAEhYKElJVTk5FUl9NT0RFX0FDVElWRRABEhcKE1JVTk5FUl9NT0RFX1BBU1NJVkUQAmIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
+  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxIvQECgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCSKGAQoIV2F0Y2hkb2cSDgoGZGV2aWNlGAEgASgJEiwKBXN0YXRlGAIgASgOMh0ua29pLmNsdXN0ZXIudjEuV2F0Y2hkb2dTdGF0ZRIPCgdwcm9ibGVtGAMgASgJEisKCHNob3J0ZXN0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uKscBCgtSdW5uZXJTdGF0ZRIcChhSVU5ORVJfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNSVU5ORVJfU1RBVEVfRkFJTEVEEAESHQoZUlVOTkVSX1NUQVRFX0RJU0NPTk5FQ1RFRBACEhgKFFJVTk5FUl9TVEFURV9TVE9QUEVEEAMSFQoRUlVOTkVSX1NUQVRFX0xJVkUQBBIYChRSVU5ORVJfU1RBVEVfU1RBTkRCWRAFEhcKE1JVTk5FUl9TVEFURV9NQVNURVIQBipaCgpSdW5uZXJNb2RlEhsKF1JVTk5FUl9NT0RFX1VOU1BFQ0lGSUVEEAASFgoSUlVOTkVSX01PREVfQUNUSVZFEAESFwoTUlVOTkVSX01PREVfUEFTU0lWRRACKn0KDVdhdGNoZG9nU3RhdGUSHgoaV0FUQ0hET0dfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRXQVRDSERPR19TVEFURV9BUk1FRBABEhcKE1dBVENIRE9HX1NUQVRFX0lETEUQAhIZChVXQVRDSERPR19TVEFURV9GQUlMRUQQA2IGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
 
 /**
  * A runner as the leader sees it.
@@ -169,6 +169,48 @@ export const RunnerSchema: GenMessage<Runner> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_runner, 0);
 
 /**
+ * The timer that resets a host whose services are still promoted after a lost lease.
+ *
+ * @generated from message koi.cluster.v1.Watchdog
+ */
+export type Watchdog = Message<"koi.cluster.v1.Watchdog"> & {
+  /**
+   * As in runner.watchdog: "softdog", or the path of a device.
+   *
+   * @generated from field: string device = 1;
+   */
+  device: string;
+
+  /**
+   * What it does now.
+   *
+   * @generated from field: koi.cluster.v1.WatchdogState state = 2;
+   */
+  state: WatchdogState;
+
+  /**
+   * The cause and the remedy. Empty unless it has failed.
+   *
+   * @generated from field: string problem = 3;
+   */
+  problem: string;
+
+  /**
+   * The device's shortest timeout. Absent: not known.
+   *
+   * @generated from field: google.protobuf.Duration shortest = 4;
+   */
+  shortest?: Duration | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Watchdog.
+ * Use `create(WatchdogSchema)` to create a new message.
+ */
+export const WatchdogSchema: GenMessage<Watchdog> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_runner, 1);
+
+/**
  * The state of a runner, from lowest to highest.
  *
  * @generated from enum koi.cluster.v1.RunnerState
@@ -277,4 +319,52 @@ export type RunnerMode = (typeof RunnerMode)[keyof typeof RunnerMode] | UnknownE
  */
 export const RunnerModeSchema: GenEnum<RunnerMode> = /*@__PURE__*/
   enumDesc(file_koi_cluster_v1_runner, 1);
+
+/**
+ * What a watchdog does.
+ *
+ * @generated from enum koi.cluster.v1.WatchdogState
+ */
+export const WatchdogState = {
+  /**
+   * Not specified.
+   *
+   * @generated from enum value: WATCHDOG_STATE_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * Its timer runs, because services are promoted.
+   *
+   * @generated from enum value: WATCHDOG_STATE_ARMED = 1;
+   */
+  ARMED: 1,
+
+  /**
+   * It works, but nothing is promoted, or maintenance is on.
+   *
+   * @generated from enum value: WATCHDOG_STATE_IDLE = 2;
+   */
+  IDLE: 2,
+
+  /**
+   * It would not reset the host.
+   *
+   * @generated from enum value: WATCHDOG_STATE_FAILED = 3;
+   */
+  FAILED: 3,
+} as const;
+
+/**
+ * What a watchdog does.
+ *
+ * @generated from enum koi.cluster.v1.WatchdogState
+ */
+export type WatchdogState = (typeof WatchdogState)[keyof typeof WatchdogState] | UnknownEnum;
+
+/**
+ * Describes the enum koi.cluster.v1.WatchdogState.
+ */
+export const WatchdogStateSchema: GenEnum<WatchdogState> = /*@__PURE__*/
+  enumDesc(file_koi_cluster_v1_runner, 2);
 

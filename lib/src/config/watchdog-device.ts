@@ -1,0 +1,13 @@
+// The values of `runner.watchdog`, and the times that a watchdog needs.
+import type { Duration } from '../base/time.ts';
+
+/** The kernel's own timer, which needs no hardware. */
+export const SOFTDOG = 'softdog';
+
+/** Timers take whole seconds, so no device has a shorter timeout. */
+export const WATCHDOG_TIMEOUT_MIN: Duration = 1_000;
+
+/** Whether a text can name a watchdog. A relative path cannot, so that `off` is not taken for a device. */
+export function isWatchdogDevice(written: string): boolean {
+  return written === SOFTDOG || /^\/[\w./:@+-]{1,255}$/.test(written);
+}
