@@ -32,3 +32,37 @@ test('a state directory that takes no writes is found without a write', async (t
   rmSync(directory, { recursive: true });
   t.regex(await obstacleToWrites(directory), /ENOENT/);
 });
+
+test('a slow write is reported until a quick one follows, or for ten minutes', async (t) => {
+  let now = 0;
+  let check = Promise.withResolvers<() => void>();
+  let slowWrite: number | undefined;
+  const at = (_moment: number, run: () => void) => {
+    check.resolve(run);
+    return () => {};
+  };
+  const watch = new ConditionWatch({
+    directory: tmpdir(),
+    http: undefined,
+    clock: { ...createClock(), now: () => now, at },
+    feed: (input) => {
+      if (input.kind === 'condition') slowWrite = input.condition.slowWrite;
+    },
+  });
+  const checkAt = async (moment: number) => {
+    const run = await check.promise;
+    check = Promise.withResolvers();
+    now = moment;
+    run();
+    await check.promise;
+    return slowWrite;
+  };
+  watch.start();
+  watch.noteWrite(800.2);
+  t.is(slowWrite, 800);
+  watch.noteWrite(20);
+  t.is(slowWrite, undefined);
+  watch.noteWrite(4_000);
+  t.is(await checkAt(599_000), 4_000);
+  t.is(await checkAt(600_000), undefined);
+});

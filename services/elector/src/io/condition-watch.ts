@@ -4,13 +4,19 @@ import { access, constants } from 'node:fs/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { isFull } from '@koi/lib/base/full-file-system';
-import type { Clock, Duration } from '@koi/lib/base/time';
+import { type Clock, type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import { isLoopback } from '@koi/lib/config/config-address';
 import type { Deliveries, HostCondition, HttpReach } from '../core/facts/host-condition.ts';
 import type { Input } from '../core/facts/input.ts';
 
 const DISK_EVERY: Duration = 5_000;
+
+/** A write of the record is slow from this duration on. An election needs three in a row, which then add a second. */
+const SLOW_WRITE: Duration = 350;
+
+/** How long a slow write is reported if no other write follows. */
+const SLOW_WRITE_REMEMBERED: Duration = 600_000;
 
 /** The free space that the state directory needs: enough for a record with a full timeline. */
 const ROOM_BYTES = 512 * 1024;
@@ -27,6 +33,7 @@ export class ConditionWatch {
   readonly #options: ConditionOptions;
   #condition: HostCondition;
   #isStarted = false;
+  #writtenAt: Instant = LONG_AGO;
   #cancel = () => {};
 
   constructor(options: ConditionOptions) {
@@ -52,6 +59,12 @@ export class ConditionWatch {
     this.#note({ deliveries });
   }
 
+  /** Notes how long a write of the record took, with its syncs. */
+  noteWrite(took: Duration): void {
+    this.#writtenAt = this.#options.clock.now();
+    this.#note({ slowWrite: took < SLOW_WRITE ? undefined : Math.round(took) });
+  }
+
   noteStopping(): void {
     this.#note({ stopping: true });
   }
@@ -71,6 +84,8 @@ export class ConditionWatch {
     const { directory, clock } = this.#options;
     const cause = await obstacleToWrites(directory);
     this.#note({ diskProblem: cause && `it could not store its next vote: ${cause}` });
+    if (clock.now() >= this.#writtenAt + SLOW_WRITE_REMEMBERED)
+      this.#note({ slowWrite: undefined });
     if (this.#isStarted)
       this.#cancel = clock.at(clock.now() + DISK_EVERY, () => void this.#checkDisk(), 'idle');
   }

@@ -10,6 +10,7 @@ import { ElectorRecordSchema } from '@koi/gen/koi/election/v1/charter_pb';
 import { hasCode, isTemporary, messageOf } from '@koi/lib/base/caught-error';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { syncPath } from '@koi/lib/base/sync-path';
+import type { Duration } from '@koi/lib/base/time';
 import { StartRefusal } from '@koi/lib/daemon/daemon';
 import type { ElectorRecord } from '../core/facts/effect.ts';
 import type { Input } from '../core/facts/input.ts';
@@ -70,10 +71,17 @@ export class RecordFile {
   readonly #directory: string;
   /** Called after each write, in order. */
   readonly #feed: (input: Input) => void;
+  /** Called with the duration of each write that has succeeded. */
+  readonly #onWritten: (took: Duration) => void;
   #waiting: { readonly number: number; readonly record: ElectorRecord } | undefined;
   #writing = false;
 
-  constructor(directory: string, feed: (input: Input) => void) {
+  constructor(
+    directory: string,
+    feed: (input: Input) => void,
+    onWritten = (_took: Duration) => {},
+  ) {
+    this.#onWritten = onWritten;
     this.#directory = directory;
     this.#feed = feed;
   }
@@ -92,8 +100,12 @@ export class RecordFile {
     while (this.#waiting !== undefined) {
       const { number, record } = this.#waiting;
       this.#waiting = undefined;
+      const startedAt = performance.now();
       await writeRecord(this.#directory, record).then(
-        () => this.#feed({ kind: 'persisted', number }),
+        () => {
+          this.#onWritten(performance.now() - startedAt);
+          this.#feed({ kind: 'persisted', number });
+        },
         (error) => this.#feed({ kind: 'persist-failed', number, reason: messageOf(error) }),
       );
     }

@@ -1,6 +1,6 @@
 // Estimates how long a runner would need to take over if the master's host died now, and whether that is too long.
 //
-//   max(the leader's wait for the old lease, the backlog of each service) + the promotions in their order
+//   max(the leader's wait for the old lease, the backlog of each service) + the promotions in their order + slow disks
 import { type Duration, describeDuration, describeEstimate } from '@koi/lib/base/time';
 import { awaitedServices } from '@koi/lib/protocol/report';
 import type { Takeover } from '@koi/lib/protocol/service-health';
@@ -9,6 +9,7 @@ import { downWithin } from '../facts/lease-lengths.ts';
 import type { ElectorOptions, Times } from '../facts/options.ts';
 import type { RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
+import { diskDelay } from './slow-disks.ts';
 
 /** By default services may need this much more than koi's own times. */
 const SERVICES_ALLOWANCE: Duration = 10_000;
@@ -23,10 +24,13 @@ interface ServiceTakeover extends Takeover {
 
 /** Estimates the time from the death of the master's host until all services of this runner are promoted. */
 export function takeoverTime(runner: string, input: TakeoverInput): Duration {
-  return timeOf(partsOf(runner, input), input);
+  return timeOf(partsOf(runner, input), input) + diskDelay(input, leaderDiesToo(input));
 }
 
-/** Why a takeover by this runner would take too long. Undefined if it would not. */
+/**
+ * Why a takeover by this runner would take too long. Undefined if it would not. The electors' disks do not count: no
+ * other runner would be quicker, and a switchover must stay possible.
+ */
 export function slownessOf(runner: string, input: TakeoverInput): string | undefined {
   const { options } = input;
   const all = partsOf(runner, input);
@@ -53,8 +57,12 @@ function ownWait(times: Times, leaderDies: boolean): Duration {
   return downWithin(times.masterLease, times) + (leaderDies ? times.heartbeat : 0);
 }
 
-function waitOf({ options, charter, leader = options.name }: TakeoverInput): Duration {
-  return ownWait(options.times, leader === charter.master);
+function leaderDiesToo({ options, charter, leader = options.name }: TakeoverInput): boolean {
+  return leader === charter.master;
+}
+
+function waitOf(input: TakeoverInput): Duration {
+  return ownWait(input.options.times, leaderDiesToo(input));
 }
 
 function timeOf(parts: readonly ServiceTakeover[], input: TakeoverInput): Duration {

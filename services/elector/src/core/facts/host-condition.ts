@@ -1,5 +1,6 @@
 // What an elector tells the others about its host: what a takeover would need there, which counts for READY, and its
 // notifications. No rule of the protocol depends on it.
+import type { Duration } from '@koi/lib/base/time';
 
 /** Who can reach the HTTP listener. `unset`: it is off, or has its default address. */
 export type HttpReach = 'unset' | 'local' | 'network';
@@ -14,6 +15,8 @@ export interface HostCondition {
   readonly deliveries?: Deliveries | undefined;
   /** Whether the elector is shutting down in order. Absent: no. */
   readonly stopping?: boolean | undefined;
+  /** How long the last write of its record took. Absent: it was quick, or is long ago. */
+  readonly slowWrite?: Duration | undefined;
 }
 
 /** The notifications of a leader that the charter may not have yet, by the numbers of their events. */

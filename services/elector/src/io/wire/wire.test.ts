@@ -152,6 +152,7 @@ const requestBody: Arbitrary<RequestBody> = fc.oneof(
       httpProblem: 'it is taken',
       diskProblem: 'it is full',
       stopping: true,
+      slowWrite: 800,
       deliveries: { sending: [7], sent: [6, 8] },
     } as const),
   }),

@@ -129,6 +129,7 @@ const condition = w.message('condition', {
   httpProblem: w.text,
   diskProblem: w.text,
   stopping: w.maybe(w.flag),
+  slowWrite: w.maybe(w.duration),
   deliveries: w.maybe(
     w.message('deliveries', {
       sending: eventNumbers,
