@@ -21,6 +21,9 @@ export const KILL_SHARE = 0.7;
 /** Until this share, the stop scripts of killed services keep their order: a mount is busy until its users are gone. */
 export const ORDER_SHARE = 0.8;
 
+/** A koi-runner that has stood still reads the reports of scripts for this share, before it calls the fence hook. */
+export const READING_SHARE = 0.05;
+
 /** The share of demoteGrace that koi-deadman gives koi-runner to start the demotion. */
 const DEADMAN_MARGIN_SHARE = 0.15;
 
@@ -35,6 +38,9 @@ const TAKEOVER_LEFT: Duration = 35;
 
 /** After this share koi-runner has sent all SIGKILLs, unless it hangs. */
 const KILLED_SHARE = KILL_SHARE + 0.02;
+
+/** The same with a watchdog. A koi-runner that stands still cannot report the end of its scripts before the reset. */
+const KILLED_SHARE_WATCHED = TAKEOVER_SHARE - 0.06;
 
 /** How long the self-fence hook may take. */
 export const FENCE_TIMEOUT: Duration = 10_000;
@@ -74,7 +80,8 @@ export function lostLeaseTimes({
 export function deadmanTimes({
   demoteGrace,
   heartbeat,
-}: Pick<ProtocolTimes, 'demoteGrace' | 'heartbeat'>) {
+  hasWatchdog = false,
+}: Pick<ProtocolTimes, 'demoteGrace' | 'heartbeat'> & { readonly hasWatchdog?: boolean }) {
   const share = (part: number): Duration => wholeShare(part, demoteGrace);
   return {
     /** koi-deadman starts this long after the end of a lease, if koi-runner has not. */
@@ -83,8 +90,8 @@ export function deadmanTimes({
     kill: share(KILL_SHARE),
     /** After this long, the self-fence hook runs if a service is still promoted. */
     fence: share(1),
-    /** If koi-runner was silent since this moment, it has not sent the SIGKILLs. */
-    killed: share(KILLED_SHARE),
+    /** If koi-runner was silent since this moment, it is replaced at `takeover`: it may not have sent the SIGKILLs. */
+    killed: share(hasWatchdog ? KILLED_SHARE_WATCHED : KILLED_SHARE),
     /** This moment leaves just enough time for koi-deadman to send the SIGKILLs in koi-runner's place. */
     takeover: wholeShare(1, takeoverAt(demoteGrace)),
     /** While koi-runner or koi-deadman demotes, it reports at least this often. */
@@ -105,6 +112,8 @@ export function deadmanTimes({
     hook: FENCE_TIMEOUT,
     /** If koi-runner is gone for longer than this, the output of its scripts is discarded. */
     drain: 1_000,
+    /** After this long, the watchdog has reset the host if a service is still promoted. Absent: there is none. */
+    ...(hasWatchdog && { reset: share(1) }),
   };
 }
 

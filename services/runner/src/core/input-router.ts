@@ -76,7 +76,10 @@ export class InputRouter {
     'script-started': ({ run, processId }, now) =>
       this.#parts.supervision.onStarted(run, processId, now),
     'script-ended': (input, now) => this.#onScriptEnd(input, now),
-    killed: ({ service }) => this.#parts.supervision.kills.onKilled(service),
+    killed: ({ service, reach }) => {
+      this.#parts.supervision.kills.onKilled(service);
+      this.#parts.lostLease.onKilled(service, reach);
+    },
     'status-wanted': ({ service }, now) => {
       this.#parts.supervision.demandStatusOf(service);
       this.#parts.checks.onStatusWanted(service, now);

@@ -10,10 +10,11 @@ export class RecordKeeper {
 
   /** Returns the effects that store the changes since the last call. */
   changes(parts: RunnerParts): readonly Effect[] {
-    const { ownLease, recovery, supervision, lostRecord, maintenance } = parts;
+    const { ownLease, recovery, supervision, lostRecord, lostLease, maintenance } = parts;
     const { demoteAt, record: lease } = ownLease;
     const { epoch, demoteGrace } = lease;
-    const update = { epoch, end: demoteAt, demoteGrace, maintenance };
+    const terms = { epoch, end: demoteAt, demoteGrace, maintenance };
+    const update = lostLease.isDown ? { ...terms, isDown: true } : terms;
     const record = {
       lease: { ...lease },
       recovery: recovery.record,

@@ -71,7 +71,13 @@ export type ScriptEvent =
   /** A service asks koi-runner to run its status script now. */
   | { readonly kind: 'status-wanted'; readonly service: string }
   /** A killed service has no processes left, as far as the host can tell. */
-  | { readonly kind: 'killed'; readonly service: string };
+  | { readonly kind: 'killed'; readonly service: string; readonly reach?: KillReach | undefined };
+
+/**
+ * What a kill has certainly ended. `cgroups`: all processes that the service's scripts have started or named. `server`:
+ * also its database server, which a suspension had found there (S1). Absent: detached processes may be left.
+ */
+export type KillReach = 'cgroups' | 'server';
 
 export type Input =
   /** A deadline has passed. */

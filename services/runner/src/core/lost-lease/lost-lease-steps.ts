@@ -4,11 +4,12 @@
 // README.md in this directory leads through all steps.
 
 import { describeDuration, earliest, type Instant, NEVER } from '@koi/lib/base/time';
-import { KILL_SHARE, ORDER_SHARE } from '@koi/lib/config/lost-lease-times';
+import { KILL_SHARE, ORDER_SHARE, READING_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { Effect, Say } from '../facts/effect.ts';
-import type { Input } from '../facts/input.ts';
+import type { Input, KillReach } from '../facts/input.ts';
 import type { OwnLease } from '../lease/own-lease.ts';
 import type { ServiceFailure } from '../service/failure-recovery.ts';
+import { hasOnlyProcesses } from '../service/only-processes.ts';
 import type { Supervision } from '../service/supervision.ts';
 import { type MarginReport, Margins } from './margins.ts';
 
@@ -25,6 +26,10 @@ export class LostLeaseSteps {
   #takeoverAt: Instant = NEVER;
   /** Until when the stop scripts of killed services keep their order. */
   #orderEndsAt: Instant = NEVER;
+  /** When this process checks that it is on time, shortly before the fence hook. */
+  #lastLookAt: Instant = NEVER;
+  /** The services that a kill has ended completely since the lease ended. Their stop scripts may still run. */
+  readonly #ended = new Set<string>();
   readonly #margins = new Margins();
 
   constructor(ownLease: OwnLease, supervision: Supervision, emit: (effect: Effect) => void) {
@@ -38,9 +43,19 @@ export class LostLeaseSteps {
   get deadline(): Instant {
     // While the deadman takes services down, it does the remaining steps too.
     if (this.#owner === 'deadman') return this.#takeoverAt;
-    return this.yieldsToDeadman
-      ? NEVER
-      : earliest(this.#ownLease.record.killAt, this.#orderEndsAt, this.#ownLease.record.fenceAt);
+    if (this.yieldsToDeadman) return NEVER;
+    const { killAt, fenceAt } = this.#ownLease.record;
+    return earliest(killAt, this.#orderEndsAt, this.#lastLookAt, fenceAt);
+  }
+
+  /** Whether the lease has ended, and nothing is left that needs the fence hook or the watchdog. */
+  get isDown(): boolean {
+    return this.#ownLease.record.ended && !this.#needsFence;
+  }
+
+  /** Whether a service may still act as master. */
+  get #needsFence(): boolean {
+    return this.#supervision.services.some((one) => one.promoted && !this.#ended.has(one.name));
   }
 
   /** Whether the deadman takes services down, or may do so: then this process runs no scripts and kills nothing. */
@@ -81,12 +96,14 @@ export class LostLeaseSteps {
     if (this.yieldsToDeadman) return [];
     const failures = now < lease.killAt ? [] : this.#kill(now);
     if (now >= this.#orderEndsAt) this.#orderEndsAt = NEVER;
+    if (now >= this.#lastLookAt) this.#awaitReports(now);
     if (now >= lease.fenceAt) this.#fence(now);
     return failures;
   }
 
   /** The lease has just ended: starts the demotion, and sets the times of the later steps. */
   #begin(now: Instant): void {
+    this.#ended.clear();
     this.#supervision.goDown();
     if (!this.#ownLease.unreleased) return;
     const { demoteAt, record: lease } = this.#ownLease;
@@ -118,6 +135,13 @@ export class LostLeaseSteps {
     this.#takeoverAt = now + this.#ownLease.record.demoteGrace;
     const text = `the deadman demotes the services of epoch ${epoch}: koi-runner starts no scripts`;
     this.#say('warn', text);
+  }
+
+  /** Notes a service of which a kill has left nothing. */
+  onKilled(name: string, reach: KillReach | undefined): void {
+    const service = this.#supervision.services.find((one) => one.name === name);
+    if (service === undefined || reach === undefined) return;
+    if (reach === 'server' || hasOnlyProcesses(service)) this.#ended.add(name);
   }
 
   /** Applies the deadman's result. Returns the failures of the services that the deadman had to kill. */
@@ -167,20 +191,33 @@ export class LostLeaseSteps {
     const { leaseEnd, demoteGrace, fenceAt } = this.#ownLease.record;
     this.#ownLease.schedule({ killAt: NEVER });
     if (now >= fenceAt) this.#ownLease.schedule({ fenceAt: now + (1 - KILL_SHARE) * demoteGrace });
-    if (this.#supervision.promoted)
-      this.#orderEndsAt = this.#ownLease.record.fenceAt - (1 - ORDER_SHARE) * demoteGrace;
+    if (this.#supervision.promoted) {
+      const end = this.#ownLease.record.fenceAt;
+      this.#orderEndsAt = end - (1 - ORDER_SHARE) * demoteGrace;
+      this.#lastLookAt = end - READING_SHARE * demoteGrace;
+    }
     const ago = describeDuration(now - leaseEnd);
     return this.#supervision.kills.killPromoted(
       `it is still promoted ${ago} after the end of its lease`,
     );
   }
 
-  /** Runs the fence hook if a service is still promoted. */
+  /**
+   * Puts the fence hook off if this process has stood still. The stop scripts may have ended meanwhile, and a late loop
+   * reads their reports only after its deadlines (P10).
+   */
+  #awaitReports(now: Instant): void {
+    const { demoteGrace, fenceAt } = this.#ownLease.record;
+    this.#lastLookAt = NEVER;
+    this.#ownLease.schedule({ fenceAt: Math.max(fenceAt, now + READING_SHARE * demoteGrace) });
+  }
+
+  /** Runs the fence hook if a service may still act as master. */
   #fence(now: Instant): void {
     const { demoteAt, record: lease } = this.#ownLease;
     const { epoch } = lease;
     this.#ownLease.schedule({ fenceAt: NEVER });
-    if (!this.#supervision.promoted) return;
+    if (!this.#needsFence) return;
     const late = describeDuration(now - demoteAt);
     const reason = `something is still promoted ${late} after the lease of epoch ${epoch} ended`;
     this.#say('error', reason);

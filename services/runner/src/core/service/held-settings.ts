@@ -11,7 +11,7 @@ export function settingsOf({ place }: ServiceDefinition): ScriptSettings | undef
  * Returns an agent's identity for comparisons: the name of a shipped agent, since an upgrade may move it, or the path
  * of a local one, since it may have the same name. Empty without an agent.
  */
-function agentOf(settings: ScriptSettings | undefined): string {
+export function agentOf(settings: ScriptSettings | undefined): string {
   if (settings?.isLocalAgent) return settings.agent;
   return settings?.agent.split('/').at(-1) ?? '';
 }

@@ -7,6 +7,7 @@ import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate, ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Input, TakenDown } from '../../core/facts/input.ts';
 import type { RunnerRecord, ServiceRecord } from '../../core/facts/record.ts';
+import { hasOnlyProcesses } from '../../core/service/only-processes.ts';
 import { changePriority } from '../process/priority.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
 import type { ScriptRunner } from '../script/script.ts';
@@ -135,7 +136,8 @@ export class DeadmanLink {
     }
     const tree = state.trees.treeOf(name);
     const named = state.reportFiles.cgroupsOf(name);
-    return [{ name, priority, demote, stop, tree, named, removal: plans.removalOf(name, held) }];
+    const reach = { tree, named, hasOnlyProcesses: hasOnlyProcesses(service) };
+    return [{ name, priority, demote, stop, ...reach, removal: plans.removalOf(name, held) }];
   }
 
   #yieldTo(epoch: number): void {

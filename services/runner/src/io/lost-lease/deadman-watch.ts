@@ -1,7 +1,7 @@
 // Writes the two files that koi-deadman, the watchdog of koi-runner, needs for demoting services. `lease` has
 // the end of the lease and the deadlines after it. `watch` has the promoted services and their demote and stop
 // scripts. A root shell reads both, so every value is quoted. The next koi-runner and the wrappers of its
-// scripts read `lease` too.
+// scripts read `lease` too, and koi-watchdog reads both.
 import type { Duration } from '@koi/lib/base/time';
 import { deadmanTimes } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate } from '../../core/facts/effect.ts';
@@ -15,9 +15,9 @@ import type { FenceHook } from './fence.ts';
  * Returns the content of koi-deadman's file `lease`: epoch, end, maintenance and the deadman's time limits. `lease.end`
  * must be in milliseconds since the host's boot.
  */
-export function leaseText(lease: LeaseUpdate, heartbeat: Duration): string {
+export function leaseText(lease: LeaseUpdate, heartbeat: Duration, hasWatchdog = false): string {
   const { epoch, end, demoteGrace, maintenance } = lease;
-  const times = Object.entries(deadmanTimes({ demoteGrace, heartbeat }));
+  const times = Object.entries(deadmanTimes({ demoteGrace, heartbeat, hasWatchdog }));
   const told = times.map(([name, time]) => `[${name}]=${time}`);
   return `${epoch} ${end} ${maintenance ? 1 : 0}\ntimes=(${told.join(' ')})\n`;
 }
@@ -36,6 +36,8 @@ export interface WatchedService {
    * it cannot have any.
    */
   readonly named?: string;
+  /** Whether a kill of its cgroups ends all that it does as master. */
+  readonly hasOnlyProcesses?: boolean;
 }
 
 /** The arrays that koi-deadman reads, with a word for each service. */
@@ -46,6 +48,7 @@ const COLUMNS: Readonly<Record<string, (service: WatchedService) => string>> = {
   priority: ({ priority }) => String(priority ?? ''),
   cgroup: ({ tree }) => (tree.kind === 'cgroup' ? tree.directory : ''),
   named: ({ named }) => named ?? '',
+  only_processes: ({ hasOnlyProcesses }) => (hasOnlyProcesses ? '1' : ''),
   service_entry: ({ removal }) => removal?.entry ?? '',
   groups: ({ tree }) => (tree.kind === 'groups' ? tree.file : ''),
 };

@@ -36,6 +36,8 @@ export const REST_BEATS = 25;
 export interface DeadmanOptions extends Omit<DemotionOptions, 'directory' | 'self' | 'say'> {
   readonly stateDirectory: string;
   readonly fence: FenceHook | undefined;
+  /** Whether koi-watchdog follows the lease too. */
+  readonly hasWatchdog?: boolean;
   readonly clock: Pick<Clock, 'now'>;
   readonly log: SentenceLog;
   /** The program to run instead of koi-deadman, for tests. */
@@ -139,6 +141,8 @@ export class Deadman {
     const end = Math.max(0, Math.floor(update.end - clock.now() + uptime()));
     if (update.epoch > this.#lease.epoch) this.#demotion.release(this.#lease.epoch);
     this.#lease = { ...update, end };
+    // koi-deadman writes this file too. The watchdog is then off for the rest of that epoch.
+    if (update.isDown) writeText(join(this.#directory, 'down'), `${update.epoch}\n`);
     this.#writeLease();
     this.#process?.say('lease');
     return this.#demotion.isFree(update.epoch);
@@ -174,7 +178,8 @@ export class Deadman {
   }
 
   #writeLease(): void {
-    writeText(join(this.#directory, 'lease'), leaseText(this.#lease, this.#options.heartbeat));
+    const { heartbeat, hasWatchdog } = this.#options;
+    writeText(join(this.#directory, 'lease'), leaseText(this.#lease, heartbeat, hasWatchdog));
   }
 
   /**

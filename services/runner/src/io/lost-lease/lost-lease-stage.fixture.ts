@@ -69,6 +69,8 @@ export interface Account {
   readonly log: string;
   /** Whether koi-deadman still runs. */
   readonly isWatched: boolean;
+  /** Whether koi-watchdog would have stopped its timer. */
+  readonly isDown: boolean;
 }
 
 /** Plays the loss, and waits until everything must be over. `by`: the program that has to demote the services. */
@@ -102,6 +104,7 @@ export async function loseLease(t: ExecutionContext, loss: Loss, by: Undertaker)
       }),
     fates: by === 'koi-runner' ? fatesByRunner(stateDirectory) : fatesByDeadman(stateDirectory),
     log: read('log'),
+    isDown: read('state/deadman/down') === '1\n',
     isWatched: deadman !== undefined && findLiving(deadman) !== undefined,
   };
 }

@@ -174,6 +174,15 @@ printf '/${BESIDE}\\n' >>"$KOI_TELL/cgroups"`,
     },
     fates: { web: 'left' },
   },
+  'a server that is killed during its suspension needs no hook, although its stop is late': {
+    missing,
+    services: {
+      db: { promote: LEAVES_DAEMON, demote: `: >"$KOI_TELL/suspended"; ${HANGS}`, stop: HANGS },
+    },
+    happens: { 'at once': ['db demote begin'], 'after the kill': ['db stop begin'] },
+    never: /hook/,
+    fates: { db: 'left' },
+  },
   'if a service cannot be taken down, the hook is called': {
     services: { bad: { demote: HANGS, stop: HANGS }, good: { demote: WORKS } },
     happens: {
@@ -213,7 +222,7 @@ for (const [what, story] of Object.entries(stories)) {
     skipIfMissing(test.serial, story.missing)(`${by}: ${what}`, async (t) => {
       const { demoteGrace = 1_000, happens, never, says = /./, fates = {} } = story;
       const account = await loseLease(t, { ...story, demoteGrace }, by);
-      const { notes, log, isWatched } = account;
+      const { notes, log, isWatched, isDown } = account;
       const { kill, fence } = lostLeaseTimes({ ...PRESETS.default, demoteGrace });
       const parts: readonly (readonly [Part, Duration, Duration])[] = [
         // Safety needs no more. The simulator and deadman-times.test.ts judge how soon the first script starts.
@@ -241,6 +250,8 @@ for (const [what, story] of Object.entries(stories)) {
       t.true(survived < fence, `${survived}`);
       if (never !== undefined) t.notRegex(told, never);
       t.regex(log, says);
+      // W1: the watchdog resets the host in the same cases.
+      t.true(isDown !== told.includes('hook') || story.needsDeadman, log);
       for (const [name, fate] of Object.entries(fates)) t.is(account.fates[name], fate, log);
       const left = Object.keys(account.fates).filter((name) => account.fates[name] === 'left');
       t.true(left.every((name) => fates[name] === 'left') || story.needsDeadman, log);

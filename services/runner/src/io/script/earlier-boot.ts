@@ -15,7 +15,8 @@ const BYTES_MAX = 65_536;
 /** The files that koi has to write, with the form of their contents. */
 const FILES = { boot: /^[\w-]*\n?$/, cgroup: /^(\/.*\n)?$/ };
 
-const OF_DEADMAN = /^(lease|watch|runner|pid|result|new-lock|lock\.\d+|job\..+)(\.new)?$/;
+const OF_DEADMAN =
+  /^(lease|watch|down|watchdog|runner|pid|result|new-lock|lock\.\d+|job\..+)(\.new)?$/;
 
 /** The reports of releases that did not create the file `health` for each service. */
 const REPORT =

@@ -10,6 +10,7 @@ import { uptime } from '@koi/lib/loop/uptime';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import type { Effect, ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { ScriptEnd, ScriptEvent, ScriptReport } from '../../core/facts/input.ts';
+import { CgroupTrees } from '../process/cgroup.ts';
 import { killNamedCgroups } from '../process/cgroup-place.ts';
 import { hasLease, leaseDirectoryOf, readLease } from '../process/lease-file.ts';
 import { whenGone } from '../process/when-gone.ts';
@@ -123,6 +124,8 @@ export class ScriptRunner {
       if (call.order.service === service) call.end({ kind: 'signalled', signal: 'SIGKILL' });
     this.#agents.kill(service);
     wrappers.dismiss(service);
+    const cgroups = reportFiles.isSuspended(service) ? 'server' : 'cgroups';
+    const reach = trees instanceof CgroupTrees ? cgroups : undefined;
     const isNamedGone = killNamedCgroups(reportFiles.cgroupsOf(service));
     const isTreeGone = trees.kill(service);
     const isGone = () => scripts.every((one) => one.isGone) && isNamedGone() && isTreeGone();
@@ -134,7 +137,7 @@ export class ScriptRunner {
       isGone,
       onGone: () => {
         this.#kills.delete(service);
-        this.#options.tell({ kind: 'killed', service });
+        this.#options.tell({ kind: 'killed', service, ...(reach && { reach }) });
       },
       onLate: () => this.#options.log.error('processes have outlived SIGKILL', fields),
     });
