@@ -1,0 +1,100 @@
+# A watchdog device of Linux, for koi-watchdog. Each method dies with a sentence that has the cause and the remedy.
+package Device;
+use strict;
+use warnings;
+use Cwd qw(realpath);
+use Errno qw(EBUSY);
+use Fcntl qw(O_WRONLY);
+
+# From linux/watchdog.h.
+my ($SET_OPTIONS, $KEEP_ALIVE, $SET_TIMEOUT) = (0x80045704, 0x80045705, 0xc0045706);
+my ($DISABLE, $ENABLE) = (1, 2);
+
+# In seconds. Every device should be able to count this far.
+my $TIMEOUT_MAX = 30;
+my $CLASS = '/sys/class/watchdog';
+
+sub attribute {
+    my ($node, $name) = @_;
+    open(my $file, '<', "$CLASS/$node/$name") or return '';
+    return (<$file> // '') =~ s/\n//r;
+}
+
+sub find_softdog {
+    opendir(my $class, $CLASS) or return;
+    my ($node) = grep { attribute($_, 'identity') eq 'Software Watchdog' } readdir $class;
+    return $node;
+}
+
+# The kernel's name of a device, such as watchdog0. The number of softdog depends on the order in which drivers load.
+sub node_of {
+    my ($name) = @_;
+    if ($name eq 'softdog') {
+        my $complaint = find_softdog() ? '' : `modprobe softdog 2>&1` // "modprobe: $!";
+        return find_softdog() // die 'the module softdog cannot be loaded (' . ($complaint =~ s/\s+$//r) . '): install ' .
+            "kmod and the modules of the running kernel. A container has no watchdog\n";
+    }
+    my $path = realpath($name) // $name;
+    return 'watchdog0' if $path eq '/dev/watchdog';
+    my ($node) = $path =~ m{^/dev/(watchdog\d+)$} or die "$name is no watchdog: name one such as /dev/watchdog0, or softdog\n";
+    return $node;
+}
+
+# Opens a device, and stops its timer. The kernel lets only one process have it.
+sub take {
+    my ($class, $name) = @_;
+    my $node = node_of($name);
+    my $path = "/dev/$node";
+    my $identity = attribute($node, 'identity');
+    die "this host has no $path: load its driver, or use softdog. A container has no watchdog\n" if $identity eq '';
+    # Opening starts the timer, so this must be known before.
+    die "$path cannot be stopped once it runs, and would reset a standby: load its driver with nowayout=0, or use softdog\n"
+        if attribute($node, 'nowayout') ne '0';
+    my $file;
+    if (!sysopen($file, $path, O_WRONLY)) {
+        die "$path cannot be opened: $!. koi-runner needs root for it, and a container has no watchdog\n" if $! != EBUSY;
+        die "another program has $path, such as systemd with RuntimeWatchdogSec=: use another device, or end that\n";
+    }
+    my $self = bless { file => $file, path => $path, identity => $identity, seconds => 0 }, $class;
+    $self->stop;
+    # Some devices count in larger steps, and round a timeout up.
+    $self->{timeouts} = [grep { $self->set_timeout($_) } 1 .. $TIMEOUT_MAX];
+    $self->{shortest} = $self->{timeouts}[0] or die "$path takes no timeout of $TIMEOUT_MAX s or less: use softdog\n";
+    return $self;
+}
+
+# Whether the device has taken exactly this timeout.
+sub set_timeout {
+    my ($self, $seconds) = @_;
+    ioctl($self->{file}, $SET_TIMEOUT, my $value = pack('i', $seconds)) or return 0;
+    return ($self->{seconds} = unpack('i', $value)) == $seconds;
+}
+
+sub set_option {
+    my ($self, $option, $verb) = @_;
+    ioctl($self->{file}, $SET_OPTIONS, my $value = pack('i', $option)) or die "$self->{path} cannot be $verb: $!. Use softdog\n";
+}
+
+# The longest timeout in seconds that ends within some milliseconds, or else the shortest one.
+sub timeout_within {
+    my ($self, $time) = @_;
+    return (grep { 1000 * $_ <= $time } @{ $self->{timeouts} })[-1] // $self->{shortest};
+}
+
+# Starts the timer anew.
+sub feed {
+    my ($self, $seconds) = @_;
+    $self->{seconds} == $seconds or $self->set_timeout($seconds)
+        or die "$self->{path} refuses a timeout of $seconds s: use softdog\n";
+    $self->set_option($ENABLE, 'started') if !$self->{runs};
+    $self->{runs} = 1;
+    ioctl($self->{file}, $KEEP_ALIVE, 0) or die "$self->{path} cannot be fed: $!. Use softdog\n";
+}
+
+sub stop {
+    my ($self) = @_;
+    $self->set_option($DISABLE, 'stopped');
+    $self->{runs} = 0;
+}
+
+1;

@@ -1,0 +1,153 @@
+// W1: tests when koi-watchdog lets its device reset the host, and how koi-runner keeps it running. test/kernel has real
+// devices.
+import { execFileSync } from 'node:child_process';
+import { once } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '@koi/lib/base/until.fixture';
+import { uptime } from '@koi/lib/loop/uptime';
+import test, { type ExecutionContext } from 'ava';
+import { Watchdog } from './watchdog.ts';
+import { DEVICE, WatchdogStage } from './watchdog-stage.fixture.ts';
+
+/** Starts koi-watchdog, and lets it arm the device for a lease of 20 s. */
+async function armed(t: ExecutionContext) {
+  const stage = new WatchdogStage(t);
+  const child = stage.start();
+  await until(() => stage.output.includes('idle 1000\n'), { explain: () => stage.output });
+  t.is(stage.expiry, undefined, 'nothing is promoted');
+  stage.lease(20_000);
+  await until(() => stage.output.includes('armed 1000\n'), { explain: () => stage.output });
+  t.not(stage.expiry, undefined);
+  return { stage, child };
+}
+
+for (const step of [1, 2]) {
+  test(`W1: a timer with steps of ${step} s ends at the end of demoteGrace, and never later`, async (t) => {
+    const stage = new WatchdogStage(t, { step });
+    const demoteGrace = step * 1_000;
+    stage.start(demoteGrace);
+    await until(() => stage.output.includes('idle'), { explain: () => stage.output });
+    const before = stage.expiries.length;
+    const deadline = stage.lease(3_700, { demoteGrace });
+    await sleep(deadline - uptime());
+    const expiries = stage.expiries.slice(before).filter((expiry) => expiry !== undefined);
+    // The model reads the clock a moment after koi-watchdog, which a busy machine stretches.
+    t.true(Math.max(...expiries) <= deadline + 20, `${deadline}: ${expiries}`);
+    t.true((stage.expiry ?? 0) >= deadline - 150, `${deadline}: ${expiries}`);
+  });
+}
+
+test('W1: renewals keep the timer ahead, and the group with the first deadline decides', async (t) => {
+  const { stage } = await armed(t);
+  const renewed = stage.lease(25_000);
+  await until(() => (stage.expiry ?? 0) > renewed - 1_100);
+  const first = stage.lease(8_000, { group: 'group.shop' });
+  await until(() => (stage.expiry ?? Number.NaN) <= first + 20);
+  t.pass();
+});
+
+const HARMLESS: Readonly<Record<string, (stage: WatchdogStage) => unknown>> = {
+  'nothing is promoted': (stage) => stage.write('watch', '# 0 promoted\n'),
+  'koi-deadman has taken the services down': (stage) => stage.write('down', '1\n'),
+  'maintenance is on': (stage) => stage.lease(-5_000, { maintenance: true }),
+  'koi-runner has no watchdog any more': (stage) => stage.lease(20_000, { hasWatchdog: false }),
+};
+
+for (const [when, bringAbout] of Object.entries(HARMLESS)) {
+  test(`W1: the timer stops when ${when}`, async (t) => {
+    const { stage } = await armed(t);
+    bringAbout(stage);
+    await until(() => stage.expiry === undefined);
+    await until(() => stage.output.endsWith('idle 1000\n'));
+  });
+}
+
+test('W1: the takedown of an earlier epoch does not stop the timer', async (t) => {
+  const { stage } = await armed(t);
+  stage.write('down', '0\n');
+  await sleep(400);
+  t.not(stage.expiry, undefined);
+});
+
+test('W1: without koi-runner it goes on until nothing is promoted', async (t) => {
+  const { stage, child } = await armed(t);
+  const exit = once(child, 'exit');
+  child.stdin?.end();
+  await sleep(400);
+  t.is(child.exitCode, null);
+  t.not(stage.expiry, undefined);
+  stage.write('down', '1\n');
+  t.deepEqual(await exit, [0, null]);
+  t.is(stage.expiry, undefined);
+});
+
+for (const hangs of [false, true]) {
+  test(`W1: the next koi-watchdog takes over from one that ${hangs ? 'hangs' : 'works'}`, async (t) => {
+    const { stage, child } = await armed(t);
+    const exit = once(child, 'exit');
+    if (hangs) child.kill('SIGSTOP');
+    stage.start();
+    await exit;
+    const deadline = stage.lease(25_000);
+    await until(() => (stage.expiry ?? 0) > deadline - 1_100);
+    t.notRegex(stage.output, /failed/);
+  });
+}
+
+test('W1: while services go down, the next koi-watchdog leaves the timer alone', async (t) => {
+  const { stage, child } = await armed(t);
+  stage.lease(-1, { demoteGrace: 20_000 });
+  const before = stage.expiries.length;
+  stage.start();
+  await sleep(1_000);
+  t.is(child.exitCode, null);
+  t.false(stage.expiries.slice(before).includes(undefined));
+});
+
+test('W1: a device whose shortest timeout exceeds demoteGrace is refused, and stays stopped', async (t) => {
+  const stage = new WatchdogStage(t, { step: 3 });
+  stage.lease(20_000);
+  const child = stage.start();
+  await until(() => stage.output.includes('\n'));
+  t.regex(
+    stage.output,
+    /^failed 3000 the shortest timeout of \S+ is 3 s: raise timing.demoteGrace/,
+  );
+  child.kill();
+  await once(child, 'exit');
+  t.is(stage.expiry, undefined);
+});
+
+test('a probe describes a device and leaves it stopped, or says what is wrong', (t) => {
+  const probe = (stage: WatchdogStage, device = DEVICE) =>
+    JSON.parse(execFileSync(stage.program, ['probe', device], { encoding: 'utf8' }));
+  const good = new WatchdogStage(t, { step: 2 });
+  t.deepEqual(probe(good), { device: DEVICE, identity: 'a "model"', shortest: 2_000 });
+  t.is(good.expiry, undefined);
+  t.regex(probe(good, '/dev/watchdog8').problem, /^this host has no \/dev\/watchdog8: /);
+  t.regex(probe(good, '/dev/null').problem, /^\/dev\/null is no watchdog: /);
+  t.regex(probe(new WatchdogStage(t, { isBusy: true })).problem, /RuntimeWatchdogSec=/);
+  const unstoppable = new WatchdogStage(t, { nowayout: true });
+  t.regex(probe(unstoppable).problem, /cannot be stopped once it runs/);
+  t.deepEqual(unstoppable.expiries, [], 'it was never opened');
+});
+
+for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
+  test(`W1: koi-runner replaces a koi-watchdog after ${signal}`, async (t) => {
+    const stage = new WatchdogStage(t);
+    const { directory: stateDirectory, program } = stage;
+    const errors: string[] = [];
+    const log = { info() {}, warn() {}, error: (text: string) => void errors.push(text) };
+    stage.lease(20_000);
+    const options = { device: DEVICE, stateDirectory, demoteGrace: 1_000, log, program };
+    const watchdog = new Watchdog(options);
+    t.teardown(() => watchdog.leave());
+    await watchdog.known;
+    t.deepEqual(watchdog.state, { device: DEVICE, state: 'armed', problem: '', shortest: 1_000 });
+    const search = ['--parent', String(process.pid), '--full', program];
+    process.kill(Number(execFileSync('pgrep', search, { encoding: 'utf8' })), signal);
+    await until(() => errors.some((text) => text.includes('has ended with SIGKILL')));
+    const deadline = stage.lease(25_000);
+    await until(() => watchdog.state.state === 'armed' && (stage.expiry ?? 0) > deadline - 1_100);
+  });
+}
