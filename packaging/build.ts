@@ -2,6 +2,7 @@
 // launchers in services/*/bin start the bundles, which takes half as long as starting from the sources. It also
 // writes the bill of materials and the licences, dist/sbom.cdx.json and dist/third-party-licenses.txt.
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { BUNDLES, makeBundle, makeDemo, ROOT } from './bundles.ts';
 import { formatSbom, makeSbom } from './sbom.ts';
 import { bundledPackages, licenceTexts, privateNode, readLock } from './shipped-packages.ts';
@@ -12,15 +13,20 @@ await demo;
 for (const { path, bytes } of bundles) console.log(`${path} ${(bytes / 1024).toFixed(0)} KiB`);
 
 // These files are not bundled. The daemons look for them next to their bundles.
-for (const [from, to] of [
-  ['runner/deadman/koi-deadman', 'runner/dist/koi-deadman'],
-  ['runner/deadman/koi-priority', 'runner/dist/koi-priority'],
-  ['runner/wrapper/koi-script', 'runner/dist/koi-script'],
-  ['runner/wrapper/koi-fresh-start', 'runner/dist/koi-fresh-start'],
-  ['elector/src/io/http/page.html', 'elector/dist/page.html'],
-]) {
-  copyFileSync(`${ROOT}/services/${from}`, `${ROOT}/services/${to}`);
-  console.log(`services/${to}`);
+for (const [from, daemon] of [
+  ['services/runner/deadman/koi-deadman', 'runner'],
+  ['services/runner/deadman/koi-priority', 'runner'],
+  ['services/runner/deadman/koi-watchdog', 'runner'],
+  ['services/runner/deadman/koi-watchdog-device.pl', 'runner'],
+  ['services/runner/wrapper/koi-script', 'runner'],
+  ['services/runner/wrapper/koi-fresh-start', 'runner'],
+  ['packaging/koi-pin', 'runner'],
+  ['packaging/koi-pin', 'elector'],
+  ['services/elector/src/io/http/page.html', 'elector'],
+] as const) {
+  const to = `services/${daemon}/dist/${basename(from)}`;
+  copyFileSync(`${ROOT}/${from}`, `${ROOT}/${to}`);
+  console.log(to);
 }
 
 const lock = readLock();

@@ -14,6 +14,7 @@ import { addressBook } from '../rpc/address-book.ts';
 import { TlsFileError } from '../tls/tls-files.ts';
 import { TlsReload } from '../tls/tls-reload.ts';
 import { ConfigReload } from './config-reload.ts';
+import { MemoryProtection } from './memory-protection.ts';
 import { priorityWarning } from './scheduling.ts';
 import {
   blockUntilMinimumAge,
@@ -53,6 +54,8 @@ export interface DaemonContext {
   readonly notifier: Notifier | undefined;
   /** Waits for something that may be missing when the daemon starts. */
   readonly wait: StartWait;
+  /** Keeps the daemon's code in memory, once it has started. */
+  readonly memory: MemoryProtection;
   /** Ends the process as soon as its log is written. */
   readonly exit: (code: number) => void;
   /** Ends the process after an exception that leaves the daemon's state unknown. */
@@ -127,8 +130,12 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
         if (started) notifier?.ready();
       });
     });
-    stop = await options.start({ config, log, tls, reload, notifier, wait, exit, onFault });
+    const { masterLease, demoteGrace } = config.timing;
+    const linger = daemon === 'runner' ? masterLease + demoteGrace : 0;
+    const memory = new MemoryProtection({ program, linger, log });
+    stop = await options.start({ config, log, tls, reload, notifier, wait, memory, exit, onFault });
     tls?.start();
+    memory.start();
     started = true;
     if (priorityWarning() !== '') log.warn(priorityWarning());
     notifier?.ready();

@@ -25,3 +25,14 @@ export function priorityWarning(): string {
   const effect = 'on a busy host it may lose its lease, and demote its services too late';
   return `it has no real-time priority: ${effect}`;
 }
+
+/**
+ * Returns the command line that runs a user's command without the daemon's privileges: its real-time priority, and its
+ * protection from the out-of-memory killer.
+ */
+export function asOrdinaryProcess(command: readonly string[]): readonly [string, ...string[]] {
+  const isProtected = Number(readFileSync('/proc/self/oom_score_adj', 'utf8')) < 0;
+  const ordinary = ['chrt', '--other', '0', ...command] as const;
+  if (!isProtected) return ordinary;
+  return ['/bin/sh', '-c', 'echo 0 >/proc/self/oom_score_adj; exec "$@"', 'sh', ...ordinary];
+}

@@ -19,7 +19,9 @@ import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
 import { HostServices } from './core/service/host-services.ts';
 import { GroupLoads } from './io/group-loads.ts';
+import { startWatchdog, type Watchdog } from './io/lost-lease/watchdog.ts';
 import type { MetricsListener } from './io/metrics-listener.ts';
+import { allowSwap } from './io/process/cgroup-place.ts';
 import { openRoleSocket } from './io/role-socket.ts';
 import { createRunnerLocalService, describeRunner } from './io/runner-local-service.ts';
 import { openServiceGroup, type ServiceGroup } from './io/service-group.ts';
@@ -76,11 +78,13 @@ async function start(context: DaemonContext): Promise<() => void> {
     notifier?.status(all().map(describeGroup).join('; '));
     notifier?.alive(now);
   };
+  let watchdog: Watchdog | undefined;
   const connections = new Map(config.electors.map(({ name }) => [name, new SharedConnection()]));
   const shared = {
     ...context,
     clock,
     connections,
+    watchdog: () => watchdog?.state,
     loads: new GroupLoads(),
     hostServices: new HostServices(),
   };
@@ -95,6 +99,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     onFolder: review,
     httpProblem: () => httpProblem,
   });
+  watchdog = await startWatchdog(config, throttledLog(log, clock));
   const all = () => [main, ...groups.all()];
   const refusals = new RefusalLog(clock, log);
   const { core, links, lag } = main;
@@ -135,10 +140,13 @@ async function start(context: DaemonContext): Promise<() => void> {
   async function finish(): Promise<void> {
     const { detached } = await main.ended;
     await groups.ended();
+    watchdog?.leave();
     await listener.stop(0);
     await roles?.stop(0);
     await (await metrics)?.stop(0);
     await lock.release();
+    // When a stand-in ends, that protection belongs to the next koi-runner.
+    if (!standsIn) allowSwap();
     log.info(
       detached ? 'stopped: its services are left running for the next koi-runner' : 'stopped',
     );

@@ -1,6 +1,7 @@
 // The second chapter: each program that a daemon starts runs under the shipped units, which an upgrade has installed.
 // The tests check each effect, because the daemons continue if a unit forbids what such a program does.
 // test/static/tidy/tidy.test.ts requires that this file names each module of the daemons that starts a program.
+// Containers have no device for lost-lease/watchdog.ts, so test/kernel runs that one.
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { ROOT } from '../../../packaging/bundles.ts';
@@ -101,6 +102,13 @@ here('chrt gives both daemons and koi-deadman their real-time priorities', async
   await untilScheduled('a', '-C koi-deadman', 'RR 3');
   await untilScheduled('a', mainProcess('koi-elector'), 'RR 4');
   await recovers(t);
+});
+
+// daemon/memory-protection.ts
+here('koi-pin locks the code of koi-runner, and runs under the unit of koi-elector', async (t) => {
+  const pinOf = (unit: string) => `/proc/$(pgrep -x -P ${mainProcess(unit)} koi-pin)/status`;
+  await cluster.guest('a').untilSucceeds(`grep -E '^VmLck:\\s+[0-9]{5}' ${pinOf('koi-runner')}`);
+  t.regex(await type('a', `cat ${pinOf('koi-elector')}`), /^Name:\s+koi-pin$/m);
 });
 
 // ExecReload of koi-elector, notify/delivery.ts

@@ -42,7 +42,7 @@ async function install(t: ExecutionContext): Promise<string> {
     copyFileSync(bundle, join(home, `koi-${daemon}.js`));
     symlinkSync('../lib/koi-daemon', join(folder, 'sbin', `koi-${daemon}`));
   }
-  for (const name of ['koi-deadman', 'koi-script', 'koi-fresh-start']) {
+  for (const name of ['koi-deadman', 'koi-pin', 'koi-script', 'koi-fresh-start']) {
     copyFileSync(join(root, 'services/runner/dist', name), join(home, name));
   }
   const [port = 0] = await freePorts(1);

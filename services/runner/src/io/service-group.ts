@@ -32,6 +32,7 @@ import type { GroupLoads } from './group-loads.ts';
 import { servicesInHandBack } from './hand-back-notes.ts';
 import { stateDiskWarning } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
+import { takedownFiles } from './lost-lease/takedown-files.ts';
 import { describeFoundRecord, RecordStore } from './record-store.ts';
 import { CheckRunner } from './script/check-runner.ts';
 import { inBatches } from './script/event-batches.ts';
@@ -56,10 +57,8 @@ export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'w
   readonly onFolder?: () => void;
   /** Why this daemon's listener for HTTP is not open, for the reports. */
   readonly httpProblem?: () => string | undefined;
-  /** Which part of this daemon's protection against a lack of memory the host refuses, for the reports. */
-  readonly memoryProblem?: () => string | undefined;
   /** The state of the host's watchdog, for the reports. Undefined: `runner.watchdog` is not set. */
-  readonly watchdog?: () => WatchdogState | undefined;
+  readonly watchdog: () => WatchdogState | undefined;
 }
 
 export type ServiceGroup = Awaited<ReturnType<typeof openServiceGroup>>;
@@ -122,6 +121,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     demoteGrace: record?.lease.demoteGrace ?? demoteGrace,
     heartbeat,
     fence: fence === undefined ? undefined : { file: fence, environment: hookEnvironment },
+    hasWatchdog: config.runner.watchdog !== undefined,
     clock,
     log: alarms,
     store,
@@ -160,6 +160,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     if (contents.kind === 'folder') {
       for (const one of [scripts, clients]) one.place(contents.services);
       options.loads.set(feed, contents.services);
+      options.memory.keep(stateDirectory, takedownFiles(contents.services, fence));
     }
     feed(contents);
     if (contents.kind === 'folder') await scripts.state.copies.refresh(contents.services);
@@ -177,8 +178,8 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
         ...report,
         handingBack,
         httpProblem: options.httpProblem?.(),
-        memoryProblem: options.memoryProblem?.(),
-        watchdog: options.watchdog?.(),
+        memoryProblem: options.memory.problem,
+        watchdog: options.watchdog(),
         fenceHook: fence !== undefined,
       };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);

@@ -7,6 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import type { Duration } from '@koi/lib/base/time';
 import type { Receiver } from '@koi/lib/config/config';
+import { asOrdinaryProcess } from '@koi/lib/daemon/scheduling';
 import type { Notice } from './notice.ts';
 
 /** How long a receiver may take. */
@@ -74,8 +75,8 @@ function describeEnd(end: number | string): string {
  */
 async function run(command: readonly string[], input: object, fields: NodeJS.ProcessEnv) {
   const inherited = Object.entries(process.env).filter(([name]) => PASSED_ON.test(name));
-  // The program must not inherit the real-time priority of this elector.
-  const child = spawn('chrt', ['--other', '0', ...command], {
+  const [program, ...words] = asOrdinaryProcess(command);
+  const child = spawn(program, words, {
     cwd: '/',
     env: { PATH, ...Object.fromEntries(inherited), ...fields },
     detached: true,

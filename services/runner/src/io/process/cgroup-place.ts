@@ -3,12 +3,15 @@
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
-import { join, normalize, relative } from 'node:path';
+import { basename, dirname, join, normalize, relative } from 'node:path';
 import { readPopulated, removeCgroup } from './cgroup.ts';
 import { readText, writeText } from './text-file.ts';
 
 /** The start of the directory's name. A digest of the state directory follows: a host may have several runners. */
 const PREFIX = 'koi-services-';
+
+/** The cgroup in which packaging/koi-no-swap keeps koi-runner out of swap. The services are next to it. */
+const SWAPLESS = 'koi-daemon';
 
 /**
  * Chooses the parent cgroup for a runner's services, records it in the state directory, and returns its path. Throws
@@ -17,13 +20,23 @@ const PREFIX = 'koi-services-';
 export function openCgroupPlace(stateDirectory: string): string {
   const own = ownCgroup(readText('/proc/self/mountinfo'), readText('/proc/self/cgroup'));
   const digest = createHash('sha256').update(stateDirectory).digest('hex').slice(0, 12);
-  const directory = join(own, `${PREFIX}${digest}`);
+  const directory = join(basename(own) === SWAPLESS ? dirname(own) : own, `${PREFIX}${digest}`);
   const place = lastPlace(stateDirectory, directory);
   // On a busy host the test can take a second, in which nobody renews the lease. Processes in the cgroup already prove
   // that it works.
   if (!readPopulated(place)) tryOut(`${place}.trial`);
   writeText(join(stateDirectory, 'cgroup'), `${place}\n`);
   return place;
+}
+
+/**
+ * Does what `koi-no-swap off` does after this process's end. The unit of an earlier release lacks that command, and
+ * could not start its koi-runner after a downgrade.
+ */
+export function allowSwap(): void {
+  const own = `${cgroupMount()}${OWN.exec(readText('/proc/self/cgroup'))?.[1]}`;
+  if (basename(own) !== SWAPLESS || !existsSync(join(own, 'memory.swap.max'))) return;
+  writeFileSync(join(dirname(own), 'cgroup.subtree_control'), '-memory');
 }
 
 /** Fields: id parent device root mount-point options … - type source options */

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandCheck } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
+import { asOrdinaryProcess } from '@koi/lib/daemon/scheduling';
 import { signalGroup } from '../process/living-process.ts';
 import { causeInOutput, oneLine } from './answer-text.ts';
 
@@ -41,15 +42,14 @@ export async function checkCommand(
   signal: AbortSignal,
 ): Promise<string> {
   const shell = (text: string) => ['/bin/bash', '--norc', '-c', text, 'koi-check'];
-  const words = [
+  const [program, ...words] = asOrdinaryProcess([
     // This limit holds if koi-runner is killed meanwhile.
     ...['timeout', '--signal=KILL', `${Math.ceil(timeout / 1_000) + 1}`],
     ...(user === undefined ? [] : [...shell(AS_USER), user]),
     ...shell(WITH_PIPE),
     ...command,
-  ];
-  // The command must not inherit koi-runner's real-time priority.
-  const child = spawn('chrt', ['--other', '0', ...words], {
+  ]);
+  const child = spawn(program, words, {
     cwd: directory,
     env: environment,
     detached: true,
