@@ -136,6 +136,7 @@ const PURE_FILES = [
   'protocol/service-data',
   'protocol/service-health',
   'protocol/service-view',
+  'protocol/shared-storage',
   'services/file-directories',
   'services/service-description',
 ];

@@ -14,6 +14,10 @@ description: |
   After the stop of an agent that runs only on the master, koi kills the processes that its start has left, such as the
   workers of `anything`. Like Pacemaker, it trusts the demote of an agent that can be promoted.
 
+  A kill cannot end a mount, a volume group, an array or an export. So for `Filesystem`, `LVM-activate` and the like, koi
+  warns of each host that has neither a fence hook nor a working watchdog: type `koi-setup watchdog`. koi does not protect
+  DRBD's data, and warns of that too: a stale secondary says UpToDate, and koi may promote it.
+
   For addresses the agent `virtual-ip` is faster than IPaddr2, and for units `systemd-unit` is faster than any OCF
   agent.
 settings:

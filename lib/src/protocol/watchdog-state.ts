@@ -5,7 +5,7 @@ import type { Duration } from '../base/time.ts';
 export interface WatchdogState {
   /** As configured: `softdog`, or a path. */
   readonly device: string;
-  /** `armed`: its timer runs, because services are promoted. `idle`: it works, but nothing is promoted, or maintenance is on. */
+  /** `armed`: its timer runs. `idle`: it works, but nothing is promoted, or maintenance is on. */
   readonly state: 'armed' | 'idle' | 'failed';
   /** The cause and the remedy. Empty unless it has failed. */
   readonly problem: string;

@@ -8,6 +8,7 @@ import { showAnswer } from '../electors/ask-elector.ts';
 import { replicatedLines } from '../render/cluster-page.ts';
 import { formatTimeToSecond } from '../render/format.ts';
 import { healthLines, suspensionLines } from '../render/health-page.ts';
+import { safeguardLines } from '../render/safeguard-lines.ts';
 import { verdictLines, warningLines } from '../render/verdict-lines.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */
@@ -45,6 +46,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     ...section('not chosen then', losers),
     ...section('other events in that epoch', withRules ? events.map(eventRow) : []),
     ...replicatedLines(response),
+    ...safeguardLines(response.safeguards, wide || runner !== ''),
     leaseReserve &&
       (wide || leaseReserve.tight) &&
       span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),

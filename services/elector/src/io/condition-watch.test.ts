@@ -26,6 +26,21 @@ test('a listener that cannot be opened is a problem until it is open, unless it 
   t.deepEqual(await problemsOf('127.0.0.1:42080'), ['unset ']);
 });
 
+test('the core learns of a memory problem, and of its end', (t) => {
+  const told: (string | undefined)[] = [];
+  const watch = new ConditionWatch({
+    directory: tmpdir(),
+    http: undefined,
+    clock: createClock(),
+    feed: (input) => input.kind === 'condition' && told.push(input.condition.memoryProblem),
+  });
+  watch.noteMemoryProblem('it may be killed first');
+  watch.start();
+  watch.noteMemoryProblem(undefined);
+  watch.stop();
+  t.deepEqual(told, ['it may be killed first', undefined]);
+});
+
 test('a state directory that takes no writes is found without a write', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'koi-condition-'));
   t.is(await obstacleToWrites(directory), '');

@@ -65,6 +65,10 @@ export class ConditionWatch {
     this.#note({ slowWrite: took < SLOW_WRITE ? undefined : Math.round(took) });
   }
 
+  noteMemoryProblem(memoryProblem: string | undefined): void {
+    this.#note({ memoryProblem });
+  }
+
   noteStopping(): void {
     this.#note({ stopping: true });
   }

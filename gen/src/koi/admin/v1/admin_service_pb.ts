@@ -12,7 +12,7 @@ import type { Cluster, Elector, ReplicatedService, Verdict } from "../../cluster
 import { file_koi_cluster_v1_cluster } from "../../cluster/v1/cluster_pb.ts";
 import type { Event, Failover, Failure } from "../../cluster/v1/event_pb.ts";
 import { file_koi_cluster_v1_event } from "../../cluster/v1/event_pb.ts";
-import type { Runner } from "../../cluster/v1/runner_pb.ts";
+import type { Runner, Watchdog } from "../../cluster/v1/runner_pb.ts";
 import { file_koi_cluster_v1_runner } from "../../cluster/v1/runner_pb.ts";
 import type { Service } from "../../cluster/v1/service_pb.ts";
 import { file_koi_cluster_v1_service } from "../../cluster/v1/service_pb.ts";
@@ -22,7 +22,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/admin/v1/admin_service.proto.
  */
 export const file_koi_admin_v1_admin_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIvwDCg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJEjEKDWxlYXNlX3Jlc2VydmUYDSABKAsyGi5rb2kuYWRtaW4udjEuTGVhc2VSZXNlcnZlEisKCHRha2VvdmVyGA4gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg4KBmFkdmljZRgPIAEoCRIoCgd2ZXJkaWN0GBAgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdCK8AQoMTGVhc2VSZXNlcnZlEg4KBnJ1bm5lchgBIAEoCRInCgRsZWZ0GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiwKCGxvd190aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgV0aWdodBgFIAEoCBIMCgR0ZXh0GAYgASgJIlkKFFByb21vdGVSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVmb3JjZRgCIAEoCBINCgVncm91cBgDIAEoCRITCgthY2NlcHRfbG9zcxgEIAEoCCI3ChVQcm9tb3RlUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIiChFBY2NlcHRMb3NzUmVxdWVzdBINCgVncm91cBgBIAEoCSJSChJBY2NlcHRMb3NzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCBIOCgZydW5uZXIYAyABKAkSDAoEdGV4dBgEIAEoCSIkChNEZW1vdGVNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjYKFERlbW90ZU1hc3RlclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiIwoSRWxlY3RNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjUKE0VsZWN0TWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChVTZXRNYWludGVuYW5jZVJlcXVlc3QSCgoCb24YASABKAgiOAoWU2V0TWFpbnRlbmFuY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjMKElN0YXJ0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiNQoTU3RhcnRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjIKEVN0b3BSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI0ChJTdG9wUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI3ChVSZXN0YXJ0UnVubmVyc1JlcXVlc3QSDwoHcnVubmVycxgBIAMoCRINCgVncm91cBgCIAEoCSI4ChZSZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiFgoUQ2FuY2VsUmVzdGFydFJlcXVlc3QiNwoVQ2FuY2VsUmVzdGFydFJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiOAoVUmVzdGFydFNlcnZpY2VSZXF1ZXN0Eg8KB3NlcnZpY2UYASABKAkSDgoGcnVubmVyGAIgASgJImAKFlJlc3RhcnRTZXJ2aWNlUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDgoGcnVubmVyGAIgASgJEg0KBWdyb3VwGAMgASgJEhUKDXJlc3RhcnRfb3JkZXIYBCABKAQiJQoTRm9yZ2V0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkiNgoURm9yZ2V0UnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCInChRGb3JnZXRTZXJ2aWNlUmVxdWVzdBIPCgdzZXJ2aWNlGAEgASgJIjcKFUZvcmdldFNlcnZpY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjUKFFJlY292ZXJSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSIpChVSZWNvdmVyUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQiOQoYQ29uZmlybVJ1bm5lckRvd25SZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSItChlDb25maXJtUnVubmVyRG93blJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIiQKElJlY29uZmlndXJlUmVxdWVzdBIOCgZydW5uZXIYASABKAkiJwoTUmVjb25maWd1cmVSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCIaChhUZXN0Tm90aWZpY2F0aW9uc1JlcXVlc3QiTgoZVGVzdE5vdGlmaWNhdGlvbnNSZXNwb25zZRIxCgdyZXN1bHRzGAEgAygLMiAua29pLmFkbWluLnYxLk5vdGlmaWNhdGlvblJlc3VsdCJXChJOb3RpZmljYXRpb25SZXN1bHQSDwoHZWxlY3RvchgBIAEoCRIPCgdzZXR0aW5nGAIgASgJEg8KB2ZhaWx1cmUYAyABKAkSDgoGYW5zd2VyGAQgASgJKnsKBUZhdWx0EhUKEUZBVUxUX1VOU1BFQ0lGSUVEEAASEwoPRkFVTFRfSE9TVF9ESUVTEAESFgoSRkFVTFRfRUxFQ1RPUl9ESUVTEAISFQoRRkFVTFRfUlVOTkVSX0RJRVMQAxIXChNGQVVMVF9TRVJWSUNFX0ZBSUxTEAQytxAKDEFkbWluU2VydmljZRJUCgpHZXRDbHVzdGVyEh8ua29pLmFkbWluLnYxLkdldENsdXN0ZXJSZXF1ZXN0GiAua29pLmFkbWluLnYxLkdldENsdXN0ZXJSZXNwb25zZSIDkAIBElwKDFdhdGNoQ2x1c3RlchIhLmtvaS5hZG1pbi52MS5XYXRjaENsdXN0ZXJSZXF1ZXN0GiIua29pLmFkbWluLnYxLldhdGNoQ2x1c3RlclJlc3BvbnNlIgOQAgEwARJLCgdHZXROb2RlEhwua29pLmFkbWluLnYxLkdldE5vZGVSZXF1ZXN0Gh0ua29pLmFkbWluLnYxLkdldE5vZGVSZXNwb25zZSIDkAIBElQKCkxpc3RFdmVudHMSHy5rb2kuYWRtaW4udjEuTGlzdEV2ZW50c1JlcXVlc3QaIC5rb2kuYWRtaW4udjEuTGlzdEV2ZW50c1Jlc3BvbnNlIgOQAgESWQoLV2F0Y2hFdmVudHMSIC5rb2kuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXF1ZXN0GiEua29pLmFkbWluLnYxLldhdGNoRXZlbnRzUmVzcG9uc2UiA5ACATABEloKDExpc3RGYWlsdXJlcxIhLmtvaS5hZG1pbi52MS5MaXN0RmFpbHVyZXNSZXF1ZXN0GiIua29pLmFkbWluLnYxLkxpc3RGYWlsdXJlc1Jlc3BvbnNlIgOQAgESSwoHRXhwbGFpbhIcLmtvaS5hZG1pbi52MS5FeHBsYWluUmVxdWVzdBodLmtvaS5hZG1pbi52MS5FeHBsYWluUmVzcG9uc2UiA5ACARJdCg1Qcm9tb3RlUnVubmVyEiIua29pLmFkbWluLnYxLlByb21vdGVSdW5uZXJSZXF1ZXN0GiMua29pLmFkbWluLnYxLlByb21vdGVSdW5uZXJSZXNwb25zZSIDkAICElQKCkFjY2VwdExvc3MSHy5rb2kuYWRtaW4udjEuQWNjZXB0TG9zc1JlcXVlc3QaIC5rb2kuYWRtaW4udjEuQWNjZXB0TG9zc1Jlc3BvbnNlIgOQAgISWgoMRGVtb3RlTWFzdGVyEiEua29pLmFkbWluLnYxLkRlbW90ZU1hc3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVzcG9uc2UiA5ACAhJXCgtFbGVjdE1hc3RlchIgLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuRWxlY3RNYXN0ZXJSZXNwb25zZSIDkAICEmAKDlNldE1haW50ZW5hbmNlEiMua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVxdWVzdBokLmtvaS5hZG1pbi52MS5TZXRNYWludGVuYW5jZVJlc3BvbnNlIgOQAgISVwoLU3RhcnRSdW5uZXISIC5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXF1ZXN0GiEua29pLmFkbWluLnYxLlN0YXJ0UnVubmVyUmVzcG9uc2UiA5ACAhJUCgpTdG9wUnVubmVyEh8ua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXF1ZXN0GiAua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXNwb25zZSIDkAICElsKDlJlc3RhcnRSdW5uZXJzEiMua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVxdWVzdBokLmtvaS5hZG1pbi52MS5SZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEl0KDUNhbmNlbFJlc3RhcnQSIi5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlcXVlc3QaIy5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlc3BvbnNlIgOQAgISWwoOUmVzdGFydFNlcnZpY2USIy5rb2kuYWRtaW4udjEuUmVzdGFydFNlcnZpY2VSZXF1ZXN0GiQua29pLmFkbWluLnYxLlJlc3RhcnRTZXJ2aWNlUmVzcG9uc2USWgoMRm9yZ2V0UnVubmVyEiEua29pLmFkbWluLnYxLkZvcmdldFJ1bm5lclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVzcG9uc2UiA5ACAhJdCg1Gb3JnZXRTZXJ2aWNlEiIua29pLmFkbWluLnYxLkZvcmdldFNlcnZpY2VSZXF1ZXN0GiMua29pLmFkbWluLnYxLkZvcmdldFNlcnZpY2VSZXNwb25zZSIDkAICElgKDVJlY292ZXJSdW5uZXISIi5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlc3BvbnNlEmkKEUNvbmZpcm1SdW5uZXJEb3duEiYua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBonLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlc3BvbnNlIgOQAgISUgoLUmVjb25maWd1cmUSIC5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXF1ZXN0GiEua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVzcG9uc2USZAoRVGVzdE5vdGlmaWNhdGlvbnMSJi5rb2kuYWRtaW4udjEuVGVzdE5vdGlmaWNhdGlvbnNSZXF1ZXN0Gicua29pLmFkbWluLnYxLlRlc3ROb3RpZmljYXRpb25zUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
+  fileDesc("CiBrb2kvYWRtaW4vdjEvYWRtaW5fc2VydmljZS5wcm90bxIMa29pLmFkbWluLnYxIhMKEUdldENsdXN0ZXJSZXF1ZXN0Ik8KEkdldENsdXN0ZXJSZXNwb25zZRIoCgdjbHVzdGVyGAEgASgLMhcua29pLmNsdXN0ZXIudjEuQ2x1c3RlchIPCgdlbGVjdG9yGAIgASgJIhUKE1dhdGNoQ2x1c3RlclJlcXVlc3QiUQoUV2F0Y2hDbHVzdGVyUmVzcG9uc2USKAoHY2x1c3RlchgBIAEoCzIXLmtvaS5jbHVzdGVyLnYxLkNsdXN0ZXISDwoHZWxlY3RvchgCIAEoCSIeCg5HZXROb2RlUmVxdWVzdBIMCgRuYW1lGAEgASgJInIKD0dldE5vZGVSZXNwb25zZRIoCgdlbGVjdG9yGAEgASgLMhcua29pLmNsdXN0ZXIudjEuRWxlY3RvchImCgZydW5uZXIYAiABKAsyFi5rb2kuY2x1c3Rlci52MS5SdW5uZXISDQoFYXNrZWQYAyABKAkiVAoRTGlzdEV2ZW50c1JlcXVlc3QSFAoMYWZ0ZXJfbnVtYmVyGAEgASgEEikKBXNpbmNlGAIgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcCJoChJMaXN0RXZlbnRzUmVzcG9uc2USJQoGZXZlbnRzGAEgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoJZmFpbG92ZXJzGAIgAygLMhgua29pLmNsdXN0ZXIudjEuRmFpbG92ZXIiKgoSV2F0Y2hFdmVudHNSZXF1ZXN0EhQKDGFmdGVyX251bWJlchgBIAEoBCJMChNXYXRjaEV2ZW50c1Jlc3BvbnNlEiUKBmV2ZW50cxgBIAMoCzIVLmtvaS5jbHVzdGVyLnYxLkV2ZW50Eg4KBmxlYWRlchgCIAEoCSIlChNMaXN0RmFpbHVyZXNSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCSJBChRMaXN0RmFpbHVyZXNSZXNwb25zZRIpCghmYWlsdXJlcxgBIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkZhaWx1cmUiPgoORXhwbGFpblJlcXVlc3QSDgoGcnVubmVyGAEgASgJEg0KBWVwb2NoGAIgASgEEg0KBWdyb3VwGAMgASgJIsABCglDYW5kaWRhdGUSDgoGcnVubmVyGAEgASgJEg4KBm1hc3RlchgCIAEoCBIRCgllbGVjdGFibGUYAyABKAgSDAoEcnVsZRgEIAEoCRIOCgZyZWFzb24YBSABKAkSKQoFc2luY2UYBiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEgwKBHJhbmsYByABKA0SKQoIc2VydmljZXMYCCADKAsyFy5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlIqsBCghGb3JlY2FzdBIiCgVmYXVsdBgBIAEoDjITLmtvaS5hZG1pbi52MS5GYXVsdBIPCgdzdWJqZWN0GAIgASgJEg4KBmxlYWRlchgDIAEoCRIOCgZtYXN0ZXIYBCABKAkSKwoIZmFpbG92ZXIYBSABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgGIAMoCRIMCgR0ZXh0GAcgASgJIqoECg9FeHBsYWluUmVzcG9uc2USDgoGbWFzdGVyGAEgASgJEg0KBWVwb2NoGAIgASgEEicKCGRlY2lzaW9uGAMgASgLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSJQoGZXZlbnRzGAQgAygLMhUua29pLmNsdXN0ZXIudjEuRXZlbnQSKwoKY2FuZGlkYXRlcxgFIAMoCzIXLmtvaS5hZG1pbi52MS5DYW5kaWRhdGUSKQoJZm9yZWNhc3RzGAYgAygLMhYua29pLmFkbWluLnYxLkZvcmVjYXN0Eg8KB3dhaXRpbmcYByABKAkSDwoHYmxvY2tlZBgIIAMoCRIPCgdlbGVjdG9yGAkgASgJEgwKBHRleHQYCiABKAkSNQoKcmVwbGljYXRlZBgLIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEhAKCHdhcm5pbmdzGAwgAygJEjEKDWxlYXNlX3Jlc2VydmUYDSABKAsyGi5rb2kuYWRtaW4udjEuTGVhc2VSZXNlcnZlEisKCHRha2VvdmVyGA4gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg4KBmFkdmljZRgPIAEoCRIoCgd2ZXJkaWN0GBAgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdBIsCgpzYWZlZ3VhcmRzGBEgAygLMhgua29pLmFkbWluLnYxLlNhZmVndWFyZHMirQEKClNhZmVndWFyZHMSDAoEaG9zdBgBIAEoCRIXCgpmZW5jZV9ob29rGAIgASgISACIAQESKgoId2F0Y2hkb2cYAyABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIdChVydW5uZXJfbWVtb3J5X3Byb2JsZW0YBCABKAkSHgoWZWxlY3Rvcl9tZW1vcnlfcHJvYmxlbRgFIAEoCUINCgtfZmVuY2VfaG9vayK8AQoMTGVhc2VSZXNlcnZlEg4KBnJ1bm5lchgBIAEoCRInCgRsZWZ0GAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEigKBWxlYXNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEiwKCGxvd190aW1lGAQgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBINCgV0aWdodBgFIAEoCBIMCgR0ZXh0GAYgASgJIlkKFFByb21vdGVSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVmb3JjZRgCIAEoCBINCgVncm91cBgDIAEoCRITCgthY2NlcHRfbG9zcxgEIAEoCCI3ChVQcm9tb3RlUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIiChFBY2NlcHRMb3NzUmVxdWVzdBINCgVncm91cBgBIAEoCSJSChJBY2NlcHRMb3NzUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCBIOCgZydW5uZXIYAyABKAkSDAoEdGV4dBgEIAEoCSIkChNEZW1vdGVNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjYKFERlbW90ZU1hc3RlclJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiIwoSRWxlY3RNYXN0ZXJSZXF1ZXN0Eg0KBWdyb3VwGAEgASgJIjUKE0VsZWN0TWFzdGVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCIjChVTZXRNYWludGVuYW5jZVJlcXVlc3QSCgoCb24YASABKAgiOAoWU2V0TWFpbnRlbmFuY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjMKElN0YXJ0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkSDQoFZ3JvdXAYAiABKAkiNQoTU3RhcnRSdW5uZXJSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjIKEVN0b3BSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSI0ChJTdG9wUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCI3ChVSZXN0YXJ0UnVubmVyc1JlcXVlc3QSDwoHcnVubmVycxgBIAMoCRINCgVncm91cBgCIAEoCSI4ChZSZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiFgoUQ2FuY2VsUmVzdGFydFJlcXVlc3QiNwoVQ2FuY2VsUmVzdGFydFJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEEgwKBGhlbGQYAiABKAgiOAoVUmVzdGFydFNlcnZpY2VSZXF1ZXN0Eg8KB3NlcnZpY2UYASABKAkSDgoGcnVubmVyGAIgASgJImAKFlJlc3RhcnRTZXJ2aWNlUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDgoGcnVubmVyGAIgASgJEg0KBWdyb3VwGAMgASgJEhUKDXJlc3RhcnRfb3JkZXIYBCABKAQiJQoTRm9yZ2V0UnVubmVyUmVxdWVzdBIOCgZydW5uZXIYASABKAkiNgoURm9yZ2V0UnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQSDAoEaGVsZBgCIAEoCCInChRGb3JnZXRTZXJ2aWNlUmVxdWVzdBIPCgdzZXJ2aWNlGAEgASgJIjcKFUZvcmdldFNlcnZpY2VSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBBIMCgRoZWxkGAIgASgIIjUKFFJlY292ZXJSdW5uZXJSZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSIpChVSZWNvdmVyUnVubmVyUmVzcG9uc2USEAoIcmV2aXNpb24YASABKAQiOQoYQ29uZmlybVJ1bm5lckRvd25SZXF1ZXN0Eg4KBnJ1bm5lchgBIAEoCRINCgVncm91cBgCIAEoCSItChlDb25maXJtUnVubmVyRG93blJlc3BvbnNlEhAKCHJldmlzaW9uGAEgASgEIiQKElJlY29uZmlndXJlUmVxdWVzdBIOCgZydW5uZXIYASABKAkiJwoTUmVjb25maWd1cmVSZXNwb25zZRIQCghyZXZpc2lvbhgBIAEoBCIaChhUZXN0Tm90aWZpY2F0aW9uc1JlcXVlc3QiTgoZVGVzdE5vdGlmaWNhdGlvbnNSZXNwb25zZRIxCgdyZXN1bHRzGAEgAygLMiAua29pLmFkbWluLnYxLk5vdGlmaWNhdGlvblJlc3VsdCJXChJOb3RpZmljYXRpb25SZXN1bHQSDwoHZWxlY3RvchgBIAEoCRIPCgdzZXR0aW5nGAIgASgJEg8KB2ZhaWx1cmUYAyABKAkSDgoGYW5zd2VyGAQgASgJKnsKBUZhdWx0EhUKEUZBVUxUX1VOU1BFQ0lGSUVEEAASEwoPRkFVTFRfSE9TVF9ESUVTEAESFgoSRkFVTFRfRUxFQ1RPUl9ESUVTEAISFQoRRkFVTFRfUlVOTkVSX0RJRVMQAxIXChNGQVVMVF9TRVJWSUNFX0ZBSUxTEAQytxAKDEFkbWluU2VydmljZRJUCgpHZXRDbHVzdGVyEh8ua29pLmFkbWluLnYxLkdldENsdXN0ZXJSZXF1ZXN0GiAua29pLmFkbWluLnYxLkdldENsdXN0ZXJSZXNwb25zZSIDkAIBElwKDFdhdGNoQ2x1c3RlchIhLmtvaS5hZG1pbi52MS5XYXRjaENsdXN0ZXJSZXF1ZXN0GiIua29pLmFkbWluLnYxLldhdGNoQ2x1c3RlclJlc3BvbnNlIgOQAgEwARJLCgdHZXROb2RlEhwua29pLmFkbWluLnYxLkdldE5vZGVSZXF1ZXN0Gh0ua29pLmFkbWluLnYxLkdldE5vZGVSZXNwb25zZSIDkAIBElQKCkxpc3RFdmVudHMSHy5rb2kuYWRtaW4udjEuTGlzdEV2ZW50c1JlcXVlc3QaIC5rb2kuYWRtaW4udjEuTGlzdEV2ZW50c1Jlc3BvbnNlIgOQAgESWQoLV2F0Y2hFdmVudHMSIC5rb2kuYWRtaW4udjEuV2F0Y2hFdmVudHNSZXF1ZXN0GiEua29pLmFkbWluLnYxLldhdGNoRXZlbnRzUmVzcG9uc2UiA5ACATABEloKDExpc3RGYWlsdXJlcxIhLmtvaS5hZG1pbi52MS5MaXN0RmFpbHVyZXNSZXF1ZXN0GiIua29pLmFkbWluLnYxLkxpc3RGYWlsdXJlc1Jlc3BvbnNlIgOQAgESSwoHRXhwbGFpbhIcLmtvaS5hZG1pbi52MS5FeHBsYWluUmVxdWVzdBodLmtvaS5hZG1pbi52MS5FeHBsYWluUmVzcG9uc2UiA5ACARJdCg1Qcm9tb3RlUnVubmVyEiIua29pLmFkbWluLnYxLlByb21vdGVSdW5uZXJSZXF1ZXN0GiMua29pLmFkbWluLnYxLlByb21vdGVSdW5uZXJSZXNwb25zZSIDkAICElQKCkFjY2VwdExvc3MSHy5rb2kuYWRtaW4udjEuQWNjZXB0TG9zc1JlcXVlc3QaIC5rb2kuYWRtaW4udjEuQWNjZXB0TG9zc1Jlc3BvbnNlIgOQAgISWgoMRGVtb3RlTWFzdGVyEiEua29pLmFkbWluLnYxLkRlbW90ZU1hc3RlclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRGVtb3RlTWFzdGVyUmVzcG9uc2UiA5ACAhJXCgtFbGVjdE1hc3RlchIgLmtvaS5hZG1pbi52MS5FbGVjdE1hc3RlclJlcXVlc3QaIS5rb2kuYWRtaW4udjEuRWxlY3RNYXN0ZXJSZXNwb25zZSIDkAICEmAKDlNldE1haW50ZW5hbmNlEiMua29pLmFkbWluLnYxLlNldE1haW50ZW5hbmNlUmVxdWVzdBokLmtvaS5hZG1pbi52MS5TZXRNYWludGVuYW5jZVJlc3BvbnNlIgOQAgISVwoLU3RhcnRSdW5uZXISIC5rb2kuYWRtaW4udjEuU3RhcnRSdW5uZXJSZXF1ZXN0GiEua29pLmFkbWluLnYxLlN0YXJ0UnVubmVyUmVzcG9uc2UiA5ACAhJUCgpTdG9wUnVubmVyEh8ua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXF1ZXN0GiAua29pLmFkbWluLnYxLlN0b3BSdW5uZXJSZXNwb25zZSIDkAICElsKDlJlc3RhcnRSdW5uZXJzEiMua29pLmFkbWluLnYxLlJlc3RhcnRSdW5uZXJzUmVxdWVzdBokLmtvaS5hZG1pbi52MS5SZXN0YXJ0UnVubmVyc1Jlc3BvbnNlEl0KDUNhbmNlbFJlc3RhcnQSIi5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlcXVlc3QaIy5rb2kuYWRtaW4udjEuQ2FuY2VsUmVzdGFydFJlc3BvbnNlIgOQAgISWwoOUmVzdGFydFNlcnZpY2USIy5rb2kuYWRtaW4udjEuUmVzdGFydFNlcnZpY2VSZXF1ZXN0GiQua29pLmFkbWluLnYxLlJlc3RhcnRTZXJ2aWNlUmVzcG9uc2USWgoMRm9yZ2V0UnVubmVyEiEua29pLmFkbWluLnYxLkZvcmdldFJ1bm5lclJlcXVlc3QaIi5rb2kuYWRtaW4udjEuRm9yZ2V0UnVubmVyUmVzcG9uc2UiA5ACAhJdCg1Gb3JnZXRTZXJ2aWNlEiIua29pLmFkbWluLnYxLkZvcmdldFNlcnZpY2VSZXF1ZXN0GiMua29pLmFkbWluLnYxLkZvcmdldFNlcnZpY2VSZXNwb25zZSIDkAICElgKDVJlY292ZXJSdW5uZXISIi5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlcXVlc3QaIy5rb2kuYWRtaW4udjEuUmVjb3ZlclJ1bm5lclJlc3BvbnNlEmkKEUNvbmZpcm1SdW5uZXJEb3duEiYua29pLmFkbWluLnYxLkNvbmZpcm1SdW5uZXJEb3duUmVxdWVzdBonLmtvaS5hZG1pbi52MS5Db25maXJtUnVubmVyRG93blJlc3BvbnNlIgOQAgISUgoLUmVjb25maWd1cmUSIC5rb2kuYWRtaW4udjEuUmVjb25maWd1cmVSZXF1ZXN0GiEua29pLmFkbWluLnYxLlJlY29uZmlndXJlUmVzcG9uc2USZAoRVGVzdE5vdGlmaWNhdGlvbnMSJi5rb2kuYWRtaW4udjEuVGVzdE5vdGlmaWNhdGlvbnNSZXF1ZXN0Gicua29pLmFkbWluLnYxLlRlc3ROb3RpZmljYXRpb25zUmVzcG9uc2ViBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_cluster, file_koi_cluster_v1_event, file_koi_cluster_v1_runner, file_koi_cluster_v1_service]);
 
 /**
  * Requests the state of the cluster.
@@ -320,7 +320,7 @@ export const ListFailuresResponseSchema: GenMessage<ListFailuresResponse> = /*@_
  */
 export type ExplainRequest = Message<"koi.admin.v1.ExplainRequest"> & {
   /**
-   * The runner to explain. Empty: all runners.
+   * The runner to explain, or a host that only votes. Empty: all runners.
    *
    * @generated from field: string runner = 1;
    */
@@ -599,6 +599,13 @@ export type ExplainResponse = Message<"koi.admin.v1.ExplainResponse"> & {
    * @generated from field: koi.cluster.v1.Verdict verdict = 16;
    */
   verdict?: Verdict | undefined;
+
+  /**
+   * All hosts that report any safeguards, or the requested one, by name. Only if the present is explained.
+   *
+   * @generated from field: repeated koi.admin.v1.Safeguards safeguards = 17;
+   */
+  safeguards: Safeguards[];
 };
 
 /**
@@ -607,6 +614,55 @@ export type ExplainResponse = Message<"koi.admin.v1.ExplainResponse"> & {
  */
 export const ExplainResponseSchema: GenMessage<ExplainResponse> = /*@__PURE__*/
   messageDesc(file_koi_admin_v1_admin_service, 15);
+
+/**
+ * What protects a host if it hangs or lacks memory. A daemon that is not heard, or has an earlier version of koi, adds nothing.
+ *
+ * @generated from message koi.admin.v1.Safeguards
+ */
+export type Safeguards = Message<"koi.admin.v1.Safeguards"> & {
+  /**
+   * The host's name.
+   *
+   * @generated from field: string host = 1;
+   */
+  host: string;
+
+  /**
+   * Whether runner.fence is set. Absent: nothing is known of a koi-runner on this host.
+   *
+   * @generated from field: optional bool fence_hook = 2;
+   */
+  fenceHook?: boolean | undefined;
+
+  /**
+   * Its watchdog. Absent: runner.watchdog is not set, or fence_hook is absent.
+   *
+   * @generated from field: koi.cluster.v1.Watchdog watchdog = 3;
+   */
+  watchdog?: Watchdog | undefined;
+
+  /**
+   * Which part of koi-runner's protection against a lack of memory the host refuses, with the remedy. Empty: none is known.
+   *
+   * @generated from field: string runner_memory_problem = 4;
+   */
+  runnerMemoryProblem: string;
+
+  /**
+   * The same for koi-elector.
+   *
+   * @generated from field: string elector_memory_problem = 5;
+   */
+  electorMemoryProblem: string;
+};
+
+/**
+ * Describes the message koi.admin.v1.Safeguards.
+ * Use `create(SafeguardsSchema)` to create a new message.
+ */
+export const SafeguardsSchema: GenMessage<Safeguards> = /*@__PURE__*/
+  messageDesc(file_koi_admin_v1_admin_service, 16);
 
 /**
  * The least that was left of a master's lease when it was renewed. Each runner remembers this until it restarts.
@@ -662,7 +718,7 @@ export type LeaseReserve = Message<"koi.admin.v1.LeaseReserve"> & {
  * Use `create(LeaseReserveSchema)` to create a new message.
  */
 export const LeaseReserveSchema: GenMessage<LeaseReserve> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 16);
+  messageDesc(file_koi_admin_v1_admin_service, 17);
 
 /**
  * Requests that a runner becomes master.
@@ -707,7 +763,7 @@ export type PromoteRunnerRequest = Message<"koi.admin.v1.PromoteRunnerRequest"> 
  * Use `create(PromoteRunnerRequestSchema)` to create a new message.
  */
 export const PromoteRunnerRequestSchema: GenMessage<PromoteRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 17);
+  messageDesc(file_koi_admin_v1_admin_service, 18);
 
 /**
  * Confirms that the command is committed.
@@ -735,7 +791,7 @@ export type PromoteRunnerResponse = Message<"koi.admin.v1.PromoteRunnerResponse"
  * Use `create(PromoteRunnerResponseSchema)` to create a new message.
  */
 export const PromoteRunnerResponseSchema: GenMessage<PromoteRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 18);
+  messageDesc(file_koi_admin_v1_admin_service, 19);
 
 /**
  * Requests that the host with the most data becomes master, even without some confirmed commits.
@@ -756,7 +812,7 @@ export type AcceptLossRequest = Message<"koi.admin.v1.AcceptLossRequest"> & {
  * Use `create(AcceptLossRequestSchema)` to create a new message.
  */
 export const AcceptLossRequestSchema: GenMessage<AcceptLossRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 19);
+  messageDesc(file_koi_admin_v1_admin_service, 20);
 
 /**
  * Confirms that the command is committed, and names the leader's choice.
@@ -798,7 +854,7 @@ export type AcceptLossResponse = Message<"koi.admin.v1.AcceptLossResponse"> & {
  * Use `create(AcceptLossResponseSchema)` to create a new message.
  */
 export const AcceptLossResponseSchema: GenMessage<AcceptLossResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 20);
+  messageDesc(file_koi_admin_v1_admin_service, 21);
 
 /**
  * Requests manual mode without a master.
@@ -819,7 +875,7 @@ export type DemoteMasterRequest = Message<"koi.admin.v1.DemoteMasterRequest"> & 
  * Use `create(DemoteMasterRequestSchema)` to create a new message.
  */
 export const DemoteMasterRequestSchema: GenMessage<DemoteMasterRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 21);
+  messageDesc(file_koi_admin_v1_admin_service, 22);
 
 /**
  * Confirms that the command is committed.
@@ -847,7 +903,7 @@ export type DemoteMasterResponse = Message<"koi.admin.v1.DemoteMasterResponse"> 
  * Use `create(DemoteMasterResponseSchema)` to create a new message.
  */
 export const DemoteMasterResponseSchema: GenMessage<DemoteMasterResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 22);
+  messageDesc(file_koi_admin_v1_admin_service, 23);
 
 /**
  * Requests the end of manual mode.
@@ -868,7 +924,7 @@ export type ElectMasterRequest = Message<"koi.admin.v1.ElectMasterRequest"> & {
  * Use `create(ElectMasterRequestSchema)` to create a new message.
  */
 export const ElectMasterRequestSchema: GenMessage<ElectMasterRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 23);
+  messageDesc(file_koi_admin_v1_admin_service, 24);
 
 /**
  * Confirms that the command is committed.
@@ -896,7 +952,7 @@ export type ElectMasterResponse = Message<"koi.admin.v1.ElectMasterResponse"> & 
  * Use `create(ElectMasterResponseSchema)` to create a new message.
  */
 export const ElectMasterResponseSchema: GenMessage<ElectMasterResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 24);
+  messageDesc(file_koi_admin_v1_admin_service, 25);
 
 /**
  * Requests the start or end of maintenance.
@@ -917,7 +973,7 @@ export type SetMaintenanceRequest = Message<"koi.admin.v1.SetMaintenanceRequest"
  * Use `create(SetMaintenanceRequestSchema)` to create a new message.
  */
 export const SetMaintenanceRequestSchema: GenMessage<SetMaintenanceRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 25);
+  messageDesc(file_koi_admin_v1_admin_service, 26);
 
 /**
  * Confirms that the command is committed. Runners receive it at once, with their next assignment.
@@ -945,7 +1001,7 @@ export type SetMaintenanceResponse = Message<"koi.admin.v1.SetMaintenanceRespons
  * Use `create(SetMaintenanceResponseSchema)` to create a new message.
  */
 export const SetMaintenanceResponseSchema: GenMessage<SetMaintenanceResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 26);
+  messageDesc(file_koi_admin_v1_admin_service, 27);
 
 /**
  * Requests the start of a stopped runner's services.
@@ -973,7 +1029,7 @@ export type StartRunnerRequest = Message<"koi.admin.v1.StartRunnerRequest"> & {
  * Use `create(StartRunnerRequestSchema)` to create a new message.
  */
 export const StartRunnerRequestSchema: GenMessage<StartRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 27);
+  messageDesc(file_koi_admin_v1_admin_service, 28);
 
 /**
  * Confirms that the command is committed.
@@ -1001,7 +1057,7 @@ export type StartRunnerResponse = Message<"koi.admin.v1.StartRunnerResponse"> & 
  * Use `create(StartRunnerResponseSchema)` to create a new message.
  */
 export const StartRunnerResponseSchema: GenMessage<StartRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 28);
+  messageDesc(file_koi_admin_v1_admin_service, 29);
 
 /**
  * Requests the stop of a runner's services.
@@ -1029,7 +1085,7 @@ export type StopRunnerRequest = Message<"koi.admin.v1.StopRunnerRequest"> & {
  * Use `create(StopRunnerRequestSchema)` to create a new message.
  */
 export const StopRunnerRequestSchema: GenMessage<StopRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 29);
+  messageDesc(file_koi_admin_v1_admin_service, 30);
 
 /**
  * Confirms that the command is committed.
@@ -1057,7 +1113,7 @@ export type StopRunnerResponse = Message<"koi.admin.v1.StopRunnerResponse"> & {
  * Use `create(StopRunnerResponseSchema)` to create a new message.
  */
 export const StopRunnerResponseSchema: GenMessage<StopRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 30);
+  messageDesc(file_koi_admin_v1_admin_service, 31);
 
 /**
  * Requests a rolling restart.
@@ -1085,7 +1141,7 @@ export type RestartRunnersRequest = Message<"koi.admin.v1.RestartRunnersRequest"
  * Use `create(RestartRunnersRequestSchema)` to create a new message.
  */
 export const RestartRunnersRequestSchema: GenMessage<RestartRunnersRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 31);
+  messageDesc(file_koi_admin_v1_admin_service, 32);
 
 /**
  * Confirms that the command is committed.
@@ -1113,7 +1169,7 @@ export type RestartRunnersResponse = Message<"koi.admin.v1.RestartRunnersRespons
  * Use `create(RestartRunnersResponseSchema)` to create a new message.
  */
 export const RestartRunnersResponseSchema: GenMessage<RestartRunnersResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 32);
+  messageDesc(file_koi_admin_v1_admin_service, 33);
 
 /**
  * Requests the end of a rolling restart.
@@ -1128,7 +1184,7 @@ export type CancelRestartRequest = Message<"koi.admin.v1.CancelRestartRequest"> 
  * Use `create(CancelRestartRequestSchema)` to create a new message.
  */
 export const CancelRestartRequestSchema: GenMessage<CancelRestartRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 33);
+  messageDesc(file_koi_admin_v1_admin_service, 34);
 
 /**
  * Confirms that the command is committed.
@@ -1156,7 +1212,7 @@ export type CancelRestartResponse = Message<"koi.admin.v1.CancelRestartResponse"
  * Use `create(CancelRestartResponseSchema)` to create a new message.
  */
 export const CancelRestartResponseSchema: GenMessage<CancelRestartResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 34);
+  messageDesc(file_koi_admin_v1_admin_service, 35);
 
 /**
  * Requests the restart of one service in place.
@@ -1184,7 +1240,7 @@ export type RestartServiceRequest = Message<"koi.admin.v1.RestartServiceRequest"
  * Use `create(RestartServiceRequestSchema)` to create a new message.
  */
 export const RestartServiceRequestSchema: GenMessage<RestartServiceRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 35);
+  messageDesc(file_koi_admin_v1_admin_service, 36);
 
 /**
  * Confirms that the leader sends the order to a runner.
@@ -1226,7 +1282,7 @@ export type RestartServiceResponse = Message<"koi.admin.v1.RestartServiceRespons
  * Use `create(RestartServiceResponseSchema)` to create a new message.
  */
 export const RestartServiceResponseSchema: GenMessage<RestartServiceResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 36);
+  messageDesc(file_koi_admin_v1_admin_service, 37);
 
 /**
  * Requests that a runner is forgotten.
@@ -1247,7 +1303,7 @@ export type ForgetRunnerRequest = Message<"koi.admin.v1.ForgetRunnerRequest"> & 
  * Use `create(ForgetRunnerRequestSchema)` to create a new message.
  */
 export const ForgetRunnerRequestSchema: GenMessage<ForgetRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 37);
+  messageDesc(file_koi_admin_v1_admin_service, 38);
 
 /**
  * Confirms that the command is committed.
@@ -1275,7 +1331,7 @@ export type ForgetRunnerResponse = Message<"koi.admin.v1.ForgetRunnerResponse"> 
  * Use `create(ForgetRunnerResponseSchema)` to create a new message.
  */
 export const ForgetRunnerResponseSchema: GenMessage<ForgetRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 38);
+  messageDesc(file_koi_admin_v1_admin_service, 39);
 
 /**
  * Requests that a service is forgotten, in all groups.
@@ -1296,7 +1352,7 @@ export type ForgetServiceRequest = Message<"koi.admin.v1.ForgetServiceRequest"> 
  * Use `create(ForgetServiceRequestSchema)` to create a new message.
  */
 export const ForgetServiceRequestSchema: GenMessage<ForgetServiceRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 39);
+  messageDesc(file_koi_admin_v1_admin_service, 40);
 
 /**
  * Confirms that the command is committed.
@@ -1324,7 +1380,7 @@ export type ForgetServiceResponse = Message<"koi.admin.v1.ForgetServiceResponse"
  * Use `create(ForgetServiceResponseSchema)` to create a new message.
  */
 export const ForgetServiceResponseSchema: GenMessage<ForgetServiceResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 40);
+  messageDesc(file_koi_admin_v1_admin_service, 41);
 
 /**
  * Requests that failures are forgotten.
@@ -1352,7 +1408,7 @@ export type RecoverRunnerRequest = Message<"koi.admin.v1.RecoverRunnerRequest"> 
  * Use `create(RecoverRunnerRequestSchema)` to create a new message.
  */
 export const RecoverRunnerRequestSchema: GenMessage<RecoverRunnerRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 41);
+  messageDesc(file_koi_admin_v1_admin_service, 42);
 
 /**
  * Confirms that the command is committed.
@@ -1373,7 +1429,7 @@ export type RecoverRunnerResponse = Message<"koi.admin.v1.RecoverRunnerResponse"
  * Use `create(RecoverRunnerResponseSchema)` to create a new message.
  */
 export const RecoverRunnerResponseSchema: GenMessage<RecoverRunnerResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 42);
+  messageDesc(file_koi_admin_v1_admin_service, 43);
 
 /**
  * Confirms that a runner is down.
@@ -1402,7 +1458,7 @@ export type ConfirmRunnerDownRequest = Message<"koi.admin.v1.ConfirmRunnerDownRe
  * Use `create(ConfirmRunnerDownRequestSchema)` to create a new message.
  */
 export const ConfirmRunnerDownRequestSchema: GenMessage<ConfirmRunnerDownRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 43);
+  messageDesc(file_koi_admin_v1_admin_service, 44);
 
 /**
  * Confirms that the command is committed.
@@ -1423,7 +1479,7 @@ export type ConfirmRunnerDownResponse = Message<"koi.admin.v1.ConfirmRunnerDownR
  * Use `create(ConfirmRunnerDownResponseSchema)` to create a new message.
  */
 export const ConfirmRunnerDownResponseSchema: GenMessage<ConfirmRunnerDownResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 44);
+  messageDesc(file_koi_admin_v1_admin_service, 45);
 
 /**
  * Requests that the configuration file is read again.
@@ -1444,7 +1500,7 @@ export type ReconfigureRequest = Message<"koi.admin.v1.ReconfigureRequest"> & {
  * Use `create(ReconfigureRequestSchema)` to create a new message.
  */
 export const ReconfigureRequestSchema: GenMessage<ReconfigureRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 45);
+  messageDesc(file_koi_admin_v1_admin_service, 46);
 
 /**
  * Confirms that the command is committed.
@@ -1465,7 +1521,7 @@ export type ReconfigureResponse = Message<"koi.admin.v1.ReconfigureResponse"> & 
  * Use `create(ReconfigureResponseSchema)` to create a new message.
  */
 export const ReconfigureResponseSchema: GenMessage<ReconfigureResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 46);
+  messageDesc(file_koi_admin_v1_admin_service, 47);
 
 /**
  * Requests test messages from all electors.
@@ -1480,7 +1536,7 @@ export type TestNotificationsRequest = Message<"koi.admin.v1.TestNotificationsRe
  * Use `create(TestNotificationsRequestSchema)` to create a new message.
  */
 export const TestNotificationsRequestSchema: GenMessage<TestNotificationsRequest> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 47);
+  messageDesc(file_koi_admin_v1_admin_service, 48);
 
 /**
  * Returns the results of the test messages.
@@ -1501,7 +1557,7 @@ export type TestNotificationsResponse = Message<"koi.admin.v1.TestNotificationsR
  * Use `create(TestNotificationsResponseSchema)` to create a new message.
  */
 export const TestNotificationsResponseSchema: GenMessage<TestNotificationsResponse> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 48);
+  messageDesc(file_koi_admin_v1_admin_service, 49);
 
 /**
  * The result of one test message.
@@ -1543,7 +1599,7 @@ export type NotificationResult = Message<"koi.admin.v1.NotificationResult"> & {
  * Use `create(NotificationResultSchema)` to create a new message.
  */
 export const NotificationResultSchema: GenMessage<NotificationResult> = /*@__PURE__*/
-  messageDesc(file_koi_admin_v1_admin_service, 49);
+  messageDesc(file_koi_admin_v1_admin_service, 50);
 
 /**
  * The kind of a single failure.

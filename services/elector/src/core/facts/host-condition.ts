@@ -17,6 +17,8 @@ export interface HostCondition {
   readonly stopping?: boolean | undefined;
   /** How long the last write of its record took. Absent: it was quick, or is long ago. */
   readonly slowWrite?: Duration | undefined;
+  /** Which part of its protection against a lack of memory the host refuses, with the remedy. Absent: none. */
+  readonly memoryProblem?: string | undefined;
 }
 
 /** The notifications of a leader that the charter may not have yet, by the numbers of their events. */

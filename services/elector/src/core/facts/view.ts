@@ -205,6 +205,13 @@ export interface CandidateView {
   readonly services: readonly ServiceView[];
 }
 
+/** What protects a host if it hangs or lacks memory, as far as its daemons are heard. */
+export interface SafeguardsView extends Pick<Report, 'fenceHook' | 'watchdog'> {
+  readonly host: string;
+  readonly runnerMemoryProblem: string | undefined;
+  readonly electorMemoryProblem: string | undefined;
+}
+
 /** The lowest point of all runners' leases. */
 export interface LeaseReserve extends LeaseLow {
   readonly runner: string;
@@ -227,6 +234,8 @@ export interface ExplainView
   readonly events: readonly Decision[];
   /** For the present epoch only: the master first, then the others by rank. */
   readonly candidates: readonly CandidateView[];
+  /** For the present epoch only. */
+  readonly safeguards?: readonly SafeguardsView[];
   readonly leaseReserve?: LeaseReserve | undefined;
   /** Why other times would suit this cluster better. Empty or absent: there is no sign of that. */
   readonly advice?: string;

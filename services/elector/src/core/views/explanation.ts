@@ -15,13 +15,14 @@ import { isChoice } from '../timeline/failovers.ts';
 import { withEvents } from '../timeline/timeline-writer.ts';
 import { describeCluster } from './cluster-view.ts';
 import { leaseReserve } from './lease-reserve.ts';
+import { safeguardsOf, watchdogWarnings } from './safeguards.ts';
 import { timesAdvice } from './times-advice.ts';
 import { verdictOf } from './verdict.ts';
 import type { ViewSource } from './view-source.ts';
 
 /**
  * Answers `koi-admin why`: who is master and why, at present (epoch 0 or the current one) or in an earlier epoch.
- * `runner` narrows the answer about the present to one runner. Returns a refusal for an unknown runner or epoch.
+ * `runner` narrows the answer about the present to one host. Returns a refusal for an unknown host or epoch.
  */
 export function explain(
   source: ViewSource,
@@ -30,7 +31,8 @@ export function explain(
 ): ExplainView | ExplainRefusal {
   const { charter = foundingCharter() } = source;
   const { runners } = charter;
-  if (runner !== undefined && !runners.includes(runner)) {
+  const votes = source.options.electors.some(({ name }) => name === runner);
+  if (runner !== undefined && !runners.includes(runner) && !votes) {
     return {
       kind: 'refused',
       reason: 'RUNNER_UNKNOWN',
@@ -59,8 +61,12 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     (each) => runner === undefined || each.runner === runner,
   );
   const asked = candidates.find((each) => each.runner === runner && !each.master);
-  const text =
+  const ofRunners =
     asked === undefined ? describePresent(source, decision, waiting) : describeCandidate(asked);
+  const isWitness = runner !== undefined && candidates.length === 0;
+  const text = isWitness
+    ? `${runner} cannot be master: it votes, but is no known runner`
+    : ofRunners;
   const present = {
     master,
     epoch,
@@ -68,7 +74,8 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     blocked,
     takeover,
     replicated,
-    warnings,
+    warnings: [...warnings, ...watchdogWarnings(source)],
+    safeguards: safeguardsOf(source).filter(({ host }) => runner === undefined || host === runner),
     verdict: verdictOf({ ...view, name: source.charter?.seenBy }),
     leaseReserve: leaseReserve(source),
     advice: timesAdvice({ ...source, events: decisions, leaders: leadersOf(source) }),

@@ -12,6 +12,7 @@ import {
   lackedServices,
 } from '../choice/service-differences.ts';
 import type { ClusterView } from '../facts/view.ts';
+import { heardRunners } from './heard-runners.ts';
 import type { ViewSource } from './view-source.ts';
 
 /**
@@ -22,13 +23,6 @@ const CLOCK_ERROR_MAX: Duration = 60_000;
 
 const REMEDY =
   '`koi-setup copy-services` makes them the same, or runner.differs in koi.yaml says that this is meant';
-
-function heardRunners({ roster, now }: ViewSource): readonly ReportedEntry[] {
-  return roster
-    .all()
-    .filter((entry) => roster.heard(entry, now))
-    .toSorted((a, b) => (a.name < b.name ? -1 : 1));
-}
 
 /**
  * Returns warnings about the services of one group, such as those that are down, differ from the master's, are

@@ -2,6 +2,8 @@
 import { fromBinary, toBinary } from '@bufbuild/protobuf';
 import { ClusterSchema, ElectorRole } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Event, EventKind, EventSchema } from '@koi/gen/koi/cluster/v1/event_pb';
+import { WatchdogState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import type { Decision } from '../../core/facts/charter.ts';
 import type { ClusterView } from '../../core/facts/view.ts';
@@ -74,4 +76,16 @@ test('the compiler names each field that a view would leave empty, also within a
   >;
   // @ts-expect-error: this view has `why` where the API has `reason`, and lacks the other fields
   t.is(viewToWire(EventSchema, view).rejected[0]?.reason, '');
+});
+
+test('a runner shows its fence hook and its watchdog only while it is heard', (t) => {
+  const watchdog = { device: 'softdog', state: 'armed', problem: '', shortest: 1_000 } as const;
+  const report = reportOf(1, { fenceHook: false, watchdog });
+  const shown = (state: 'master' | 'disconnected') => {
+    const runners = [{ name: 'b', state, report, reportAge: 0, stopped: false, rejected: '' }];
+    const [runner] = clusterToWire('shop', { ...VIEW, runners }).runners;
+    return [runner?.fenceHook, runner?.watchdog?.state];
+  };
+  t.deepEqual(shown('master'), [false, WatchdogState.ARMED]);
+  t.deepEqual(shown('disconnected'), [undefined, undefined]);
 });

@@ -113,6 +113,7 @@ function withReport({ report, ...runner }: RunnerView) {
   return {
     ...report,
     ...runner,
+    ...(runner.state === 'disconnected' && { fenceHook: undefined, watchdog: undefined }),
     longestAway: standstill?.longest,
     // The report has the time since the standstill as of its sending, so the report's age is added.
     sinceAway: standstill && standstill.since + (runner.reportAge ?? 0),

@@ -153,6 +153,7 @@ const requestBody: Arbitrary<RequestBody> = fc.oneof(
       diskProblem: 'it is full',
       stopping: true,
       slowWrite: 800,
+      memoryProblem: 'it may be killed first',
       deliveries: { sending: [7], sent: [6, 8] },
     } as const),
   }),

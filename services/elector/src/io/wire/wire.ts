@@ -128,6 +128,7 @@ const condition = w.message('condition', {
   http: { ...httpReach, fromWire: (wire: WireHttpReach) => httpReach.find(wire) ?? 'unset' },
   httpProblem: w.text,
   diskProblem: w.text,
+  memoryProblem: w.maybe(w.text),
   stopping: w.maybe(w.flag),
   slowWrite: w.maybe(w.duration),
   deliveries: w.maybe(

@@ -1,0 +1,40 @@
+// Shows the hosts' watchdogs, and the daemons that their host does not protect against a lack of memory.
+import type { Safeguards } from '@koi/gen/koi/admin/v1/admin_service_pb';
+import { WatchdogState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { type Span, span } from '@koi/lib/terminal/page';
+
+const STATES: Readonly<Partial<Record<WatchdogState, string>>> = {
+  [WatchdogState.ARMED]: 'armed',
+  [WatchdogState.IDLE]: 'idle',
+  [WatchdogState.FAILED]: 'failed',
+};
+
+/** Returns the lines on these hosts. If none has a watchdog, only `isFull` says so. */
+export function safeguardLines(hosts: readonly Safeguards[], isFull: boolean): readonly Span[] {
+  return [...watchdogLines(hosts, isFull), ...memoryLines(hosts)];
+}
+
+function watchdogLines(hosts: readonly Safeguards[], isFull: boolean): readonly Span[] {
+  const known = hosts.filter(({ fenceHook }) => fenceHook !== undefined);
+  if (!known.some(({ watchdog }) => isFull || watchdog !== undefined)) return [];
+  const parts = known.map(({ host, watchdog }) =>
+    watchdog === undefined
+      ? `not set on ${host}`
+      : `${STATES[watchdog.state] ?? 'set'} on ${host} (${watchdog.device})`,
+  );
+  return [span(`watchdog: ${parts.join(', ')}`)];
+}
+
+/** Hosts are mostly alike, so each problem has one line, with all daemons that have it. */
+function memoryLines(hosts: readonly Safeguards[]): readonly Span[] {
+  const problems = [
+    ...hosts.map(({ host, runnerMemoryProblem: text }) => ({ daemon: 'runner', host, text })),
+    ...hosts.map(({ host, electorMemoryProblem: text }) => ({ daemon: 'elector', host, text })),
+  ].filter(({ text }) => text !== '');
+  return [...Map.groupBy(problems, ({ text }) => text)].map(([text, alike]) => {
+    const daemons = [...Map.groupBy(alike, ({ daemon }) => daemon)].map(
+      ([daemon, places]) => `koi-${daemon} on ${places.map(({ host }) => host).join(', ')}`,
+    );
+    return span(`memory protection refused for ${daemons.join(' and ')}: ${text}`);
+  });
+}

@@ -1,0 +1,69 @@
+// Shows what protects each host if it hangs or lacks memory: its fence hook, its watchdog, and its daemons' protection.
+// Hosts that are not heard are left out, and earlier releases report none of this.
+import type { Report } from '@koi/lib/protocol/report';
+import {
+  DRBD_CHECK,
+  describeDrbd,
+  describeMissingFence,
+  OUTLASTS_KILL_CHECK,
+} from '@koi/lib/protocol/shared-storage';
+import type { ReportedEntry } from '../choice/roster.ts';
+import type { SafeguardsView } from '../facts/view.ts';
+import { heardRunners } from './heard-runners.ts';
+import type { ViewSource } from './view-source.ts';
+
+/** Returns the safeguards of each host that reports any, by name. A witness has only those of its elector. */
+export function safeguardsOf(source: ViewSource): readonly SafeguardsView[] {
+  const { peers, options, now } = source;
+  const runners = heardRunners(source);
+  const hosts = new Set([...runners, ...options.electors].map(({ name }) => name));
+  return [...hosts].sort().flatMap((host) => {
+    const { fenceHook, watchdog, memoryProblem } =
+      runners.find(({ name }) => name === host)?.report ?? {};
+    const peer = peers.find(host);
+    const isSilent = peer !== undefined && !peers.heard(peer, now);
+    const electorMemoryProblem = isSilent ? undefined : peers.conditionOf(host)?.memoryProblem;
+    if (fenceHook === undefined && electorMemoryProblem === undefined) return [];
+    return { host, fenceHook, watchdog, runnerMemoryProblem: memoryProblem, electorMemoryProblem };
+  });
+}
+
+/** Returns a warning for each watchdog that would not reset its host. */
+export function watchdogWarnings(source: ViewSource): readonly string[] {
+  return heardRunners(source).flatMap(({ name, report: { watchdog } }) =>
+    watchdog?.state === 'failed' ? `the watchdog of ${name} has failed: ${watchdog.problem}` : [],
+  );
+}
+
+/** Returns a warning for each service whose storage needs a fence that a possible master lacks, or is on DRBD. */
+export function storageWarnings(source: ViewSource): readonly string[] {
+  const runners = heardRunners(source);
+  const unfenced = runners.filter(({ report }) => mayBeMaster(report) && lacksFence(report));
+  return [
+    ...[...hostsByService(unfenced, OUTLASTS_KILL_CHECK)].map(([service, hosts]) =>
+      describeMissingFence(service, hosts),
+    ),
+    ...[...hostsByService(runners, DRBD_CHECK).keys()].map(describeDrbd),
+  ];
+}
+
+function mayBeMaster({ mode, promoted, declined }: Report): boolean {
+  return mode === 'active' || promoted || declined !== undefined;
+}
+
+function lacksFence({ fenceHook, watchdog }: Report): boolean {
+  return fenceHook === false && (watchdog === undefined || watchdog.state === 'failed');
+}
+
+/** Returns the services whose last status has reported this check, each with the hosts on which it did. */
+function hostsByService(runners: readonly ReportedEntry[], check: string) {
+  const found = new Map<string, readonly string[]>();
+  for (const { name: host, report, readings } of runners) {
+    for (const { name: service } of report.services) {
+      const { checks = [] } = readings?.all.find((one) => one.service === service) ?? {};
+      if (checks.some(({ name }) => name === check))
+        found.set(service, [...(found.get(service) ?? []), host]);
+    }
+  }
+  return found;
+}
