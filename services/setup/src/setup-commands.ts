@@ -150,6 +150,21 @@ name are removed from the files.`)
     .examples('set-times virtual --dry-run', 'set-times default demoteGrace=5s')
     .runs(() => import('./commands/set-times.ts'));
   program
+    .command('watchdog')
+    .description('set up a watchdog on all hosts with services, while the services go on')
+    .addOptions([
+      new Option('--device <device>', 'softdog, or a path such as /dev/watchdog0'),
+      new Option('--off', 'remove the watchdog').conflicts('device'),
+    ])
+    .option('--yes', 'do not ask for confirmation')
+    .addOptions(STEPS)
+    .details(`
+A watchdog resets a host that has lost its lease and cannot take its services
+down. Each host gets a free hardware device that suits the times, or else
+softdog. The command edits each koi.yaml, and restarts each koi-runner.`)
+    .examples('watchdog --dry-run', 'watchdog', 'watchdog --device softdog', 'watchdog --off')
+    .runs(() => import('./commands/set-watchdog.ts'));
+  program
     .command('reboot')
     .description('reboot one host after the other, with a single switchover')
     .argument('[host...]', 'only these hosts (default: all)')
@@ -204,6 +219,7 @@ function addHiddenCommands(program: KoiCommand): void {
   const hidden = (name: string) => program.command(name, { hidden: true });
   const config = () => import('./own-host/config-rewrite.ts');
   const trees = () => import('./own-host/tree-transfer.ts');
+  const watchdogs = () => import('./own-host/own-watchdogs.ts');
   const staging = () => import('./own-host/staging.ts');
   const passwords = () => import('./own-host/password-copy.ts');
   hidden('write-electors <elector...>').runs(async () => ({ run: (await config()).writeElectors }));
@@ -212,6 +228,11 @@ function addHiddenCommands(program: KoiCommand): void {
   hidden('write-times <preset> [setting...]')
     .option('--check')
     .runs(async () => ({ run: (await config()).writeTimes }));
+  hidden('write-watchdog [device]')
+    .option('--check')
+    .runs(async () => ({ run: (await config()).writeWatchdog }));
+  hidden('choose-watchdog [device]').runs(async () => ({ run: (await watchdogs()).choose }));
+  hidden('fit-watchdog').runs(async () => ({ run: (await watchdogs()).fit }));
   hidden('try-port <trial>').runs(() => import('./own-host/port-trial.ts'));
   hidden('pack-services').runs(async () => ({ run: (await trees()).pack }));
   hidden('receive-services <digest>').runs(async () => ({ run: (await trees()).receive }));

@@ -2,14 +2,23 @@
 // koi's scripts runs, with which environment, and how its exit codes are translated. test/booted tests Debian's OCF
 // agents.
 
-import { chmodSync, existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import {
+  chmodSync,
+  existsSync,
+  mkdirSync,
+  readFileSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { uptime } from 'node:os';
 import { join } from 'node:path';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { DRBD_CHECK, OUTLASTS_KILL_CHECK } from '@koi/lib/protocol/shared-storage';
 import test, { type ExecutionContext } from 'ava';
 import { readPopulated, removeCgroup } from '../../../services/runner/src/io/process/cgroup.ts';
 import { missingCgroups } from '../../../services/runner/src/io/process/cgroup-need.fixture.ts';
 import { openCgroupPlace } from '../../../services/runner/src/io/process/cgroup-place.ts';
+import { STORAGE_AGENTS } from '../../../services/setup/src/adding/storage-remarks.ts';
 import { ON_MASTER, type Settings, TrialService } from './trial-service.ts';
 
 /** An OCF agent that prints the name of its action, and exits with the code that was set for it. */
@@ -190,3 +199,22 @@ for (const action of ['demote', 'stop']) {
     t.false(readPopulated(cgroup));
   });
 }
+
+test('the status names storage that outlasts a kill, as add-service does, and warns of DRBD', (t) => {
+  const { service, run } = open(t, 'no');
+  const health = join(service.tell, 'health');
+  const checksOf = (agent: string, device = '/dev/sdb') => {
+    writeFileSync(health, '');
+    run('status', {}, { KOI_SET_RESOURCE_AGENT: agent, KOI_SET_PARAMETERS: `device=${device}` });
+    return readFileSync(health, 'utf8').match(/(?<=^check )\S+ \w+/gm) ?? [];
+  };
+  const [outlasts, drbd] = [`${OUTLASTS_KILL_CHECK} passed`, `${DRBD_CHECK} warning`];
+  for (const type of STORAGE_AGENTS) t.is(checksOf(`test/${type}`)[0], outlasts, type);
+  t.deepEqual(checksOf('test/IPaddr2', '/dev/drbd0'), []);
+  t.deepEqual(checksOf('test/Filesystem'), [outlasts]);
+  t.deepEqual(checksOf('test/drbd'), [outlasts, drbd]);
+  t.deepEqual(checksOf('test/Filesystem', '/dev/drbd/by-res/shop/0'), [outlasts, drbd]);
+  const link = join(service.folder, 'by-uuid');
+  symlinkSync('/dev/drbd7', link);
+  t.deepEqual(checksOf('test/Filesystem', link), [outlasts, drbd]);
+});

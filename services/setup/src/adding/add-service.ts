@@ -17,6 +17,7 @@ import { Obstacles } from './obstacles.ts';
 import type { ServiceArguments } from './service-draft.ts';
 import { installSteps, namesOf, type Target } from './service-recipe.ts';
 import { joinPlans, joinSurveys, type Several, splitByUnit } from './several-units.ts';
+import { lateStorageRemarks } from './storage-remarks.ts';
 import { leftoverAdvice } from './unit-leftovers.ts';
 
 export interface AddingOptions
@@ -173,6 +174,7 @@ async function printResult(
   const page = [
     obstacle === undefined ? `READY: ${runs}${successors}` : `${runs}. Not READY: ${obstacle}`,
     ...advice,
+    ...lateStorageRemarks(draft, runners),
     ...leftBehind,
     ...(connection === undefined ? [] : ['Clients connect to:', `  ${connection}`]),
   ];

@@ -33,6 +33,7 @@ import {
   type Target,
 } from './service-recipe.ts';
 import { ADDRESS_AGENTS } from './start-order.ts';
+import { storageRemarks } from './storage-remarks.ts';
 import { unitRecipe } from './unit-recipe.ts';
 
 /** A copy may take days. The wait ends much earlier if nothing happens. */
@@ -406,7 +407,11 @@ export function planService(
   };
   return {
     ...recipe,
-    remarks: [...(recipe.remarks ?? []), ...applicationRemarks(draft, seen.keyDoubts)],
+    remarks: [
+      ...(recipe.remarks ?? []),
+      ...applicationRemarks(draft, seen.keyDoubts),
+      ...storageRemarks(seen),
+    ],
     preparation: recipe.preparation ?? [],
     standbys,
     restarted: restartedOf(work),

@@ -38,6 +38,7 @@ import { copyFence, copyReceivers } from '../hosts/hook-copy.ts';
 import { PKI, runs, shareAuthority } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { loginHints, readHost, type WrittenHost } from '../hosts/host-login.ts';
+import { newcomerWatchdog } from '../hosts/host-watchdogs.ts';
 import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { installation } from '../hosts/installation.ts';
 import { isSameCluster, knownClusters, rememberHosts } from '../hosts/known-clusters.ts';
@@ -165,6 +166,7 @@ function planAddition(
     ...(host.hasOtherTimes ? [writeTimes(host, spellTimes(via.config.timing))] : []),
     ...copyReceivers(host, seen),
     ...copyFence(host, seen, authority?.holder),
+    ...newcomerWatchdog(host, seen, authority?.holder),
     ...ownHttp(host, via, written.includes('=')),
     ...(copy === undefined ? [] : copyServices(copy, seen, options)),
     ...(changesList

@@ -23,6 +23,7 @@ import { failoverTime } from '../hosts/first-times.ts';
 import { runs } from '../hosts/host-facts.ts';
 import { commandOn, type Prepare } from '../hosts/host-interpreter.ts';
 import { outputFrom } from '../hosts/host-request.ts';
+import { requireWatchdogTime } from '../hosts/host-watchdogs.ts';
 import type { Daemon, Executor, Step } from '../hosts/host-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { words } from '../hosts/shell-host.ts';
@@ -67,6 +68,7 @@ export const prepare: Prepare<SurveyOptions> = async (executor, session, args, o
   requireElectors(seen);
   if (!continues) requireNoTransition(cluster);
   requireMargins(seen, wanted);
+  for (const host of seen.members) await requireWatchdogTime(executor, host, cluster, times);
   const note = {
     command: words('koi-setup', 'set-times', ...wordsOf(wanted)),
     hosts: ALL_HOSTS,

@@ -7,6 +7,7 @@ import { PROBATION_CHECK, RUNNING_CHECK } from '@koi/lib/protocol/report';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { type ElectorList, groupsIn, isHeard, isSameList } from './cluster-survey.ts';
 import { requireRestartable, troubleOn, whyNotReady, whyNoVote } from './host-readiness.ts';
+import { whyOtherWatchdog } from './host-watchdogs.ts';
 import type { ClusterWait } from './host-work.ts';
 import { isDispensable } from './replica-hosts.ts';
 
@@ -43,6 +44,8 @@ export function whyStillWaiting(
       return whyMasterUnheard(cluster);
     case 'await-newcomer':
       return wait.runsServices ? whyNotServing(cluster, wait.name) : whyNoVote(cluster, wait.name);
+    case 'await-watchdog':
+      return whyOtherWatchdog(cluster, wait.name, wait.device);
     case 'await-unneeded':
       return whyStillNeeded(cluster, wait.name);
     case 'await-all-ready': {

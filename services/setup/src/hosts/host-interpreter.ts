@@ -28,6 +28,7 @@ import { lineOf } from './shell-lines.ts';
 const SHOWN: readonly Action['kind'][] = [
   'show-cluster',
   'write-listen',
+  'fit-watchdog',
   'configure-standby',
   'take-agents',
   'take-services',

@@ -83,6 +83,14 @@ type ListAction =
    */
   | On<'dismiss', { record: string; withAuthority: boolean }>;
 
+/** `device`: undefined for no watchdog. */
+type WatchdogAction =
+  /** Changes nothing. It fails if `write-watchdog` would. */
+  | On<'check-watchdog', { device: string | undefined }>
+  | On<'write-watchdog', { device: string | undefined }>
+  /** Gives a new host a watchdog that works there, or else none, and prints which. */
+  | On<'fit-watchdog'>;
+
 type DaemonAction =
   /** Starts them now, unless they run, and at each boot. */
   | On<'enable', { daemons: readonly Daemon[] }>
@@ -105,6 +113,7 @@ export type ShellAction =
   | CertificateAction
   | ServiceAction
   | ListAction
+  | WatchdogAction
   | DaemonAction
   | ReportAction;
 
@@ -119,6 +128,8 @@ export type ClusterWait =
   /** Waits until the master of each group that has one is heard. */
   | On<'await-holders'>
   | On<'await-newcomer', { name: string; runsServices: boolean }>
+  /** Waits until the runner `name` reports that this watchdog works, or without `device` that it has none. */
+  | On<'await-watchdog', { name: string; device: string | undefined }>
   | On<'await-unneeded', { name: string }>
   /** Fails if a check then forbids the restart of the host `rebooting`. */
   | On<'await-all-ready', { names: Names; rebooting?: string | undefined }>

@@ -184,6 +184,11 @@ const LINES: Lines = {
   },
   'check-times': ({ host, wanted }) => setup(host, 'write-times', '--check', ...wordsOf(wanted)),
   'write-times': ({ host, wanted }) => setup(host, 'write-times', ...wordsOf(wanted)),
+  'check-watchdog': ({ host, device }) =>
+    setup(host, 'write-watchdog', '--check', ...(device ? [device] : [])),
+  'write-watchdog': ({ host, device }) =>
+    setup(host, 'write-watchdog', ...(device ? [device] : [])),
+  'fit-watchdog': ({ host }) => setup(host, 'fit-watchdog'),
   'continue-with': ({ host, survivors }) =>
     on(host, words('koi-elector', 'continue-with', ...survivors)),
   'remove-vote': ({ host, record }) => on(host, removeVote(record)),

@@ -9,7 +9,7 @@ import type { Stage } from '@koi/lib/services/major-upgrade';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, configFile, readConfig } from '@koi/lib/terminal/config-choice';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
-import { isMap, isSeq, parseDocument } from 'yaml';
+import { isAlias, isMap, isSeq, parseDocument } from 'yaml';
 import { ownAddressLike, readNode } from '../pki/node-address.ts';
 import { storedUpgrade } from './postgresql-service.ts';
 import { withTimes } from './timing-section.ts';
@@ -103,6 +103,37 @@ export const writeWithout: Run = async (session, services) => {
     return document.toString({ lineWidth: 0 });
   });
 };
+
+/**
+ * `write-watchdog [DEVICE]`: sets runner.watchdog in this host's koi.yaml, or removes it without a device. With --check
+ * it only fails if the file cannot take that change.
+ */
+export const writeWatchdog: Run<{ readonly check?: boolean }> = async (
+  session,
+  [device],
+  { check },
+) => {
+  const change: ConfigEdit = (text, file) => withWatchdog(text, device, file);
+  if (check) changedConfig(session, change);
+  else await rewriteConfig(session, change);
+};
+
+/**
+ * Returns the text of a koi.yaml with this watchdog, or without one. Throws if `runner` is an alias, since the change
+ * would reach other keys. `file` only names the text in the error.
+ */
+export function withWatchdog(text: string, device: string | undefined, file: string): string {
+  // This schema keeps every value as it is written.
+  const document = parseDocument(text, { schema: 'failsafe' });
+  const section = document.get('runner');
+  if (isAlias(section))
+    throw refused(`\`runner\` in ${file} is an alias`, 'write it as plain keys and values');
+  if (document.getIn(['runner', 'watchdog']) === device) return text;
+  if (isMap(section) && device === undefined) section.delete('watchdog');
+  if (!isMap(section) || section.items.length === 0) document.delete('runner');
+  if (device !== undefined) document.setIn(['runner', 'watchdog'], device);
+  return document.toString({ lineWidth: 0 });
+}
 
 /**
  * The stages of a major upgrade in which the times may change. In all others the upgrade relies on koi to start and

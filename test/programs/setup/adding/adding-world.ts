@@ -2,7 +2,7 @@
 // on the master, and copy it to the others.
 import { create, type MessageInitShape } from '@bufbuild/protobuf';
 import { type Cluster, ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { RunnerState, type WatchdogState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, type ServiceSchema, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, RUNNING_CHECK } from '@koi/lib/protocol/report';
@@ -27,7 +27,15 @@ export interface HostSketch
   /** The texts of koi-service.yaml, by the paths of the services. */
   readonly services?: Readonly<Record<string, string>>;
   /** The section `runner` of its koi.yaml. */
-  readonly runner?: { readonly mode?: string; readonly differs?: readonly string[] };
+  readonly runner?: {
+    readonly mode?: string;
+    readonly differs?: readonly string[];
+    readonly fence?: string;
+  };
+  /** What its runner reports of its watchdog. */
+  readonly watchdog?: WatchdogState;
+  /** A check that warns for each of its promoted services. */
+  readonly warns?: string;
   /** The packages of the primary's extensions that it lacks. */
   readonly extensions?: readonly string[];
   /** Why each new service fails there. */
@@ -195,6 +203,7 @@ export class AddingWorld {
         name: host.name,
         address: `192.0.2.${this.hosts.indexOf(host) + 1}`,
         state: host.has.isOff ? RunnerState.DISCONNECTED : state,
+        ...(host.has.watchdog && { watchdog: { device: 'softdog', state: host.has.watchdog } }),
         services: host.services
           .filter((one) => one.group === group)
           .map((one) => this.#serviceView(host, one, master)),
@@ -209,7 +218,7 @@ export class AddingWorld {
     master: string,
   ): MessageInitShape<typeof ServiceSchema> {
     const age = this.moments.now() - since;
-    const { fault, copyFault, down } = host.has;
+    const { fault, copyFault, down, warns } = host.has;
     if (name === down) {
       const checks = [
         { name: RUNNING_CHECK, result: CheckResult.FAILED, text: 'it keeps failing' },
@@ -221,7 +230,8 @@ export class AddingWorld {
       return { name, state: ServiceState.FAILED, onProbation: true, checks };
     }
     if (age < STARTS_IN) return { name, state: ServiceState.STARTING, onProbation: true };
-    if (host.name === master) return { name, state: ServiceState.PROMOTED };
+    const warnings = warns ? [{ name: warns, result: CheckResult.WARNING }] : [];
+    if (host.name === master) return { name, state: ServiceState.PROMOTED, checks: warnings };
     if (copyFault !== undefined) {
       const checks = [{ name: 'repair', result: CheckResult.FAILED, text: copyFault }];
       return { name, state: ServiceState.STARTED, checks, progress: { text: 'waits' } };

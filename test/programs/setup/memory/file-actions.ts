@@ -12,7 +12,10 @@ import {
   UNWATCHED,
 } from '../../../../services/setup/src/hosts/host-facts.ts';
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
-import { withElectors } from '../../../../services/setup/src/own-host/config-rewrite.ts';
+import {
+  withElectors,
+  withWatchdog,
+} from '../../../../services/setup/src/own-host/config-rewrite.ts';
 import { withTimes } from '../../../../services/setup/src/own-host/timing-section.ts';
 import { newClusterText, textForNode } from '../../../../services/setup/src/pki/pki-config.ts';
 import { AUTHORITY, CLUSTER, certificateFor, keyOf, letsVote } from './certificates.ts';
@@ -50,6 +53,8 @@ export const clusterText = remembering((name: string, voters: readonly string[])
 );
 
 const rewritten = remembering(withElectors);
+
+const watched = remembering(withWatchdog);
 
 const timed = remembering(withTimes);
 
@@ -231,6 +236,11 @@ export const FILE_ACTIONS: Twins = {
     const { text } = timed(disk.read(CONFIG_FILE), wanted, CONFIG_FILE);
     shell.effect('writing the times', () => disk.store(CONFIG_FILE, text));
   },
+  'check-watchdog'({ machine }) {
+    if (machine.disk.read(PROGRAM) === EARLIER_RELEASE) throw misused('unknown command');
+  },
+  'write-watchdog': (shell, { device }) => writeWatchdog(shell, device),
+  'fit-watchdog': (shell) => writeWatchdog(shell, shell.machine.chooseWatchdog().chosen?.device),
   'write-electors'(shell, { list }) {
     const { disk } = shell.machine;
     const entries = list.map(({ name, address, priority }) => `${name}=${address},${priority}`);
@@ -238,6 +248,12 @@ export const FILE_ACTIONS: Twins = {
     shell.effect('writing the list', () => disk.store(CONFIG_FILE, text));
   },
 };
+
+function writeWatchdog(shell: MemoryShell, device: string | undefined): void {
+  const { disk } = shell.machine;
+  const text = watched(disk.read(CONFIG_FILE), device, CONFIG_FILE);
+  shell.effect('writing the watchdog', () => disk.store(CONFIG_FILE, text));
+}
 
 function sync(shell: MemoryShell): void {
   shell.effect('sync', () => shell.machine.disk.sync());

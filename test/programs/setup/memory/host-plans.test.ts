@@ -7,4 +7,5 @@ import './reboot-stories.ts';
 import './remove-host-stories.ts';
 import './set-times-stories.ts';
 import './spoiled-plans.ts';
+import './watchdog-stories.ts';
 import './workstation-stories.ts';

@@ -1,11 +1,15 @@
 // koi-admin on hosts in memory: what it shows of the cluster, and how the leader judges its orders.
 import { create } from '@bufbuild/protobuf';
+import { durationFromMs } from '@bufbuild/protobuf/wkt';
 import { type Cluster, ClusterSchema } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import {
   type Runner,
   RunnerMode,
   RunnerSchema,
   RunnerState,
+  type Watchdog,
+  WatchdogSchema,
+  WatchdogState,
 } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { EXIT, Failure, refused, unreachable } from '@koi/lib/terminal/command-failure';
@@ -56,7 +60,26 @@ function runnerView(world: MemoryCluster, viewer: MemoryHost, host: MemoryHost):
     : RunnerState.DISCONNECTED;
   const stopped = viewer.record.charter?.stopped.includes(name) === true;
   const { maintenance } = world.charter;
-  return runnerOf(name, state, stopped, maintenance, servicesIn(host), crashingOn(host));
+  const runner = runnerOf(name, state, stopped, maintenance, servicesIn(host), crashingOn(host));
+  if (state === RunnerState.DISCONNECTED) return runner;
+  return { ...runner, fenceHook: false, watchdog: watchdogOf(host) };
+}
+
+function watchdogOf({
+  running,
+  watchdogs,
+  watchdogFault,
+  isPromoted,
+}: MemoryHost): Watchdog | undefined {
+  const device = running.get('runner')?.config.runner.watchdog;
+  if (device === undefined) return undefined;
+  const found = watchdogFault
+    ? { problem: watchdogFault }
+    : (watchdogs[device] ?? { problem: 'it is missing' });
+  if ('problem' in found)
+    return create(WatchdogSchema, { device, state: WatchdogState.FAILED, ...found });
+  const state = isPromoted ? WatchdogState.ARMED : WatchdogState.IDLE;
+  return create(WatchdogSchema, { device, state, shortest: durationFromMs(found.shortest) });
 }
 
 function stateOf(world: MemoryCluster, host: MemoryHost): RunnerState {

@@ -63,8 +63,11 @@ export function executorOn(world: MemoryCluster): Executor {
     askOrFail(host, (machine) => servicesIn(machine, directory));
   return {
     ...basicsOn(world.moments),
-    // The only request is the trial of ports, and these hosts have no firewalls.
-    request: async ({ host }) => ask(host, () => printed()) ?? failed(),
+    // The only other request is the trial of ports, and these hosts have no firewalls.
+    request: async ({ host, command: [name, device] }) =>
+      ask(host, (one) =>
+        printed(name === 'choose-watchdog' ? one.chooseWatchdog(device) : undefined),
+      ) ?? failed(),
     act: (action) => act(world, action),
     order: (host, order) => act(world, { ...order, host }),
     hostAt: async (name, _address, user) =>

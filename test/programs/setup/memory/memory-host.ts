@@ -5,6 +5,12 @@ import { parseConfig } from '@koi/lib/config/config-file';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import type { ElectorRecord } from '../../../../services/elector/src/core/facts/effect.ts';
 import type { Daemon } from '../../../../services/setup/src/hosts/host-work.ts';
+import {
+  type Choice,
+  chooseWatchdog,
+  type Devices,
+  type Probe,
+} from '../../../../services/setup/src/own-host/watchdog-choice.ts';
 import { AUTHORITY, keyOf, letsVote } from './certificates.ts';
 import { MemoryDisk } from './memory-disk.ts';
 import { remembering } from './remembering.ts';
@@ -21,6 +27,8 @@ export const NO_RECORD: ElectorRecord = {
   grantedTo: undefined,
   charter: undefined,
 };
+
+export const SOFTDOG_PROBE = { identity: 'Software Watchdog', shortest: 1_000 };
 
 const configIn = remembering((text: string) => parseConfig(text, CONFIG_FILE, 'localhost'));
 
@@ -45,6 +53,10 @@ export class MemoryHost {
   boots = 0;
   hasSsh = true;
   isVirtual = false;
+  /** What `koi-watchdog probe` prints for each device while koi does not use it. Any other device is missing. */
+  watchdogs: Readonly<Record<string, Probe>> = { softdog: SOFTDOG_PROBE };
+  /** Why its runner cannot use any watchdog, although a probe succeeds. */
+  watchdogFault = '';
   /** Since when its services run. Undefined: they do not. */
   servesSince: Duration | undefined;
   isPromoted = false;
@@ -61,6 +73,24 @@ export class MemoryHost {
       const text = this.disk.read(CONFIG_FILE);
       return text === '' ? undefined : configIn(text);
     });
+  }
+
+  get devices(): Devices {
+    const used = this.running.get('runner')?.config.runner.watchdog;
+    return {
+      paths: Object.keys(this.watchdogs).filter((device) => device.startsWith('/')),
+      probe: (device) =>
+        device === used && this.watchdogFault === ''
+          ? { problem: 'it is busy' }
+          : (this.watchdogs[device] ?? { problem: 'it is missing' }),
+    };
+  }
+
+  /** Answers `choose-watchdog`. */
+  chooseWatchdog(named?: string): Choice {
+    const { timing, runner } = this.config ?? {};
+    const wish = { demoteGrace: timing?.demoteGrace ?? 0, present: runner?.watchdog, named };
+    return chooseWatchdog(this.devices, wish);
   }
 
   /** Whether its files let a daemon start and be accepted by the others. */

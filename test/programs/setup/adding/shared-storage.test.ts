@@ -1,0 +1,45 @@
+// What `add-service ocf` says about storage that needs a fence, and about DRBD, on hosts in memory.
+import { WatchdogState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { DRBD_CHECK } from '@koi/lib/protocol/shared-storage';
+import test from 'ava';
+import type { HostSketch } from './adding-world.ts';
+import { tryAdding } from './memory-adding.ts';
+
+const MOUNT = 'heartbeat/Filesystem parameters=directory=/srv parameters=device=';
+const HOOK = { runner: { fence: '/etc/koi/fence' } };
+
+async function warningsOf(words: string, a: HostSketch, b: HostSketch, dryRun = false) {
+  const { lines, failure } = await tryAdding({ hosts: { a, b } }, `ocf resource-agent=${words}`, {
+    dryRun,
+  });
+  if (failure !== '') throw new Error(failure);
+  return lines.join('\n').match(/warning: .*/g) ?? [];
+}
+
+test('add-service warns of a mount on the hosts with neither a fence hook nor a working watchdog', async (t) => {
+  const mount = `${MOUNT}/dev/sdb`;
+  t.regex(
+    `${await warningsOf(mount, {}, {}, true)}`,
+    /a kill cannot .* on a, b: .*`koi-setup watchdog`$/,
+  );
+  t.regex(
+    `${await warningsOf(mount, HOOK, { watchdog: WatchdogState.FAILED })}`,
+    / watchdog on b: /,
+  );
+  t.deepEqual(await warningsOf(mount, HOOK, { watchdog: WatchdogState.IDLE }), []);
+  t.deepEqual(await warningsOf('heartbeat/IPaddr2', {}, {}), []);
+});
+
+test('add-service warns once of DRBD, even if only the running service reveals it', async (t) => {
+  const reporting = { ...HOOK, warns: DRBD_CHECK };
+  for (const [words, isDryRun] of [
+    ['linbit/drbd', true],
+    [`${MOUNT}/dev/drbd0`, true],
+    [`${MOUNT}/dev/drbd0`, false],
+    [`${MOUNT}/dev/disk/by-label/shop`, false],
+  ] as const) {
+    const warnings = await warningsOf(words, reporting, HOOK, isDryRun);
+    t.is(warnings.length, 1, words);
+    t.regex(`${warnings}`, /koi does not protect the DRBD data/);
+  }
+});
