@@ -81,6 +81,13 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
     promise: { mustHold: 'the hook of r-d is never called' },
   },
   {
+    name: 'the hook is called before the reports of a standstill are read',
+    rule: 'M4',
+    edits: [lostLease('Math.max(fenceAt, now + READING_SHARE * demoteGrace)', 'fenceAt')],
+    story: 'a-late-report-costs-no-fence',
+    promise: { mustHold: 'the hook of r-e is never called' },
+  },
+  {
     name: 'the deadman is not told of maintenance',
     rule: 'M8',
     edits: [
