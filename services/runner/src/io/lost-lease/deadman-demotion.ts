@@ -1,4 +1,4 @@
-// M4: decides whether koi-runner or koi-deadman, its watchdog, demotes the promoted services after a lost lease. Each
+// M4: decides whether koi-runner or koi-deadman demotes the promoted services after a lost lease. Each
 // epoch has a lock file that names the process that does it. koi-runner takes it, or waits for a koi-deadman that was
 // faster and takes over its result.
 //

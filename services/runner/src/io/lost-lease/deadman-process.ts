@@ -1,4 +1,4 @@
-// Runs koi-deadman, the watchdog of koi-runner, as a child process in its own session. The two exchange single
+// Runs koi-deadman as a child process in its own session. The two exchange single
 // letters, and koi-runner notices if koi-deadman hangs. The owner of this class starts a new one after its end.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { fstatSync } from 'node:fs';

@@ -1,4 +1,4 @@
-// Reads the files that koi-deadman, the watchdog of koi-runner, leaves: its process, its running scripts, and
+// Reads the files that koi-deadman leaves: its process, its running scripts, and
 // the result of a demotion with the outcome for each service.
 import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// Writes the two files that koi-deadman, the watchdog of koi-runner, needs for demoting services. `lease` has
+// Writes the two files that koi-deadman needs for demoting services. `lease` has
 // the end of the lease and the deadlines after it. `watch` has the promoted services and their demote and stop
 // scripts. A root shell reads both, so every value is quoted. The next koi-runner and the wrappers of its
 // scripts read `lease` too, and koi-watchdog reads both.

@@ -1,4 +1,4 @@
-// M4: manages koi-deadman, the watchdog that demotes services at the end of a lease if koi-runner is dead or
+// M4: manages koi-deadman, which demotes services at the end of a lease if koi-runner is dead or
 // stuck. This file writes the data that koi-deadman reads, checks that it is alive, and replaces it; the old
 // one must have ended before a new one is armed. deadman-demotion.ts decides which of the two demotes.
 //

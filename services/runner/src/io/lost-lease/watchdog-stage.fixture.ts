@@ -1,4 +1,4 @@
-// Runs the real koi-watchdog on a model of a device, which notes when it would reset the host. No real device is opened.
+// Runs the real koi-watchdog on a model of a device, which notes when it would reset the host. It opens no real one.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { copyFileSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -21,7 +21,7 @@ interface Model {
   readonly isBusy?: boolean;
 }
 
-/** Takes the place of the device's file, and loads that with other system calls. Opening starts the timer, as in Linux. */
+/** Replaces the device's Perl file, and loads it with other system calls. Opening starts the timer, as in Linux. */
 function modelText(notes: string, { step = 1, nowayout = false, isBusy = false }: Model): string {
   return `my ($seconds, $runs) = (60, 0);
 sub note {
@@ -33,7 +33,8 @@ BEGIN {
     *CORE::GLOBAL::sysopen = sub { $! = 16; return if ${Number(isBusy)}; $runs = 1; note(); $_[0] = 'model' };
     *CORE::GLOBAL::ioctl = sub {
         $runs = unpack('i', $_[2]) == 2 if $_[1] == 0x80045704;
-        $_[2] = pack('i', $seconds = ${step} * int((unpack('i', $_[2]) + ${step} - 1) / ${step})) if $_[1] == 0xc0045706;
+        my $steps = $_[1] == 0xc0045706 && int((unpack('i', $_[2]) + ${step} - 1) / ${step});
+        $_[2] = pack('i', $seconds = ${step} * $steps) if $steps;
         note();
     };
 }

@@ -1,4 +1,4 @@
-// Finds the program koi-deadman, the watchdog of koi-runner.
+// Finds the program koi-deadman, which demotes services if koi-runner cannot.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
