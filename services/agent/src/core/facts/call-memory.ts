@@ -49,6 +49,11 @@ export function callFactsOf<Memory extends CallMemory>(
   return { invocation, memory, now, elapsed: now - memory.startedAt };
 }
 
+/** Returns how long the call has taken apart from its steps, which a slow disk prolongs. */
+export function elapsedBesideSteps({ elapsed, memory }: CallFacts<CallMemory>): Duration {
+  return memory.outcomes.reduce((left, { duration = 0 }) => left - duration, elapsed);
+}
+
 /** Returns the memory for a call that starts at `now`: without the step outcomes of the previous call. */
 export function atCallStart<Memory extends CallMemory>(memory: Memory, now: Instant): Memory {
   return { ...memory, startedAt: now, outcomes: [] };

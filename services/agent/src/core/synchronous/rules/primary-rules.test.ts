@@ -7,6 +7,7 @@ import {
   follower,
   inSync,
   moveAfter,
+  mysqlMoveAfter,
   ON_A,
   primary,
   type Row,
@@ -126,4 +127,17 @@ test('a strict primary without a standby says that it does not serve', (t) => {
   };
   t.like(checkWith('strict'), { result: 'failed', prevents: 'serving' });
   t.is(checkWith('available')?.result, 'passed');
+});
+
+test('the time of a slow chore does not count as silence of the primary', (t) => {
+  const server = { kind: 'silent', why: 'no answer', servesOthers: false } as const;
+  const atFirst = { ...primary(), chores: ['keeps-accounts'] };
+  const after = (elapsed: number) =>
+    mysqlMoveAfter({ ...primary(), server }, ON_A, {
+      atFirst,
+      outcomes: [{ duration: 9_000 }],
+      elapsed,
+    });
+  t.like(after(12_000), { kind: 'wait' });
+  t.like(after(19_000), ends('failed'));
 });

@@ -1,5 +1,6 @@
 // `status` and `master-changed`: each compares what is with what should be, corrects that, and reports the rest.
 import type { Duration } from '@koi/lib/base/time';
+import { elapsedBesideSteps } from '../../facts/call-memory.ts';
 import { isMaster } from '../../facts/invocation.ts';
 import type { End } from '../../facts/move.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
@@ -50,8 +51,8 @@ export const SILENT_PRIMARY_RULES: readonly CommonRule<Silent>[] = [
     about: 'A primary that answers nobody for 10 s has failed.',
     move: (situation) => {
       const why = `the server has not answered for ${SILENCE_MAX / 1000} s: ${situation.log} may say why`;
-      // T6: the time before this call counts.
-      const elapsed = Math.max(situation.elapsed, situation.server.silentFor ?? 0);
+      // T6: the time before this call counts. That of its steps does not: the server was answering then.
+      const elapsed = Math.max(elapsedBesideSteps(situation), situation.server.silentFor ?? 0);
       return waitUpTo({ elapsed }, SILENCE_MAX) ?? end('failed', why);
     },
   },
