@@ -11,7 +11,7 @@ export const ELECTOR_OPTIONS: readonly Option[] = [
   new Option('--elector <host:port>', 'ask only this elector').argParser(readElector),
   new Option(
     '--timeout <duration>',
-    'give up after this long, like 500ms or 1m (default: 5s for an answer, 10m for --wait)',
+    'give up after this long, like 500ms or 1m (default: 5s to read, 20s to change, 10m for --wait)',
   ).argParser(readTimeout),
 ];
 
