@@ -138,6 +138,13 @@ export class TestHost {
     return before;
   }
 
+  /** The process id of a running daemon. */
+  processId(daemon: Daemon): number {
+    const id = this.#daemons.get(daemon)?.pid;
+    if (id === undefined) throw new Error(`the ${daemon} of ${this.name} does not run`);
+    return id;
+  }
+
   /** Sends a signal to one daemon. Returns the time just before. */
   signal(daemon: Daemon, signal: NodeJS.Signals): Instant {
     const before = Date.now();

@@ -5,6 +5,7 @@ import { PAUSE_MAX } from '../../../services/runner/src/core/service/restarts.ts
 import type { Cluster } from '../cluster/cluster.ts';
 import { GROUP } from '../hosts/sim-host.ts';
 import type { SimRunner } from '../hosts/sim-runner.ts';
+import { slowestWrite } from '../plan/slow-plan.ts';
 
 /** The state that must not change once the cluster has recovered. */
 export interface Calm {
@@ -19,6 +20,9 @@ export interface Calm {
 /** The time from a master's death to the next promotion on which `patience` is based, in milliseconds. */
 const USUAL = 2_600;
 
+/** The writes in a row that a recovery may need: a claim that fails, the next one, and a few commits. */
+const RECOVERY_WRITES = 12;
+
 /** How long a cluster may take to recover. */
 export function patience({ plan, pastTimes }: Cluster): number {
   const usual = plan.fast ? 0.25 : 1;
@@ -30,12 +34,14 @@ export function patience({ plan, pastTimes }: Cluster): number {
   const pause = plan.hasApplications ? PAUSE_MAX : 0;
   // The last move shows only when the services directory is read again.
   const unnoticed = plan.stack === 'moves' ? plan.statusInterval : 0;
-  return 12_000 * scale + unnoticed + pause + doubtful + plan.initialPromotion + plan.recoveryDelay;
+  const waits = unnoticed + pause + doubtful + plan.initialPromotion + plan.recoveryDelay;
+  return 12_000 * scale + waits + RECOVERY_WRITES * slowestWrite(plan);
 }
 
 /** How long a recovered cluster is checked for further changes. */
-export function watch({ times }: Cluster): number {
-  return 5 * times.leaderLease;
+export function watch({ times, plan }: Cluster): number {
+  // A decision that waits behind another write shows only after both.
+  return 5 * times.leaderLease + 2 * slowestWrite(plan);
 }
 
 /** Returns what is wrong with a cluster that should have recovered, or its state if nothing is. */

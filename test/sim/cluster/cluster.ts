@@ -71,6 +71,8 @@ export class Cluster {
     this.pastTimes.add(plan.times);
     this.sim = sim;
     this.network = new Network(sim, plan.weather, draw('network'));
+    for (const { name, message } of plan.slowHosts ?? [])
+      if (message > 0) this.network.far.set(name, message);
     this.servers = plan.commits && new ServerCluster(plan, plan.commits, sim, this.network);
     const secondServers = secondServersOf(plan, sim, this.network);
     this.sqlClusters = [this.servers ?? [], secondServers ?? []].flat();

@@ -9,6 +9,7 @@ import type { Outcome } from '../hosts/orders-in-flight.ts';
 import type { SimElector } from '../hosts/sim-elector.ts';
 import { GROUP } from '../hosts/sim-host.ts';
 import type { Selection } from '../plan/run-excerpt.ts';
+import { slowestWrite } from '../plan/slow-plan.ts';
 import { Random } from '../simulation/random.ts';
 
 /** How long the administrator waits before repeating an order. */
@@ -121,6 +122,11 @@ export class Administrator {
     leader.order(command, answered, group);
   }
 
+  /** An answer may wait for two writes. Repeating a command sooner would keep slow disks busy for ever. */
+  get #repeatAfter(): number {
+    return REPEAT_AFTER + 2 * slowestWrite(this.#cluster.plan);
+  }
+
   /** Ends maintenance, stopped runners and manual mode, which keep the cluster from having a master. */
   putToWork(): void {
     this.#resting = true;
@@ -157,7 +163,7 @@ export class Administrator {
     // D11: all hosts are back, so this order may cost no confirmed commit at any time.
     if (this.#isImpatient && view !== undefined && view.master === undefined)
       this.#give({ kind: 'accept-loss' }, 'admin', random, () => {});
-    sim.after(REPEAT_AFTER, () => this.#confirmWhatIsAsked(random));
+    sim.after(this.#repeatAfter, () => this.#confirmWhatIsAsked(random));
   }
 
   /** Only a primary applies a new password. A standby that has to catch up before there is one needs the old one. */
@@ -209,7 +215,7 @@ export class Administrator {
     };
     this.#give(command, 'admin', random, note, group);
     // No leader may know a runner that never connected. It cannot be started then, but is not stopped either.
-    this.#cluster.sim.after(REPEAT_AFTER, () => {
+    this.#cluster.sim.after(this.#repeatAfter, () => {
       if (!done && !(command.kind === 'start' && this.#unknown(command.runner))) {
         this.#insist(command, random, group);
       }

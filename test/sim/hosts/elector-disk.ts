@@ -66,6 +66,8 @@ export class ElectorDisk {
   #writing: Write | undefined;
   #waiting: Write | undefined;
   health: DiskHealth = { slow: 3, fails: false };
+  /** What every write takes in addition, whatever the health: the syncs of a disk that stays slow. */
+  syncs = 0;
   /** Called once, when the next write starts. */
   onNextWrite: (() => void) | undefined;
 
@@ -114,7 +116,7 @@ export class ElectorDisk {
     trap?.();
     const takes = this.#random.between(0.2, this.health.slow);
     this.health.onWrite?.(takes);
-    this.#sim.after(takes, () => {
+    this.#sim.after(takes + this.syncs, () => {
       // A crash has already decided whether this write is kept.
       if (this.#writing !== write) return;
       const { fails, full } = this.health;

@@ -78,6 +78,7 @@ export class SimElector {
       onDurable: (record) => kit.observer.durable(name, record),
     });
     this.disk.health = { slow: plan.diskSlow, fails: false };
+    this.disk.syncs = plan.slowHosts?.find((slow) => slow.name === host.name)?.write ?? 0;
   }
 
   #configured(): ElectorOptions {

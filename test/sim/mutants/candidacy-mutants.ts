@@ -6,6 +6,10 @@ const CORE = 'services/elector/src/core';
 
 const leadership = editorOf(`${CORE}/leadership/leadership.ts`);
 const candidacy = editorOf(`${CORE}/leadership/candidacy.ts`);
+const period = editorOf(`${CORE}/leadership/claim-period.ts`);
+const writes = editorOf(`${CORE}/leadership/durable-writes.ts`);
+const conversation = editorOf(`${CORE}/conversation.ts`);
+const selection = editorOf(`${CORE}/mastership/master-selection.ts`);
 
 /** P4 without its last condition: an elector that hears a majority stands even if it has no stream to ask anybody. */
 const HEARD_IS_ENOUGH = candidacy(
@@ -62,12 +66,75 @@ export const CANDIDACY_MUTANTS: readonly Mutant[] = [
     rule: 'P6',
     edits: [
       leadership(
-        'return claim.startedAt + CLAIM_HEARTBEATS * this.#dependencies.options.times.heartbeat;',
-        'return claim.startedAt + 1_000 * CLAIM_HEARTBEATS * this.#dependencies.options.times.heartbeat;',
+        'new ClaimPeriod(now + CLAIM_HEARTBEATS',
+        'new ClaimPeriod(now + 1_000 * CLAIM_HEARTBEATS',
       ),
     ],
     story: 'a-claim-has-an-end',
     promise: { mustHold: 'e-b leads at the end' },
+  },
+  {
+    name: 'an elector does not say that it is writing its grant',
+    rule: 'P6',
+    edits: [conversation('!isSent && voter.disk.works(now)', 'false')],
+    story: 'a-claim-waits-for-a-slow-granter',
+    promise: { mustHold: 'e-b leads at the end' },
+  },
+  {
+    name: 'a claimant does not wait for its own disk',
+    rule: 'P6',
+    edits: [period("own === 'stuck' ||", "own !== 'durable' ||")],
+    story: 'a-claim-waits-for-its-own-disk',
+    promise: { mustHold: 'e-b leads at the end' },
+  },
+  {
+    name: 'a claimant with a slow disk never gives way',
+    rule: 'P6',
+    edits: [leadership('claim.givesWay &&', 'false &&')],
+    story: 'a-claim-has-an-end',
+    promise: { mustHold: 'e-b leads at the end' },
+  },
+  {
+    name: 'a claimant with a slow disk always gives way',
+    rule: 'P6',
+    edits: [leadership('this.#gaveWayAfter = voter.lastLedTerm;', '')],
+    story: 'a-slow-claimant-gives-way-once',
+    promise: { mustHold: 'e-a leads at the end' },
+  },
+  {
+    name: 'a claim waits for ever for a disk that hangs',
+    rule: 'P6',
+    edits: [
+      writes('WRITE_HANGS_AFTER: Duration = 10_000', 'WRITE_HANGS_AFTER: Duration = Infinity'),
+    ],
+    story: 'a-claim-does-not-wait-for-a-hung-disk',
+    promise: { mustHold: 'e-d leads at the end' },
+  },
+  {
+    name: 'a very slow disk always counts as hung',
+    rule: 'P6',
+    edits: [writes('2 * this.#lastTook', '0')],
+    story: 'a-claim-waits-for-a-very-slow-disk',
+    promise: { mustHold: 'somebody leads at the end' },
+  },
+  {
+    name: 'probes do not wait longer after a late reply',
+    rule: 'P5',
+    edits: [candidacy('LATE_HEARTBEATS = 2;', 'LATE_HEARTBEATS = 0;')],
+    story: 'slow-hosts-elect-a-leader',
+    promise: { mustHold: 'e-a leads at the end' },
+  },
+  {
+    name: 'the wait for runners at a first start begins before the first commit',
+    rule: 'C2',
+    edits: [
+      selection(
+        'this.#startedAt = Math.min(this.#startedAt, now);',
+        'this.#startedAt = this.#dependencies.startedAt;',
+      ),
+    ],
+    story: 'a-slow-first-start-waits-for-all-runners',
+    promise: { mustHold: 'r-b is never promoted' },
   },
   {
     name: 'a claim uses the highest known term instead of the next one',

@@ -186,6 +186,12 @@ export interface Plan {
   readonly recoveryDelay: number;
   readonly weather: Weather;
   readonly diskSlow: number;
+  /** The hosts that stay slow, with what that adds to each write of their elector, and to each message. */
+  readonly slowHosts?: readonly {
+    readonly name: string;
+    readonly write: number;
+    readonly message: number;
+  }[];
   readonly manners: ScriptManners;
   /** Average time between two faults. */
   readonly faultEvery: number;

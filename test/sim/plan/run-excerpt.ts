@@ -5,6 +5,7 @@ import { isDatabaseStorm, withDatabase } from './database-plan.ts';
 import { drawPlan, type Plan } from './plan.ts';
 import { vary, withProxies } from './plan-variety.ts';
 import { isRedisStorm, redisStorm } from './redis-plan.ts';
+import { withSlowHosts } from './slow-plan.ts';
 import { stackKindOf, stackStorm } from './stack-plan.ts';
 
 /** Permanent disturbances that can be switched off by name. */
@@ -16,6 +17,7 @@ export const TROUBLES = [
   'failing-scripts',
   'deaf-scripts',
   'slow-disks',
+  'slow-hosts',
   'clock-rates',
   'variety',
   'groups',
@@ -46,6 +48,7 @@ const CALMED: Readonly<Record<Trouble, (plan: Plan) => Partial<Plan>>> = {
   'failing-scripts': ({ manners }) => ({ manners: { ...manners, fails: 0 } }),
   'deaf-scripts': ({ manners }) => ({ manners: { ...manners, ignoresTerm: 0 } }),
   'slow-disks': ({ diskSlow }) => ({ diskSlow: Math.min(diskSlow, QUICK_WRITE) }),
+  'slow-hosts': () => ({ slowHosts: [] }),
   // `planOf` leaves the variety out from the start.
   variety: () => ({}),
   groups: () => ({ grouped: false }),
@@ -76,7 +79,7 @@ function variedPlanOf(seed: number, without: readonly Trouble[]): Plan {
 
 /** The plan for a part of a seed's run. */
 export function planOf(seed: number, { without = [], stormLasts }: Excerpt): Plan {
-  let calmer = variedPlanOf(seed, without);
+  let calmer = withSlowHosts(variedPlanOf(seed, without));
   for (const trouble of without) calmer = { ...calmer, ...CALMED[trouble](calmer) };
   return { ...calmer, stormLasts: stormLasts ?? calmer.stormLasts };
 }

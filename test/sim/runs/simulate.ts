@@ -191,6 +191,7 @@ function sayPlan(plan: Plan, sim: Simulation): void {
   });
   sim.say('plan', `${presetOf(times) ?? JSON.stringify(times)} times, ${names.join('; ')}`);
   sim.say('plan', JSON.stringify({ weather, manners, initialPromotion, overWire }));
+  if (plan.slowHosts) sim.say('plan', `slow hosts: ${JSON.stringify(plan.slowHosts)}`);
   const { stack, commits, isMysql, redis, suspendFor } = plan;
   if (stack) sim.say('plan', JSON.stringify({ stack, commits, isMysql, redis, suspendFor }));
   for (const { runner } of plan.hasApplications || plan.stack ? hosts : [])

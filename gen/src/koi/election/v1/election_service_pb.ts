@@ -202,7 +202,7 @@ export type ConverseResponse = Message<"koi.election.v1.ConverseResponse"> & {
     case: "stored";
   } | {
     /**
-     * Replies to a follower's Heartbeat.
+     * Replies to a follower's Heartbeat, or in place of a Grant that is still being written (rule P6).
      *
      * @generated from field: koi.election.v1.Heard heard = 9;
      */
@@ -454,7 +454,7 @@ export const HeartbeatSchema: GenMessage<Heartbeat> = /*@__PURE__*/
 
 /**
  * What an elector tells the others about its host: what a takeover would need there, which counts for READY, and its
- * notifications. No rule of the protocol depends on it.
+ * notifications. No guarantee depends on it.
  *
  * @generated from message koi.election.v1.HostCondition
  */

@@ -15,6 +15,7 @@ import { mayReplicate } from './sealed-data.ts';
 import { describeArrival } from './service-homes.ts';
 
 export interface ObstacleInput extends RuleInput {
+  /** When this leader began to decide, after its first commit. */
   readonly startedAt: Instant;
   /** Whether the charter that this leader inherited knew runners. A first start waits for them. */
   readonly knewRunners: boolean;

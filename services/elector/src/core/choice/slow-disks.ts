@@ -5,14 +5,8 @@ import type { RuleInput } from './rule-input.ts';
 
 type DiskInput = Pick<RuleInput, 'options' | 'peers' | 'now'>;
 
-/** The writes in a row that elect a master: the timeline's entry about the silent one, and the new epoch. */
-const ELECTION_WRITES = 2;
-
-/** A new leader first needs its grants (P2) and its first commit (C2). */
+/** A new leader needs its grants (P2) and its first commit (C2) before it can commit the new epoch (M3). */
 const SUCCESSION_WRITES = 2;
-
-/** The promotion of a database may wait for the commit of its value (M10), and of its in-sync set (D2). */
-const DATABASE_WRITES = 2;
 
 /** Returns this elector and the heard ones, each with the duration of its last write if that was slow, or else 0. */
 export function writeTimes({ options, peers, now }: DiskInput) {
@@ -28,9 +22,7 @@ export function diskDelay(input: RuleInput, leaderDies: boolean): Duration {
   const { master, inSync } = input.charter;
   const left = writeTimes(input).filter(({ name }) => name !== master);
   const times = left.map(({ took }) => took).sort((a, b) => a - b);
-  const writes =
-    ELECTION_WRITES +
-    (leaderDies ? SUCCESSION_WRITES : 0) +
-    (inSync.length > 0 ? DATABASE_WRITES : 0);
-  return writes * (times[majority(input.options) - 1] ?? 0);
+  // A new leader commits the end of the old epoch while the databases still seal (D3).
+  const before = leaderDies ? SUCCESSION_WRITES + Math.min(inSync.length, 1) : 0;
+  return (before + 1) * (times[majority(input.options) - 1] ?? 0);
 }

@@ -1,5 +1,5 @@
 // What an elector tells the others about its host: what a takeover would need there, which counts for READY, and its
-// notifications. No rule of the protocol depends on it.
+// notifications. No guarantee depends on it.
 import type { Duration } from '@koi/lib/base/time';
 
 /** Who can reach the HTTP listener. `unset`: it is off, or has its default address. */

@@ -114,7 +114,10 @@ export type ReplyBody =
       readonly boundTo: string | undefined;
       readonly boundFor: Duration;
     }
-  /** `fewer`: the sender needs only every fifth heartbeat now (P11). */
+  /**
+   * Replies to a follower's heartbeat, or in place of a grant that is still being written (P6). `fewer`: the sender
+   * needs only every fifth heartbeat now (P11).
+   */
   | { readonly kind: 'heard'; readonly round: number; readonly fewer: boolean }
   | ({
       readonly kind: 'relayed-assignment';

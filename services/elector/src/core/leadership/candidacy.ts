@@ -1,6 +1,6 @@
 // Decides when an elector stands for leader, which electors it asks first, and to which ones it defers (P4, P5). Asking
 // is called a probe. It uses up no term and disturbs no leader.
-import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
+import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { Prospect } from '../facts/message.ts';
 import { majority, type Peer, rankOf } from './peers.ts';
 import type { ElectorDependencies } from './voter.ts';
@@ -11,6 +11,8 @@ export const STAGGER_HEARTBEATS = 0.15;
 export const PROBE_HEARTBEATS = 0.5;
 /** P5: a candidate that was answered waits this long for the answering elector's claim. */
 export const DEFER_HEARTBEATS = 1.5;
+/** P5: after a reply has missed its probe, probes and deference last this much longer, until there is a leader. */
+export const LATE_HEARTBEATS = 2;
 /** P5: after a failed probe the next one starts within this time. */
 export const RETRY_HEARTBEATS = 1;
 
@@ -45,6 +47,10 @@ export class Candidacy {
   #deferredTo = new Set<string>();
   #passedOver = new Set<string>();
   #stopping = false;
+  /** The number of the last probe that has failed. */
+  #failed = 0;
+  /** P5: the last term with a leader when a reply to a failed probe came. */
+  #lateAfter: number | undefined;
 
   constructor(dependencies: ElectorDependencies, onWon: (now: Instant) => void) {
     const { options } = dependencies;
@@ -134,7 +140,7 @@ export class Candidacy {
     const asked = this.#dependencies.peers.reached(now);
     const probe: Probe = {
       number: this.#number,
-      endsAt: now + PROBE_HEARTBEATS * this.#dependencies.options.times.heartbeat,
+      endsAt: now + this.#waitOf(PROBE_HEARTBEATS),
       asked: new Set(asked.map(({ name }) => name)),
       // P8: the reply of an elector that has resigned counts, but the probe does not wait for it.
       awaited: asked.filter((peer) => now >= peer.resignedUntil).map(({ name }) => name),
@@ -146,6 +152,18 @@ export class Candidacy {
       this.#dependencies.outputs.send(name, { kind: 'election', probe: this.#number });
     }
     if (asked.length === 0) this.#evaluate(probe, now);
+  }
+
+  /** P5: how long to wait for other electors. Slow hosts would miss every probe of the usual length. */
+  #waitOf(heartbeats: number): Duration {
+    const { voter, options } = this.#dependencies;
+    const more = this.#lateAfter === voter.lastLedTerm ? LATE_HEARTBEATS : 0;
+    return (heartbeats + more) * options.times.heartbeat;
+  }
+
+  #noteLateness({ probe }: Prospect, now: Instant): void {
+    if (probe <= this.#failed && this.canStand(now))
+      this.#lateAfter = this.#dependencies.voter.lastLedTerm;
   }
 
   /** Replies to an elector that asks whether we would grant it a term. */
@@ -177,6 +195,7 @@ export class Candidacy {
   /** Records a reply to our probe, and evaluates the probe once enough replies have arrived. */
   onProspect(from: Peer, prospect: Prospect, now: Instant): void {
     this.#dependencies.voter.tell(prospect.highestTerm);
+    this.#noteLateness(prospect, now);
     const probe = this.#probe;
     if (probe === undefined || prospect.probe !== probe.number || !probe.asked.has(from.name))
       return;
@@ -190,6 +209,7 @@ export class Candidacy {
 
   /** P5: defers to a higher-ranked elector that stands itself, unless it failed to claim in the last round. */
   onAnswer(from: Peer, prospect: Prospect, now: Instant): void {
+    this.#noteLateness(prospect, now);
     if (prospect.probe !== this.#number) return;
     if (this.#passedOver.has(from.name)) {
       this.onProspect(from, prospect, now);
@@ -199,7 +219,7 @@ export class Candidacy {
     if (this.#probe === undefined && this.#deferUntil === undefined) return;
     this.#probe = undefined;
     this.#deferredTo.add(from.name);
-    this.#deferUntil ??= now + DEFER_HEARTBEATS * this.#dependencies.options.times.heartbeat;
+    this.#deferUntil ??= now + this.#waitOf(DEFER_HEARTBEATS);
     this.#dependencies.outputs.markChanged();
   }
 
@@ -218,6 +238,7 @@ export class Candidacy {
       this.#onWon(now);
       return;
     }
+    this.#failed = probe.number;
     this.#retryAt = this.#retryTime(probe, missing, now);
   }
 

@@ -5,6 +5,9 @@ import type { Effect, ElectorRecord } from '../facts/effect.ts';
 /** A failed write is repeated after this many times the time that makes a write overdue. */
 export const DISK_RETRY_SHARE = 5;
 
+/** P6: a write hangs if it takes longer than this, and longer than twice the last one. */
+export const WRITE_HANGS_AFTER: Duration = 10_000;
+
 type Waiter = { readonly number: number; readonly run: (now: Instant) => void };
 
 export class DurableWrites {
@@ -14,6 +17,8 @@ export class DurableWrites {
   #number = 0;
   #durable = 0;
   #pendingSince: Instant | undefined;
+  /** How long the last write took. */
+  #lastTook: Duration = 0;
   #newest: ElectorRecord | undefined;
   /** When a failed write is repeated. */
   retryAt: Instant = NEVER;
@@ -54,6 +59,7 @@ export class DurableWrites {
   /** Records that all writes up to this number are on disk, and runs their callbacks. */
   persisted(number: number, now: Instant): void {
     this.#durable = Math.max(this.#durable, number);
+    if (this.problem === '') this.#lastTook = now - (this.#pendingSince ?? now);
     this.problem = '';
     this.#pendingSince = this.#durable >= this.#number ? undefined : now;
     const ready: Waiter[] = [];
@@ -81,7 +87,16 @@ export class DurableWrites {
 
   /** P4: whether no write has failed or is overdue. */
   sound(now: Instant): boolean {
+    return this.#writesWithin(this.#overdueAfter, now);
+  }
+
+  /** P6: whether no write has failed or hangs, so that it is worth waiting for this disk. */
+  works(now: Instant): boolean {
+    return this.#writesWithin(Math.max(WRITE_HANGS_AFTER, 2 * this.#lastTook), now);
+  }
+
+  #writesWithin(limit: Duration, now: Instant): boolean {
     if (this.problem !== '') return false;
-    return this.#pendingSince === undefined || now < this.#pendingSince + this.#overdueAfter;
+    return this.#pendingSince === undefined || now < this.#pendingSince + limit;
   }
 }

@@ -32,16 +32,17 @@ test('P9: with `preempt` it takes over after hearing a majority for a minute, an
 });
 
 /** Elector a of three, which hears leader b of term 5 for a minute and then probes. */
-function returning(): { driver: Driver; now: number; probe: number } {
+function returning(slowWrite?: number): { driver: Driver; now: number; probe: number } {
   const charter = charterOf(5);
   const record = { grantedTerm: 5, grantedTo: 'b', charter };
   const driver = new Driver({ ...optionsFor('a'), preempt: true }, record);
   driver.meet(['b', 'c'], 0, charter);
+  const condition = { http: 'unset', httpProblem: '', diskProblem: '', slowWrite } as const;
   let probe = 0;
   let now = 0;
   for (let round = 1; probe === 0 && now < 2 * PREEMPT_INTERVAL; round += 1) {
     now = round * 200;
-    driver.hear('c', { kind: 'heartbeat', leading: false, term: 0, round }, now);
+    driver.hear('c', { kind: 'heartbeat', leading: false, term: 0, round, condition }, now);
     probe = driver.sent('election')[0]?.body.probe ?? 0;
     driver.hear('b', { kind: 'heartbeat', leading: true, term: 5, round }, now);
     probe ||= driver.sent('election')[0]?.body.probe ?? 0;
@@ -68,6 +69,10 @@ test('P9: an elector asks after a probe in which a majority is bound to no elect
   t.is(driver.sent('handover').length, 0, 'c has not replied');
   driver.hear('c', bound(probe, 'b'), now + 2);
   t.deepEqual(driver.sent('handover'), [{ to: 'b', body: { kind: 'handover', term: 5 } }]);
+});
+
+test('P9: nobody asks while an elector reports a slow write', (t) => {
+  t.is(returning(4_000).probe, 0);
 });
 
 test('P9: an elector that no majority would grant does not ask', (t) => {

@@ -55,6 +55,9 @@ export class Preemption {
     const { options, peers, voter } = this.#dependencies;
     const leader = peers.leader(now);
     if (leader === undefined || peers.outranks(leader) !== true) return undefined;
+    // With slow disks the change would cost the master its lease.
+    if (options.electors.some(({ name }) => peers.conditionOf(name)?.slowWrite !== undefined))
+      return undefined;
     const objection = voter.objection(options.name, now);
     const free = objection === undefined || voter.binding.to(now) === leader.name;
     return free && !voter.listDiffers() && voter.disk.sound(now) ? leader : undefined;

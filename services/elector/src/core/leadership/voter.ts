@@ -75,6 +75,11 @@ export class Voter {
     return Math.max(this.#record.grantedTerm, this.#record.charter?.version.term ?? 0);
   }
 
+  /** The last term that had a leader, as far as this elector's charter shows. */
+  get lastLedTerm(): number {
+    return this.#record.charter?.version.term ?? 0;
+  }
+
   /** The highest term known, including those that others have reported (P4, P6). */
   get highestTerm(): number {
     return Math.max(this.term, this.#reportedTerm, this.#peers.highestTerm());

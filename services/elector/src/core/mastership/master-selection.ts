@@ -62,6 +62,8 @@ export class MasterSelection {
   readonly #gone = new Set<string>();
   /** M5: since when the target cannot be master. NEVER if it can. */
   #targetUnfitSince: Instant = NEVER;
+  /** When this leader first decided. Runners start nothing before its first commit, which a slow disk delays (C2). */
+  #startedAt: Instant = NEVER;
 
   constructor(dependencies: MastershipDependencies, collaborators: Collaborators) {
     this.#dependencies = dependencies;
@@ -83,6 +85,7 @@ export class MasterSelection {
   /** Makes the decision that is due. Returns what the leader waits for; undefined if nothing, or only a commit. */
   decide(now: Instant): Waiting | undefined {
     const { draft } = this.#replication;
+    this.#startedAt = Math.min(this.#startedAt, now);
     if (draft.maintenance) {
       const text = 'maintenance is on: nobody is elected, demoted or counted out';
       return { rule: 'maintenance', text, until: NEVER };
@@ -110,11 +113,10 @@ export class MasterSelection {
   }
 
   obstacleInput(now: Instant): ObstacleInput {
-    const { startedAt } = this.#dependencies;
     const { countedOutAt, restsUntil } = this.#assumedLease;
     return {
       ...this.ruleInput(now),
-      startedAt,
+      startedAt: Math.min(this.#startedAt, now),
       knewRunners: this.#knewRunners,
       countedOutAt,
       restsUntil,
@@ -319,7 +321,8 @@ export class MasterSelection {
   }
 
   deadlines(): readonly Instant[] {
-    const { options, startedAt } = this.#dependencies;
+    const { options } = this.#dependencies;
+    const startedAt = this.#startedAt;
     return [
       this.#assumedLease.countedOutAt,
       this.#assumedLease.restsUntil,

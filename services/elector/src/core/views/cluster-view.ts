@@ -129,7 +129,7 @@ export function describeItself(source: ViewSource): OwnView {
 
 /** A sentence that says what prevents an elector from taking part. Empty if nothing does. */
 function problemOf({ voter, peers, now }: ViewSource): string {
-  if (!voter.disk.sound(now))
+  if (!voter.disk.works(now))
     return `its disk does not keep up: ${voter.disk.problem || 'a write is overdue'}`;
   if (voter.listDiffers())
     return "its elector list differs from the charter's by more than one elector";

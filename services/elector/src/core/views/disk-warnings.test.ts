@@ -26,5 +26,5 @@ test('a slow write is a warning with its host and duration, and does not block',
 test("READY's time includes the slow disks that a takeover would need", (t) => {
   const { takeover: usual = 0 } = viewWith(undefined, undefined);
   t.is(viewWith(4_000, undefined).takeover, usual, "the master's own disk is not needed");
-  t.is(viewWith(undefined, 4_000).takeover, usual + 16_000);
+  t.is(viewWith(undefined, 4_000).takeover, usual + 12_000);
 });
