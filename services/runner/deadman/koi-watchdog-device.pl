@@ -36,7 +36,7 @@ sub node_of {
     }
     my $path = realpath($name) // $name;
     return 'watchdog0' if $path eq '/dev/watchdog';
-    my ($node) = $path =~ m{^/dev/(watchdog\d+)$} or die "$name is no watchdog: name one such as /dev/watchdog0, or softdog\n";
+    my ($node) = $path =~ m{^/dev/(watchdog\d+)$} or die "$name is not a watchdog: name one such as /dev/watchdog0, or softdog\n";
     return $node;
 }
 
@@ -81,7 +81,7 @@ sub timeout_within {
     return (grep { 1000 * $_ <= $time } @{ $self->{timeouts} })[-1] // $self->{shortest};
 }
 
-# Starts the timer anew.
+# Restarts the timer.
 sub feed {
     my ($self, $seconds) = @_;
     $self->{seconds} == $seconds or $self->set_timeout($seconds)

@@ -159,13 +159,14 @@ export class LostLeaseSteps {
     );
     // This process demotes the services that the deadman has left promoted. Only a status can tell their state.
     if (this.#supervision.promoted) this.#supervision.requireProof();
-    else this.#margins.deadmanFinished(this.#ownLease.demoteAt + after);
+    else this.#margins.wereDown(this.#ownLease.demoteAt + after);
     return failures;
   }
 
   /** Once for each lost lease, when everything is down: logs and returns how much time was left. */
   margin(now: Instant): MarginReport | undefined {
     if (!this.isLosing) return undefined;
+    if (this.isDown && this.#supervision.promoted) this.#margins.wereDown(now);
     const report = this.#margins.measure(this.#ownLease, this.#supervision, now);
     if (report !== undefined) this.#say(report.lostLease.late ? 'error' : 'warn', report.text);
     return report;

@@ -8,7 +8,7 @@ import type { Supervision } from '../service/supervision.ts';
 export type MarginReport = Required<Omit<FailureReport, 'at' | 'output'>>;
 
 export class Margins {
-  /** When the deadman had finished; never, if it has done nothing. */
+  /** When the services were down, if that was before the end of their last script here. Otherwise never. */
   #downAt: Instant = NEVER;
   /** The last epoch whose lease ended with services promoted. */
   #lostEpoch = 0;
@@ -23,8 +23,9 @@ export class Margins {
     this.#overtakenEpoch = epoch;
   }
 
-  deadmanFinished(at: Instant): void {
-    this.#downAt = at;
+  /** Records that the deadman had finished, or that a kill had left nothing of the last services. */
+  wereDown(at: Instant): void {
+    this.#downAt = Math.min(this.#downAt, at);
   }
 
   /** Called in each step while a lease is over and not released. Returns a report once, when everything is down. */

@@ -2,7 +2,7 @@
 import test from 'ava';
 import type { KillReach } from '../facts/input.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
-import { definition, Trial } from '../runner-core.fixture.ts';
+import { definition, logged, Trial } from '../runner-core.fixture.ts';
 
 const SHARED: readonly Action[] = ['start', 'promote', 'demote', 'stop', 'status'];
 
@@ -55,6 +55,8 @@ for (const [what, service, reach, needsFence] of CASES) {
     trial.pass(2_000);
     t.deepEqual(trial.scripts, ['web stop']);
     t.deepEqual([isFenced(trial), isSpared(trial)], [needsFence, !needsFence]);
+    const side = needsFence ? 'after somebody' : 'before anybody';
+    t.regex(logged(trial.end('web')), new RegExp(`${side} else could be promoted`));
   });
 }
 

@@ -125,7 +125,7 @@ test('a probe describes a device and leaves it stopped, or says what is wrong', 
   t.deepEqual(probe(good), { device: DEVICE, identity: 'a "model"', shortest: 2_000 });
   t.is(good.expiry, undefined);
   t.regex(probe(good, '/dev/watchdog8').problem, /^this host has no \/dev\/watchdog8: /);
-  t.regex(probe(good, '/dev/null').problem, /^\/dev\/null is no watchdog: /);
+  t.regex(probe(good, '/dev/null').problem, /^\/dev\/null is not a watchdog: /);
   t.regex(probe(new WatchdogStage(t, { isBusy: true })).problem, /RuntimeWatchdogSec=/);
   const unstoppable = new WatchdogStage(t, { nowayout: true });
   t.regex(probe(unstoppable).problem, /cannot be stopped once it runs/);
