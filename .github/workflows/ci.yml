@@ -43,6 +43,7 @@ jobs:
           - applications
           - operation
           - first-weeks
+          - kernel
     uses: ./.github/workflows/tests.yml
     with:
       argument: ${{ matrix.part }}

@@ -33,6 +33,7 @@ export const GATE: readonly Part[] = [
       'services/runner/src/core/**/*',
       'test/{bench,sim,static,suite,databases/takeovers/plan}/**/*',
       'test/databases/common/confirmations',
+      'test/kernel/sightings',
     ),
     lane('waiting', 'test/daemons/e2e/{changing-services,host-death}'),
   ),
@@ -195,6 +196,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
     'first-weeks',
     "an administrator's mistakes and old habits on booted hosts",
     lane('booting', 'test/booted/first-weeks'),
+  ),
+  part(
+    'kernel',
+    'a lack of memory, the watchdog and a reset, on an emulated host with its own kernel',
+    lane('alone', 'test/kernel/*'),
   ),
 ];
 

@@ -161,6 +161,11 @@ export class TestNetwork implements HostNetwork {
     return ['ip', 'link', 'set', this.#portOf(member), present ? 'up' : 'down'];
   }
 
+  /** The number of a host's interface in the switch. */
+  portNumberOf(member: string): number {
+    return Number.parseInt(this.run(switchName, 'ip', 'link', 'show', this.#portOf(member)), 10);
+  }
+
   /** Starts a process in the switch. It ends when the network is closed. */
   startInSwitch(...words: readonly string[]): ChildProcess {
     return this.start(switchName, ...words);
