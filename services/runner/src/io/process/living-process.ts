@@ -24,12 +24,34 @@ export interface ProcessState extends ProcessIdentity {
   readonly group: number;
 }
 
+export interface ProcessWork {
+  /** It computes, or waits for a CPU or a disk. */
+  readonly isBusy: boolean;
+  readonly cpuTime: Duration;
+}
+
+/** The unit of the times in /proc. */
+const CLOCK_TICK: Duration = 10;
+
+/** The fields of /proc/PID/stat from the third on: state, parent, group and so on. */
+function readFields(pid: number): readonly string[] | undefined {
+  const text = readText(`/proc/${pid}/stat`);
+  // The second field is the name in parentheses, which may contain any character.
+  return text === '' ? undefined : text.slice(text.lastIndexOf(')') + 2).split(' ');
+}
+
+/** Undefined if there is no such process. */
+export function readWork(pid: number): ProcessWork | undefined {
+  const fields = readFields(pid);
+  if (fields === undefined) return undefined;
+  const cpuTime = CLOCK_TICK * (Number(fields[11]) + Number(fields[12]));
+  return { isBusy: fields[0] === 'R' || fields[0] === 'D', cpuTime };
+}
+
 /** Reads the state of the process with this pid from /proc, even of a zombie. Undefined if there is none. */
 export function readProcess(pid: number): ProcessState | undefined {
-  const text = readText(`/proc/${pid}/stat`);
-  if (text === '') return undefined;
-  // Fields: pid (name, which may contain any character) state parent group …
-  const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
+  const fields = readFields(pid);
+  if (fields === undefined) return undefined;
   const [phase = ''] = fields;
   return { pid, start: fields[19] ?? '', phase, group: Number(fields[2]) };
 }

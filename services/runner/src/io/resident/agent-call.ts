@@ -9,15 +9,16 @@ import type { Duration } from '@koi/lib/base/time';
 import { CHECK_NAME_PATTERN } from '@koi/lib/protocol/service-health';
 import type { AgentAction } from '@koi/lib/protocol/wire-agent';
 import { hasLease } from '../process/lease-file.ts';
-import { findLiving } from '../process/living-process.ts';
+import { findLiving, readWork } from '../process/living-process.ts';
 import { whenGone } from '../process/when-gone.ts';
 import { requestMoreTime } from '../reports/report-directory.ts';
 import { type AgentConnection, causeOf, isBroken, paced } from './agent-connection.ts';
+import { AgentSilence } from './agent-silence.ts';
 import type { AssignmentMessage, Variables } from './assignment-message.ts';
 import { type Answer, answerFromResult, millisecondsFromWire } from './result-message.ts';
 
-/** An agent is replaced if it answers none of so many pings in a row. A pause of this process counts as one. */
-const SILENT_PINGS_MAX = 4;
+/** An agent is replaced if it answers no ping for so long. A pause of this process counts as one ping. */
+const SILENCE_MAX: Duration = 4_000;
 const PING_EVERY: Duration = 1_000;
 
 /** How long the stream of a call may stay open after its result. */
@@ -107,7 +108,7 @@ class AgentCall {
   readonly #options: CallOptions;
   readonly #requests = new PassThrough({ objectMode: true });
   readonly #ending = new AbortController();
-  #silentPings = 0;
+  readonly #silence = new AgentSilence(() => readWork(this.#connection.process.pid));
 
   constructor(connection: AgentConnection, options: CallOptions) {
     this.#connection = connection;
@@ -142,7 +143,7 @@ class AgentCall {
     for (let next = await responses.next(); !next.done; next = await responses.next()) {
       const { kind } = next.value;
       this.#ending.signal.throwIfAborted();
-      this.#silentPings = 0;
+      this.#silence.end();
       if (kind.case === 'result')
         return { kind: 'answered', ...answerFromResult(kind.value, assignment.inSync?.number) };
       if (kind.case === 'log') this.#options.say(kind.value);
@@ -210,17 +211,13 @@ class AgentCall {
   }
 
   #ping(): void {
-    this.#silentPings += 1;
-    if (this.#silentPings >= SILENT_PINGS_MAX) {
-      const seconds = (SILENT_PINGS_MAX * PING_EVERY) / 1_000;
-      this.#options.say(`the agent has been silent for ${seconds} s: koi replaces it`);
+    if (this.#silence.add(PING_EVERY) >= SILENCE_MAX) {
+      this.#options.say(`the agent has been silent for ${SILENCE_MAX / 1_000} s: koi replaces it`);
       this.#ending.abort();
       return;
     }
     // An error status is an answer, too. A broken connection ends the call.
-    const heard = () => {
-      this.#silentPings = 0;
-    };
+    const heard = () => this.#silence.end();
     this.#connection.client.ping({}, { signal: this.#ending.signal }).then(heard, heard);
   }
 

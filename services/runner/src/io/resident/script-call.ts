@@ -2,15 +2,20 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { readWork } from '../process/living-process.ts';
 import { askForStatus, writeReportFiles } from '../reports/report-directory.ts';
 import { type CallEnd, type CallOptions, callAgent } from './agent-call.ts';
 import { AgentConnection } from './agent-connection.ts';
 import type { AgentDirectory } from './agent-directory.ts';
+import { AgentSilence } from './agent-silence.ts';
 import { type AssignmentMessage, assignmentOf } from './assignment-message.ts';
 
-/** How long an agent may take until it listens, and how often that is checked. */
+/** How long an agent may take until it listens. */
 const START_MAX: Duration = 20_000;
-const START_POLL_INTERVAL: Duration = 5;
+
+/** The next check comes after this share of the time that has passed, so that checks leave a slow start the CPU. */
+const POLL_SHARE = 0.03;
+const POLL_INTERVAL_MIN: Duration = 5;
 
 /**
  * Waits until a starting agent listens, and returns a connection to it. Undefined if it has ended, or does not listen
@@ -20,10 +25,12 @@ export async function awaitAgent(
   directory: AgentDirectory,
   say: CallOptions['say'],
 ): Promise<AgentConnection | undefined> {
-  for (let waited = 0; waited < START_MAX; waited += START_POLL_INTERVAL) {
+  const since = performance.now();
+  const silence = new AgentSilence(() => readWork(directory.process?.pid ?? 0));
+  for (let pause = 0; silence.add(pause) < START_MAX; await sleep(pause)) {
     const connection = AgentConnection.open(directory);
     if (connection !== undefined || directory.livingProcess === undefined) return connection;
-    await sleep(START_POLL_INTERVAL);
+    pause = Math.max(POLL_INTERVAL_MIN, POLL_SHARE * (performance.now() - since));
   }
   say(`the agent does not listen after ${START_MAX / 1_000} s: koi replaces it`);
   return undefined;
