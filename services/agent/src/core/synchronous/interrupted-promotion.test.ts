@@ -18,7 +18,7 @@ test('A11: a repeated call continues the promotion, and fails if that does not e
   for (const snapshot of [PROMOTING, { ...PROMOTING, server: SILENT }]) {
     t.like(moveAfter(snapshot, PROMOTE), step({ kind: 'promote' }));
     t.like(moveAfter(snapshot, PROMOTE, { outcomes: [{}] }), { kind: 'wait' });
-    t.like(moveAfter(snapshot, PROMOTE, { outcomes: [{}], elapsed: 60_000 }), ends('failed'));
+    t.like(moveAfter(snapshot, PROMOTE, { outcomes: [{}], elapsed: 100_000 }), ends('failed'));
   }
 });
 

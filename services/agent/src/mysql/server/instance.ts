@@ -279,7 +279,10 @@ export class MysqlInstance {
   /** Executes statements on this host's server, which it does not replicate. */
   async execute(statements: readonly Statement[], limit?: Duration): Promise<void> {
     const session = await this.stepSession.get();
-    for (const statement of statements) await session.run(statement, limit);
+    // One statement may need several syncs, and no other host is better off after a failed promotion.
+    const { action, timeLimit } = this.invocation;
+    const usual = action === 'promote' ? timeLimit : undefined;
+    for (const statement of statements) await session.run(statement, limit ?? usual);
   }
 
   /**

@@ -27,6 +27,15 @@ test('a promotion fails at once if its server ends', (t) => {
   t.like(moveAfter(sealed(), PROMOTE, begun), { kind: 'wait' });
 });
 
+test('a promotion on a slow disk asks for more time, unless its limit is set', (t) => {
+  t.like(moveAfter(sealed(), PROMOTE, { elapsed: 20_000 }), { kind: 'step', needsTime: 100_000 });
+  const after = (elapsed: number, isTimeFixed: boolean) =>
+    moveAfter(sealed(), { ...PROMOTE, isTimeFixed }, { outcomes: [{}, {}], elapsed }).kind;
+  t.not(after(60_000, false), 'end');
+  t.is(after(100_000, false), 'end');
+  t.is(after(25_000, true), 'end');
+});
+
 test('a repeated promotion stores the history only if the cluster lacks it', (t) => {
   const promoted = primary(
     { position: { ...AT, history: 4 } },

@@ -1,8 +1,9 @@
 // `promote`: makes the server the primary if it has every confirmed commit. Otherwise the host declines, and koi
 // chooses another one or nobody.
+import type { Duration } from '@koi/lib/base/time';
 import { whyNoSet } from '../../earlier/earlier-leader.ts';
 import type { Needed } from '../../facts/invocation.ts';
-import type { End } from '../../facts/move.ts';
+import type { End, Move } from '../../facts/move.ts';
 import { whyNotFirst } from '../../rules/first-host.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
 import {
@@ -20,6 +21,23 @@ import type { Standby } from '../facts/snapshot.ts';
 import type { CommonStep } from '../facts/step.ts';
 import type { CommonRule } from './agent-rule.ts';
 import { areSynchronousStandbysInForce, setSynchronousStandbys } from './synchronous-standbys.ts';
+
+/**
+ * The time of a promotion, unless the configuration sets one. It needs about twenty syncs, and a server that is killed
+ * meanwhile has to recover on the same slow disk before any host can be elected.
+ */
+const PROMOTION_MAX: Duration = 120_000;
+
+function timeLimitOf({ invocation: { timeLimit, isTimeFixed } }: Situation): Duration {
+  return isTimeFixed ? timeLimit : Math.max(timeLimit, PROMOTION_MAX);
+}
+
+/** Like `once`, and asks for the rest of the promotion's time. */
+function onceWithTime(situation: Situation, step: CommonStep): Move<CommonStep> | undefined {
+  const move = once(situation, step);
+  const needsTime = Math.max(0, Math.floor(timeLimitOf(situation) - situation.elapsed));
+  return move?.kind === 'step' ? { ...move, needsTime } : move;
+}
 
 /** Whether koi has chosen exactly the data of this host, as it does after an accepted loss. */
 function countsAlone({ invocation, inSync }: Situation): boolean {
@@ -168,8 +186,8 @@ export const PROMOTE: CommonRule<Standby> = {
     if (failure !== undefined)
       return end('declined', `it cannot write next to its data directory: ${failure}`);
     return (
-      once(situation, { kind: 'mark', mark: { state: 'good', role: 'primary' } }) ??
-      once(situation, promoteStep(situation))
+      onceWithTime(situation, { kind: 'mark', mark: { state: 'good', role: 'primary' } }) ??
+      onceWithTime(situation, promoteStep(situation))
     );
   },
 };
@@ -181,7 +199,7 @@ export const CONTINUE_THE_PROMOTION: CommonRule = {
   move: (situation) => {
     const { hasPromotionBegun, server } = situation;
     if (!hasPromotionBegun || server.kind === 'primary') return undefined;
-    return once(situation, promoteStep(situation));
+    return onceWithTime(situation, promoteStep(situation));
   },
 };
 
@@ -226,8 +244,8 @@ export const PROMOTING_RULES: readonly CommonRule[] = [
       const isFirst = lastOutcome(situation, 'make-first') !== undefined;
       const history = isFirst && server.kind === 'silent' ? undefined : writtenHistory(situation);
       if (history !== undefined) return promoted(situation, history);
-      const wait =
-        server.kind === 'stopped' ? undefined : waitUpTo(situation, invocation.timeLimit * 0.8);
+      const limit = isFirst ? invocation.timeLimit : timeLimitOf(situation);
+      const wait = server.kind === 'stopped' ? undefined : waitUpTo(situation, limit * 0.8);
       if (wait === undefined)
         return end('failed', `the server has not been promoted in time: ${log} says why`);
       const hurried = outcomesOf(situation, 'unblock-replay').length;
