@@ -6,6 +6,7 @@ import type { Cluster } from '../cluster/cluster.ts';
 import type { Observer } from '../cluster/observer.ts';
 import type { SimElector } from '../hosts/sim-elector.ts';
 import type { SimRunner } from '../hosts/sim-runner.ts';
+import { slowestWrite } from '../plan/slow-plan.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import { type Calm, judge } from './liveness.ts';
 
@@ -64,8 +65,10 @@ export class CalmChecker implements Observer {
     const isAsked = cluster.plan.unasked !== true;
     if (typeof calm === 'object' && isAsked) this.#checkNames(cluster, calm);
     const beats = duration / cluster.times.heartbeat;
+    // C1: a late entry of the timeline is repeated with each heartbeat, for up to two writes.
+    const others = OTHERS + (2 * slowestWrite(cluster.plan)) / cluster.times.heartbeat;
     for (const [way, count] of said) {
-      if (count <= SPARE * rateOf(way, calm, isAsked) * beats + OTHERS) continue;
+      if (count <= SPARE * rateOf(way, calm, isAsked) * beats + others) continue;
       const text = `${way}: ${count} messages in ${Math.round(beats)} heartbeats`;
       sim.violate('in calm messages keep their rate', text);
     }
