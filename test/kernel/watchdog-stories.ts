@@ -1,7 +1,7 @@
 // Declares the tests of one kind of watchdog: it resets a master that hangs, and no other.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { type KernelCluster, LEASE, writing } from './kernel-cluster.ts';
+import { KernelCluster, LEASE, writing } from './kernel-cluster.ts';
 import { missingForKernel } from './kernel-layer.ts';
 import { sinceBoot } from './sightings.ts';
 import { assertNoReset, untilWatchdogIs } from './watchdog-checks.ts';
