@@ -160,7 +160,7 @@ name are removed from the files.`)
     .addOptions(STEPS)
     .details(`
 A watchdog resets a host that has lost its lease and cannot take its services
-down. Each host gets a free hardware device that suits the times, or else
+down. Each host gets a free device that koi knows to be punctual, or else
 softdog. The command edits each koi.yaml, and restarts each koi-runner.`)
     .examples('watchdog --dry-run', 'watchdog', 'watchdog --device softdog', 'watchdog --off')
     .runs(() => import('./commands/set-watchdog.ts'));

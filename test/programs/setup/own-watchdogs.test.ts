@@ -29,23 +29,31 @@ test('write-watchdog sets and removes the key, keeps the rest, and writes nothin
 test('fit-watchdog takes the first device that suits, or removes the key and warns', async (t) => {
   const host = new HostDirectory(t);
   const directory = dirname(host.config);
-  const fit = async (devices: Readonly<Record<string, object>>) => {
+  const fit = async (devices: Readonly<Record<string, { identity: string }>>) => {
     const files = Object.entries(devices).map(([name, answer]) => [name, JSON.stringify(answer)]);
     const probe = `#!/bin/sh\ncd ${directory}\ncat "$2" || echo '{"problem":"it is missing"}'\n`;
     const config = `${HEAD}runner: { watchdog: ${directory}/watchdog7 }\n`;
     host.write('.', { ...Object.fromEntries(files), probe, 'koi.yaml': config });
+    for (const [name, { identity }] of Object.entries(devices))
+      host.write(`class/${name}`, { identity: `${identity}\n` });
     chmodSync(join(directory, 'probe'), 0o755);
     const lines: string[] = [];
     const session = {
       ...quietSession(lines),
       options: { output: 'text', config: host.config },
     } as const;
-    await fitAmong(() => devicesIn(directory, join(directory, 'probe')))(session, [], {});
+    await fitAmong(() => devicesIn(directory, join(directory, 'class'), join(directory, 'probe')))(
+      session,
+      [],
+      {},
+    );
     const key = /watchdog: (\S+)/.exec(readFileSync(host.config, 'utf8'))?.[1];
     return `${key}; ${lines}`.replaceAll(`${directory}/`, '');
   };
   const soft = { identity: 'Software Watchdog', shortest: 1_000 };
   const quick = { identity: 'i6300ESB timer', shortest: 1_000 };
+  const slow = { ...quick, shortest: 3_000 };
+  const early = { ...quick, identity: 'HPE iLO2+ HW Watchdog Timer' };
   t.regex(
     await fit({ watchdog: quick }),
     /^undefined; warning: a has no usable watchdog .*softdog: it is missing/,
@@ -54,9 +62,10 @@ test('fit-watchdog takes the first device that suits, or removes the key and war
     await fit({
       softdog: soft,
       watchdog0: soft,
-      watchdog1: { identity: 'iTCO_wdt', shortest: 3_000 },
+      watchdog1: slow,
+      watchdog3: early,
     }),
-    'softdog; a gets softdog, since it has no usable hardware watchdog (watchdog7: it is missing; ' +
+    'softdog; a gets softdog, since it has no usable device (watchdog7: it is missing; ' +
       'watchdog1: its shortest timeout is 3 s, and timing.demoteGrace only 1 s)',
   );
   t.regex(

@@ -1,5 +1,5 @@
 // The hidden commands that look at this host's watchdogs, with the help of koi-watchdog.
-import { existsSync, readdirSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
@@ -12,11 +12,24 @@ import { chooseWatchdog, type Devices, describeChoice, Probe } from './watchdog-
 /** Where koi-watchdog is, relative to this program's directory: in a package, and in a checkout. */
 const PROGRAM_PLACES = ['koi-watchdog', '../../runner/dist/koi-watchdog'];
 
-/** Returns the watchdogs in `directory`, which `program` probes. /dev/watchdog is only another name for the first. */
-export function devicesIn(directory: string, program: string): Devices {
+/**
+ * The hardware whose timer is known to end within some milliseconds of its timeout. Many drivers round that down to
+ * their ticks without saying so, and would reset a host before its services have had their time.
+ */
+const PUNCTUAL = ['i6300ESB timer'];
+
+/**
+ * Returns the punctual watchdogs in `directory`, which `program` probes. `attributes` has the kernel's directory for
+ * each device. The others are not opened, since a new timeout can change their further settings.
+ */
+export function devicesIn(directory: string, attributes: string, program: string): Devices {
+  const isPunctual = (name: string) => {
+    const file = join(attributes, name, 'identity');
+    return existsSync(file) && PUNCTUAL.includes(readFileSync(file, 'utf8').trim());
+  };
   return {
     paths: readdirSync(directory)
-      .filter((name) => /^watchdog\d+$/.test(name))
+      .filter((name) => /^watchdog\d+$/.test(name) && isPunctual(name))
       .sort((one, other) => one.localeCompare(other, 'en', { numeric: true }))
       .map((name) => join(directory, name)),
     probe: (device) =>
@@ -28,7 +41,7 @@ function ownDevices(): Devices {
   const places = PROGRAM_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
   const program = places.find((place) => existsSync(place));
   if (program === undefined) throw refused(`${places[0]} is missing`, 'install koi again');
-  return devicesIn('/dev', program);
+  return devicesIn('/dev', '/sys/class/watchdog', program);
 }
 
 /** `choose-watchdog [DEVICE]`: prints as JSON which watchdog suits this host, or whether that one does. */

@@ -1,5 +1,5 @@
-// Chooses a host's watchdog among its devices. Hardware comes before softdog, since it also resets a host whose kernel
-// hangs.
+// Chooses a host's watchdog among its devices. Punctual hardware comes before softdog, since it also resets a host
+// whose kernel hangs.
 import type { Duration } from '@koi/lib/base/time';
 import { formatDuration } from '@koi/lib/config/config-duration';
 import { SOFTDOG } from '@koi/lib/config/watchdog-device';
@@ -78,5 +78,6 @@ export function describeChoice({ chosen, wasNamed, rejected }: Choice): string {
   if (device !== SOFTDOG)
     return `gets ${device} (${identity}), which is free and takes a timeout of ${formatDuration(shortest)}`;
   if (wasNamed) return 'gets softdog, as named';
-  return `gets softdog, since it has no ${reasons ? `usable hardware watchdog (${reasons})` : 'hardware watchdog'}`;
+  const lack = reasons ? `usable device (${reasons})` : 'device that koi knows to be punctual';
+  return `gets softdog, since it has no ${lack}`;
 }

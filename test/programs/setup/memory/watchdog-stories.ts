@@ -29,7 +29,7 @@ const DEVICE = '/dev/watchdog0';
 
 function giveHardware(world: MemoryCluster, name: string, shortest = 1_000): void {
   world.host(name).watchdogs = {
-    [DEVICE]: { identity: 'iTCO_wdt', shortest },
+    [DEVICE]: { identity: 'i6300ESB timer', shortest },
     softdog: SOFTDOG_PROBE,
   };
 }
@@ -89,8 +89,8 @@ test('watchdog: it says which device and why, takes the master last, and restart
   t.deepEqual(
     (await outputOf(world, ON)).split('\n').filter((text) => !text.startsWith(' ')),
     [
-      'b gets softdog, since it has no hardware watchdog',
-      `a gets ${DEVICE} (iTCO_wdt), which is free and takes a timeout of 1 s`,
+      'b gets softdog, since it has no device that koi knows to be punctual',
+      `a gets ${DEVICE} (i6300ESB timer), which is free and takes a timeout of 1 s`,
       'sets runner.watchdog to softdog on b',
       'restarts koi-runner on b, whose services go on',
       'waits until b reports that its watchdog is armed or idle',
