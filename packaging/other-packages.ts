@@ -97,7 +97,7 @@ Summary: cluster manager for two to five Linux hosts
 License: Apache-2.0
 AutoReqProv: no
 Requires: /bin/sh /bin/bash /usr/bin/perl /usr/bin/chrt systemd
-Requires: perl(Cwd) perl(Fcntl) perl(File::Basename) perl(POSIX) perl(Socket)
+Requires: perl(Config) perl(Cwd) perl(Errno) perl(Fcntl) perl(File::Basename) perl(POSIX) perl(Socket)
 Suggests: rsync >= 3.2.5
 %global debug_package %{nil}
 %global _build_id_links none

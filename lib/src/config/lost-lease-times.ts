@@ -97,7 +97,7 @@ export function deadmanTimes({
     /** While koi-runner or koi-deadman demotes, it reports at least this often. */
     atWork: Math.max(10, share(0.025)),
     /** A koi-runner that is silent for this long during a demotion counts as hung, if the deadline can still be met. */
-    patience: share(0.3),
+    patience: share(hasWatchdog ? 0.15 : 0.3),
     /** The silence after which koi-runner counts as hung if the deadline is missed anyway. */
     latePatience: Math.max(1_000, share(2)),
     /** How often koi-deadman reads the clock while a service is promoted: a wait does not count a suspend. */

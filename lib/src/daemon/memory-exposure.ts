@@ -22,7 +22,7 @@ export function memoryExposures(unit: string, read = readKernelFile): readonly s
   return [
     ...(mayBeKilled
       ? [
-          'the kernel may kill it first, since it has no OOMScoreAdjust=, which needs CAP_SYS_RESOURCE',
+          'the kernel may kill it first: OOMScoreAdjust= is not in force, and needs CAP_SYS_RESOURCE',
         ]
       : []),
     ...(hasSwap && !forbidsSwap(read)

@@ -11,7 +11,8 @@ export const DRBD_CHECK = 'drbd-data';
 export function describeMissingFence(service: string, hosts: readonly string[]): string {
   const cause = `a kill cannot release the storage of ${service}`;
   const lack = `there is no fence hook or working watchdog on ${hosts.join(', ')}`;
-  return `${cause}, and ${lack}: after a lost lease, two hosts could write to it. Type \`koi-setup watchdog\``;
+  const remedy = 'Type `koi-setup watchdog`, with a demoteGrace that is enough to unmount';
+  return `${cause}, and ${lack}: after a lost lease, two hosts could write to it. ${remedy}`;
 }
 
 /** Returns the warning about a service whose data are on DRBD. */

@@ -31,8 +31,9 @@ sub node_of {
     my ($name) = @_;
     if ($name eq 'softdog') {
         my $complaint = find_softdog() ? '' : `modprobe softdog 2>&1` // "modprobe: $!";
-        return find_softdog() // die 'the module softdog cannot be loaded (' . ($complaint =~ s/\s+$//r) . '): install ' .
-            "kmod and the modules of the running kernel. A container has no watchdog\n";
+        my $cause = $complaint =~ s/\s+$//r || "$CLASS does not show it";
+        return find_softdog() // die "this host has no softdog ($cause): it needs kmod, the modules of the running kernel, " .
+            "and CONFIG_WATCHDOG_SYSFS. A container has no watchdog\n";
     }
     my $path = realpath($name) // $name;
     return 'watchdog0' if $path eq '/dev/watchdog';
@@ -47,6 +48,7 @@ sub take {
     my $path = "/dev/$node";
     my $identity = attribute($node, 'identity');
     die "this host has no $path: load its driver, or use softdog. A container has no watchdog\n" if $identity eq '';
+    die "$path is an iTCO_wdt, which on many boards resets only after twice its timeout: use softdog\n" if $identity eq 'iTCO_wdt';
     # Opening starts the timer, so this must be known before.
     die "$path cannot be stopped once it runs, and would reset a standby: load its driver with nowayout=0, or use softdog\n"
         if attribute($node, 'nowayout') ne '0';
@@ -60,6 +62,7 @@ sub take {
     # Some devices count in larger steps, and round a timeout up.
     $self->{timeouts} = [grep { $self->set_timeout($_) } 1 .. $TIMEOUT_MAX];
     $self->{shortest} = $self->{timeouts}[0] or die "$path takes no timeout of $TIMEOUT_MAX s or less: use softdog\n";
+    $self->stop;
     return $self;
 }
 
@@ -94,6 +97,8 @@ sub feed {
 sub stop {
     my ($self) = @_;
     $self->set_option($DISABLE, 'stopped');
+    # Some devices cannot really stop: the kernel feeds them, and should have time for that.
+    $self->set_timeout($self->{timeouts}[-1]) if $self->{timeouts};
     $self->{runs} = 0;
 }
 

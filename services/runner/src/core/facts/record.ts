@@ -128,6 +128,8 @@ export interface ServiceRecord {
   readonly suspendFor?: Duration | undefined;
   /** F6: whether a lost lease demotes it without waiting for higher priorities. */
   readonly skipsOrder?: boolean;
+  /** M4, for koi-deadman: whether a kill of its cgroups ends all that it does as master. */
+  readonly hasOnlyProcesses?: boolean;
   /** Absent: it is not suspended. */
   readonly suspension?: SuspensionStage | undefined;
 }

@@ -60,6 +60,19 @@ for (const [what, service, reach, needsFence] of CASES) {
   });
 }
 
+test('M4: a unit whose status warns of processes outside its cgroup needs a fence', (t) => {
+  const trial = Trial.master(withAgent('systemd-unit'));
+  trial.feed({ kind: 'status-wanted', service: 'web' });
+  const checks = [{ name: 'unit-under-control', result: 'warning', text: 'su' }] as const;
+  const reported = { health: { checks, lags: [], progress: undefined } };
+  const { run } = trial.script('web');
+  trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 0 }, reported });
+  trial.pass(1_600 + 710);
+  trial.feed({ kind: 'killed', service: 'web', reach: 'cgroups' });
+  trial.pass(1_000);
+  t.true(isFenced(trial));
+});
+
 test('M4: a process that outlives the kill needs a fence', (t) => {
   const trial = Trial.master(withAgent('command'));
   trial.pass(4_000);

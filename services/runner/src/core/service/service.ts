@@ -9,6 +9,7 @@ import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service
 import { CheckState } from './check-state.ts';
 import { pendingSettings, settingsInForce, settingsOf } from './held-settings.ts';
 import { LastHealth } from './last-health.ts';
+import { hasOnlyProcesses } from './only-processes.ts';
 import { Probation } from './probation.ts';
 import { Restarts } from './restarts.ts';
 import type { RunningScript } from './script-outcome.ts';
@@ -102,7 +103,15 @@ export class Service {
     this.restarts = new Restarts(found?.restarts);
     this.check = new CheckState(found?.check);
     if (found === undefined) return;
-    const { running, probation, held, restarts: _, check: __, ...seen } = found;
+    const {
+      running,
+      probation,
+      held,
+      restarts: _,
+      check: __,
+      hasOnlyProcesses: ___,
+      ...seen
+    } = found;
     Object.assign(this, seen);
     this.probation = probation && new Probation(probation);
     this.#held = held;
@@ -136,6 +145,7 @@ export class Service {
       ...(this.held && { held: this.held }),
       ...(this.suspendFor && { suspendFor: this.suspendFor }),
       ...(this.skipsOrder && { skipsOrder: true }),
+      ...(hasOnlyProcesses(this) && { hasOnlyProcesses: true }),
       ...(this.suspension && { suspension: this.suspension }),
     };
   }

@@ -7,7 +7,6 @@ import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate, ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Input, TakenDown } from '../../core/facts/input.ts';
 import type { RunnerRecord, ServiceRecord } from '../../core/facts/record.ts';
-import { hasOnlyProcesses } from '../../core/service/only-processes.ts';
 import { changePriority } from '../process/priority.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
 import type { ScriptRunner } from '../script/script.ts';
@@ -93,8 +92,8 @@ export class DeadmanLink {
     const plans = new Map<string, KeptPlan>();
     let hasChanged = promoted.length !== this.#plans?.size;
     for (const service of promoted) {
-      const { definition, held, removed, suspendFor, skipsOrder } = service;
-      const source = { epoch, definition, held, removed, suspendFor, skipsOrder };
+      const { definition, held, removed, suspendFor, skipsOrder, hasOnlyProcesses } = service;
+      const source = { epoch, definition, held, removed, suspendFor, skipsOrder, hasOnlyProcesses };
       const before = this.#plans?.get(definition.name);
       const isSame = before !== undefined && deepEqual(source, before.source);
       const watched = isSame ? before.watched : this.#demotionPlanOf(service, epoch);
@@ -113,7 +112,7 @@ export class DeadmanLink {
 
   /** Returns koi-deadman's entry for a service as a list of one, or an empty list if its scripts are unknown. */
   #demotionPlanOf(service: ServiceRecord, epoch: number): readonly WatchedService[] {
-    const { definition, held, suspendFor, skipsOrder } = service;
+    const { definition, held, suspendFor, skipsOrder, hasOnlyProcesses = false } = service;
     const { name } = definition;
     // F6: a freeze waits for no other service.
     const priority = suspendFor === undefined && !skipsOrder ? definition.priority : undefined;
@@ -136,7 +135,7 @@ export class DeadmanLink {
     }
     const tree = state.trees.treeOf(name);
     const named = state.reportFiles.cgroupsOf(name);
-    const reach = { tree, named, hasOnlyProcesses: hasOnlyProcesses(service) };
+    const reach = { tree, named, hasOnlyProcesses };
     return [{ name, priority, demote, stop, ...reach, removal: plans.removalOf(name, held) }];
   }
 

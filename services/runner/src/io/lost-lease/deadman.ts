@@ -5,11 +5,11 @@
 // Both can act at the same moment, without a third party to decide. So each first writes its own file and then
 // reads the other's: koi-deadman takes the lock and then reads the lease; koi-runner writes the lease and then
 // reads the lock. In any order of these steps, at least one of them sees the other and gives way.
-import { mkdirSync, statfsSync } from 'node:fs';
+import { mkdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Clock, Duration } from '@koi/lib/base/time';
-import { STATE_DIRECTORY_MODE } from '@koi/lib/daemon/state-directory';
+import { STATE_DIRECTORY_MODE, STATE_FILE_MODE } from '@koi/lib/daemon/state-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { uptime } from '@koi/lib/loop/uptime';
 import type { LeaseUpdate } from '../../core/facts/effect.ts';
@@ -139,11 +139,13 @@ export class Deadman {
   lease(update: LeaseUpdate): boolean {
     const { clock } = this.#options;
     const end = Math.max(0, Math.floor(update.end - clock.now() + uptime()));
-    if (update.epoch > this.#lease.epoch) this.#demotion.release(this.#lease.epoch);
+    const earlier = this.#lease.epoch;
+    if (update.epoch > earlier) this.#demotion.release(earlier);
     this.#lease = { ...update, end };
-    // koi-deadman writes this file too. The watchdog is then off for the rest of that epoch.
-    if (update.isDown) writeText(join(this.#directory, 'down'), `${update.epoch}\n`);
+    // koi-deadman creates this file too. The watchdog is then off for the rest of that epoch.
+    if (update.isDown) writeFileSync(this.#downFile(update.epoch), '', { mode: STATE_FILE_MODE });
     this.#writeLease();
+    if (update.epoch > earlier) rmSync(this.#downFile(earlier), { force: true });
     this.#process?.say('lease');
     return this.#demotion.isFree(update.epoch);
   }
@@ -175,6 +177,10 @@ export class Deadman {
   /** Whether there is anything to demote. */
   get #isNeeded(): boolean {
     return (this.#services ?? []).length > 0;
+  }
+
+  #downFile(epoch: number): string {
+    return join(this.#directory, `down.${epoch}`);
   }
 
   #writeLease(): void {

@@ -2,7 +2,15 @@
 // scripts record what they do and when, relative to the end of the lease.
 
 import type { ChildProcess } from 'node:child_process';
-import { closeSync, mkdirSync, mkdtempSync, openSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  closeSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  openSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -104,7 +112,7 @@ export async function loseLease(t: ExecutionContext, loss: Loss, by: Undertaker)
       }),
     fates: by === 'koi-runner' ? fatesByRunner(stateDirectory) : fatesByDeadman(stateDirectory),
     log: read('log'),
-    isDown: read('state/deadman/down') === '1\n',
+    isDown: existsSync(join(stateDirectory, 'deadman/down.1')),
     isWatched: deadman !== undefined && findLiving(deadman) !== undefined,
   };
 }

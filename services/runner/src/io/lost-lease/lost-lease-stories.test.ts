@@ -177,7 +177,11 @@ printf '/${BESIDE}\\n' >>"$KOI_TELL/cgroups"`,
   'a server that is killed during its suspension needs no hook, although its stop is late': {
     missing,
     services: {
-      db: { promote: LEAVES_DAEMON, demote: `: >"$KOI_TELL/suspended"; ${HANGS}`, stop: HANGS },
+      db: {
+        promote: LEAVES_DAEMON,
+        demote: `echo $KOI_EPOCH >"$KOI_TELL/in-cgroup"; ${HANGS}`,
+        stop: HANGS,
+      },
     },
     happens: { 'at once': ['db demote begin'], 'after the kill': ['db stop begin'] },
     never: /hook/,

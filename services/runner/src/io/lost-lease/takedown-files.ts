@@ -10,7 +10,9 @@ import { findDeadmanProgram } from '../process/deadman-program.ts';
  */
 const PROGRAMS = 'sh bash env ip sleep rm mv cat timeout chrt flock perl'.split(' ');
 
-const DEADMAN = findDeadmanProgram();
+const HELPERS = ['koi-deadman', 'koi-priority', 'koi-watchdog', 'koi-watchdog-device.pl'].map(
+  (name) => join(dirname(findDeadmanProgram()), name),
+);
 
 /** An agent's directory, and what agents source from outside their own, in a package and in a checkout. */
 const OF_AGENT = [
@@ -35,7 +37,7 @@ export function takedownFiles(
   if (places.length === 0) return [];
   const agents = places.flatMap((one) => (one.kind === 'directory' && one.settings?.agent) || []);
   return [
-    ...['/etc/ld.so.cache', ...PROGRAMS, DEADMAN, join(dirname(DEADMAN), 'koi-priority')],
+    ...['/etc/ld.so.cache', ...PROGRAMS, ...HELPERS],
     ...(fence === undefined ? [] : [fence]),
     ...[...new Set(agents)].flatMap((agent) => OF_AGENT.map((one) => join(agent, one))),
     ...places.flatMap((one) =>

@@ -19,10 +19,12 @@ interface Model {
   readonly step?: number;
   readonly nowayout?: boolean;
   readonly isBusy?: boolean;
+  readonly identity?: string;
 }
 
 /** Replaces the device's Perl file, and loads it with other system calls. Opening starts the timer, as in Linux. */
-function modelText(notes: string, { step = 1, nowayout = false, isBusy = false }: Model): string {
+function modelText(notes: string, model: Model): string {
+  const { step = 1, nowayout = false, isBusy = false, identity = 'a "model"' } = model;
   return `my ($seconds, $runs) = (60, 0);
 sub note {
     open(my $clock, '<', '/proc/uptime');
@@ -39,7 +41,7 @@ BEGIN {
     };
 }
 require '${join(SOURCES, 'koi-watchdog-device.pl')}';
-*Device::attribute = sub { $_[0] ne 'watchdog7' ? '' : $_[1] eq 'nowayout' ? ${Number(nowayout)} : 'a "model"' };
+*Device::attribute = sub { $_[0] ne 'watchdog7' ? '' : $_[1] eq 'nowayout' ? ${Number(nowayout)} : '${identity}' };
 1;
 `;
 }
@@ -96,7 +98,7 @@ export class WatchdogStage {
     return end + demoteGrace;
   }
 
-  write(name: 'lease' | 'watch' | 'down', text: string, group = '.'): void {
+  write(name: string, text: string, group = '.'): void {
     writeText(join(this.directory, group, 'deadman', name), text);
   }
 }

@@ -46,9 +46,19 @@ test('W1: renewals keep the timer ahead, and the group with the first deadline d
   t.pass();
 });
 
+test('W1: a lease that is cut off shortens the timer, once', async (t) => {
+  const { stage } = await armed(t);
+  const deadline = stage.lease(-100);
+  await until(() => (stage.expiry ?? Number.NaN) < deadline + 5_000);
+  await sleep(100);
+  const { expiry } = stage;
+  await sleep(300);
+  t.is(stage.expiry, expiry);
+});
+
 const HARMLESS: Readonly<Record<string, (stage: WatchdogStage) => unknown>> = {
   'nothing is promoted': (stage) => stage.write('watch', '# 0 promoted\n'),
-  'koi-deadman has taken the services down': (stage) => stage.write('down', '1\n'),
+  'koi-deadman has taken the services down': (stage) => stage.write('down.1', ''),
   'maintenance is on': (stage) => stage.lease(-5_000, { maintenance: true }),
   'koi-runner has no watchdog any more': (stage) => stage.lease(20_000, { hasWatchdog: false }),
 };
@@ -64,7 +74,7 @@ for (const [when, bringAbout] of Object.entries(HARMLESS)) {
 
 test('W1: the takedown of an earlier epoch does not stop the timer', async (t) => {
   const { stage } = await armed(t);
-  stage.write('down', '0\n');
+  stage.write('down.0', '');
   await sleep(400);
   t.not(stage.expiry, undefined);
 });
@@ -76,7 +86,7 @@ test('W1: without koi-runner it goes on until nothing is promoted', async (t) =>
   await sleep(400);
   t.is(child.exitCode, null);
   t.not(stage.expiry, undefined);
-  stage.write('down', '1\n');
+  stage.write('down.1', '');
   t.deepEqual(await exit, [0, null]);
   t.is(stage.expiry, undefined);
 });
@@ -127,6 +137,7 @@ test('a probe describes a device and leaves it stopped, or says what is wrong', 
   t.regex(probe(good, '/dev/watchdog8').problem, /^this host has no \/dev\/watchdog8: /);
   t.regex(probe(good, '/dev/null').problem, /^\/dev\/null is not a watchdog: /);
   t.regex(probe(new WatchdogStage(t, { isBusy: true })).problem, /RuntimeWatchdogSec=/);
+  t.regex(probe(new WatchdogStage(t, { identity: 'iTCO_wdt' })).problem, /twice its timeout/);
   const unstoppable = new WatchdogStage(t, { nowayout: true });
   t.regex(probe(unstoppable).problem, /cannot be stopped once it runs/);
   t.deepEqual(unstoppable.expiries, [], 'it was never opened');

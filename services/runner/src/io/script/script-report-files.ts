@@ -68,6 +68,11 @@ export class ScriptReportFiles {
     return existsSync(join(this.directoryOf(service), 'suspended'));
   }
 
+  /** M4: whether a suspension in this epoch has found all processes of the server in the service's cgroup. */
+  isServerInCgroup(service: string, epoch: number): boolean {
+    return readText(join(this.directoryOf(service), 'in-cgroup')) === `${epoch}\n`;
+  }
+
   /** Until when the script asks for time, in milliseconds since the host's boot. 0: it has not asked for more. */
   untilOf(service: string): Duration {
     return Number(readText(join(this.directoryOf(service), 'until'))) || 0;

@@ -124,7 +124,8 @@ export class ScriptRunner {
       if (call.order.service === service) call.end({ kind: 'signalled', signal: 'SIGKILL' });
     this.#agents.kill(service);
     wrappers.dismiss(service);
-    const cgroups = reportFiles.isSuspended(service) ? 'server' : 'cgroups';
+    const { epoch } = readLease(this.#options.stateDirectory);
+    const cgroups = reportFiles.isServerInCgroup(service, epoch) ? 'server' : 'cgroups';
     const reach = trees instanceof CgroupTrees ? cgroups : undefined;
     const isNamedGone = killNamedCgroups(reportFiles.cgroupsOf(service));
     const isTreeGone = trees.kill(service);
