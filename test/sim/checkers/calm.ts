@@ -67,8 +67,12 @@ export class CalmChecker implements Observer {
     const beats = duration / cluster.times.heartbeat;
     // C1: a late entry of the timeline is repeated with each heartbeat, for up to two writes.
     const others = OTHERS + (2 * slowestWrite(cluster.plan)) / cluster.times.heartbeat;
+    const hasSlowAnswers = cluster.plan.slowHosts?.some(({ message }) => message > 0);
     for (const [way, count] of said) {
-      if (count <= SPARE * rateOf(way, calm, isAsked) * beats + others) continue;
+      // P11: after a late answer all electors get the next reports.
+      const least = hasSlowAnswers && way.startsWith('r-') ? 1 : 0;
+      const rate = Math.max(least, rateOf(way, calm, isAsked));
+      if (count <= SPARE * rate * beats + others) continue;
       const text = `${way}: ${count} messages in ${Math.round(beats)} heartbeats`;
       sim.violate('in calm messages keep their rate', text);
     }

@@ -14,7 +14,8 @@ export class OrderExcuses {
     const key = `${runner.name}/${service}`;
     const report = reportOf(runner, service);
     const hasFailed = report?.contained && (report.state === 'failing' || keepsFailing(report));
-    if (hasFailed || report?.restarting) this.#restarted.add(key);
+    if (hasFailed || report?.restarting || startsAlone(runner, service, action))
+      this.#restarted.add(key);
     else if (action === 'demote' && !keepsRole(runner, action)) this.#restarted.delete(key);
   }
 
@@ -27,6 +28,13 @@ export class OrderExcuses {
     if (onProbation && state === 'failing' && keepsRole(runner, action)) return true;
     return this.#restarted.has(`${runner.name}/${service}`) && keepsRole(runner, action);
   }
+}
+
+/** Whether a standby's service that was found stopped starts again below others. A start that is cut short is stopped. */
+function startsAlone({ services, scripts }: SimRunner, service: string, action: Action): boolean {
+  const own = services.find(({ name }) => name === service)?.priority;
+  if (action !== 'start' || own === undefined) return false;
+  return services.some(({ name, priority = own }) => priority > own && scripts.standing(name).up);
 }
 
 /** F2, F9: whether the services above this one need not wait for it. An edited one may just have had the key. */

@@ -84,15 +84,16 @@ export class AcknowledgedWrites {
     return keys?.isCounted === true && isKnown && !isLeftover;
   }
 
-  #checkPromotion({ name, keys, loadedFrom, savesDumps }: RedisServer): void {
+  #checkPromotion({ name, keys, disk, loadedFrom, savesDumps }: RedisServer): void {
     const { last } = this;
     const missing = firstMissing(keys, last);
     if (missing === undefined || last === undefined) return;
     const text = `${name} has ${missing.count - 1} of ${last.count} writes`;
     if (this.#isSwitchover && last.isCounted)
       this.#sim.violate('a switchover loses no write', text);
-    // An AOF does not show how much it has, so koi takes it for complete.
-    if (loadedFrom === 'dump') this.#setbacks.push({ base: keys, last });
+    // An AOF does not show how much it has, so koi takes it for complete. So it does a dump of what an AOF had.
+    const isOfAof = keys !== undefined && keys === disk.loadedAof;
+    if (loadedFrom === 'dump' && !isOfAof) this.#setbacks.push({ base: keys, last });
     // After a restart, only the last dump may be left, or nothing if the servers save nothing.
     const mayBeOld = loadedFrom === 'dump' && (keys !== undefined || !savesDumps);
     if (!mayBeOld && last.count - missing.count > BEHIND_MAX)

@@ -35,6 +35,8 @@ export class RedisDisk implements Files {
   aof: Aof | undefined;
   /** It has no room for another dump. */
   isFull = false;
+  /** The data that a server has last loaded from the AOF. */
+  loadedAof: Keys;
   #syncedAof: Aof | undefined;
 
   get files(): Files {

@@ -107,6 +107,7 @@ export class RedisServer implements Replicating {
     this.loadedFrom = this.writesAof ? 'aof' : 'dump';
     this.#load(() => {
       this.keys = (this.writesAof ? disk.aof : disk.dump)?.keys;
+      if (this.writesAof) disk.loadedAof = this.keys;
       if (!this.writesAof) this.replication.restore(disk.dump?.position);
       else if (disk.aof === undefined) disk.rewrite(undefined, this.#world.now);
     });
