@@ -147,9 +147,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     await lock.release();
     // When a stand-in ends, that protection belongs to the next koi-runner.
     if (!standsIn) allowSwap();
-    log.info(
-      detached ? 'stopped: its services are left running for the next koi-runner' : 'stopped',
-    );
+    log.info(detached ? 'stopped: the next koi-runner continues with its services' : 'stopped');
     exit(EXIT_STOPPED);
   }
 

@@ -123,8 +123,15 @@ export const DEADMAN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a runner that is told twice to stop ends the deadman too',
     rule: 'M4',
-    edits: [runner('detached: frozen || lostLease.yieldsToDeadman', 'detached: frozen')],
+    edits: [runner(' || lostLease.yieldsToDeadman || supervision.promoted', '')],
     story: 'the-end-leaves-the-deadman-alone',
+    promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a runner that is told twice to stop ends the deadman although a mount is left',
+    rule: 'M4',
+    edits: [runner(' || supervision.promoted });', ' });')],
+    story: 'a-hurried-end-leaves-no-mount',
     promise: 'at most one promoted runner',
   },
   {
