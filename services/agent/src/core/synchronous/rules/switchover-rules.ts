@@ -92,7 +92,7 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     about: 'If that stays slow, the switchover is given up.',
     move: ({ elapsed }) => {
       const fact = `its disk is still behind with the server's writes after ${Math.round(elapsed / 1_000)} s`;
-      const remedy = 'Try again when there are fewer writes, or add --force';
+      const remedy = 'Try again when the disk is less busy, or add --force';
       return end('declined', `${fact}, and clients would wait for the rest. ${remedy}`);
     },
   },
