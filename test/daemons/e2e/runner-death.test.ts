@@ -53,6 +53,18 @@ test.serial('a runner that is detached and restarted affects no service', async 
   t.deepEqual(disturbances(before.master, since), []);
 });
 
+test.serial('after a second signal to end, koi-deadman takes the services down', async (t) => {
+  const { master } = await cluster.untilSettled();
+  const host = cluster.host(master);
+  // It gets both signals before a script can end.
+  for (const signal of ['SIGSTOP', 'SIGTERM', 'SIGINT', 'SIGCONT'] as const)
+    host.signal('runner', signal);
+  await cluster.until('another host is master', (seen) => ![master, ''].includes(seen.master));
+  t.regex(host.tail(), /told twice to end/);
+  host.startDaemon('runner');
+  await cluster.untilSettled();
+});
+
 test.serial(
   'if a runner stays dead, its services go down after the lease, and another is master',
   async (t) => {
