@@ -10,7 +10,7 @@ export const DRBD_CHECK = 'drbd-data';
 /** Returns the warning about a service with such storage, on `hosts` that nothing would reset. */
 export function describeMissingFence(service: string, hosts: readonly string[]): string {
   const cause = `a kill cannot release the storage of ${service}`;
-  const lack = `there is no fence hook or working watchdog on ${hosts.join(', ')}`;
+  const lack = `there is no working fence hook or watchdog on ${hosts.join(', ')}`;
   const remedy = 'Type `koi-setup watchdog`, with a demoteGrace that is enough to unmount';
   return `${cause}, and ${lack}: after a lost lease, two hosts could write to it. ${remedy}`;
 }

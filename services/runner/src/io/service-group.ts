@@ -7,7 +7,7 @@ import type { ByKind } from '@koi/lib/base/by-kind';
 import type { Clock, Duration } from '@koi/lib/base/time';
 import { type Config, scriptTimeouts } from '@koi/lib/config/config';
 import { timesDigest } from '@koi/lib/config/config-digest';
-import { SCRIPT_PATH } from '@koi/lib/config/script-check';
+import { canStart, SCRIPT_PATH } from '@koi/lib/config/script-check';
 import { type DaemonContext, unlessConfigError } from '@koi/lib/daemon/daemon';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createLoop } from '@koi/lib/loop/loop';
@@ -155,8 +155,11 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const lock = new FolderLock(servicesDirectory);
   const folder = createFolderReader(servicesDirectory, log, { lock, found: places });
   let handingBack: readonly string[] = [];
+  const canFence = () => fence !== undefined && canStart(fence);
+  let fenceHook = canFence();
   const readFolder = async () => {
     const contents = await folder.read();
+    fenceHook = canFence();
     if (contents.kind === 'folder') {
       for (const one of [scripts, clients]) one.place(contents.services);
       options.loads.set(feed, contents.services);
@@ -180,7 +183,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
         httpProblem: options.httpProblem?.(),
         memoryProblem: options.memory.problem,
         watchdog: options.watchdog(),
-        fenceHook: fence !== undefined,
+        fenceHook,
       };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
       clients.onReport(report);

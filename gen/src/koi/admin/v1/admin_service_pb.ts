@@ -629,7 +629,7 @@ export type Safeguards = Message<"koi.admin.v1.Safeguards"> & {
   host: string;
 
   /**
-   * Whether runner.fence is set. Absent: nothing is known of a koi-runner on this host.
+   * Whether runner.fence can be run. Absent: nothing is known of a koi-runner on this host.
    *
    * @generated from field: optional bool fence_hook = 2;
    */

@@ -161,7 +161,7 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
   address: string;
 
   /**
-   * Whether runner.fence is set. Absent: the runner is not heard, or it or the leader has an earlier version of koi.
+   * Whether runner.fence can be run. Absent: the runner is not heard, or it or the leader has an earlier version of koi.
    *
    * @generated from field: optional bool fence_hook = 20;
    */

@@ -481,7 +481,7 @@ export type Report = Message<"koi.runner.v1.Report"> & {
   waiting: string[];
 
   /**
-   * Whether runner.fence is set. Absent: an earlier version of koi, which sends neither of the next two fields.
+   * Whether runner.fence can be run. Absent: an earlier version of koi, which sends neither of the next two fields.
    *
    * @generated from field: optional bool fence_hook = 39;
    */
