@@ -1,30 +1,19 @@
 // Tests real daemons while each sync of each elector takes 2 s: commands are answered, koi warns, and the death of the
 // leader's host is followed by a leader and a master. strace delays the syncs.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
-import anyTest, { type ExecutionContext } from 'ava';
+import anyTest from 'ava';
+import { delaySyncs } from '../cluster/slow-syncs.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
 const test = skipIfMissing(anyTest, missingProgram('strace'));
-
-async function delaySyncs(t: ExecutionContext, id: number): Promise<void> {
-  const calls = 'fsync,fdatasync';
-  const filter = ['-e', `trace=${calls}`, '-e', `inject=${calls}:delay_exit=2s`];
-  const tracer = spawn('strace', ['-f', '-o', '/dev/null', ...filter, '-p', `${id}`], {
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
-  t.teardown(() => void tracer.kill());
-  const [said] = await once(tracer.stderr, 'data');
-  t.regex(`${said}`, /attached/);
-}
 
 test('with syncs of 2 s there is a switchover, a warning and a failover', async (t) => {
   t.timeout(240_000);
   const cluster = await TestCluster.start({ web: false, patience: 90_000, lookEvery: 500 });
   t.teardown(() => cluster.close());
   const { master } = await cluster.untilSettled();
-  for (const name of cluster.others()) await delaySyncs(t, cluster.host(name).processId('elector'));
+  for (const name of cluster.others())
+    await delaySyncs(t, cluster.host(name).processId('elector'), 2_000);
 
   const [next = ''] = cluster.others(master);
   const { leader } = await cluster.untilSettled();

@@ -67,7 +67,7 @@ export class LocalSession extends KeptConnection<LocalConnection> {
     return this.use(limit, (session) => session.ask(question, values));
   }
 
-  run(text: string, values?: readonly string[]): Promise<void> {
-    return this.use(ANSWER_MAX, (session) => session.run(text, values));
+  run(text: string, values?: readonly string[], limit = ANSWER_MAX): Promise<void> {
+    return this.use(limit, (session) => session.run(text, values));
   }
 }

@@ -2,6 +2,7 @@
 
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
 import { commandLineIn, hasFixedDelay, sourceIn } from '../../core/earlier/earlier-postgres.ts';
 import { wantedDelay } from '../../core/rules/read-replica.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
@@ -43,6 +44,9 @@ const SENDER_TIMEOUT = ' options=--wal_sender_timeout=5s';
 /** PostgreSQL 17 can forbid ALTER SYSTEM. */
 const NOT_SUPPORTED = '0A000';
 const DISK_FULL = '53100';
+
+/** ALTER SYSTEM needs five syncs. After a shorter limit, a server on a slow disk would count as silent. */
+const ALTER_SYSTEM_MAX: Duration = 20_000;
 
 const MEGABYTE = 1024 * 1024;
 
@@ -105,11 +109,8 @@ export function writeConfiguration(instance: Instance): void {
 export async function alterSystem(instance: Instance, name: string, value?: string): Promise<void> {
   if (autoSetting(instance.data, name) === value) return;
   try {
-    await instance.local.run(
-      value === undefined
-        ? `alter system reset ${name}`
-        : `alter system set ${name} = ${quoted(value)}`,
-    );
+    const change = value === undefined ? `reset ${name}` : `set ${name} = ${quoted(value)}`;
+    await instance.local.run(`alter system ${change}`, undefined, ALTER_SYSTEM_MAX);
   } catch (error) {
     if (codeOf(error) !== NOT_SUPPORTED && codeOf(error) !== DISK_FULL) throw error;
     await editAutoSetting(instance.data, name, value);
