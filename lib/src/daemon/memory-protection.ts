@@ -79,7 +79,9 @@ export class MemoryProtection {
     child.stdin.on('error', () => {}).write(this.#list);
     createInterface(child.stdout).on('line', (line) => {
       const refusal = /^refused (.*)/.exec(line)?.[1];
-      this.#review(refusal && `${refusal}. It needs CAP_IPC_LOCK, or the unit's LimitMEMLOCK=`);
+      this.#review(
+        refusal && `${refusal}. It needs CAP_IPC_LOCK, or a host that grants LimitMEMLOCK=`,
+      );
     });
   }
 
