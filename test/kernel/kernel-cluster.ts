@@ -25,7 +25,7 @@ const ADDRESS = '192.0.2.100';
 const STRETCH = Number(process.env['KOI_KERNEL_STRETCH'] || 5);
 export const LEASE: Duration = STRETCH * 1_600;
 /** Twice as much, since starting a program is the slowest work in an emulator. */
-const GRACE: Duration = STRETCH * 2_000;
+export const GRACE: Duration = STRETCH * 2_000;
 
 /** Enough for a boot and the start of all programs. */
 const WAIT_MAX: Duration = STRETCH * 80_000;
@@ -36,16 +36,16 @@ function electorLine(name: string): string {
 }
 
 /** The witness has the highest priority and leads, so that a failure of the master needs no election. */
-const configuration = (electors: readonly string[]) => `cluster: koi
+const configuration = (electors: readonly string[], grace: Duration) => `cluster: koi
 electors:
 ${electors.map(electorLine).join('\n')}
 timing:
   heartbeat: ${STRETCH * 200}ms
   leaderLease: ${STRETCH * 800}ms
   masterLease: ${LEASE}ms
-  demoteGrace: ${GRACE}ms
+  demoteGrace: ${grace}ms
   status: ${STRETCH * 2}s
-  takeoverLimit: ${STRETCH * 13}s
+  takeoverLimit: ${STRETCH * 11_000 + grace}ms
 services: { promoteTimeout: ${STRETCH * 30}s, demoteTimeout: ${STRETCH * 30}s }
 recovery: { delay: 1s, promotionHold: 1s }`;
 
@@ -73,6 +73,8 @@ const addingServices = (priority: number) => `set -e
 export interface KernelOptions {
   /** Without this only the witness votes, which halves the emulator's work. */
   readonly allVote?: boolean;
+  /** Default: `GRACE`. */
+  readonly grace?: Duration;
   /** Changes a and b before koi starts, while a is still a container. */
   prepare?(a: Guest, b: Guest): Promise<unknown>;
   /** Runs when a serves, and b has no koi-runner yet. */
@@ -85,12 +87,19 @@ export class KernelCluster {
   readonly c: Guest;
   readonly #folder = new GuestFolder();
   readonly #layers: readonly string[];
+  readonly #grace: Duration;
   readonly #sightings: Sighting[] = [];
   #machine: Machine | undefined;
   #admin: TestAdmin | undefined;
 
-  private constructor(network: TestNetwork, layers: readonly string[], deb: string) {
+  private constructor(
+    network: TestNetwork,
+    layers: readonly string[],
+    deb: string,
+    grace: Duration,
+  ) {
     this.network = network;
+    this.#grace = grace;
     this.#layers = [this.#folder.makeFolder('common'), ...layers];
     makeCommonLayer(this.#folder.makeFolder('common'), deb, HOSTS);
     this.b = this.#container('b');
@@ -100,7 +109,8 @@ export class KernelCluster {
   /** Resolves when a is master and b could take over. */
   static async open(options: KernelOptions = {}): Promise<KernelCluster> {
     const [deb, { layers, kernel, initrd }] = [trialPackage(), kernelLayer()];
-    const cluster = new KernelCluster(await TestNetwork.open([...HOSTS, 'client']), layers, deb);
+    const network = await TestNetwork.open([...HOSTS, 'client']);
+    const cluster = new KernelCluster(network, layers, deb, options.grace ?? GRACE);
     try {
       await cluster.#boot({ disk: await cluster.#install(options), kernel, initrd });
       await cluster.untilServes('a');
@@ -187,7 +197,7 @@ export class KernelCluster {
 
   /** Waits so long that a lease which nobody renews has ended, and that its consequences would show. */
   async outlastLease(): Promise<void> {
-    await sleep(LEASE + GRACE + 3_000);
+    await sleep(LEASE + this.#grace + 3_000);
   }
 
   /** The state and the last logs, for the message of a failed test. */
@@ -222,7 +232,7 @@ export class KernelCluster {
       }),
     );
     await c.type(`set -e
-      ${writing('/etc/koi/koi.yaml', configuration(allVote ? HOSTS : ['c']))}
+      ${writing('/etc/koi/koi.yaml', configuration(allVote ? HOSTS : ['c'], this.#grace))}
       koi-setup pki init
       ${allVote ? '' : 'for host in a b; do koi-setup pki issue $host; done'}
       for host in a b; do koi-setup pki bundle $host | ssh $host tar -x -C /etc/koi; done

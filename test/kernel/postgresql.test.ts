@@ -8,7 +8,7 @@ import { stayInSync } from '../daemons/cluster/in-sync.ts';
 import { writesAtOnce } from '../databases/common/confirmations.ts';
 import { Writer } from '../databases/common/writer.ts';
 import { BIN } from '../databases/postgresql/postgres-files.ts';
-import { KernelCluster, writing } from './kernel-cluster.ts';
+import { GRACE, KernelCluster, writing } from './kernel-cluster.ts';
 import { DEBIAN, missingForKernel } from './kernel-layer.ts';
 import { sinceBoot } from './sightings.ts';
 import { assertNoReset } from './watchdog-checks.ts';
@@ -43,7 +43,8 @@ async function install(a: Guest, b: Guest): Promise<void> {
 }
 
 test.before(async () => {
-  cluster = await KernelCluster.open({ prepare: install });
+  // The emulated scripts of a suspension need most of the usual grace, and may take only half of it.
+  cluster = await KernelCluster.open({ prepare: install, grace: 3 * GRACE });
   await cluster.until('b is in sync', stayInSync(['a', 'b']));
   // Each server has a client of its own, which would also write to a second primary.
   for (const name of ['a', 'b']) {
