@@ -22,7 +22,8 @@ export class FailoverDelayChecker implements Observer {
     const failed = services.find(
       ({ name, failure }) => failure !== '' && runner.scripts.hasAgent(name),
     );
-    if (failed === undefined) return;
+    // A first primary that fails before its first status has no standby yet, and koi does not know it as a database.
+    if (failed === undefined || (epoch === 1 && failed.data === undefined)) return;
     this.#epoch = epoch;
     this.#sim.after(DELAY_MAX, () => {
       // After a lost lease the leader waits for no release.
