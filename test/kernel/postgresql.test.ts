@@ -43,8 +43,8 @@ async function install(a: Guest, b: Guest): Promise<void> {
 }
 
 test.before(async () => {
-  // The emulated scripts of a suspension need most of the usual grace, and may take only half of it.
-  cluster = await KernelCluster.open({ prepare: install, grace: 3 * GRACE });
+  // The emulated scripts of a suspension need a third of the usual grace, which is all that they may take.
+  cluster = await KernelCluster.open({ prepare: install, grace: 2 * GRACE });
   await cluster.until('b is in sync', stayInSync(['a', 'b']));
   // Each server has a client of its own, which would also write to a second primary.
   for (const name of ['a', 'b']) {
@@ -78,7 +78,9 @@ withKernel('a suspended primary is not reset, and keeps its session', async (t) 
   const { a, b, network } = cluster;
   const { connection } = await writer.untilRow();
   const turns = await assertNoReset(t, cluster, async () => {
-    const restartSwitch = network.stopSwitch();
+    const { epoch } = await cluster.until('a is master', ({ master }) => master === 'a');
+    // The only elector leads on, and would elect b if it heard b first.
+    for (const host of ['b', 'a']) network.unplug(host);
     try {
       await cluster.outlastLease();
       t.regex(
@@ -88,8 +90,10 @@ withKernel('a suspended primary is not reset, and keeps its session', async (t) 
         /^frozen 1$/m,
         a.tell(),
       );
+      network.plug('a');
+      await cluster.until('a is elected again', (seen) => seen.epoch > epoch);
     } finally {
-      restartSwitch();
+      for (const host of ['a', 'b']) network.plug(host);
     }
   });
   t.is(turns, 'a');
@@ -100,7 +104,7 @@ withKernel('a suspended primary is not reset, and keeps its session', async (t) 
 withKernel('a reset of the primary loses no confirmed commit, and it follows again', async (t) => {
   const { a, b } = cluster;
   await cluster.until('b is in sync', stayInSync(['a', 'b']));
-  const ready = await cluster.untilReady('a');
+  const ready = await cluster.returnToMachine();
   const since = sinceBoot();
   await writer.untilWrites();
   const reset = performance.now();
