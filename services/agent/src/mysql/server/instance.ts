@@ -8,6 +8,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Invocation } from '../../core/facts/invocation.ts';
 import type { Position } from '../../core/facts/position.ts';
 import { isReadReplica, wantedDelay } from '../../core/rules/read-replica.ts';
+import { promotionTime } from '../../core/synchronous/rules/promote-rules.ts';
 import { BackgroundJob } from '../../io/background-job.ts';
 import { BootFiles } from '../../io/boot-files.ts';
 import { Crashes } from '../../io/crashes.ts';
@@ -279,10 +280,10 @@ export class MysqlInstance {
   /** Executes statements on this host's server, which it does not replicate. */
   async execute(statements: readonly Statement[], limit?: Duration): Promise<void> {
     const session = await this.stepSession.get();
-    // One statement may need several syncs, and no other host is better off after a failed promotion.
-    const { action, timeLimit } = this.invocation;
-    const usual = action === 'promote' ? timeLimit : undefined;
-    for (const statement of statements) await session.run(statement, limit ?? usual);
+    // One statement may need twenty syncs, and no other host is better off after a failed promotion.
+    const { invocation } = this;
+    const longest = invocation.action === 'promote' ? promotionTime(invocation) : limit;
+    for (const statement of statements) await session.run(statement, longest);
   }
 
   /**

@@ -2,7 +2,7 @@
 // chooses another one or nobody.
 import type { Duration } from '@koi/lib/base/time';
 import { whyNoSet } from '../../earlier/earlier-leader.ts';
-import type { Needed } from '../../facts/invocation.ts';
+import type { Invocation, Needed } from '../../facts/invocation.ts';
 import type { End, Move } from '../../facts/move.ts';
 import { whyNotFirst } from '../../rules/first-host.ts';
 import { end, once, waitUpTo } from '../../rules/rule-moves.ts';
@@ -28,14 +28,18 @@ import { areSynchronousStandbysInForce, setSynchronousStandbys } from './synchro
  */
 const PROMOTION_MAX: Duration = 120_000;
 
-function timeLimitOf({ invocation: { timeLimit, isTimeFixed } }: Situation): Duration {
+/** Returns the time that a whole promotion may take. */
+export function promotionTime({ timeLimit, isTimeFixed }: Invocation): Duration {
   return isTimeFixed ? timeLimit : Math.max(timeLimit, PROMOTION_MAX);
 }
 
 /** Like `once`, and asks for the rest of the promotion's time. */
 function onceWithTime(situation: Situation, step: CommonStep): Move<CommonStep> | undefined {
   const move = once(situation, step);
-  const needsTime = Math.max(0, Math.floor(timeLimitOf(situation) - situation.elapsed));
+  const needsTime = Math.max(
+    0,
+    Math.floor(promotionTime(situation.invocation) - situation.elapsed),
+  );
   return move?.kind === 'step' ? { ...move, needsTime } : move;
 }
 
@@ -244,7 +248,7 @@ export const PROMOTING_RULES: readonly CommonRule[] = [
       const isFirst = lastOutcome(situation, 'make-first') !== undefined;
       const history = isFirst && server.kind === 'silent' ? undefined : writtenHistory(situation);
       if (history !== undefined) return promoted(situation, history);
-      const limit = isFirst ? invocation.timeLimit : timeLimitOf(situation);
+      const limit = isFirst ? invocation.timeLimit : promotionTime(invocation);
       const wait = server.kind === 'stopped' ? undefined : waitUpTo(situation, limit * 0.8);
       if (wait === undefined)
         return end('failed', `the server has not been promoted in time: ${log} says why`);
