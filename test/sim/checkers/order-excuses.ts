@@ -40,13 +40,14 @@ function startsAlone({ services, scripts }: SimRunner, service: string, action: 
 /** F2, F9: whether the services above this one need not wait for it. An edited one may just have had the key. */
 export function isLeftBehind(runner: SimRunner, lower: ServiceDefinition): boolean {
   // M16: a service that waits for another group is not among this group's services yet.
-  if (runner.core?.ownLease.bulletin?.homes && !reportOf(runner, lower.name)) return true;
-  const { contained, data, onProbation } = reportOf(runner, lower.name) ?? {};
+  const report = reportOf(runner, lower.name);
+  if (runner.core?.ownLease.bulletin?.homes && (!report || report.removed)) return true;
+  const { contained, data, onProbation } = report ?? {};
   // Established services do not wait for a new one.
   if (onProbation) return true;
   if (contained && data !== undefined) return true;
   if (lower.onFailure?.failover !== false && lower.fingerprint === '') return false;
-  return keepsFailing(reportOf(runner, lower.name));
+  return keepsFailing(report);
 }
 
 /** M4, F6, F8: whether this script has to end a promotion so urgently that it does not wait for slow services. */
