@@ -1,4 +1,4 @@
-// Defines the parts of the test suite. The gate may take 30 minutes on two processors, and each other part 25. So a
+// Defines the parts of the test suite. The gate may take 30 minutes on two processors, and most other parts 25. So a
 // slow test enters the gate only if another one leaves it.
 import type { Lane } from './lanes.ts';
 
