@@ -168,10 +168,11 @@ export class KernelCluster {
     return (await this.until('koi is READY', isReady)).master;
   }
 
-  /** Makes a the master again, unless it is. Returns READY's time. */
+  /** Makes a the master. Returns READY's time. */
   async returnToMachine(): Promise<Duration> {
-    const master = await this.untilSettled();
-    if (master !== 'a') await this.c.type('koi-admin promote a --wait');
+    await this.untilSettled();
+    // Even if a is master, since a slow restart may be about to cost it the lease.
+    await this.c.type('koi-admin promote a --wait');
     return await this.untilReady('a');
   }
 

@@ -26,6 +26,8 @@ export const FAVOURED = [
 ];
 
 const BOOT_MAX: Duration = 600_000;
+/** After a reset the firmware resets the machine once more, within this time. */
+const FIRMWARE_MAX: Duration = 5_000;
 const RUN_MAX: Duration = 300_000;
 
 const KERNEL_OPTIONS = [
@@ -204,7 +206,8 @@ export class Machine {
     const message = JSON.parse(line);
     if ('return' in message || 'error' in message) this.#answers.shift()?.(message.error);
     if (message.event !== 'RESET') return;
-    this.resets.push(sinceBoot());
+    const isByFirmware = sinceBoot() < (this.resets.at(-1) ?? 0) + FIRMWARE_MAX;
+    if (!isByFirmware) this.resets.push(sinceBoot());
     this.#login?.kill('SIGKILL');
   }
 }
