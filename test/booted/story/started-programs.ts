@@ -105,10 +105,11 @@ here('chrt gives both daemons and koi-deadman their real-time priorities', async
 });
 
 // daemon/memory-protection.ts
-here('koi-pin locks the code of koi-runner, and runs under the unit of koi-elector', async (t) => {
+here('koi-pin runs under both units, and why says that a container refuses its locks', async (t) => {
   const pinOf = (unit: string) => `/proc/$(pgrep -x -P ${mainProcess(unit)} koi-pin)/status`;
-  await cluster.guest('a').untilSucceeds(`grep -E '^VmLck:\\s+[0-9]{5}' ${pinOf('koi-runner')}`);
-  t.regex(await type('a', `cat ${pinOf('koi-elector')}`), /^Name:\s+koi-pin$/m);
+  await cluster.guest('a').untilSucceeds("koi-admin why a | grep 'dropped from memory: mlock'");
+  for (const unit of ['koi-runner', 'koi-elector'])
+    t.regex(await type('a', `cat ${pinOf(unit)}`), /^Name:\s+koi-pin$/m);
 });
 
 // ExecReload of koi-elector, notify/delivery.ts
