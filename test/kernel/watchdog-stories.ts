@@ -19,7 +19,7 @@ const RESTARTS = {
   'a reinstallation of the package': 'dpkg -i koi.deb',
 };
 
-/** `drivers`: those that the host loads at its boot. `identity`: the kernel's name of the device that koi must choose. */
+/** `drivers`: those that the host loads at its boot. `identity`: the name of the device that koi must choose. */
 export function declareWatchdogTests(drivers: string, identity: string): void {
   test.before(async () => {
     cluster = await KernelCluster.open({

@@ -30,7 +30,7 @@ export class OrderExcuses {
   }
 }
 
-/** Whether a standby's service that was found stopped starts again below others. A start that is cut short is stopped. */
+/** Whether a service that was found stopped starts again below others. A start that is cut short is stopped. */
 function startsAlone({ services, scripts }: SimRunner, service: string, action: Action): boolean {
   const own = services.find(({ name }) => name === service)?.priority;
   if (action !== 'start' || own === undefined) return false;
