@@ -105,7 +105,7 @@ here('chrt gives both daemons and koi-deadman their real-time priorities', async
 });
 
 // daemon/memory-protection.ts
-here('koi-pin runs under both units, and why says that a container refuses its locks', async (t) => {
+here('koi-pin runs under both units, and why names its refused locks', async (t) => {
   const pinOf = (unit: string) => `/proc/$(pgrep -x -P ${mainProcess(unit)} koi-pin)/status`;
   await cluster.guest('a').untilSucceeds("koi-admin why a | grep 'dropped from memory: mlock'");
   for (const unit of ['koi-runner', 'koi-elector'])

@@ -218,8 +218,8 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
     rule: 'P7',
     edits: [
       leadership(
-        "if (refusal.reason !== 'term' || refusal.term !== this.term || !peers.agrees(from)) return;",
-        "if (refusal.reason !== 'digest' || refusal.term !== this.term || !peers.agrees(from)) return;",
+        "if (refusal.reason !== 'term' || refusal.term",
+        "if (refusal.reason !== 'digest' || refusal.term",
       ),
     ],
     story: 'a-leader-that-one-cannot-follow',
@@ -228,12 +228,7 @@ export const ELECTION_MUTANTS: readonly Mutant[] = [
   {
     name: 'a leader resigns after any refusal, not only one of its term',
     rule: 'P7',
-    edits: [
-      leadership(
-        "if (refusal.reason !== 'term' || refusal.term !== this.term || !peers.agrees(from)) return;",
-        'if (refusal.term !== this.term || !peers.agrees(from)) return;',
-      ),
-    ],
+    edits: [leadership("if (refusal.reason !== 'term' || refusal.term", 'if (refusal.term')],
     story: 'an-empty-disk-under-a-leader',
     promise: { mustHold: 'at most 1 term' },
   },
