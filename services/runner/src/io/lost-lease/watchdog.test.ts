@@ -41,9 +41,10 @@ test('W1: renewals keep the timer ahead, and the group with the first deadline d
   const { stage } = await armed(t);
   const renewed = stage.lease(25_000);
   await until(() => (stage.expiry ?? 0) > renewed - 1_100);
+  t.true((stage.expiry ?? Number.NaN) <= renewed + 20, 'never beyond the deadline');
   const first = stage.lease(8_000, { group: 'group.shop' });
   await until(() => (stage.expiry ?? Number.NaN) <= first + 20);
-  t.pass();
+  t.true((stage.expiry ?? 0) > first - 1_100, 'at most a second before the deadline');
 });
 
 test('W1: a lease that is cut off shortens the timer, once', async (t) => {
