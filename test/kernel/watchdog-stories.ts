@@ -1,7 +1,7 @@
 // Declares the tests of one kind of watchdog: it resets a master that hangs, and no other.
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import { GRACE, KernelCluster, LEASE, writing } from './kernel-cluster.ts';
+import { KernelCluster, LEASE, writing } from './kernel-cluster.ts';
 import { missingForKernel } from './kernel-layer.ts';
 import { sinceBoot } from './sightings.ts';
 import { assertNoReset, untilWatchdogIs } from './watchdog-checks.ts';
@@ -23,8 +23,6 @@ const RESTARTS = {
 export function declareWatchdogTests(drivers: string, identity: string): void {
   test.before(async () => {
     cluster = await KernelCluster.open({
-      // An upgrade may cost the lease, and the takedown then shares the only CPU with a starting koi-runner.
-      grace: 2 * GRACE,
       prepare: (a) => a.type(writing('/etc/modules-load.d/hardware.conf', drivers)),
       // The command refuses a standby that is a container.
       beforeStandby: ({ c }) => c.type('koi-setup watchdog --yes'),

@@ -9,6 +9,7 @@ import { hasVote } from '@koi/lib/config/config';
 import { type DaemonContext, runDaemon, StartRefusal } from '@koi/lib/daemon/daemon';
 import { DirectoryInUse, lockDirectory } from '@koi/lib/daemon/directory-lock';
 import { openLocalSocket } from '@koi/lib/daemon/local-socket';
+import { raisePriority } from '@koi/lib/daemon/scheduling';
 import { EXIT_STOPPED } from '@koi/lib/daemon/signals';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createClock } from '@koi/lib/loop/clock';
@@ -54,6 +55,8 @@ async function start(context: DaemonContext): Promise<() => void> {
     lock.giveUp(detach);
     void startStandIn(log).then(detach);
   });
+  // From the handover on, nobody else renews the lease. Helpers and urgent scripts inherit this priority.
+  raisePriority('runner', log);
   const lock = await wait.until(() =>
     lockDirectory(config.runner.stateDirectory, standsIn ? detach : undefined).catch(
       (error: Error) => {

@@ -1,4 +1,4 @@
-// Tests the real-time priorities of the daemons: koi-elector has its higher priority only when it serves.
+// Tests the real-time priorities of the daemons: each has the lowest one while it starts.
 
 import { spawn } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,10 +13,11 @@ import { clusterFile } from './cluster-file.ts';
 import { defaultTimes } from './cluster-options.ts';
 import { isRealTimeAllowed, realTimeOf } from './daemon-settings.ts';
 import { freePorts } from './free-port.ts';
+import { TestCluster } from './test-cluster.ts';
 
 const [command = '', ...parameters] = realTimeOf('elector');
 const missing = isRealTimeAllowed ? undefined : (missingRoot() ?? 'real-time priorities');
-const withRealTime = skipIfMissing(test, missing);
+const withRealTime = skipIfMissing(test.serial, missing);
 
 withRealTime(
   'koi-elector gets a higher priority than koi-runner only when it serves',
@@ -48,9 +49,29 @@ withRealTime(
     });
     // chrt itself has a normal priority.
     seen.delete('0');
-    t.deepEqual([...seen], ['2', '4']);
+    t.deepEqual([...seen], ['1', '4']);
   },
 );
+
+withRealTime('koi-runner and its stand-in delay nothing while they start', async (t) => {
+  const cluster = await TestCluster.start();
+  t.teardown(() => cluster.close());
+  const host = cluster.host((await cluster.untilSettled()).master);
+  t.is(priorityOf(host.processId('runner')), '2');
+  host.signal('runner', 'SIGUSR2');
+  const standIn = await until(
+    () => /process (\d+) keeps the lease/.exec(host.lines('runner').join('\n'))?.[1],
+    { every: 1 },
+  );
+  const untilHas = (id: number, priority: string) =>
+    until(() => priorityOf(id) === priority, { what: `${id} has priority ${priority}`, every: 1 });
+  await untilHas(Number(standIn), '1');
+  await untilHas(Number(standIn), '2');
+  await until(() => !host.runs('runner'));
+  host.startDaemon('runner');
+  await untilHas(host.processId('runner'), '1');
+  await untilHas(host.processId('runner'), '2');
+});
 
 /** The real-time priority of a process. */
 function priorityOf(id: number | undefined): string {

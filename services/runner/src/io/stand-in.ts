@@ -6,6 +6,7 @@ import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { asStartingDaemon } from '@koi/lib/daemon/scheduling';
 import type { Log } from '@koi/lib/log/log';
 
 /** The environment variable that marks a stand-in. */
@@ -35,7 +36,9 @@ export function takeStandInMark(): boolean {
 export async function startStandIn(log: Pick<Log, 'info' | 'warn'>): Promise<void> {
   const environment: NodeJS.ProcessEnv = { ...process.env, [MARK]: '1' };
   for (const name of SYSTEMD) delete environment[name];
-  const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+  const { execPath, execArgv, argv } = process;
+  const [program, ...words] = asStartingDaemon([execPath, ...execArgv, ...argv.slice(1)]);
+  const child = spawn(program, words, {
     // In its own process group, so that a signal to this process's group does not reach it.
     detached: true,
     env: environment,

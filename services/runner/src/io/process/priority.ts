@@ -3,7 +3,7 @@
 // must react too, so the program koi-priority raises their priority for that time.
 import { spawn } from 'node:child_process';
 import { dirname, join } from 'node:path';
-import { readScheduling } from '@koi/lib/daemon/scheduling';
+import { isRealTime } from '@koi/lib/daemon/scheduling';
 import { findDeadmanProgram } from './deadman-program.ts';
 import type { ServiceTree } from './process-tree.ts';
 
@@ -12,7 +12,7 @@ import type { ServiceTree } from './process-tree.ts';
  * for the change, and does nothing unless koi-runner itself has a real-time priority.
  */
 export function changePriority(what: 'raise' | 'reset', trees: readonly ServiceTree[]): void {
-  if (trees.length === 0 || readScheduling(process.pid)?.realTime !== true) return;
+  if (trees.length === 0 || !isRealTime()) return;
   const places = trees.map((tree) => (tree.kind === 'cgroup' ? tree.directory : tree.file));
   // It is in the directory of koi-deadman, which uses it too.
   const program = join(dirname(findDeadmanProgram()), 'koi-priority');
