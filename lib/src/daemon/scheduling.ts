@@ -13,8 +13,8 @@ import type { Log } from '../log/log.ts';
 const PRIORITIES = { starting: '1', runner: '2', elector: '4' } as const;
 
 /**
- * Returns the ID of a process's parent, and whether the process has a real-time policy (SCHED_FIFO, SCHED_RR).
- * Undefined if the process no longer exists.
+ * Returns the ID of a process's parent, whether the process has a real-time policy (SCHED_FIFO, SCHED_RR), and its
+ * priority under that policy. Undefined if the process no longer exists.
  */
 export function readScheduling(processId: number) {
   let text: string;
@@ -23,9 +23,10 @@ export function readScheduling(processId: number) {
   } catch {
     return undefined;
   }
-  // pid (name, which may contain anything) state parent … policy, which is the 41st field.
+  // pid (name, which may contain anything) state parent … priority and policy, which are fields 40 and 41.
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');
-  return { parent: Number(fields[1]), realTime: ['1', '2'].includes(fields[38] ?? '') };
+  const realTime = ['1', '2'].includes(fields[38] ?? '');
+  return { parent: Number(fields[1]), realTime, priority: Number(fields[37]) };
 }
 
 /** Whether this process has a real-time policy. */

@@ -1,12 +1,13 @@
 // Tests the real-time priorities of the daemons: each has the lowest one while it starts.
 
 import { spawn } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
+import { readScheduling } from '@koi/lib/daemon/scheduling';
 import test from 'ava';
 import { builtPrograms } from './built-programs.ts';
 import { clusterFile } from './cluster-file.ts';
@@ -18,6 +19,8 @@ import { TestCluster } from './test-cluster.ts';
 const [command = '', ...parameters] = realTimeOf('elector');
 const missing = isRealTimeAllowed ? undefined : (missingRoot() ?? 'real-time priorities');
 const withRealTime = skipIfMissing(test.serial, missing);
+
+const priorityOf = (id: number) => readScheduling(id)?.priority;
 
 withRealTime(
   'koi-elector gets a higher priority than koi-runner only when it serves',
@@ -43,13 +46,13 @@ withRealTime(
       elector.kill('SIGKILL');
       rmSync(directory, { recursive: true, force: true });
     });
-    const seen = new Set<string>();
-    await until(() => seen.add(priorityOf(elector.pid)).has('4'), {
+    const seen = new Set<number | undefined>();
+    await until(() => seen.add(priorityOf(elector.pid ?? 0)).has(4), {
       explain: () => [...seen].join(),
     });
     // chrt itself has a normal priority.
-    seen.delete('0');
-    t.deepEqual([...seen], ['1', '4']);
+    seen.delete(0);
+    t.deepEqual([...seen], [1, 4]);
   },
 );
 
@@ -57,25 +60,18 @@ withRealTime('koi-runner and its stand-in delay nothing while they start', async
   const cluster = await TestCluster.start();
   t.teardown(() => cluster.close());
   const host = cluster.host((await cluster.untilSettled()).master);
-  t.is(priorityOf(host.processId('runner')), '2');
+  t.is(priorityOf(host.processId('runner')), 2);
   host.signal('runner', 'SIGUSR2');
   const standIn = await until(
     () => /process (\d+) keeps the lease/.exec(host.lines('runner').join('\n'))?.[1],
     { every: 1 },
   );
-  const untilHas = (id: number, priority: string) =>
+  const untilHas = (id: number, priority: number) =>
     until(() => priorityOf(id) === priority, { what: `${id} has priority ${priority}`, every: 1 });
-  await untilHas(Number(standIn), '1');
-  await untilHas(Number(standIn), '2');
+  await untilHas(Number(standIn), 1);
+  await untilHas(Number(standIn), 2);
   await until(() => !host.runs('runner'));
   host.startDaemon('runner');
-  await untilHas(host.processId('runner'), '1');
-  await untilHas(host.processId('runner'), '2');
+  await untilHas(host.processId('runner'), 1);
+  await untilHas(host.processId('runner'), 2);
 });
-
-/** The real-time priority of a process. */
-function priorityOf(id: number | undefined): string {
-  const text = readFileSync(`/proc/${id}/stat`, 'latin1');
-  // The 40th field of: pid (name, which may contain any character) state parent …
-  return text.slice(text.lastIndexOf(')') + 2).split(' ')[37] ?? '';
-}

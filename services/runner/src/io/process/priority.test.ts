@@ -1,10 +1,10 @@
 // Tests which scripts and services get a real-time priority on a busy host.
 
-import { spawnSync } from 'node:child_process';
+import { spawn, spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { copyFile, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import type { TakedownReason } from '@koi/lib/base/service-action';
@@ -16,6 +16,7 @@ import { Stage } from '../script/script-stage.fixture.ts';
 import { CgroupTrees } from './cgroup.ts';
 import { missingCgroups } from './cgroup-need.fixture.ts';
 import { cgroupMount } from './cgroup-place.ts';
+import { findDeadmanProgram } from './deadman-program.ts';
 import { readProcess } from './living-process.ts';
 import { changePriority } from './priority.ts';
 
@@ -80,6 +81,28 @@ test('a service has a real-time priority while it is taken down', async (t) => {
     t.is(readScheduling(id)?.realTime, expected, what);
   }
 });
+
+const withRealTime = skipIfMissing(test, isAllowed ? undefined : 'real-time priorities');
+
+for (const [caller, own, given] of [
+  ['koi-runner', '2', 1],
+  ['koi-deadman', '3', 2],
+] as const) {
+  withRealTime(`${caller} gives a service the priority just below its own`, async (t) => {
+    const directory = await mkdtemp(join(tmpdir(), 'koi-priority-'));
+    const service = spawn('chrt', ['--other', '0', 'sleep', '60'], { detached: true });
+    const id = service.pid ?? 0;
+    t.teardown(async () => {
+      service.kill('SIGKILL');
+      await rm(directory, { recursive: true });
+    });
+    await until(() => readScheduling(id)?.realTime === false);
+    writeFileSync(join(directory, 'groups'), `${id} 0\n`);
+    const program = join(dirname(findDeadmanProgram()), 'koi-priority');
+    spawnSync('chrt', ['--rr', own, program, '0', 'raise', join(directory, 'groups')]);
+    t.is(readScheduling(id)?.priority, given);
+  });
+}
 
 const withCgroups = skipIfMissing(test, isAllowed ? missingCgroups() : 'real-time priorities');
 
