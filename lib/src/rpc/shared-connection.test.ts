@@ -66,8 +66,12 @@ async function startPeer(t: ExecutionContext, mute: readonly string[] = []) {
   };
 }
 
-function startLinks(t: ExecutionContext, address: string, names: readonly string[]) {
-  const { dial } = new SharedConnection();
+function startLinks(
+  t: ExecutionContext,
+  address: string,
+  names: readonly string[],
+  { dial } = new SharedConnection(),
+) {
   return names.map((name) => {
     const heard: string[] = [];
     const link = new Link({
@@ -124,4 +128,18 @@ test('a link that is stopped while it connects does not stop the others', async 
   await early?.link.stop(0);
   await until(() => (late?.heard.length ?? 0) > 0);
   t.is(streamsOf('early'), 0);
+});
+
+test('the first link takes a prepared connection, and dials itself if that has failed', async (t) => {
+  const { address, connections, streamsOf } = await startPeer(t);
+  const [prepared, failed] = [new SharedConnection(), new SharedConnection()];
+  await prepared.prepare(address, { within: WAIT_MAX });
+  t.is(connections(), 1);
+  startLinks(t, address, ['first'], prepared);
+  await until(() => streamsOf('first') === 1);
+  t.is(connections(), 1);
+  await t.throwsAsync(failed.prepare('unix:/nonexistent/socket', { within: WAIT_MAX }));
+  const { signal } = new AbortController();
+  (await failed.dial(address, { within: WAIT_MAX, signal })).close();
+  t.is(connections(), 2);
 });

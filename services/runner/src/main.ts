@@ -14,11 +14,11 @@ import { EXIT_STOPPED } from '@koi/lib/daemon/signals';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createClock } from '@koi/lib/loop/clock';
 import { createLagWatch, type LagWatch } from '@koi/lib/loop/loop-lag';
-import { SharedConnection } from '@koi/lib/rpc/shared-connection';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
 import { HostServices } from './core/service/host-services.ts';
+import { connectToElectors } from './io/elector-connections.ts';
 import { GroupLoads } from './io/group-loads.ts';
 import { startWatchdog, type Watchdog } from './io/lost-lease/watchdog.ts';
 import type { MetricsListener } from './io/metrics-listener.ts';
@@ -55,6 +55,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     lock.giveUp(detach);
     void startStandIn(log).then(detach);
   });
+  const connections = await connectToElectors(context);
   // From the handover on, nobody else renews the lease. Helpers and urgent scripts inherit this priority.
   raisePriority('runner', log);
   const lock = await wait.until(() =>
@@ -82,7 +83,6 @@ async function start(context: DaemonContext): Promise<() => void> {
     notifier?.alive(now);
   };
   let watchdog: Watchdog | undefined;
-  const connections = new Map(config.electors.map(({ name }) => [name, new SharedConnection()]));
   const shared = {
     ...context,
     clock,
