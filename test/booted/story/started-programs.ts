@@ -94,7 +94,7 @@ here('after the upgrade each host can notify, without a further restart', async 
   await assertWebhooksWork(t, cluster);
 });
 
-// koi-daemon, src/main.ts of koi-elector, lost-lease/deadman-process.ts
+// koi-daemon, daemon/scheduling.ts, lost-lease/deadman-process.ts
 here('chrt gives both daemons and koi-deadman their real-time priorities', async (t) => {
   t.is(await cluster.guest('a').property('koi-elector', 'LimitRTPRIO'), '4');
   await type('a', ALLOW_PRIORITY);
