@@ -56,7 +56,7 @@ withRealTime(
   },
 );
 
-withRealTime('koi-runner and its stand-in delay nothing while they start', async (t) => {
+withRealTime('koi-runner and its stand-in start with the lowest priority', async (t) => {
   const cluster = await TestCluster.start();
   t.teardown(() => cluster.close());
   const host = cluster.host((await cluster.untilSettled()).master);
