@@ -9,6 +9,7 @@ import { promisify } from 'node:util';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../packaging/bundles.ts';
+import { sourceCommit } from '../../packaging/source-commit.ts';
 import { missingForGuests } from './guest-base.ts';
 import { copySources, inside } from './source-copy.ts';
 import { trialPackage } from './trial-package.ts';
@@ -35,7 +36,8 @@ here('made elsewhere it has the same bytes, and lintian has nothing against them
   const build = 'umask 077; env -u SOURCE_DATE_EPOCH node packaging/build.ts >&2';
   const make = `${build} && exec node packaging/package.ts --quick --deb --built`;
   const { stdout: time } = await run('git', ['log', '-1', '--format=%ct'], { cwd: ROOT });
-  const env = { TZ: 'Asia/Tokyo', LC_ALL: 'C.UTF-8', SOURCE_DATE_EPOCH: time.trim() };
+  const source = { SOURCE_DATE_EPOCH: time.trim(), KOI_COMMIT: sourceCommit(ROOT) };
+  const env = { TZ: 'Asia/Tokyo', LC_ALL: 'C.UTF-8', ...source };
   const said = await inside(place, ['sh', '-c', make], env);
   const other = said.trim().split('\n').at(-1) ?? '';
   t.is(digestOf(other), digestOf(one));

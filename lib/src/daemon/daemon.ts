@@ -1,10 +1,11 @@
 // Starts and ends both daemons: arguments, configuration, log, signals and exit codes.
 import { join } from 'node:path';
+import { isatty } from 'node:tty';
 import { parseArgs } from 'node:util';
 import { isTemporary, messageOf } from '../base/caught-error.ts';
 import { escapeControlCharacters } from '../base/escape-control-characters.ts';
 import type { Clock } from '../base/time.ts';
-import { VERSION } from '../base/version.ts';
+import { BUILD, formatBuild, versionText } from '../base/version.ts';
 import type { Config, Daemon, TlsFiles } from '../config/config.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { configWarnings, loadSafeConfig, unsafeFileProblems } from '../config/config-safety.ts';
@@ -98,6 +99,7 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
       );
     } else log.fatal({ err: error }, 'internal fault: the daemon ends');
   });
+  log.info(`version ${formatBuild(BUILD)}`);
   for (const warning of configWarnings(config, daemon)) log.warn(warning);
   const notifier = connectNotifier();
   if (whyCannotNotify() !== '') log.warn(whyCannotNotify());
@@ -213,7 +215,7 @@ function readArguments(options: DaemonOptions): string {
   try {
     const { values } = parseArgs({ options: DAEMON_OPTIONS });
     if (values.help === true) print(usage(options));
-    if (values.version === true) print(`${program} ${VERSION}`);
+    if (values.version === true) print(`${program} ${versionText(isatty(1))}`);
     return values.config ?? CONFIG_FILE;
   } catch (error) {
     return refuse(program, `${messageOf(error)}\n${usage(options)}`);

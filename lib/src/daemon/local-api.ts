@@ -2,7 +2,7 @@
 // sockets.
 import { formatIdentity } from '../base/identity.ts';
 import type { Clock, Duration, Instant } from '../base/time.ts';
-import { VERSION } from '../base/version.ts';
+import { BUILD } from '../base/version.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { koiError } from '../rpc/errors.ts';
 import type { Link } from '../rpc/link.ts';
@@ -40,7 +40,7 @@ export function createLocalApi<Own extends object>(
     getLocal: async () => ({
       program,
       name,
-      version: VERSION,
+      ...BUILD,
       processId: process.pid,
       uptime: ago(start),
       configuration: reload.file,

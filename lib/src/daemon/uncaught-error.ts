@@ -5,7 +5,7 @@ import { writeSync } from 'node:fs';
 import { basename, extname } from 'node:path';
 import { asError } from '../base/caught-error.ts';
 import { escapeControlCharacters } from '../base/escape-control-characters.ts';
-import { VERSION } from '../base/version.ts';
+import { BUILD, formatBuild } from '../base/version.ts';
 import { EXIT_FAULT } from './signals.ts';
 
 const MESSAGE_MAX = 300;
@@ -30,6 +30,6 @@ export function describeFault(program: string, error: unknown): string {
   const [, place = 'an unknown place'] = /^ +at .*?([^/\\\s(]+:\d+:\d+)\)?$/m.exec(stack) ?? [];
   return (
     `${program}: internal fault: ${escapeControlCharacters(`${name}: ${told}`)} (${escapeControlCharacters(place)})\n` +
-    `${program}: hint: this is a bug in koi ${VERSION}: report it with the line above and with what you did\n`
+    `${program}: hint: this is a bug in koi ${formatBuild(BUILD)}: report it with the line above and with what you did\n`
   );
 }

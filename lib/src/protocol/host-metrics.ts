@@ -1,6 +1,6 @@
 // The metrics of one host's services. They are the same whether koi-elector or koi-runner serves them.
 import type { Duration } from '../base/time.ts';
-import { VERSION } from '../base/version.ts';
+import { BUILD } from '../base/version.ts';
 import type { MetricName } from './metric-list.ts';
 import type { AddMetric, Labels, Sample, Value } from './metrics-text.ts';
 import { SCRIPT_TIME_BOUNDS, type ScriptTimes, SERVICE_STATES } from './report.ts';
@@ -71,7 +71,7 @@ const HEALTH_GAUGES: readonly HealthGauge[] = [
 
 /** Adds one host's Prometheus metrics: koi's version, the leases, and the services' states, health and script times. */
 export function addHostMetrics(add: AddMetric, groups: readonly HostGroup[]): void {
-  add('build_info', [[1, { version: VERSION }]]);
+  add('build_info', [[1, { ...BUILD }]]);
   const leases = groups.flatMap(({ labels, leaseLeft }): Sample[] =>
     leaseLeft === undefined ? [] : [[leaseLeft / 1_000, labels]],
   );

@@ -1,6 +1,6 @@
 // A command of koi-admin or koi-setup: one of the commander library, whose code is loaded only when it runs.
 import { Command, Option } from 'commander';
-import { VERSION } from '../base/version.ts';
+import { versionText } from '../base/version.ts';
 import { describeFailure, misused } from './command-failure.ts';
 import type { Run, Terminal } from './terminal.ts';
 
@@ -29,7 +29,7 @@ export class KoiCommand extends Command {
 
   /** Makes this command a whole program. Commands that are added afterwards inherit the settings. */
   printsTo(terminal: Terminal): this {
-    return this.version(VERSION)
+    return this.version(versionText(terminal.outIsTerminal))
       .enablePositionalOptions()
       .exitOverride()
       .configureOutput({

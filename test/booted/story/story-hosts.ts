@@ -13,8 +13,8 @@ const RELEASE = process.env['KOI_TEST_RELEASE'] || LAST_RELEASE;
 
 export const here = skipIfMissing(test.serial, missingForUpgrades(), missingRelease(RELEASE));
 
-/** The last release gets this number, since it may have the same as the current version. */
-export const LAST_VERSION = '0.0.9';
+/** The version of the last two releases. */
+export const LAST_VERSION = '0.1.0';
 
 /** What a host needs to send notifications to itself, by name and by mail. */
 export const RECEIVER_PACKAGES = ['ca-certificates', 'curl', 'dnsmasq-base'];
@@ -32,7 +32,7 @@ test.before('boot, and install PostgreSQL', async (t) => {
   cluster = await GuestCluster.open(presentPackage, [...guestNames, 'd']);
   database = new UpgradeCluster(cluster);
   [lastPackage] = await Promise.all([
-    packRelease(RELEASE, join(cluster.shared, 'last'), '--deb', '--version', LAST_VERSION),
+    packRelease(RELEASE, join(cluster.shared, 'last'), '--deb'),
     database.installServers(...RECEIVER_PACKAGES),
   ]);
   await database.addVersion(NEWEST_HOME);

@@ -1,7 +1,10 @@
 // Tests the sudden death of hosts: all their processes are killed. Another host must become master, but only
 // after the lease and grace of the dead one.
 import { setTimeout as sleep } from 'node:timers/promises';
+import { VERSION } from '@koi/lib/base/version';
 import test from 'ava';
+import { ROOT } from '../../../packaging/bundles.ts';
+import { sourceCommit } from '../../../packaging/source-commit.ts';
 import { handoversIn, scriptsRunIn } from '../cluster/overlap.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 
@@ -22,6 +25,22 @@ async function placeMaster(leads: boolean): Promise<{ master: string; epoch: big
   await cluster.admin.of(leader).promoteRunner({ runner: master });
   return cluster.untilSettled(master);
 }
+
+test.serial('the leader shows the build of each daemon, but not of a dead one', async (t) => {
+  const { master } = await placeMaster(true);
+  const [dead = ''] = cluster.others(master);
+  const all = await cluster.until('all daemons are connected', ({ electors, runners }) =>
+    [...electors, ...runners].every(({ build }) => build !== undefined),
+  );
+  for (const { build } of [...all.electors, ...all.runners])
+    t.like(build, { version: VERSION, commit: sourceCommit(ROOT) });
+  cluster.host(dead).kill();
+  await cluster.until(`only ${dead} has no build`, ({ electors, runners }) =>
+    [...electors, ...runners].every(({ name, build }) => (build === undefined) === (name === dead)),
+  );
+  cluster.host(dead).start();
+  await cluster.untilSettled(master);
+});
 
 for (const leads of [false, true]) {
   const which = leads ? 'leads' : 'does not lead';

@@ -29,7 +29,8 @@ export const FAKES: Readonly<Record<string, Answers>> = {
     local: {
       program: 'koi-elector',
       name: 'a',
-      version: '0.1.0',
+      version: '0.2.0',
+      commit: '0123456789ab',
       processId: 99,
       uptime: { seconds: 95n },
       configuration: '/etc/koi/koi.yaml',

@@ -20,7 +20,7 @@ export const SHOP = {
     blocked: ['no other runner is electable'],
     electors: [
       { ...elector, name: 'b', address: '127.0.0.1:42012', priority: 3, role: ElectorRole.LEADER },
-      { ...elector, name: 'a', address: '127.0.0.1:42011', priority: 2, charter: false },
+      { ...elector, build: { version: '0.2.0', commit: '0123456789ab' }, name: 'a', address: '127.0.0.1:42011', priority: 2, charter: false },
       { name: 'c', address: '127.0.0.1:42013', priority: 1, problem: 'its list has 2 electors' },
     ],
     runners: [
@@ -32,6 +32,7 @@ export const SHOP = {
         reportAge: { nanos: 100_000_000 },
         epoch: 2n,
         released: 1n,
+        build: { version: '0.2.0', commit: '0123456789ab' },
         promoted: true,
         services: [
           {
@@ -51,6 +52,7 @@ export const SHOP = {
         state: RunnerState.FAILED,
         mode: RunnerMode.PASSIVE,
         priority: 7,
+        build: { version: '0.1.0' },
         uptime: { seconds: 95n },
         reportAge: { nanos: 50_000_000 },
         sinceFailure: { seconds: 12n },

@@ -9,6 +9,7 @@ import {
   ServiceState,
 } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
+import { formatBuild } from '@koi/lib/base/version';
 import { LOST_LEASE_ACTION } from '@koi/lib/protocol/report';
 import { runsOnlyOnMaster } from '@koi/lib/settings/setting-digests';
 import { line, type Page, type Row, type Span, span, tree } from '@koi/lib/terminal/page';
@@ -33,6 +34,11 @@ const OWN_ROWS_MAX = 2;
 function standstillOf(daemon: Elector | Runner, detail: Detail): string {
   const isShort = daemon.longestAway && durationMs(daemon.longestAway) < NOTABLE_STANDSTILL;
   return detail === 'live' || (detail === 'brief' && isShort) ? '' : formatStandstill(daemon);
+}
+
+/** Returns a daemon's build for the wide page. */
+function buildOf({ build }: Elector | Runner, detail: Detail): Span {
+  return span(build && detail === 'full' ? `koi ${formatBuild(build)}` : '', 'quiet');
 }
 
 /**
@@ -60,6 +66,7 @@ export function electorRow(elector: Elector, detail: Detail): Row {
       lacking
         ? span('no charter', 'warning')
         : span(detail === 'full' && heard ? 'charter' : '', 'quiet'),
+      buildOf(elector, detail),
       span(standstillOf(elector, detail), 'warning'),
     ],
     below: [problem !== '' && span(problem, 'bad')],
@@ -85,6 +92,7 @@ export function runnerRow(runner: Runner, detail: Detail): Row {
       span(withAges || (silent && detail === 'brief') ? heard : '', 'quiet'),
       span(detail !== 'brief' && epoch > 0n ? `epoch ${epoch}` : '', 'quiet'),
       span(wide && released > 0n ? `released ${released}` : '', 'quiet'),
+      buildOf(runner, detail),
     ],
     below: [
       ...warningsOf(runner, detail).map((text) => span(text, 'warning')),

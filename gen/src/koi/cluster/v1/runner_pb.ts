@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/runner.proto.
  */
 export const file_koi_cluster_v1_runner: GenFile = /*@__PURE__*/
-  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxIsgFCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ0INCgtfZmVuY2VfaG9vayKGAQoIV2F0Y2hkb2cSDgoGZGV2aWNlGAEgASgJEiwKBXN0YXRlGAIgASgOMh0ua29pLmNsdXN0ZXIudjEuV2F0Y2hkb2dTdGF0ZRIPCgdwcm9ibGVtGAMgASgJEisKCHNob3J0ZXN0GAQgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uKscBCgtSdW5uZXJTdGF0ZRIcChhSVU5ORVJfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNSVU5ORVJfU1RBVEVfRkFJTEVEEAESHQoZUlVOTkVSX1NUQVRFX0RJU0NPTk5FQ1RFRBACEhgKFFJVTk5FUl9TVEFURV9TVE9QUEVEEAMSFQoRUlVOTkVSX1NUQVRFX0xJVkUQBBIYChRSVU5ORVJfU1RBVEVfU1RBTkRCWRAFEhcKE1JVTk5FUl9TVEFURV9NQVNURVIQBipaCgpSdW5uZXJNb2RlEhsKF1JVTk5FUl9NT0RFX1VOU1BFQ0lGSUVEEAASFgoSUlVOTkVSX01PREVfQUNUSVZFEAESFwoTUlVOTkVSX01PREVfUEFTU0lWRRACKn0KDVdhdGNoZG9nU3RhdGUSHgoaV0FUQ0hET0dfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRXQVRDSERPR19TVEFURV9BUk1FRBABEhcKE1dBVENIRE9HX1NUQVRFX0lETEUQAhIZChVXQVRDSERPR19TVEFURV9GQUlMRUQQA2IGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
+  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxIu4FCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIkCgVidWlsZBgWIAEoCzIVLmtvaS5jbHVzdGVyLnYxLkJ1aWxkQg0KC19mZW5jZV9ob29rIigKBUJ1aWxkEg8KB3ZlcnNpb24YASABKAkSDgoGY29tbWl0GAIgASgJIoYBCghXYXRjaGRvZxIOCgZkZXZpY2UYASABKAkSLAoFc3RhdGUYAiABKA4yHS5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ1N0YXRlEg8KB3Byb2JsZW0YAyABKAkSKwoIc2hvcnRlc3QYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24qxwEKC1J1bm5lclN0YXRlEhwKGFJVTk5FUl9TVEFURV9VTlNQRUNJRklFRBAAEhcKE1JVTk5FUl9TVEFURV9GQUlMRUQQARIdChlSVU5ORVJfU1RBVEVfRElTQ09OTkVDVEVEEAISGAoUUlVOTkVSX1NUQVRFX1NUT1BQRUQQAxIVChFSVU5ORVJfU1RBVEVfTElWRRAEEhgKFFJVTk5FUl9TVEFURV9TVEFOREJZEAUSFwoTUlVOTkVSX1NUQVRFX01BU1RFUhAGKloKClJ1bm5lck1vZGUSGwoXUlVOTkVSX01PREVfVU5TUEVDSUZJRUQQABIWChJSVU5ORVJfTU9ERV9BQ1RJVkUQARIXChNSVU5ORVJfTU9ERV9QQVNTSVZFEAIqfQoNV2F0Y2hkb2dTdGF0ZRIeChpXQVRDSERPR19TVEFURV9VTlNQRUNJRklFRBAAEhgKFFdBVENIRE9HX1NUQVRFX0FSTUVEEAESFwoTV0FUQ0hET0dfU1RBVEVfSURMRRACEhkKFVdBVENIRE9HX1NUQVRFX0ZBSUxFRBADYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
 
 /**
  * A runner as the leader sees it.
@@ -173,6 +173,13 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
    * @generated from field: koi.cluster.v1.Watchdog watchdog = 21;
    */
   watchdog?: Watchdog | undefined;
+
+  /**
+   * Its build of koi. Absent: it is not connected to the answering elector, or that one has version 0.1.0.
+   *
+   * @generated from field: koi.cluster.v1.Build build = 22;
+   */
+  build?: Build | undefined;
 };
 
 /**
@@ -181,6 +188,35 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
  */
 export const RunnerSchema: GenMessage<Runner> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_runner, 0);
+
+/**
+ * What a daemon is built from.
+ *
+ * @generated from message koi.cluster.v1.Build
+ */
+export type Build = Message<"koi.cluster.v1.Build"> & {
+  /**
+   * The version of koi: "0.2.0".
+   *
+   * @generated from field: string version = 1;
+   */
+  version: string;
+
+  /**
+   * The first 12 digits of the commit, and "-dirty" if the sources had changes. Empty: the build does not know its commit,
+   * as none of version 0.1.0 does.
+   *
+   * @generated from field: string commit = 2;
+   */
+  commit: string;
+};
+
+/**
+ * Describes the message koi.cluster.v1.Build.
+ * Use `create(BuildSchema)` to create a new message.
+ */
+export const BuildSchema: GenMessage<Build> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_runner, 1);
 
 /**
  * The timer that resets a host whose services are still promoted after a lost lease.
@@ -222,7 +258,7 @@ export type Watchdog = Message<"koi.cluster.v1.Watchdog"> & {
  * Use `create(WatchdogSchema)` to create a new message.
  */
 export const WatchdogSchema: GenMessage<Watchdog> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 1);
+  messageDesc(file_koi_cluster_v1_runner, 2);
 
 /**
  * The state of a runner, from lowest to highest.

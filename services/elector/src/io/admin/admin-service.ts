@@ -40,7 +40,7 @@ export function createAdminService(
   const view = () => core.cluster(clock.now());
   /** The cluster as this elector sees it. */
   const seen = () => {
-    const cluster = clusterToWire(self.cluster, view(), options.certificates);
+    const cluster = clusterToWire(self.cluster, view(), options.certificates, options.builds);
     return { cluster, elector: self.name };
   };
   const present = shareAnswer(options, () => encodedOnce(GetClusterResponseSchema, seen()));

@@ -14,6 +14,7 @@ import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { groupWarnings } from '../../core/views/cluster-view.ts';
 import { emptinessWarnings } from '../../core/views/host-warnings.ts';
 import { verdictOf, wholeVerdictOf } from '../../core/views/verdict.ts';
+import type { PeerBuilds } from '../peers/peer-builds.ts';
 import type { CertificateDates } from './certificate-dates.ts';
 import type { UnfilledFields } from './unfilled-fields.ts';
 
@@ -63,16 +64,18 @@ function valueToWire({ message, enum: enumType, scalar }: DescField, value: unkn
 }
 
 /**
- * Converts the view of the cluster to protobuf. Adds the verdicts, the groups' warnings, and the expiry of
- * certificates, which the core does not know.
+ * Converts the view of the cluster to protobuf. Adds the verdicts, the groups' warnings, and what the core does not
+ * know: the daemons' builds, and the expiry of their certificates.
  */
 export function clusterToWire(
   name: string,
   view: ClusterView,
   certificates?: CertificateDates,
+  builds?: PeerBuilds,
 ): Cluster {
-  const expiryOf = (role: 'elector' | 'runner', node: string) => ({
+  const connectionOf = (role: 'elector' | 'runner', node: string) => ({
     certificateExpiry: certificates?.expiryOf({ role, name: node }),
+    build: builds?.of({ role, name: node }),
   });
   return viewToWire(ClusterSchema, {
     ...view,
@@ -81,21 +84,22 @@ export function clusterToWire(
     ungroupedVerdict: verdictOf(view),
     electors: view.electors.map(({ standstill, ...elector }) => ({
       ...elector,
-      ...expiryOf('elector', elector.name),
+      ...connectionOf('elector', elector.name),
       longestAway: standstill?.longest,
       sinceAway: standstill?.since,
     })),
     runners: view.runners.map((runner) => ({
       ...withReport(runner),
-      ...expiryOf('runner', runner.name),
+      ...connectionOf('runner', runner.name),
     })),
     groups: view.groups?.map((group) => ({
       ...group,
       verdict: verdictOf(group),
-      // A host has one certificate, which the cluster's own list of runners shows.
+      // A host has one certificate and one build, which the cluster's own list of runners shows.
       runners: group.runners.map((runner) => ({
         ...withReport(runner),
         certificateExpiry: undefined,
+        build: undefined,
       })),
     })),
     warnings: [

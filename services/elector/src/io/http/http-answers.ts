@@ -15,6 +15,7 @@ import type { Input } from '../../core/facts/input.ts';
 import type { RunnerView } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
 import { clusterToWire, viewToWire } from '../admin/wire-view.ts';
+import type { PeerBuilds } from '../peers/peer-builds.ts';
 import { type HealthQuestion, type HostStanding, readHealthPath } from './health-paths.ts';
 import { createMetrics, type MetricsSource } from './metrics.ts';
 
@@ -39,11 +40,12 @@ const CHECK_EVERY: Duration = 20;
 export interface HttpAnswersOptions extends MetricsSource {
   readonly core: Pick<Elector, 'cluster' | 'publicRolesOf' | 'awaitsMaster'>;
   readonly feed: (input: Input) => void;
+  readonly builds?: PeerBuilds;
 }
 
 /** Returns the elector's HTTP handler. It serves health checks, `/cluster`, `/metrics` and the status page. */
 export function createHttpAnswers(options: HttpAnswersOptions) {
-  const { self, clock, core, certificates, feed } = options;
+  const { self, clock, core, certificates, builds, feed } = options;
   const view = () => core.cluster(clock.now());
   const metrics = createMetrics(options);
 
@@ -74,7 +76,7 @@ export function createHttpAnswers(options: HttpAnswersOptions) {
   }
 
   function clusterJson() {
-    return toJson(ClusterSchema, clusterToWire(self.cluster, view(), certificates));
+    return toJson(ClusterSchema, clusterToWire(self.cluster, view(), certificates, builds));
   }
 
   /** The format of Patroni's `/cluster`, with koi's own data in `cluster`. */

@@ -13,6 +13,7 @@ import { type ServedStream, serveStream } from '@koi/lib/server/served-stream';
 import type { Input } from '../../core/facts/input.ts';
 import type { Body, Message } from '../../core/facts/message.ts';
 import { type Identity, messageToWire, type ResponseInit, requestFromWire } from '../wire/wire.ts';
+import type { PeerBuilds } from './peer-builds.ts';
 import { outboxKind } from './peer-link.ts';
 
 export const NO_HELLO = 'the first message of a stream must be a Hello';
@@ -26,6 +27,7 @@ export interface StreamServiceOptions {
   readonly clock: Clock;
   readonly feed: (input: Input) => void;
   readonly refusals: Pick<RefusalLog, 'note'>;
+  readonly builds?: PeerBuilds;
 }
 
 export interface PeerServiceOptions extends StreamServiceOptions {
@@ -46,7 +48,7 @@ export type PeerService = ReturnType<typeof createPeerService>;
  * reply and to end the streams.
  */
 export function createPeerService(options: PeerServiceOptions) {
-  const { self, clock, feed, refusals, electors } = options;
+  const { self, clock, feed, refusals, electors, builds } = options;
   const callers = new Map<string, Stream>();
 
   /**
@@ -83,6 +85,7 @@ export function createPeerService(options: PeerServiceOptions) {
       );
     }
     callers.set(name, stream);
+    builds?.add(stream, { role: 'elector', name }, introduction);
     earlier?.refuse(koiError('STREAM_ENDED', 'a newer stream has replaced this one'));
     return name;
   }
@@ -111,6 +114,7 @@ export function createPeerService(options: PeerServiceOptions) {
       },
       onMessage: (wire) => take(requestFromWire(wire)),
       onEnd(stream) {
+        builds?.remove(stream);
         if (callers.get(name) === stream) callers.delete(name);
       },
     });

@@ -24,7 +24,8 @@ export type RunnerAttachments = ReturnType<typeof createRunnerService>;
  * Creates the gRPC service that accepts runners' streams and feeds their reports to the core, with functions to answer
  * or refuse a runner. A newer assignment or acknowledgement replaces an unsent one.
  */
-export function createRunnerService({ self, clock, feed, refusals }: StreamServiceOptions) {
+export function createRunnerService(options: StreamServiceOptions) {
+  const { self, clock, feed, refusals, builds } = options;
   /** Keyed by runner, group and session: two sessions of one runner are two streams until the core refuses one. */
   const attached = new Map<string, ServedStream<Response>>();
   // A space can separate the parts, because none of them contains one.
@@ -44,6 +45,7 @@ export function createRunnerService({ self, clock, feed, refusals }: StreamServi
     const key = keyOf(runner, session, ofGroup.group);
     const earlier = attached.get(key);
     attached.set(key, stream);
+    builds?.add(stream, { role: 'runner', name: runner }, hello);
     earlier?.refuse(koiError('STREAM_ENDED', 'a newer stream has replaced this one'));
     const welcome = { elector: self.name, protocol: PROTOCOL, version: VERSION };
     stream.send({ message: { case: 'welcome', value: welcome } });
@@ -66,6 +68,7 @@ export function createRunnerService({ self, clock, feed, refusals }: StreamServi
         feed({ kind: 'report', ...attachment, report: reportFromWire(message.value) });
       },
       onEnd(stream) {
+        builds?.remove(stream);
         if (attachment === undefined) return;
         const key = keyOf(attachment.runner, attachment.session, attachment.group);
         // The runner is only lost with its current stream: not with one that was replaced, or that the core refused.

@@ -17,7 +17,7 @@ import {
   type Prospect as WireProspect,
   RefusalReason as WireRefusalReason,
 } from '@koi/gen/koi/election/v1/election_service_pb';
-import { GROUPS_PROTOCOL, PROTOCOL, VERSION } from '@koi/lib/base/version';
+import { BUILD, GROUPS_PROTOCOL, PROTOCOL } from '@koi/lib/base/version';
 import {
   assignmentFromWire,
   assignmentToWire,
@@ -97,7 +97,7 @@ const introducing = {
   toWire(told: Introduction, { cluster, name }: Identity) {
     // An elector whose charter has groups uses another protocol, so that releases that would drop them refuse it.
     const protocol = told.charter?.groups === undefined ? PROTOCOL : GROUPS_PROTOCOL;
-    const process = { cluster, name, protocol, version: VERSION, knowsGroups: true };
+    const process = { cluster, name, protocol, ...BUILD, knowsGroups: true };
     return {
       introduction: { ...process, ...introduction.toWire(told), ...positions.toWire(told) },
     };
