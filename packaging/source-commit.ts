@@ -16,6 +16,8 @@ export function sourceCommit(root: string, env = process.env): string {
   const git = spawnSync('git', words, { cwd: root, env, encoding: 'utf8' });
   if (git.status === 0) return git.stdout.trim();
   const cause = git.error?.message ?? git.stderr.trim();
-  console.error(`build: the programs will not know their commit, unless you set KOI_COMMIT: ${cause}`);
+  console.error(
+    `build: the programs will not know their commit, unless you set KOI_COMMIT: ${cause}`,
+  );
   return '';
 }

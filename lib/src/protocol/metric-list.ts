@@ -129,7 +129,12 @@ export const METRICS = {
     'When the certificate of this host expires.',
   ),
   notifications_failed_total: metric('counter', 'Notifications that were given up.'),
-  build_info: metric('gauge', 'The version of koi, and the commit of its build.', 'version', 'commit'),
+  build_info: metric(
+    'gauge',
+    'The version of koi, and the commit of its build.',
+    'version',
+    'commit',
+  ),
 };
 
 export type MetricName = keyof typeof METRICS;

@@ -1,11 +1,12 @@
 // The messages between koi-setup and the agent for copying a database's configuration. koi-setup runs as root, and the
 // agent as the database's user (A1).
 import * as v from 'valibot';
+import { DATABASE_AGENTS } from './databases.ts';
 
 const Sentences = v.array(v.string());
 
 /** The agents whose servers have files to copy. */
-export const COPYING_AGENTS = ['postgresql', 'mariadb', 'mysql', 'redis', 'pgbouncer'] as const;
+export const COPYING_AGENTS = [...DATABASE_AGENTS, 'pgbouncer'] as const;
 
 export const ServiceNames = v.array(v.string());
 

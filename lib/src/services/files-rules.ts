@@ -1,7 +1,7 @@
 // How a service of the agent `files` must fit to its host and to the other services.
 import { dirname } from 'node:path';
 import type { Config } from '../config/config.ts';
-import { DATABASE_AGENTS } from '../settings/service-file.ts';
+import { isDatabase } from './databases.ts';
 import { isWithin, tidyPath } from './file-directories.ts';
 
 export const NEEDS_CERTIFICATES =
@@ -32,7 +32,7 @@ export function orderToFiles(agent: string, setting: (name: string) => string) {
   if (WITHOUT_FILES.includes(agent)) return undefined;
   const isMount =
     setting('unit').endsWith('.mount') || setting('resource-agent').endsWith('/Filesystem');
-  return isMount || DATABASE_AGENTS.includes(agent) ? 'before' : 'after';
+  return isMount || isDatabase(agent) ? 'before' : 'after';
 }
 
 /** Returns a warning if an application would still run during the last copy, or undefined. */

@@ -1,8 +1,8 @@
 // Finds out for which servers the virtual addresses of a group of services must be meant.
 import { agentNameOf } from '../settings/agent-folders.ts';
+import { isDatabase } from './databases.ts';
 import type { FolderEntry } from './service-place.ts';
 
-const DATABASES = ['postgresql', 'mariadb', 'mysql', 'redis'];
 const WITHOUT_CLIENTS = ['virtual-ip', 'dns', 'files'];
 
 /**
@@ -14,7 +14,7 @@ export function serverPortsOf(entries: readonly Pick<FolderEntry, 'place'>[]): r
   for (const { place } of entries) {
     const settings = place.kind === 'directory' ? place.settings : undefined;
     const agent = settings === undefined ? '' : agentNameOf(settings);
-    if (DATABASES.includes(agent)) ports.push(settings?.variables['KOI_SET_PORT'] ?? '');
+    if (isDatabase(agent)) ports.push(settings?.variables['KOI_SET_PORT'] ?? '');
     else if (!WITHOUT_CLIENTS.includes(agent)) return [];
   }
   return ports;

@@ -3,20 +3,13 @@
 // unknown key there during an upgrade.
 import { basename } from 'node:path';
 import type { Action } from '../base/service-action.ts';
+import { databaseOf } from './databases.ts';
 import type { ScriptSettings, ServiceDefinition } from './service-description.ts';
 
 type Part = ServiceDefinition['inSuspension'];
 
-const PARTS: ReadonlyMap<string, Part> = new Map([
-  ['postgresql', 'frozen'],
-  ['mariadb', 'frozen'],
-  ['mysql', 'frozen'],
-  ['redis', 'demoted'],
-  ['virtual-ip', 'needless'],
-  ['files', 'needless'],
-  ['dns', 'needless'],
-  ['pgbouncer', 'needless'],
-]);
+/** A suspended primary does not need the services of these agents. */
+const NEEDLESS: readonly string[] = ['virtual-ip', 'files', 'dns', 'pgbouncer'];
 
 /** A user's script in the place of one of these may do anything, and expects a server that is down or runs. */
 const CHANGES_OF_ROLE: readonly Action[] = ['promote', 'demote', 'stop'];
@@ -30,7 +23,8 @@ export function partInSuspension(
   { agent, isLocalAgent }: Pick<ScriptSettings, 'agent' | 'isLocalAgent'>,
   own: ReadonlySet<string>,
 ): Part {
-  const part = isLocalAgent ? undefined : PARTS.get(basename(agent));
+  const name = isLocalAgent ? '' : basename(agent);
+  const part = NEEDLESS.includes(name) ? 'needless' : databaseOf(name)?.inSuspension;
   if (!CHANGES_OF_ROLE.some((action) => own.has(action))) return part;
   return part === 'frozen' ? 'replaced' : undefined;
 }

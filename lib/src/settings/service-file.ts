@@ -1,5 +1,6 @@
 // Reads the koi-service.yaml of a service: the agent whose scripts it uses, that agent's settings, the rules for its
 // status and its failures, and timeouts.
+
 import { dirname } from 'node:path';
 import * as v from 'valibot';
 import {
@@ -14,6 +15,7 @@ import { ConfigError } from '../config/config-error.ts';
 import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
 import { duration, flag, integer, optionalSection, section } from '../config/config-value.ts';
+import { DATABASE_AGENTS } from '../services/databases.ts';
 import { type Agent, readAgent } from './agent-file.ts';
 import {
   type AgentFolders,
@@ -41,9 +43,6 @@ const ANSWERS_MAX = 1_000;
 
 /** The limit of `failed.restarts`. These restarts follow each other without a pause. */
 const RESTARTS_MAX = 100;
-
-/** The shipped agents of databases. */
-export const DATABASE_AGENTS: readonly string[] = ['postgresql', 'mariadb', 'mysql', 'redis'];
 
 /** The shipped agents whose services replicate their data. */
 const REPLICATING_AGENTS: readonly string[] = [...DATABASE_AGENTS, 'files'];

@@ -20,7 +20,14 @@ export const SHOP = {
     blocked: ['no other runner is electable'],
     electors: [
       { ...elector, name: 'b', address: '127.0.0.1:42012', priority: 3, role: ElectorRole.LEADER },
-      { ...elector, build: { version: '0.2.0', commit: '0123456789ab' }, name: 'a', address: '127.0.0.1:42011', priority: 2, charter: false },
+      {
+        ...elector,
+        build: { version: '0.2.0', commit: '0123456789ab' },
+        name: 'a',
+        address: '127.0.0.1:42011',
+        priority: 2,
+        charter: false,
+      },
       { name: 'c', address: '127.0.0.1:42013', priority: 1, problem: 'its list has 2 electors' },
     ],
     runners: [

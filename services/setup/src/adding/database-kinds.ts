@@ -1,4 +1,5 @@
 // What differs between the databases that koi ships: their packages, their passwords, and how clients connect.
+import type { DatabaseAgent } from '@koi/lib/services/databases';
 import type { Inventory, UserDatabase } from '@koi/lib/services/host-inventory';
 
 /** The parts of the clients' connection string. */
@@ -164,4 +165,4 @@ export const DATABASE_KINDS: Readonly<Record<string, DatabaseKind>> = {
     opening: 'open-redis',
     connection: ({ address, port }) => `redis://${inUrl(address, port)}`,
   },
-};
+} satisfies Record<DatabaseAgent, DatabaseKind>;

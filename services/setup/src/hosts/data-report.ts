@@ -1,14 +1,8 @@
 // Reports how much data each host had when an elector last heard it, as the difference to the host with the most.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { compareServiceData, isServiceData } from '@koi/lib/protocol/service-data';
+import { databaseOf } from '@koi/lib/services/databases';
 import { groupsIn } from './cluster-survey.ts';
-
-/** What the last number of an agent's data counts. */
-const UNITS: Readonly<Record<string, string>> = {
-  postgresql: 'bytes of WAL',
-  mariadb: 'transactions',
-  mysql: 'transactions',
-};
 
 /**
  * Returns a sentence for each service and host on how far its last reported data were behind the most advanced host's.
@@ -29,7 +23,7 @@ export function describeData(
       compareServiceData(other.data, one.data),
     );
     if (best === undefined) return [];
-    const unit = UNITS[agents.get(service) ?? ''];
+    const unit = databaseOf(agents.get(service) ?? '')?.positionUnit;
     const line = ({ host, age }: typeof best, amount: string) =>
       `${service} on ${host} had ${amount} when it was heard ${age} s ago`;
     return [

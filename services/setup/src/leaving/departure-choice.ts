@@ -7,6 +7,7 @@ import {
   type Service,
   ServiceState,
 } from '@koi/gen/koi/cluster/v1/service_pb';
+import { DATABASE_AGENTS, isDatabase } from '@koi/lib/services/databases';
 import { HANDED_BACK, type Handover, type HostService } from '@koi/lib/services/hand-back';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
@@ -14,10 +15,7 @@ import { groupsIn } from '../hosts/cluster-survey.ts';
 /** The agents whose services can leave koi, in the order of their start. */
 export const AGENTS = [
   'virtual-ip',
-  'postgresql',
-  'mariadb',
-  'mysql',
-  'redis',
+  ...DATABASE_AGENTS,
   'systemd-unit',
   'pgbouncer',
   'dns',
@@ -25,8 +23,6 @@ export const AGENTS = [
 ] as const;
 
 export type LeavingAgent = (typeof AGENTS)[number];
-
-const DATABASES: readonly string[] = ['postgresql', 'mariadb', 'mysql', 'redis'];
 
 /** If one of these checks does not pass, a restart of Redis could lose its data. */
 const DISK_CHECKS = ['saves', 'finds-its-files'];
@@ -69,10 +65,6 @@ export interface DepartureChoice {
 
 /** A service as one host has it. */
 type Copy = HostService & { readonly host: string };
-
-export function isDatabase(agent: string): boolean {
-  return DATABASES.includes(agent);
-}
 
 /** Returns the agent's name if its services can be handed back to systemd, otherwise undefined. */
 export function leavingAgentOf(agent: string): LeavingAgent | undefined {

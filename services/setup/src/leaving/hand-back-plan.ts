@@ -3,9 +3,11 @@
 // In maintenance nobody is elected. Meanwhile the service leaves the services directory of each standby, and last that
 // of the primary. So from that moment on no other host can become the primary. After maintenance koi stops all servers,
 // and only then does systemd get them.
+
+import { isDatabase } from '@koi/lib/services/databases';
 import type { HandBackRequest, HostService } from '@koi/lib/services/hand-back';
 import type { StepOf } from '../hosts/setup-steps.ts';
-import { type Departure, type DepartureChoice, isDatabase } from './departure-choice.ts';
+import type { Departure, DepartureChoice } from './departure-choice.ts';
 
 export type HandBackWork =
   /** It is repeated while the host answers that something is missing. */
