@@ -55,3 +55,10 @@ test('the name and the text of a check stand in for its fields', (t) => {
   const other = { ...check, name: 'disk', text: 'it is full' };
   t.deepEqual(withInferredFields(other), other);
 });
+
+test("a check named upgrade holds data only if it is that of koi's own upgrade", (t) => {
+  const text = 'When all is well: koi-setup upgrade-postgresql 18 --finish';
+  const check = { name: 'upgrade', result: 'warning', text } as const;
+  t.is(withInferredFields(check).prevents, 'use');
+  t.is(withInferredFields({ ...check, text: 'a newer MediaWiki is out' }).prevents, undefined);
+});

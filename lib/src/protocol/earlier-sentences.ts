@@ -51,13 +51,18 @@ const PREVENTED_BY_NAME: ReadonlyMap<string, Prevented> = new Map([
   ['configuration-starts', 'restart'],
 ]);
 
+/** Whether this is PostgreSQL's check for held data. A user's service may have a check of the same name. */
+function isUpgradeHold({ name, text }: Check): boolean {
+  return name === 'upgrade' && text.includes('koi-setup upgrade-postgresql');
+}
+
 /**
  * Returns the check with `prevents` and `untried` inferred from its name and text if they are not set, as in earlier
  * releases. A check that has passed gets neither field.
  */
 export function withInferredFields({ untried, prevents, ...check }: Check): Check {
   if (check.result === 'passed') return check;
-  const prevented = prevents ?? PREVENTED_BY_NAME.get(check.name);
+  const prevented = prevents ?? (isUpgradeHold(check) ? 'use' : PREVENTED_BY_NAME.get(check.name));
   const isUntried = untried || check.text.startsWith('has not been tried');
   return {
     ...check,

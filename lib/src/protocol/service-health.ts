@@ -8,7 +8,7 @@ export const CHECK_RESULTS = ['failed', 'warning', 'passed'] as const;
 export type CheckResult = (typeof CHECK_RESULTS)[number];
 
 /** What a check prevents while it does not pass: see `Prevents` in service.proto. */
-export const PREVENTED = ['serving', 'some-clients', 'move', 'restart', 'restore'] as const;
+export const PREVENTED = ['serving', 'some-clients', 'move', 'restart', 'restore', 'use'] as const;
 export type Prevented = (typeof PREVENTED)[number];
 
 /** R5: the warning of the agent `files` that a host has set files aside. */
@@ -37,6 +37,11 @@ export interface Check {
   /** Whether the check has not passed only for lack of a recent result. */
   readonly untried?: boolean | undefined;
   readonly prevents?: Prevented | undefined;
+}
+
+/** Whether these checks of a service show that a major upgrade holds its data. */
+export function isHeldForUpgrade(checks: readonly Check[] = []): boolean {
+  return checks.some(({ prevents }) => prevents === 'use');
 }
 
 /** How far a standby is behind, as the master sees it. */

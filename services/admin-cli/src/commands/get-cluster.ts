@@ -27,19 +27,22 @@ import { print } from '../render/print.ts';
 import { takeoverClause } from '../render/verdict-lines.ts';
 
 /** Shows the cluster, or the named node. With --check it prints one line, and returns an exit code for monitoring. */
-export const run: Run<{ check?: boolean }> = async (session, [name], { check = false }) => {
-  if (name === undefined) return await (check ? checkCluster(session) : getCluster(session));
+export const run: Run<{ check?: boolean; page?: boolean }> = async (session, [name], options) => {
+  const { check = false, page = false } = options;
+  if (name === undefined)
+    return await (check && !page ? checkCluster(session) : getCluster(session, check));
   if (check) throw misused('--check is for the whole cluster: leave out the node');
   return await showAnswer(session, 'getNode', { name }, nodePage);
 };
 
-/** Shows the whole cluster. Exit code 3: there is no leader. */
-async function getCluster(session: CommandRun): Promise<ExitCode> {
+/** Shows the whole cluster. Exit code 3: there is no leader. With `check`, the exit code is that of the verdict. */
+async function getCluster(session: CommandRun, check: boolean): Promise<ExitCode> {
   const response = await askCluster(session);
   const { cluster, elector } = response;
   const page = cluster === undefined ? [] : clusterPage(cluster, elector, isWide(session));
   print(session, GetClusterResponseSchema, response, page);
-  if (cluster !== undefined && cluster.leader !== '') return EXIT.DONE;
+  if (cluster !== undefined && cluster.leader !== '')
+    return check ? checkLineOf(cluster).exit : EXIT.DONE;
   throw unreachable('nobody leads', ...leaderlessHints(cluster?.electors ?? [], elector));
 }
 

@@ -21,7 +21,7 @@ import {
 } from '../hosts/cluster-survey.ts';
 import { FILE_CHECKS } from '../hosts/cluster-waits.ts';
 import { commandOn, interpreterOn, type Prepare } from '../hosts/host-interpreter.ts';
-import { troubleOn } from '../hosts/host-readiness.ts';
+import { hostHeldForUpgrade, troubleOn } from '../hosts/host-readiness.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
 import {
   activationSteps,
@@ -233,14 +233,10 @@ function adviceToForget(removed: readonly string[], cluster: Cluster): readonly 
 
 /** Throws during a major upgrade: the standby that keeps the old data has the old version's settings on purpose. */
 function requireNoUpgrade(cluster: Cluster): void {
-  const held = groupsIn(cluster)
-    .flatMap(({ runners }) => runners)
-    .find(({ services }) =>
-      services.some(({ checks }) => checks.some(({ name }) => name === 'upgrade')),
-    );
+  const held = hostHeldForUpgrade(cluster);
   if (held === undefined) return;
   throw refused(
-    `a major upgrade is not finished, and ${held.name} needs its own settings until then`,
+    `a major upgrade is not finished, and ${held} needs its own settings until then`,
     'first type `koi-setup upgrade-postgresql VERSION` with --finish or --go-back',
   );
 }

@@ -21,6 +21,7 @@ import { runs } from '../hosts/host-facts.ts';
 import type { Executor } from '../hosts/host-work.ts';
 import type { ShellResult } from '../hosts/shell-host.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
+import { withOutage } from '../own-host/earlier-release.ts';
 import { collectNotes } from './host-notes.ts';
 import {
   abandonedPrimaries,
@@ -82,12 +83,12 @@ export async function showStatus(
 }
 
 /**
- * Returns why the verdict is DOWN, or undefined if it is not. The output of an earlier release may lack that reason,
- * and its runners report no hand-back.
+ * Returns an outage that the output of an earlier release may lack, or undefined if there is none. Its electors have no
+ * verdict, and its runners report no hand-back.
  */
 function outageOf(hosts: readonly HostNotes[], cluster: Cluster | undefined) {
   const verdict = cluster && wholeVerdictIn(cluster);
-  if (verdict?.state === VerdictState.DOWN) return verdict.reason;
+  if (verdict?.state === VerdictState.DOWN) return cluster?.verdict ? undefined : verdict.reason;
   const services = abandonedPrimaries(hosts, cluster).join(', ');
   if (services === '') return undefined;
   return `koi has given up ${services}, and systemd has not taken over on all hosts`;
@@ -101,8 +102,7 @@ function printView(
 ): void {
   if (session.options.output !== 'json') {
     const page = out.trimEnd().split('\n');
-    const others = page.filter((text) => !/^(automatic failover: READY|DOWN: )/.test(text));
-    printPage(session, outage === undefined ? page : [...others, `DOWN: ${outage}`]);
+    printPage(session, outage === undefined ? page : withOutage(page, outage));
   } else if (out.startsWith('{')) {
     const answer = parseMessage(v.looseObject({}), out, 'the answer of get-cluster');
     printAnswer(session, { ...answer, unfinished }, []);

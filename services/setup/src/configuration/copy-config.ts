@@ -1,5 +1,6 @@
 // `koi-setup copy-config`: takes the primary's configuration files to the other hosts. All hosts check them before any
 // takes them. The primary reloads last, so that no standby lacks what its clients already use.
+
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Findings, ServiceNames } from '@koi/lib/services/configuration-copy';
 import { printAnswer } from '@koi/lib/terminal/answer';
@@ -16,6 +17,7 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { unfinishedConfigs } from '../hosts/host-facts.ts';
+import { hostHeldForUpgrade } from '../hosts/host-readiness.ts';
 import {
   answerTo,
   pipeLine,
@@ -104,10 +106,7 @@ function transfersOf(service: string, { members }: Survey, cluster: Cluster): re
       `${service} has no primary whose files koi could copy`,
       '`koi-admin why` shows the cause',
     );
-  const checks = runners.flatMap(
-    ({ services }) => services.find(({ name }) => name === service)?.checks ?? [],
-  );
-  if (checks.some(({ name }) => name === 'upgrade')) {
+  if (hostHeldForUpgrade(cluster, service) !== undefined) {
     throw refused(
       'a major upgrade is not finished',
       'first type `koi-setup upgrade-postgresql VERSION` with --finish or --go-back',

@@ -46,6 +46,9 @@ const QUESTIONS = {
 /** Separates the answers. None of the files has this byte. */
 const SEPARATOR = '\0';
 
+/** How the message of a failed login begins. The rest is the error of ssh or sudo. */
+export const NO_LOGIN = 'cannot log in to';
+
 /** The first login asks no questions, and gives up soon on a host that is off. */
 const FIRST_LOGIN = ['-o', 'BatchMode=yes', '-o', 'ConnectTimeout=10'];
 
@@ -78,7 +81,7 @@ export async function factsOf(host: Host): Promise<Facts | string> {
   const why =
     ((answers.length === 0 && out) || errors).trim().split('\n').at(-1) ||
     'the login runs no commands';
-  return `cannot log in to ${host.name}${place}: ${why}`;
+  return `${NO_LOGIN} ${host.name}${place}: ${why}`;
 }
 
 function answersIn(answers: readonly string[]): Answers {

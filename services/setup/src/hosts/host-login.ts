@@ -3,7 +3,7 @@ import { hostOf } from '@koi/lib/config/config-address';
 import { misused } from '@koi/lib/terminal/command-failure';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { readNode, type WantedNode } from '../pki/node-address.ts';
-import type { Facts } from './host-facts.ts';
+import { type Facts, NO_LOGIN } from './host-facts.ts';
 import { type Host, overSsh, requireUser, USER_PATTERN } from './shell-host.ts';
 
 /** The part of the executor that a login needs. */
@@ -83,7 +83,7 @@ export async function logIn(
 
 /** Whether a login has failed in a way that another user might avoid. */
 function dependsOnUser(facts: Facts | string): boolean {
-  if (typeof facts !== 'string' || !facts.startsWith('cannot log in')) return false;
+  if (typeof facts !== 'string' || !facts.startsWith(NO_LOGIN)) return false;
   return !UNREACHABLE.test(facts) && !UNKNOWN_KEY.test(facts);
 }
 
@@ -115,7 +115,7 @@ export function loginHints({ name, user, destination }: Host, why: string): read
       `${user} needs sudo without a password on ${name}: add \`${user} ALL=(ALL) NOPASSWD: ALL\` with visudo`,
       'or name another user with --user',
     ];
-  if (!why.startsWith('cannot log in')) return [];
+  if (!why.startsWith(NO_LOGIN)) return [];
   return [
     `${ssh} must work without a question`,
     `for another address, write ${name}=ADDRESS`,

@@ -8,7 +8,7 @@ import {
   ReadReplicaState,
   type Service,
 } from '@koi/gen/koi/cluster/v1/service_pb';
-import { describeRestartHarm } from '@koi/lib/protocol/service-health';
+import { describeRestartHarm, isHeldForUpgrade } from '@koi/lib/protocol/service-health';
 import { checks as wireChecks } from '@koi/lib/protocol/wire-health';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from './cluster-survey.ts';
@@ -93,6 +93,15 @@ export function troubleOn(
       return `${service} on ${name}: ${failure || check?.text}`;
   }
   return undefined;
+}
+
+/** Returns the first host on which a major upgrade holds the data of this service, or of any. */
+export function hostHeldForUpgrade(cluster: Cluster, service?: string): string | undefined {
+  const isHeld = ({ name, checks }: Service) =>
+    name === (service ?? name) && isHeldForUpgrade(wireChecks.fromWire(checks, 'checks'));
+  return groupsIn(cluster)
+    .flatMap(({ runners }) => runners)
+    .find(({ services }) => services.some(isHeld))?.name;
 }
 
 /** Throws if a check prevents the restart of one of a host's services. */

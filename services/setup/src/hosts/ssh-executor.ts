@@ -11,7 +11,7 @@ import { jsonOf, Refusal } from '@koi/lib/terminal/json-message';
 import { ERROR_FORMAT } from '@koi/lib/terminal/run-program';
 import { outlastTerminal } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
-import { printedRefusal } from '../own-host/earlier-release.ts';
+import { isEarlierRelease, printedRefusal, showsUnreadiness } from '../own-host/earlier-release.ts';
 import { parseTree } from '../own-host/service-tree.ts';
 import { resolveNodes } from '../pki/node-address.ts';
 import { factsOf, PKI, REBOOT_DUE, UNWATCHED } from './host-facts.ts';
@@ -141,9 +141,11 @@ export const SSH: Executor = {
   async status(host, format) {
     const show = words('koi-admin', 'get-cluster', '-o', format);
     if (format === 'json') return await ask(host, `${show} --check`);
+    const checked = await ask(host, `${show} --check --page`);
+    if (!isEarlierRelease(checked)) return checked;
     const page = await ask(host, show);
     // A second question could have another answer than the page.
-    const isUnready = page.succeeded && /automatic failover: BLOCKED|^DOWN: /m.test(page.out);
+    const isUnready = page.succeeded && showsUnreadiness(page.out);
     return isUnready ? { ...page, succeeded: false, code: EXIT.REFUSED } : page;
   },
   download: async (host) => parseTree(await answerOf(host, 'koi-setup pack-services', STEP_MAX)),

@@ -26,6 +26,17 @@ export function printedRefusal(line: string): { error: string; hints: string[] }
   return kind === 'hint' ? { error: '', hints: [rest] } : { error: rest, hints: [] };
 }
 
+/** Whether the page of an earlier `koi-admin get-cluster` says BLOCKED or DOWN. Its exit code does not. */
+export function showsUnreadiness(page: string): boolean {
+  return /automatic failover: BLOCKED|^DOWN: /m.test(page);
+}
+
+/** Returns the lines of an earlier release's page with an outage that it has missed, instead of its own verdict. */
+export function withOutage(page: readonly string[], outage: string): readonly string[] {
+  const others = page.filter((text) => !/^(automatic failover: READY|DOWN: )/.test(text));
+  return [...others, `DOWN: ${outage}`];
+}
+
 /**
  * Reads all of standard input, and returns its last line: the message from another host. A workstation with an earlier
  * release passes on that host's login greeting before it.

@@ -97,16 +97,16 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     const cluster = await this.#hosts.cluster();
     if (cluster === undefined) return 'nobody leads';
     if (cluster.maintenance) return 'maintenance is on: `koi-admin maintenance off` ends it';
-    const { manual, isServed, runners, group, waiting } = groupWith(service, cluster);
+    const { manual, isServed, runners, group, waiting, waitingFor } = groupWith(service, cluster);
     if (isServed && !manual) return undefined;
     // A service fails if its settings have changed much later than its data.
     if (!this.#recovered.has(work) && runners.some(({ state }) => state === RunnerState.FAILED)) {
       this.#recovered.add(work);
       await this.#hosts.admin({ kind: 'recover-all', group });
     }
-    // The leader takes a held host for a lost one, but that still has all commits.
-    if (!manual && waiting.includes('--accept-loss'))
-      return 'waits for the hosts in sync that are held or away';
+    // The leader may take a held host for a lost one, and advise a loss. But that host still has all commits.
+    if (!manual && waiting !== '' && waitingFor === undefined)
+      return 'waits for the hosts in sync that are held, away or not ready';
     if (!manual) return waiting || 'nobody is primary yet';
     const name = candidates.find((candidate) =>
       runners.some((one) => one.name === candidate && one.state !== RunnerState.DISCONNECTED),

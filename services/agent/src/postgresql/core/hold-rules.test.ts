@@ -21,6 +21,9 @@ const held = (snapshot: PostgresSnapshot, replacedFor?: number): PostgresSnapsho
 const DOWN: PostgresSnapshot = { ...standby(), server: { kind: 'stopped', hasRemains: false } };
 const START = { ...ON_B, action: 'start' } as const;
 const INSPECTED = { outcomes: [{}] };
+const SAYS_WHY = {
+  checks: [{ name: 'upgrade', result: 'warning', text: 'an upgrade', prevents: 'use' }],
+};
 
 const ROWS: readonly Row[] = [
   ['are not started', held(DOWN), START, ends('ok'), INSPECTED],
@@ -31,10 +34,10 @@ const ROWS: readonly Row[] = [
     "leave pg_upgrade's server alone, and say why the host is not ready",
     { ...held(primary()), isStartedByKoi: false },
     ON_B,
-    ends('live', { checks: [{ name: 'upgrade', result: 'warning', text: 'an upgrade' }] }),
+    ends('live', SAYS_WHY),
   ],
   ['do not seal', held(DOWN), { ...ON_B, isSealing: true }, ends('live', { position: undefined })],
-  ['that are replaced count as stopped', held(DOWN, 0), ON_B, ends('stopped')],
+  ['that are replaced count as stopped', held(DOWN, 0), ON_B, ends('stopped', SAYS_WHY)],
   [
     'that are replaced wait for the new settings',
     held(DOWN, 0),

@@ -39,9 +39,9 @@ export const HELD_AT_STATUS: PostgresRule = {
     const stop = isRunning ? once(situation, stopStep(situation)) : undefined;
     if (stop !== undefined) return stop;
     // Only a service that has stopped gets the settings that need a restart.
-    if (data.hold.replacedFor !== undefined) return end('stopped');
-    const check = checkOf('upgrade', 'warning', data.hold.text, now);
-    return end(invocation.state === 'stopped' ? 'stopped' : 'live', undefined, { checks: [check] });
+    const isStopped = data.hold.replacedFor !== undefined || invocation.state === 'stopped';
+    const check = checkOf('upgrade', 'warning', data.hold.text, now, 'use');
+    return end(isStopped ? 'stopped' : 'live', undefined, { checks: [check] });
   },
 };
 

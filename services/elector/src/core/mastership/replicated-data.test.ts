@@ -145,11 +145,7 @@ test('D4: enough members have to seal, and the next master needs what they have'
   t.deepEqual(setOf(driver)?.needed, { data: '4.9', host: 't' });
 });
 
-const HOLD = {
-  name: 'upgrade',
-  result: 'warning',
-  text: 'When all is well: koi-setup upgrade-postgresql 18 --finish',
-} as const;
+const HOLD = { name: 'upgrade', result: 'warning', text: 'it is held', prevents: 'use' } as const;
 
 /** Why nobody is master after the death of r, if an upgrade holds these hosts and the others seal. */
 function waitingInUpgrade(
@@ -170,17 +166,12 @@ test('D4: while a major upgrade holds the hosts, the advice is its command and n
   t.is(
     waitingInUpgrade(NAMES, ['t']),
     'database waits for r and t, and a major upgrade holds t. ' +
-      'If its command has ended, type it again: "koi-setup upgrade-postgresql 18"',
+      'If its command has ended, type it again: "koi-setup status" shows it',
   );
-  t.regex(waitingInUpgrade(['r'], ['s', 't']), /holds s and t\. Wait, or .* 18 --go-back"$/);
+  t.regex(waitingInUpgrade(['r'], ['s', 't']), /holds s and t\. Wait, or .* --go-back"$/);
   t.regex(waitingInUpgrade(['r'], ['t']), /--accept-loss"$/, 'only the way back is held');
-  const text = 'start exited with code 1';
-  const output = 'give it the settings for 18, or type koi-setup upgrade-postgresql again';
-  const replaced = {
-    services: [{ ...SERVICE, failure: text }],
-    failures: [{ at: 0, service: SERVICE.name, action: 'start', text, output }],
-  };
-  t.regex(waitingInUpgrade(NAMES, ['s', 't'], replaced), /upgrade-postgresql VERSION"$/);
+  const namesake = { services: [{ ...SERVICE, checks: [{ ...HOLD, prevents: undefined }] }] };
+  t.notRegex(waitingInUpgrade(NAMES, ['t'], namesake), /upgrade/);
 });
 
 test('D4: without enough members nobody is promoted, until somebody accepts the loss', (t) => {
