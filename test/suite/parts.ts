@@ -159,8 +159,8 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
   part('booted', 'installation and faults on booted hosts', lane('booting', 'test/booted/story/*')),
   part(
     'major-upgrades',
-    'major upgrades of PostgreSQL on booted hosts',
-    lane('booting', 'test/booted/{major-upgrade,upgrade-faults}'),
+    'major upgrades of PostgreSQL, and several servers, on booted hosts',
+    lane('booting', 'test/booted/{major-upgrade,several-servers,upgrade-faults}'),
   ),
   part(
     'systemd',

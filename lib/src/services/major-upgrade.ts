@@ -67,6 +67,8 @@ export const Upgrade = v.object({
   stage: v.picklist(STAGES),
   version: Version,
   service: v.string(),
+  /** The cluster has further PostgreSQL services, so each command has to name this one. */
+  isOneOfSeveral: v.optional(v.boolean()),
   primary: v.string(),
   /** The standby that keeps the old data; empty if none does. */
   wayBack: v.string(),
@@ -81,6 +83,15 @@ export const Upgrade = v.object({
 
 /** What every host stores of an upgrade, so that the command can continue on any of them. */
 export type Upgrade = v.InferOutput<typeof Upgrade>;
+
+/** Returns the command line that continues an upgrade, with an option, for messages. */
+export function commandOf(
+  { version, service, isOneOfSeveral }: Pick<Upgrade, 'version' | 'service' | 'isOneOfSeveral'>,
+  option = '',
+): string {
+  const named = isOneOfSeveral ? ` --service ${service}` : '';
+  return `koi-setup upgrade-postgresql ${version}${named} ${option}`.trim();
+}
 
 /** The steps that a host takes in an upgrade that has begun. */
 export const UPGRADE_STEPS = [
@@ -101,15 +112,20 @@ export const UPGRADE_STEPS = [
 
 export type UpgradeStep = (typeof UPGRADE_STEPS)[number];
 
+/** The service that a request is about. Version 0.1.0 names none: it knows only one on a host. */
+const service = v.optional(v.string());
+
 export const UpgradeRequest = v.variant('step', [
   v.object({
     step: v.picklist(['check', 'check-converted']),
+    service,
     version: Version,
     programs: v.optional(Path),
     isPrimary: v.boolean(),
   }),
   v.object({
     step: v.literal('adopt'),
+    service,
     move: VersionChange,
     /** Only for the host whose data were converted: what the cluster calls its database. */
     identity: v.optional(v.pipe(v.string(), v.regex(/^\d+$/))),
@@ -117,6 +133,7 @@ export const UpgradeRequest = v.variant('step', [
   // These change nothing. `preview` asks what `clean` would remove.
   v.object({
     step: v.picklist(['preview', 'check-way-back']),
+    service,
     move: VersionChange,
     end: v.optional(v.string()),
   }),
@@ -197,10 +214,14 @@ export type UpgradeAnswer = v.InferOutput<typeof UpgradeAnswer>;
 
 /** The facts that a host reports about itself before a command decides anything. */
 export const UpgradeFacts = v.object({
-  /** The name of its service with the agent `postgresql`. */
+  /** The name of its first service with the agent `postgresql`. Version 0.1.0 upgrades only that one. */
   service: v.optional(v.string()),
-  /** For how many milliseconds its pooler holds clients; absent without a pooler. */
+  /** For how many milliseconds that service's pooler holds clients; absent without a pooler. */
   pauseLimit: v.optional(v.number()),
+  /** The same for all its services with that agent. Absent: the host has version 0.1.0. */
+  services: v.optional(
+    v.array(v.object({ service: v.string(), pauseLimit: v.optional(v.number()) })),
+  ),
   upgrade: v.optional(Upgrade),
 });
 
@@ -208,7 +229,7 @@ export type UpgradeFacts = v.InferOutput<typeof UpgradeFacts>;
 
 /**
  * The file in which every host stores the upgrade. It stays after the end, since a host that was away has to learn how
- * the upgrade has ended.
+ * the upgrade has ended. There is one for all services, so a cluster upgrades one of them at a time.
  */
 export const UPGRADE_FILE = '/etc/koi/postgresql-upgrade.json';
 

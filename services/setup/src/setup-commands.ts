@@ -190,6 +190,7 @@ function addUpgrade(program: KoiCommand): void {
     .command('upgrade-postgresql')
     .description('upgrade PostgreSQL to a new major version on all hosts')
     .argument('<version>', 'the new version, such as 18')
+    .option('--service <service>', 'the service to upgrade, if there are several')
     .option('--programs <directory>', "its programs, if they are not the distribution's")
     .option('--way-back <host>', 'the standby that keeps the old data, or none')
     .addOptions([
@@ -210,6 +211,7 @@ keeps the old data until you type the command with --finish or --go-back.`)
       'upgrade-postgresql 18 --dry-run',
       'upgrade-postgresql 18',
       'upgrade-postgresql 18 --finish',
+      'upgrade-postgresql 18 --service shop-db',
     )
     .runs(() => import('./commands/upgrade-postgresql.ts'));
 }

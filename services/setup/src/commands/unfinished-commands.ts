@@ -3,11 +3,11 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { HostService } from '@koi/lib/services/hand-back';
-import type { Stage, Upgrade } from '@koi/lib/services/major-upgrade';
+import { commandOf, type Stage, type Upgrade } from '@koi/lib/services/major-upgrade';
 import { groupsIn } from '../hosts/cluster-survey.ts';
 import type { Facts } from '../hosts/host-facts.ts';
 import { words } from '../hosts/shell-host.ts';
-import { commandOf, furthestOf, hostsBefore } from '../upgrade/upgrade-course.ts';
+import { furthestOf, hostsBefore } from '../upgrade/upgrade-course.ts';
 
 /** The traces that commands of koi-setup have left on one host. */
 export interface HostNotes extends Pick<Facts, 'unfinished' | 'rebootDue'> {
@@ -107,8 +107,8 @@ function upgrades(hosts: Hosts): Found {
   const stored = new Map(hosts.map(({ name, upgrade }) => [name, upgrade]));
   const upgrade = furthestOf(stored);
   if (upgrade === undefined) return [];
-  const { stage, version } = upgrade;
-  const subject = `the upgrade to PostgreSQL ${version}`;
+  const { stage, version, service, isOneOfSeveral } = upgrade;
+  const subject = `the upgrade${isOneOfSeveral ? ` of ${service}` : ''} to PostgreSQL ${version}`;
   const isEverywhere = hostsBefore(stage, upgrade, stored).length === 0;
   if (isEverywhere && (stage === 'finished' || stage === 'gone-back')) return [];
   if (isEverywhere && stage === 'upgraded')

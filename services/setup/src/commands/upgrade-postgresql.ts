@@ -1,7 +1,7 @@
 // `koi-setup upgrade-postgresql`: a major upgrade of all servers. docs/development/MAJOR-UPGRADE.md has the design.
 
 import { messageOf } from '@koi/lib/base/caught-error';
-import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import { commandOf, type Upgrade } from '@koi/lib/services/major-upgrade';
 import { describeFailure, Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
@@ -26,11 +26,12 @@ import {
 } from '../upgrade/conversion-steps.ts';
 import { groupWith } from '../upgrade/database-group.ts';
 import { describeRemoval, requireReplaceable } from '../upgrade/removal-plan.ts';
+import { type ChosenService, chooseService } from '../upgrade/service-choice.ts';
 import {
   type Course,
-  commandOf,
   courseOf,
   furthestOf,
+  hasEnded,
   hostsBefore,
   type RequestedAction,
 } from '../upgrade/upgrade-course.ts';
@@ -49,6 +50,7 @@ import {
 import type { Step } from '../upgrade/upgrade-steps.ts';
 
 export interface UpgradeOptions extends SurveyOptions {
+  readonly service?: string;
   readonly programs?: string;
   readonly wayBack?: string;
   readonly finish?: boolean;
@@ -58,7 +60,7 @@ export interface UpgradeOptions extends SurveyOptions {
 }
 
 /** One run of the command. */
-interface Job {
+interface Job extends ChosenService {
   readonly session: CommandRun;
   readonly options: UpgradeOptions;
   readonly executor: Requester;
@@ -89,10 +91,12 @@ export async function upgradePostgresql(
   options: UpgradeOptions,
 ): Promise<undefined> {
   const seen = await survey(session, executor, options);
-  requireLeaderView(seen);
+  const cluster = requireLeaderView(seen);
   const hosts = new UpgradeHosts(executor, seen);
+  await hosts.refreshFacts();
+  const chosen = chooseService(options.service, cluster, hosts);
   const interpreter = new UpgradeInterpreter(hosts, executor.clock, () => session.terminal.wall());
-  const job = { session, options, executor, seen, hosts, interpreter, version };
+  const job = { ...chosen, session, options, executor, seen, hosts, interpreter, version };
   try {
     return await followCourse(job);
   } finally {
@@ -100,10 +104,18 @@ export async function upgradePostgresql(
   }
 }
 
-/** Reads the hosts' stored upgrade state, and decides what the command does next. */
-async function findCourse({ hosts, version }: Job, wish: RequestedAction): Promise<Course> {
-  await hosts.refreshFacts();
+/** Decides from the hosts' stored upgrade state what the command does next. */
+async function findCourse(
+  { hosts, service, version }: Job,
+  wish: RequestedAction,
+): Promise<Course> {
   const upgrade = furthestOf(hosts.stored);
+  if (upgrade !== undefined && upgrade.service !== service) {
+    const isFree = wish === 'upgrade' && hasEnded(upgrade, hosts.stored);
+    if (isFree) return { kind: 'begin', number: upgrade.number + 1 };
+    const text = `the last upgrade is that of ${upgrade.service}, and not of ${service}`;
+    return { kind: 'refuse', text, remedy: '`koi-setup status` names an unfinished one' };
+  }
   const cluster = upgrade?.stage === 'open' ? await hosts.cluster() : undefined;
   const group = upgrade && cluster && groupWith(upgrade.service, cluster);
   return courseOf(wish, version, hosts.stored, group?.isServed ? group.master : undefined);
@@ -165,21 +177,21 @@ async function checkHosts(
   names: readonly string[],
   primary: string | undefined,
 ) {
-  const { hosts, version, options } = job;
+  const { hosts, service, version, options } = job;
   await announce(job, `checks PostgreSQL ${version} on ${names.join(', ')}`, []);
   const programs = options.programs?.replace(/(.)\/+$/, '$1');
   return await onAll(names, (name) =>
-    hosts.request(name, { step, version, programs, isPrimary: name === primary }),
+    hosts.request(name, { step, service, version, programs, isPrimary: name === primary }),
   );
 }
 
 /** Checks all hosts, has the user confirm the plan, and runs a new upgrade. */
 async function begin(job: Job, number: number): Promise<undefined> {
-  const { session, options, hosts, version } = job;
+  const { session, options, hosts, service, isOneOfSeveral, version } = job;
   const cluster = requireLeaderView(job.seen);
-  const database = databaseIn(cluster, hosts);
+  const database = databaseIn(cluster, hosts, service);
   requireReadyForUpgrade(cluster, database);
-  const { service, names, group } = database;
+  const { names, group } = database;
   const { master: primary, inSync } = group;
   const wayBack = chooseWayBack(database, options.wayBack);
   const answers = await checkHosts(job, 'check', names, primary);
@@ -197,6 +209,7 @@ async function begin(job: Job, number: number): Promise<undefined> {
     stage: 'begun',
     version,
     service,
+    ...(isOneOfSeveral && { isOneOfSeveral }),
     primary,
     wayBack,
     inSync,
@@ -250,6 +263,7 @@ async function recover(job: Job, error: unknown): Promise<void> {
   session.terminal.err(
     describeFailure(error instanceof Failure ? error : refused(messageOf(error)), 'koi-setup'),
   );
+  await hosts.refreshFacts();
   const course = await findCourse(job, 'upgrade');
   if (course.kind === 'open') return await take(job, openSteps(hosts, course.upgrade));
   if (course.kind === 'go-back') await take(job, backSteps(hosts, course.upgrade));
@@ -261,10 +275,15 @@ async function recover(job: Job, error: unknown): Promise<void> {
 
 /** Returns the cluster to the old version. Asks first if writes to the new version would be lost. */
 async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
-  const { stage, wayBack, openedAt, moves, end } = upgrade;
+  const { service, stage, wayBack, openedAt, moves, end } = upgrade;
   const steps = backSteps(job.hosts, upgrade);
   if (stage === 'open' || stage === 'upgraded') {
-    await job.hosts.request(wayBack, { step: 'check-way-back', move: moveOf(moves, wayBack), end });
+    await job.hosts.request(wayBack, {
+      step: 'check-way-back',
+      service,
+      move: moveOf(moves, wayBack),
+      end,
+    });
     await confirm(job, 'go-back', `${wayBack} becomes the primary, with the old data`, [
       `risk: all writes since ${openedAt} are lost. Dump what you need first`,
       `risk: ${wayBack} has no standby until the other hosts have copied it`,
@@ -277,9 +296,9 @@ async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
 /** Runs --finish: removes the old version's data. */
 async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
   const steps = finishSteps(job.hosts, upgrade);
-  const { moves, end, stage } = upgrade;
+  const { service, moves, end, stage } = upgrade;
   const answers = await onAll(hostsBefore('finished', upgrade, job.hosts.stored), (name) =>
-    job.hosts.request(name, { step: 'preview', move: moveOf(moves, name), end }),
+    job.hosts.request(name, { step: 'preview', service, move: moveOf(moves, name), end }),
   );
   const title = 'afterwards only a backup leads back to the old version';
   await (stage === 'upgraded'
@@ -293,10 +312,10 @@ async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
  * that these data lack are lost.
  */
 async function adopt(job: Job, primary: string): Promise<undefined> {
-  const { hosts, version } = job;
+  const { hosts, service, version } = job;
   const cluster = requireLeaderView(job.seen);
-  const database = databaseIn(cluster, hosts);
-  const { service, names, group } = database;
+  const database = databaseIn(cluster, hosts, service);
+  const { names, group } = database;
   if (!names.includes(primary)) throw refused(`${primary} has no service ${service}`);
   if (group.isServed && !cluster.maintenance) return await endAdoption(job, database);
   const identity = await hosts.identity(primary, service);

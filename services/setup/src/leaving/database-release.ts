@@ -1,4 +1,5 @@
 // Gives a database or a pooler to systemd. The agent's program deals with the server, and this file with its unit.
+
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasCode } from '@koi/lib/base/caught-error';
@@ -6,6 +7,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { ForeignLinkError } from '@koi/lib/config/guarded-path';
 import type { CopiedService } from '@koi/lib/services/configuration-copy';
 import type { Findings } from '@koi/lib/services/hand-back';
+import { commandOf } from '@koi/lib/services/major-upgrade';
 import { ReleaseAnswer, type ReleaseRequest } from '@koi/lib/services/server-release';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -40,7 +42,7 @@ function requireNoUpgrade({ name }: CopiedService): void {
   if (upgrade?.service !== name || ['finished', 'gone-back'].includes(upgrade.stage)) return;
   throw refused(
     `the upgrade to PostgreSQL ${upgrade.version} is not finished`,
-    `first type \`koi-setup upgrade-postgresql ${upgrade.version}\` with --finish or --go-back`,
+    `first type \`${commandOf(upgrade)}\` with --finish or --go-back`,
   );
 }
 

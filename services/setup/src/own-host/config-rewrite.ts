@@ -5,7 +5,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { hostOf } from '@koi/lib/config/config-address';
 import { parseConfig } from '@koi/lib/config/config-file';
-import type { Stage } from '@koi/lib/services/major-upgrade';
+import { commandOf, type Stage } from '@koi/lib/services/major-upgrade';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
 import { configFailure, configFile, readConfig } from '@koi/lib/terminal/config-choice';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
@@ -154,7 +154,7 @@ export const writeTimes: Run<{ readonly check?: boolean }> = async (session, wor
   if (upgrade !== undefined && !AT_REST.includes(upgrade.stage))
     throw refused(
       `the upgrade to PostgreSQL ${upgrade.version} is under way`,
-      `wait for its end, or continue it with \`koi-setup upgrade-postgresql ${upgrade.version}\``,
+      `wait for its end, or continue it with \`${commandOf(upgrade)}\``,
     );
   changedConfig(session, (before, file) => {
     const { text, removed } = withTimes(before, wanted, file);

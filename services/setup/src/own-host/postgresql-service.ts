@@ -1,4 +1,4 @@
-// `koi-setup describe-postgresql`: prints this host's PostgreSQL service and its last major upgrade, as JSON.
+// `koi-setup describe-postgresql`: prints this host's PostgreSQL services and its last major upgrade, as JSON.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
@@ -22,14 +22,15 @@ export interface AgentService {
   readonly variables: Readonly<Record<string, string>>;
 }
 
-/** Returns this host's first service that uses the agent, or undefined if there is none. */
-export async function serviceWith(
+/** Returns this host's services that use the agent: all, or only that with the `wanted` name. */
+async function servicesWith(
   agent: string,
   { runner: { servicesDirectory } }: Config,
-): Promise<AgentService | undefined> {
-  for (const { name, path } of existsSync(servicesDirectory)
-    ? serviceEntries(servicesDirectory)
-    : []) {
+  wanted?: string,
+): Promise<readonly AgentService[]> {
+  const found: AgentService[] = [];
+  const entries = existsSync(servicesDirectory) ? serviceEntries(servicesDirectory) : [];
+  for (const { name, path } of entries.filter((one) => one.name === (wanted ?? one.name))) {
     const file = join(servicesDirectory, path, SERVICE_FILE);
     // A mistake in another service's file must not keep the database down.
     if (!existsSync(file) || !readFileSync(file, 'utf8').includes(agent)) continue;
@@ -39,9 +40,21 @@ export async function serviceWith(
       },
     );
     if (agentNameOf(settings) === agent)
-      return { name, file, agent: settings.agent, variables: settings.variables };
+      found.push({ name, file, agent: settings.agent, variables: settings.variables });
   }
-  return undefined;
+  return found;
+}
+
+/** Returns this host's PostgreSQL service of that name, or its only one. Throws if there is none, or a choice. */
+export async function postgresqlService(config: Config, name?: string): Promise<AgentService> {
+  const [service, ...others] = await servicesWith('postgresql', config, name);
+  if (service === undefined)
+    throw refused(`this host has no PostgreSQL service${name === undefined ? '' : ` ${name}`}`);
+  if (others.length === 0) return service;
+  throw refused(
+    `this host has several PostgreSQL services: ${[service, ...others].map((one) => one.name).join(', ')}`,
+    'upgrade koi where you type the command, and name one with --service',
+  );
 }
 
 /**
@@ -57,14 +70,16 @@ export function storedUpgrade(): Upgrade | undefined {
   }
 }
 
-/** Prints as JSON the name of this host's PostgreSQL service, PgBouncer's pause limit, and the stored major upgrade. */
+/** Prints as JSON this host's PostgreSQL services, the pause limits of their poolers, and the stored major upgrade. */
 export const run: Run = async (session) => {
   const config = await readConfig(session);
-  const limit = (await serviceWith('pgbouncer', config))?.variables['KOI_SET_PAUSE_LIMIT'];
-  const facts: UpgradeFacts = {
-    service: (await serviceWith('postgresql', config))?.name,
-    pauseLimit: limit === undefined ? undefined : Number(limit),
-    upgrade: storedUpgrade(),
-  };
+  const poolers = await servicesWith('pgbouncer', config);
+  const services = (await servicesWith('postgresql', config)).map(({ name }) => {
+    const limits = poolers
+      .filter(({ variables }) => variables['KOI_SET_SERVICE'] === name)
+      .map(({ variables }) => Number(variables['KOI_SET_PAUSE_LIMIT']));
+    return { service: name, pauseLimit: limits.length === 0 ? undefined : Math.min(...limits) };
+  });
+  const facts: UpgradeFacts = { ...services[0], services, upgrade: storedUpgrade() };
   session.terminal.out(`${JSON.stringify(facts)}\n`);
 };

@@ -22,7 +22,7 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { AGENT_ENVIRONMENT, agentBundle } from './agent-program.ts';
-import { type AgentService, serviceWith, storedUpgrade } from './postgresql-service.ts';
+import { type AgentService, postgresqlService, storedUpgrade } from './postgresql-service.ts';
 import { hasNonRootOwner, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
@@ -106,8 +106,8 @@ export const run: Run = async (session, [text = '']) => {
     await startWatcher(watch, config);
     return void out('{}\n');
   }
-  const service = await serviceWith('postgresql', config);
-  if (service === undefined) throw refused('this host has no service with the agent postgresql');
+  const named = 'upgrade' in request ? request.upgrade.service : request.service;
+  const service = await postgresqlService(config, named);
   // Check the service's file in the first step: a later refusal would come while clients wait.
   if ('version' in request) serviceFileAt(service.file)[Symbol.dispose]();
   if (!(await runAgent(config, service, text))) return EXIT.REFUSED;

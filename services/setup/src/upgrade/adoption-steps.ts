@@ -20,6 +20,7 @@ export function adoptionSteps(
     {
       kind: 'adopt',
       title: `gives them PostgreSQL ${version}`,
+      service,
       names,
       group,
       primary,
@@ -72,10 +73,15 @@ export async function adoptData(
     await hosts.order({ kind: 'demote', returnsAtOnce: true, group });
     return [];
   }
-  const { primary, moves, identity } = work;
+  const { service, primary, moves, identity } = work;
   const answers = await onAll(names, (name) => {
     const move = moveOf(moves, name);
-    return hosts.request(name, { step: 'adopt', move, ...(name === primary && { identity }) });
+    return hosts.request(name, {
+      step: 'adopt',
+      service,
+      move,
+      ...(name === primary && { identity }),
+    });
   });
   await hosts.order({ kind: 'reconfigure-all' });
   await hosts.order({ kind: 'recover-all', group });

@@ -1,15 +1,9 @@
 // The plans of a major upgrade: forward, back, and to its end. They are pure.
-import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import { commandOf, type Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { remark } from '../hosts/setup-steps.ts';
 import { type DatabaseGroup, isStrict } from './database-group.ts';
-import {
-  commandOf,
-  hostsAt,
-  hostsBefore,
-  type Side,
-  type StoredUpgrades,
-} from './upgrade-course.ts';
+import { hostsAt, hostsBefore, type Side, type StoredUpgrades } from './upgrade-course.ts';
 import { type Step, untilReady } from './upgrade-steps.ts';
 
 /** What the command knows of the hosts when it makes a plan. */

@@ -1,10 +1,10 @@
 // Takes the steps that give hosts the new data or the old ones again, and that remove the old ones.
 import { unreachable } from '@koi/lib/base/assert';
 import { messageOf } from '@koi/lib/base/caught-error';
-import type { Upgrade } from '@koi/lib/services/major-upgrade';
+import { commandOf, type Upgrade } from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { describeKept } from './removal-plan.ts';
-import { commandOf, sideOf } from './upgrade-course.ts';
+import { sideOf } from './upgrade-course.ts';
 import { notesOf, onAll, type UpgradeHosts } from './upgrade-hosts.ts';
 import type { SwitchWork } from './upgrade-steps.ts';
 

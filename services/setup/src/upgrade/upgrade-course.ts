@@ -1,5 +1,5 @@
 // Decides what the command does, from what the administrator asks and what the hosts have stored. It is pure.
-import { STAGES, type Stage, type Upgrade } from '@koi/lib/services/major-upgrade';
+import { commandOf, STAGES, type Stage, type Upgrade } from '@koi/lib/services/major-upgrade';
 
 /** What the administrator has asked for. */
 export type RequestedAction = 'upgrade' | 'finish' | 'go-back';
@@ -66,9 +66,11 @@ export function sideOf(
     : 'next';
 }
 
-/** Returns the command line `koi-setup upgrade-postgresql VERSION` with an option, for messages. */
-export function commandOf({ version }: Pick<Upgrade, 'version'>, option = ''): string {
-  return `koi-setup upgrade-postgresql ${version} ${option}`.trim();
+/** Whether an upgrade is finished or has gone back, and all its hosts that answer know that. */
+export function hasEnded(upgrade: Upgrade, stored: StoredUpgrades): boolean {
+  const { stage } = upgrade;
+  const isLast = stage === 'finished' || stage === 'gone-back';
+  return isLast && hostsBefore(stage, upgrade, stored).length === 0;
 }
 
 /** Decides what the command does if no upgrade is under way. */
@@ -107,12 +109,7 @@ export function courseOf(
   primary?: string,
 ): Course {
   const upgrade = decisiveOf(stored, primary);
-  const hasEnded = upgrade?.stage === 'finished' || upgrade?.stage === 'gone-back';
-  if (
-    upgrade === undefined ||
-    (hasEnded && hostsBefore(upgrade.stage, upgrade, stored).length === 0)
-  )
-    return afterTheEnd(wish, upgrade);
+  if (upgrade === undefined || hasEnded(upgrade, stored)) return afterTheEnd(wish, upgrade);
   const refuse = (text: string, option = ''): Course => ({
     kind: 'refuse',
     text: `the upgrade to ${upgrade.version} ${text}`,

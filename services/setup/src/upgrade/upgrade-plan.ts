@@ -3,12 +3,17 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RestartStep } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { formatDuration } from '@koi/lib/config/config-duration';
-import type { Upgrade, UpgradeAnswer, VersionChange } from '@koi/lib/services/major-upgrade';
+import {
+  commandOf,
+  type Upgrade,
+  type UpgradeAnswer,
+  type VersionChange,
+} from '@koi/lib/services/major-upgrade';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { whyNotReady } from '../hosts/host-readiness.ts';
 import { type DatabaseGroup, groupWith, isStrict } from './database-group.ts';
 import { describeRemoval } from './removal-plan.ts';
-import { commandOf } from './upgrade-course.ts';
+import { servicesIn } from './service-choice.ts';
 import { notesOf, type UpgradeHosts } from './upgrade-hosts.ts';
 
 /** The estimated duration of the steps besides the conversion of the schema. */
@@ -22,16 +27,16 @@ export interface Database {
   readonly group: DatabaseGroup;
 }
 
-/**
- * Finds the cluster's PostgreSQL service, with its hosts and its group. Throws if there is none, or a host with the
- * database does not answer.
- */
-export function databaseIn(cluster: Cluster, hosts: UpgradeHosts): Database {
-  const own = [...hosts.facts].flatMap(([name, { service }]) => (service ? { name, service } : []));
-  const service = own[0]?.service;
-  const [[, first] = []] = hosts.absent;
-  if (service === undefined)
-    throw refused(first ?? 'no host has a service with the agent postgresql');
+/** Returns what the hosts that have a service have told about it. */
+function copiesOf(service: string, { facts }: UpgradeHosts) {
+  return [...facts].flatMap(([name, own]) =>
+    servicesIn(own).flatMap((one) => (one.service === service ? { ...one, name } : [])),
+  );
+}
+
+/** Finds the hosts and the group of a PostgreSQL service. Throws if a host with the database does not answer. */
+export function databaseIn(cluster: Cluster, hosts: UpgradeHosts, service: string): Database {
+  const own = copiesOf(service, hosts);
   const group = groupWith(service, cluster);
   for (const { name, services } of group.runners) {
     const why = hosts.absent.get(name);
@@ -124,12 +129,16 @@ export function describeMoves(moves: Upgrade['moves']): readonly string[] {
  * Returns sentences on how long nobody can write, and what clients notice. `rehearsal`: the duration of the trial
  * restore.
  */
-function describePause(hosts: UpgradeHosts, rehearsal: Duration): readonly string[] {
+function describePause(
+  service: string,
+  hosts: UpgradeHosts,
+  rehearsal: Duration,
+): readonly string[] {
   const estimate = Math.ceil((STEPS_TAKE + rehearsal) / 5_000) * 5_000;
   const stop =
     `nobody can write for about ${formatDuration(estimate)}, ` +
     'and the other services of the master are demoted meanwhile';
-  const limits = [...hosts.facts.values()].flatMap(({ pauseLimit }) => pauseLimit ?? []);
+  const limits = copiesOf(service, hosts).flatMap(({ pauseLimit }) => pauseLimit ?? []);
   if (limits.length === 0) return [`${stop}. Clients are disconnected`];
   const limit = Math.min(...limits);
   if (limit >= 1.5 * estimate) return [`${stop}. Clients of PgBouncer wait`];
@@ -166,7 +175,7 @@ export function describePlan(
     wayBack === ''
       ? 'risk: no host keeps the old data, so only a backup leads back'
       : `${wayBack}: keeps the old data as the way back, and serves nobody until \`${commandOf(upgrade, '--finish')}\``,
-    ...describePause(hosts, answers.get(primary)?.rehearsal ?? 0),
+    ...describePause(upgrade.service, hosts, answers.get(primary)?.rehearsal ?? 0),
     ...notesOf(answers),
     ...describeRemoval(answers, '--finish '),
   ];

@@ -52,7 +52,7 @@ export type AdoptionWork =
       readonly names: Names;
       readonly group: string;
       readonly identity: string;
-    } & Pick<Upgrade, 'primary' | 'moves'>);
+    } & Pick<Upgrade, 'service' | 'primary' | 'moves'>);
 
 /** Ends the manual mode in which the command has put the group, and waits for a primary. */
 export interface Serve {

@@ -1,6 +1,6 @@
 // Brings the old servers to a standstill, and proves which standbys have exactly the primary's data.
 import type { Duration } from '@koi/lib/base/time';
-import type { Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import { commandOf, type Upgrade, type UpgradeAnswer } from '@koi/lib/services/major-upgrade';
 import { readMark } from '../../io/mark-file.ts';
 import { namesIn } from '../../io/owned-files.ts';
 import { killAllIn, signalQuietly } from '../../io/server-processes.ts';
@@ -26,8 +26,8 @@ const END_QUERIES = `select pg_terminate_backend(pid) from pg_stat_activity
   where backend_type = 'client backend' and application_name <> 'koi-agent'`;
 
 /** Writes the hold file that keeps the agent from starting, sealing or promoting the old data during the upgrade. */
-export async function holdOld({ old }: UpgradedHost, { version }: Upgrade): Promise<void> {
-  const remedy = `If the command has ended, type it again: koi-setup upgrade-postgresql ${version}`;
+export async function holdOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<void> {
+  const remedy = `If the command has ended, type it again: ${commandOf(upgrade)}`;
   await writeHold(old.data, 'held', `the server stays down for a major upgrade. ${remedy}`);
 }
 

@@ -3,7 +3,12 @@ import { existsSync } from 'node:fs';
 import { rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
-import type { Layout, Upgrade, UpgradeAnswer } from '@koi/lib/services/major-upgrade';
+import {
+  commandOf,
+  type Layout,
+  type Upgrade,
+  type UpgradeAnswer,
+} from '@koi/lib/services/major-upgrade';
 import { removeTree } from '../../io/data-directory.ts';
 import { readMark, writeMark } from '../../io/mark-file.ts';
 import { createDurably, namesIn, removeDurably, syncPath } from '../../io/owned-files.ts';
@@ -90,7 +95,7 @@ export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<vo
 export async function keepOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<void> {
   const text =
     `this host keeps the data of PostgreSQL ${old.version} from ${upgrade.openedAt} as the way back, ` +
-    `and cannot take over. When all is well: koi-setup upgrade-postgresql ${upgrade.version} --finish`;
+    `and cannot take over. When all is well: ${commandOf(upgrade, '--finish')}`;
   await writeHold(old.data, 'held', text);
 }
 

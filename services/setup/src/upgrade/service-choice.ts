@@ -1,0 +1,97 @@
+// Decides which PostgreSQL service an upgrade is about. It is pure.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { commandOf, type Upgrade, type UpgradeFacts } from '@koi/lib/services/major-upgrade';
+import { hasAgent } from '@koi/lib/settings/setting-digests';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { groupsIn } from '../hosts/cluster-survey.ts';
+import { EARLIER_RELEASE } from '../own-host/earlier-release.ts';
+import { furthestOf, hasEnded, type StoredUpgrades } from './upgrade-course.ts';
+
+/** What the command has learned of the hosts. */
+export interface AskedHosts {
+  readonly facts: ReadonlyMap<string, UpgradeFacts>;
+  readonly stored: StoredUpgrades;
+  /** The hosts that do not answer, each with the reason. */
+  readonly absent: ReadonlyMap<string, string>;
+}
+
+export interface ChosenService {
+  readonly service: string;
+  readonly isOneOfSeveral: boolean;
+}
+
+/** Returns the PostgreSQL services that a host can upgrade. */
+export function servicesIn({ services, service, pauseLimit }: UpgradeFacts) {
+  return services ?? (service === undefined ? [] : [{ service, pauseLimit }]);
+}
+
+/** Returns the PostgreSQL services that the runners have reported. A host that is away, or has 0.1.0, tells no more. */
+function reportedIn(cluster: Cluster) {
+  return groupsIn(cluster)
+    .flatMap(({ runners }) => runners)
+    .flatMap(({ name: host, services }) =>
+      services
+        .filter(({ digests = '' }) => hasAgent(digests, 'postgresql'))
+        .map(({ name }) => ({ host, service: name })),
+    );
+}
+
+/**
+ * Returns the `named` service, or the cluster's only one. Throws if there is none or a choice, if a host would upgrade
+ * another one, or if the upgrade of another one has not ended.
+ */
+export function chooseService(
+  named: string | undefined,
+  cluster: Cluster,
+  hosts: AskedHosts,
+): ChosenService {
+  const reported = reportedIn(cluster);
+  const last = furthestOf(hosts.stored);
+  const running = last && !hasEnded(last, hosts.stored) ? last : undefined;
+  const all = [...[...hosts.facts.values()].flatMap(servicesIn), ...reported];
+  const names = [
+    ...new Set([...all, ...(running ? [running] : [])].map((one) => one.service)),
+  ].sort();
+  const [[, firstAbsence] = []] = hosts.absent;
+  const service = named ?? names[0];
+  if (service === undefined || names.length === 0)
+    throw refused(firstAbsence ?? 'no host has a service with the agent postgresql');
+  if (!names.includes(service))
+    throw refused(
+      `no host has a PostgreSQL service ${service}`,
+      `name one of: ${names.join(', ')}`,
+    );
+  const isOneOfSeveral = names.length > 1;
+  if (named === undefined && isOneOfSeveral)
+    throw refused(
+      `the cluster has several PostgreSQL services: ${names.join(', ')}`,
+      'name one with --service',
+      ...(running ? [`the upgrade of ${running.service} has not ended`] : []),
+    );
+  for (const { host } of reported.filter((one) => one.service === service)) {
+    const facts = hosts.facts.get(host);
+    if (facts?.services === undefined && (facts?.service ?? service) !== service)
+      throw refused(`${host} ${EARLIER_RELEASE}`, `that release upgrades only ${facts?.service}`);
+  }
+  if (last !== undefined && last.service !== service) requireEnd(last, hosts, isOneOfSeveral);
+  return { service, isOneOfSeveral };
+}
+
+/** Throws unless all hosts of another service's upgrade know its end. The next upgrade replaces their record of it. */
+function requireEnd(last: Upgrade, { stored, absent }: AskedHosts, isOneOfSeveral: boolean): void {
+  const rule = 'koi upgrades one service at a time';
+  if (!hasEnded(last, stored)) {
+    const option = last.stage === 'upgraded' ? '--finish' : '';
+    throw refused(
+      `${rule}, and the upgrade of ${last.service} to ${last.version} has not ended`,
+      `type \`${commandOf({ ...last, isOneOfSeveral }, option)}\``,
+    );
+  }
+  for (const [name, why] of absent) {
+    if (name in last.moves)
+      throw refused(
+        why,
+        `${rule}, and ${name} may not know the end of that of ${last.service}: repair it, or remove it`,
+      );
+  }
+}
