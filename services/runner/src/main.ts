@@ -27,7 +27,7 @@ import { openRoleSocket } from './io/role-socket.ts';
 import { createRunnerLocalService, describeRunner } from './io/runner-local-service.ts';
 import { openServiceGroup, type ServiceGroup } from './io/service-group.ts';
 import { manageServiceGroups } from './io/service-groups.ts';
-import { STAND_IN_MAX, startStandIn, takeStandInMark } from './io/stand-in.ts';
+import { standInPatience, startStandIn, takeStandInMark } from './io/stand-in.ts';
 
 /** Starts the daemon, and returns the function that begins its shutdown. */
 async function start(context: DaemonContext): Promise<() => void> {
@@ -165,7 +165,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     setTimeout(() => {
       log.warn('no koi-runner has taken over: promoted services go down at the end of their lease');
       detach();
-    }, STAND_IN_MAX);
+    }, standInPatience(masterLease));
   }
   return () => {
     // systemd sends SIGTERM because the restart takes too long. The services must not stop for that.
@@ -190,7 +190,7 @@ await runDaemon({
   signals: [
     'SIGTERM, SIGINT  demotes and stops its services, then exits 0; a second signal kills them',
     'SIGUSR2          detaches: exits 0 and leaves everything running for the next koi-runner;',
-    '                 on a master, a second process keeps the lease meanwhile, for up to 30 s',
+    '                 on a master, a second process keeps the lease for 30 s, or 8 masterLease',
     'SIGHUP           reads the configuration again; what needs a restart is named in the log',
     'However it ends, promoted services stay up until the lease ends. Then koi-deadman takes them down.',
   ],

@@ -15,8 +15,16 @@ const MARK = 'KOI_STAND_IN';
 /** Variables that systemd sets only for its main process. */
 const SYSTEMD = ['NOTIFY_SOCKET', 'KOI_NOTIFY_DESCRIPTOR', 'WATCHDOG_USEC', 'WATCHDOG_PID'];
 
-/** How long a stand-in may take to start, and how long it waits for the next koi-runner. */
-export const STAND_IN_MAX: Duration = 30_000;
+/** How long a stand-in may take to start. */
+const STAND_IN_MAX: Duration = 30_000;
+
+/**
+ * Returns how long a stand-in waits for the next koi-runner. A host with a long lease is slow, and so is that start.
+ * The wait must end, since systemd cannot stop a stand-in.
+ */
+export function standInPatience(masterLease: Duration): Duration {
+  return Math.max(STAND_IN_MAX, 8 * masterLease);
+}
 
 /**
  * Returns whether this process is a stand-in, the temporary koi-runner that keeps the lease during a restart. Removes
