@@ -33,3 +33,18 @@ test('S2: a resumption keeps the members, but ends a proposal, and a loss that w
     { ...set, commits: 'off', number: 8, needed: undefined },
   ]);
 });
+
+test('S2: a suspended master is not resumed while another host has a promoted service', (t) => {
+  const masterIf = (promoted: boolean) => {
+    const driver = led({ master: undefined, masterSession: undefined, promotedIn: 3 });
+    attachAll(driver);
+    const services = [serviceReportOf('db', { suspended: true, promotable: false })];
+    reporting(driver, LED_AT + 50, LED_AT + 500, {
+      s: { state: 'live', promoted },
+      r: { state: 'live', epoch: 4, leaseEnded: true, services },
+    });
+    return driver.disk.charter?.master;
+  };
+  t.is(masterIf(false), 'r');
+  t.is(masterIf(true), undefined);
+});
