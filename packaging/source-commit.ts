@@ -4,8 +4,8 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
 /**
- * Returns the first 12 digits of the commit in the directory `root`, with "-dirty" if a tracked file has changed. Without
- * git, as in an unpacked archive, the variable KOI_COMMIT can supply it. Empty if neither does.
+ * Returns the first 12 digits of the commit in the directory `root`, with "-dirty" if a tracked file has changed.
+ * Without git, as in an unpacked archive, the variable KOI_COMMIT can supply it. Empty if neither does.
  */
 export function sourceCommit(root: string, env = process.env): string {
   const given = env['KOI_COMMIT'];

@@ -28,8 +28,9 @@ export function describeFault(program: string, error: unknown): string {
   const [first = ''] = message.split('\n');
   const told = first.length <= MESSAGE_MAX ? first : `${first.slice(0, MESSAGE_MAX)}…`;
   const [, place = 'an unknown place'] = /^ +at .*?([^/\\\s(]+:\d+:\d+)\)?$/m.exec(stack) ?? [];
+  const bug = `this is a bug in koi ${formatBuild(BUILD)}`;
   return (
     `${program}: internal fault: ${escapeControlCharacters(`${name}: ${told}`)} (${escapeControlCharacters(place)})\n` +
-    `${program}: hint: this is a bug in koi ${formatBuild(BUILD)}: report it with the line above and with what you did\n`
+    `${program}: hint: ${bug}: report it with the line above and with what you did\n`
   );
 }

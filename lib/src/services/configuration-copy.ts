@@ -1,7 +1,7 @@
 // The messages between koi-setup and the agent for copying a database's configuration. koi-setup runs as root, and the
 // agent as the database's user (A1).
 import * as v from 'valibot';
-import { DATABASE_AGENTS } from './databases.ts';
+import { DATABASE_AGENTS } from '../settings/databases.ts';
 
 const Sentences = v.array(v.string());
 

@@ -1,7 +1,7 @@
 // How a service of the agent `files` must fit to its host and to the other services.
 import { dirname } from 'node:path';
 import type { Config } from '../config/config.ts';
-import { isDatabase } from './databases.ts';
+import { isDatabase } from '../settings/databases.ts';
 import { isWithin, tidyPath } from './file-directories.ts';
 
 export const NEEDS_CERTIFICATES =

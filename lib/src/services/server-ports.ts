@@ -1,6 +1,6 @@
 // Finds out for which servers the virtual addresses of a group of services must be meant.
 import { agentNameOf } from '../settings/agent-folders.ts';
-import { isDatabase } from './databases.ts';
+import { isDatabase } from '../settings/databases.ts';
 import type { FolderEntry } from './service-place.ts';
 
 const WITHOUT_CLIENTS = ['virtual-ip', 'dns', 'files'];

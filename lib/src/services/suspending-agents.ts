@@ -3,7 +3,7 @@
 // unknown key there during an upgrade.
 import { basename } from 'node:path';
 import type { Action } from '../base/service-action.ts';
-import { databaseOf } from './databases.ts';
+import { databaseOf } from '../settings/databases.ts';
 import type { ScriptSettings, ServiceDefinition } from './service-description.ts';
 
 type Part = ServiceDefinition['inSuspension'];

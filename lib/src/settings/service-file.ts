@@ -15,7 +15,6 @@ import { ConfigError } from '../config/config-error.ts';
 import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
 import { duration, flag, integer, optionalSection, section } from '../config/config-value.ts';
-import { DATABASE_AGENTS } from '../services/databases.ts';
 import { type Agent, readAgent } from './agent-file.ts';
 import {
   type AgentFolders,
@@ -26,6 +25,7 @@ import {
 } from './agent-folders.ts';
 import { type AgentTraits, readTraits } from './agent-traits.ts';
 import { checkSetting } from './check-setting.ts';
+import { DATABASE_AGENTS } from './databases.ts';
 import { hashOfAgent, localActionsIn } from './local-agent.ts';
 import { readRanges } from './number-ranges.ts';
 import { notAChoice, valueSchema, variableOf } from './setting.ts';

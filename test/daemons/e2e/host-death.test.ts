@@ -32,8 +32,12 @@ test.serial('the leader shows the build of each daemon, but not of a dead one', 
   const all = await cluster.until('all daemons are connected', ({ electors, runners }) =>
     [...electors, ...runners].every(({ build }) => build !== undefined),
   );
-  for (const { build } of [...all.electors, ...all.runners])
-    t.like(build, { version: VERSION, commit: sourceCommit(ROOT) });
+  // The bundles may be older than the last commit, and a copy of the sources has none.
+  const commit = sourceCommit(ROOT) === '' ? /^$/ : /^[0-9a-f]{12}(-dirty)?$/;
+  for (const { build } of [...all.electors, ...all.runners]) {
+    t.is(build?.version, VERSION);
+    t.regex(build?.commit ?? 'none', commit);
+  }
   cluster.host(dead).kill();
   await cluster.until(`only ${dead} has no build`, ({ electors, runners }) =>
     [...electors, ...runners].every(({ name, build }) => (build === undefined) === (name === dead)),

@@ -63,8 +63,7 @@ function addQueries(program: AdminCommand): void {
       '--check',
       'one line and an exit code for monitoring: 0 READY, 1 BLOCKED or DOWN, 3 UNKNOWN',
     )
-    // For `koi-setup status`, which needs the page and the exit code of one moment.
-    .addOption(new Option('--page', 'with --check: the whole page instead of one line').hideHelp())
+    .option('--page', 'with --check: the whole page instead of one line')
     .examples(
       'get-cluster',
       'get-cluster -o wide',

@@ -1,8 +1,8 @@
 // Advises on the applications that share a group with a database, for `koi-admin check-config`.
 
-import { DATABASE_AGENTS } from '@koi/lib/services/databases';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import { agentNameOf } from '@koi/lib/settings/agent-folders';
+import { DATABASE_AGENTS } from '@koi/lib/settings/databases';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 
 const KEYS = 'failed: { restarts: 3, failover: false }';

@@ -1,6 +1,7 @@
 // What differs between the databases that koi ships: their packages, their passwords, and how clients connect.
-import type { DatabaseAgent } from '@koi/lib/services/databases';
+
 import type { Inventory, UserDatabase } from '@koi/lib/services/host-inventory';
+import type { DatabaseAgent } from '@koi/lib/settings/databases';
 
 /** The parts of the clients' connection string. */
 export interface Endpoint {

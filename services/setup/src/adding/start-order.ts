@@ -1,9 +1,9 @@
 // Chooses the priority of a new service. A database starts first, then its address, and then the applications, which
 // may connect to that address at their start. Their files come between the database and them.
 
-import { DATABASE_AGENTS } from '@koi/lib/services/databases';
 import { orderToFiles } from '@koi/lib/services/files-rules';
 import { type InstalledService, textIn, type Written } from '@koi/lib/services/host-inventory';
+import { DATABASE_AGENTS } from '@koi/lib/settings/databases';
 
 const USUAL_PRIORITY = 50;
 const PRIORITY_STEP = 10;

@@ -1,7 +1,7 @@
 // Reports how much data each host had when an elector last heard it, as the difference to the host with the most.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { compareServiceData, isServiceData } from '@koi/lib/protocol/service-data';
-import { databaseOf } from '@koi/lib/services/databases';
+import { databaseOf } from '@koi/lib/settings/databases';
 import { groupsIn } from './cluster-survey.ts';
 
 /**

@@ -7,8 +7,8 @@ import {
   type Service,
   ServiceState,
 } from '@koi/gen/koi/cluster/v1/service_pb';
-import { DATABASE_AGENTS, isDatabase } from '@koi/lib/services/databases';
 import { HANDED_BACK, type Handover, type HostService } from '@koi/lib/services/hand-back';
+import { DATABASE_AGENTS, isDatabase } from '@koi/lib/settings/databases';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { groupsIn } from '../hosts/cluster-survey.ts';
 

@@ -4,8 +4,8 @@
 // of the primary. So from that moment on no other host can become the primary. After maintenance koi stops all servers,
 // and only then does systemd get them.
 
-import { isDatabase } from '@koi/lib/services/databases';
 import type { HandBackRequest, HostService } from '@koi/lib/services/hand-back';
+import { isDatabase } from '@koi/lib/settings/databases';
 import type { StepOf } from '../hosts/setup-steps.ts';
 import type { Departure, DepartureChoice } from './departure-choice.ts';
 

@@ -95,11 +95,11 @@ export function clusterToWire(
     groups: view.groups?.map((group) => ({
       ...group,
       verdict: verdictOf(group),
-      // A host has one certificate and one build, which the cluster's own list of runners shows.
+      // A host has one certificate, which the cluster's own list of runners shows.
       runners: group.runners.map((runner) => ({
         ...withReport(runner),
+        ...connectionOf('runner', runner.name),
         certificateExpiry: undefined,
-        build: undefined,
       })),
     })),
     warnings: [
