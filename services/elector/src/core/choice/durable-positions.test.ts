@@ -31,3 +31,18 @@ test('D9: when there is no room for more positions, the known ones still rise', 
   t.is(positions.of('b', 'db0', ROLE), '2.95');
   t.is(positions.of('b', 'db', ROLE), undefined);
 });
+
+test('D9: a position counts only for its own host, and not before its epoch', (t) => {
+  const positions = new DurablePositions();
+  positions.add([TOLD, { ...TOLD, host: 'a', epoch: 3 }], ROLE);
+  t.is(positions.of('a', 'db', ROLE), undefined);
+  t.is(positions.of('a', 'db', { ...ROLE, epoch: 3 }), '2.90');
+});
+
+test('D9: the position of a forgotten host ends with the next election', (t) => {
+  const positions = new DurablePositions();
+  positions.add([TOLD], ROLE);
+  const inSync = [{ ...emptySet('db'), needed: { host: 'a', data: '2.90' } }];
+  t.is(positions.of('b', 'db', { ...ROLE, epoch: 3, inSync }), '2.90');
+  t.is(positions.of('b', 'db', { ...ROLE, epoch: 3, inSync, runners: ['a'] }), undefined);
+});

@@ -76,3 +76,32 @@ test('M16: a move waits for a master that the leader may not know, and can be un
     stage: 'settled',
   });
 });
+
+test('M16: a shared name settles only when one group alone has it, also on its master', (t) => {
+  const shared: Home = { ...AT_HOME, stage: 'shared' };
+  const east = group('east', { a: RUNS });
+  const stopping = { services: RUNS.services.map((one) => ({ ...one, removed: true })) };
+  t.is(nextHome(shared, [east, group('west', { b: RUNS })]), undefined);
+  t.is(nextHome(shared, [east, group('west', { b: stopping }, { master: 'b' })]), undefined);
+});
+
+test('M16: the service of a master that is not heard keeps its group', (t) => {
+  const east = { ...group('east', { a: RUNS }, { master: 'a' }), heard: [] };
+  t.is(firstHome('db', [east, group('west', { b: WAITS })])?.group, 'east');
+});
+
+test('M16: a service does not leave hosts that still have it, unless it follows its master', (t) => {
+  const west = group('west', { b: WAITS });
+  t.is(nextHome(AT_HOME, [group('east', { a: RUNS }), west]), undefined);
+  t.is(nextHome(AT_HOME, [group('east', { a: RUNS }, { inSync }), west]), undefined);
+  const values = [{ service: 'db', text: '1', epoch: 1 }];
+  const storing = group('east', { a: RUNS, b: LACKS }, { master: 'b', values });
+  t.is(nextHome(AT_HOME, [storing, west]), undefined);
+});
+
+test('M16: a database settles in its new group only when that has no master', (t) => {
+  const east = { ...group('east', { a: LACKS }, { inSync }), isWaitOver: false };
+  const arriving: Home = { ...LEAVING, stage: 'arriving' };
+  t.is(nextHome(arriving, [east, group('west', { a: WAITS }, { master: 'a' })]), undefined);
+  t.is(nextHome(arriving, [east, group('west', { a: WAITS })])?.stage, 'settled');
+});

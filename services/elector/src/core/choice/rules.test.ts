@@ -13,24 +13,9 @@ import { RepeatedDeclines } from './repeated-declines.ts';
 import { awaitsFitSuccessor } from './restart-rules.ts';
 import { Roster } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
+import { having, NOW, setOf, situation } from './rule-input.fixture.ts';
 import { choose } from './rules.ts';
 import { objectionTo } from './successor-objection.ts';
-
-const NOW = 10_000;
-
-function situation(
-  runners: Readonly<Record<string, Partial<Report> | undefined>>,
-  charter: Partial<Charter> = {},
-  age = 0,
-): RuleInput {
-  const options = optionsFor('a');
-  const roster = new Roster(options.times);
-  for (const [name, part] of Object.entries(runners)) {
-    roster.connect(name, name, 'times', NOW - age);
-    if (part !== undefined) roster.report(name, name, reportOf(1, part), NOW - age);
-  }
-  return { charter: charterOf(1, charter), roster, options, now: NOW };
-}
 
 const REJECTED: readonly {
   readonly title: string;
@@ -202,4 +187,11 @@ test('M15: the leader objects to a successor whose elector is silent, if load ba
   t.is(flawWith('network', 0), 'would not get the clients');
   t.is(flawWith('network', NOW), undefined);
   t.is(flawWith('local', 0), undefined);
+});
+
+test('D6: a host that lacks a database is rejected, unless that promises nothing', (t) => {
+  const ruleWith = (commits: 'available' | 'off') =>
+    choose(situation({ r: having() }, { inSync: [setOf(['r'], { commits })] })).rejections[0]?.rule;
+  t.is(ruleWith('available'), 'lacks-service');
+  t.is(ruleWith('off'), undefined);
 });
