@@ -64,7 +64,7 @@ const FILES: readonly (readonly [string, string])[] = [
     (name) => [`docs/${name}`, `doc/docs/${name}`] as const,
   ),
   ['dist/third-party-licenses.txt', 'doc/'],
-  ...['ansible', 'forking-daemon', 'hosters', 'monitoring', 'notify', 'website'].map(
+  ...['ansible', 'forking-daemon', 'hosters', 'monitoring', 'notify', 'replicated-data', 'website'].map(
     (name) => [`examples/${name}`, `examples/${name}`] as const,
   ),
 ];

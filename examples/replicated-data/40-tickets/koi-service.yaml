@@ -1,0 +1,1 @@
+status: { every: 1s }
