@@ -39,7 +39,10 @@ description: |
   The unit must be a service that works only through its own processes. That includes the units of init scripts, but not
   Type=oneshot, whose effect outlasts its processes; timers, sockets and targets, whose units continue without them; and
   units whose program runs elsewhere, as under Docker or after `su -`. The unit must be disabled, or systemd also
-  starts it at boot.
+  starts it at boot. Use its own name, such as `ssh` instead of `sshd`, since disabling it can remove an alias. Another
+  unit with `Wants=` can still start it on a standby: koi stops it at once, and logs how to prevent that. If an init
+  script's daemon has several processes and no pid file, koi notices a failure only when all have ended. Keep the default
+  timeout of the status, since systemd does not answer during a `daemon-reload`.
 
   If a script of the unit calls `su` or `runuser -l`, systemd moves that worker to a login session. While the script
   waits for it, a demotion kills the session too, and `unit-under-control` warns: the worker would outlive a crash or a

@@ -23,7 +23,8 @@ description: |
   A former master that wakes from a pause has the addresses until koi removes them, and can mislead neighbours meanwhile.
   So the master announces an address again within a second if another host uses it or a neighbour searches for it, and
   otherwise every 10 s. The hosts compare their epochs in broadcast frames of EtherType 0x88b5, and only the latest master
-  announces.
+  announces. If the switch drops these frames, both may announce until the old lease ends. With MLD snooping, IPv6 can
+  take the whole 10 s.
 
   On `lo` or a dummy interface, koi neither asks nor informs neighbours. To route such an address by BGP, see
   guides/bgp.md in the manual.
