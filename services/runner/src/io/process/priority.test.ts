@@ -84,9 +84,10 @@ test('a service has a real-time priority while it is taken down', async (t) => {
 
 const withRealTime = skipIfMissing(test, isAllowed ? undefined : 'real-time priorities');
 
-for (const [caller, own, given] of [
-  ['koi-runner', '2', 1],
-  ['koi-deadman', '3', 2],
+for (const [caller, owns, given] of [
+  ['koi-runner', ['2'], 1],
+  ['koi-deadman', ['3'], 2],
+  ['koi-deadman, after koi-runner,', ['2', '3'], 2],
 ] as const) {
   withRealTime(`${caller} gives a service the priority just below its own`, async (t) => {
     const directory = await mkdtemp(join(tmpdir(), 'koi-priority-'));
@@ -99,7 +100,8 @@ for (const [caller, own, given] of [
     await until(() => readScheduling(id)?.realTime === false);
     writeFileSync(join(directory, 'groups'), `${id} 0\n`);
     const program = join(dirname(findDeadmanProgram()), 'koi-priority');
-    spawnSync('chrt', ['--rr', own, program, '0', 'raise', join(directory, 'groups')]);
+    for (const own of owns)
+      spawnSync('chrt', ['--rr', own, program, '0', 'raise', join(directory, 'groups')]);
     t.is(readScheduling(id)?.priority, given);
   });
 }
