@@ -31,6 +31,8 @@ done`;
 const SCHEMA = `create role app login; create table row (number bigint primary key); alter table row owner to app`;
 
 let desk: Workstation;
+/** The version to upgrade to. */
+let next = 0;
 const writers = new Map<Service, SteadyWriter>();
 
 async function sql(host: string, service: Service, statement: string): Promise<string> {
@@ -130,7 +132,7 @@ here('a major upgrade needs the name of a service, and touches only that one', a
   t.timeout(900_000);
   const copy = join(desk.guests.shared, basename(NEWEST_HOME));
   cpSync(NEWEST_HOME, copy, { recursive: true, verbatimSymlinks: true });
-  const next = Number(/\d+/.exec(await desk.host('a').type(`${copy}/bin/postgres --version`))?.[0]);
+  next = Number(/\d+/.exec(await desk.host('a').type(`${copy}/bin/postgres --version`))?.[0]);
   await desk.typeOnPair(
     `ln -s ${copy} ${NEWEST_HOME} && ln -s ${copy} /usr/lib/postgresql/${next}`,
   );
@@ -167,6 +169,17 @@ here('a major upgrade needs the name of a service, and touches only that one', a
     'update pg_attribute set attoptions = null where attoptions notnull',
   );
   t.regex(await desk.type(`${upgrade} --service postgresql --dry-run`), /data in \S+\/main /);
+});
+
+here('no upgrade or adoption plans to use the directories of the other service', async (t) => {
+  const third = '/etc/koi/services/wiki.group/third';
+  const settings = `agent: postgresql\nfirst-host: a\npassfile: /none\ncluster: ${next}/main\nport: 5434`;
+  await desk.host('a').type('koi-admin maintenance on --wait');
+  await desk.host('a').type(`mkdir ${third} && echo '${settings}' >${third}/koi-service.yaml`);
+  const adopt = `koi-setup upgrade-postgresql ${next} --service postgresql --adopt a --yes`;
+  const { err } = await desk.attempt(adopt);
+  await desk.host('a').type(`rm -r ${third} && koi-admin reconfigure && koi-admin maintenance off`);
+  t.regex(err, /needs \S+\/main, which belongs to the service third/);
 });
 
 here('one server leaves koi, and the other one stays protected', async (t) => {

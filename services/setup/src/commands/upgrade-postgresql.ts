@@ -323,6 +323,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   const moves = movesIn(answers);
   requireReplaceable(answers, primary, moves);
   const others = names.filter((name) => name !== primary).join(', ');
+  const stopping = group.group === '' ? 'all services, also those in groups,' : `the services of group ${group.group}`;
   await confirm(
     job,
     'adopt',
@@ -330,7 +331,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
     [
       ...describeMoves(moves),
       `risk: commits that these data lack are lost, and a copy replaces what is in that directory on ${others}`,
-      'all services of these hosts stop for a moment, and maintenance ends',
+      `${stopping} stop on these hosts and are started again, and maintenance ends`,
     ],
   );
   const now = await hosts.group(service);

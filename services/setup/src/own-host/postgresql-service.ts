@@ -23,7 +23,7 @@ export interface AgentService {
 }
 
 /** Returns this host's services that use the agent: all, or only that with the `wanted` name. */
-async function servicesWith(
+export async function servicesWith(
   agent: string,
   { runner: { servicesDirectory } }: Config,
   wanted?: string,

@@ -22,7 +22,7 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { AGENT_ENVIRONMENT, agentBundle } from './agent-program.ts';
-import { type AgentService, postgresqlService, storedUpgrade } from './postgresql-service.ts';
+import { type AgentService, postgresqlService, servicesWith, storedUpgrade } from './postgresql-service.ts';
 import { hasNonRootOwner, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
@@ -35,18 +35,31 @@ async function store(upgrade: Upgrade, expected: string): Promise<void> {
     await replaceFile(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, { mode: 0o644 });
 }
 
-/** Has koi-agent take the step as postgres, with this process's input and output. Returns whether it has succeeded. */
-async function runAgent(config: Config, service: AgentService, request: string): Promise<boolean> {
+async function settingsOf({ agent, variables }: AgentService) {
+  const { settings } = await readAgent(agent);
+  return Object.fromEntries(settings.map((one) => [propertyOf(one), valueOfSetting(one, variables)]));
+}
+
+/**
+ * Has koi-agent take the step as postgres, with this process's input and output. Returns whether it has succeeded.
+ * `others`: the services whose directories the step must not plan to use.
+ */
+async function runAgent(
+  config: Config,
+  service: AgentService,
+  others: readonly AgentService[],
+  request: string,
+): Promise<boolean> {
   const directory = `/run/koi-${config.cluster}-${config.name}-${service.name}`;
-  const { settings } = await readAgent(service.agent);
-  const values = settings.map((one) => [propertyOf(one), valueOfSetting(one, service.variables)]);
+  const ofOthers = await Promise.all(others.map(async (one) => [one.name, await settingsOf(one)]));
   const agent = spawn(
     process.execPath,
     [agentBundle(), 'postgresql-upgrade', directory, 'postgres'],
     {
       env: {
         ...AGENT_ENVIRONMENT,
-        AGENT_SETTINGS: JSON.stringify(Object.fromEntries(values)),
+        AGENT_SETTINGS: JSON.stringify(await settingsOf(service)),
+        OTHER_SETTINGS: JSON.stringify(Object.fromEntries(ofOthers)),
         KOI_NODE: config.name,
         AGENT_REQUEST: request,
       },
@@ -110,7 +123,9 @@ export const run: Run = async (session, [text = '']) => {
   const service = await postgresqlService(config, named);
   // Check the service's file in the first step: a later refusal would come while clients wait.
   if ('version' in request) serviceFileAt(service.file)[Symbol.dispose]();
-  if (!(await runAgent(config, service, text))) return EXIT.REFUSED;
+  const all = 'version' in request ? await servicesWith('postgresql', config) : [];
+  const others = all.filter(({ name }) => name !== service.name);
+  if (!(await runAgent(config, service, others, text))) return EXIT.REFUSED;
   const settings = settingsAfter(request, config.name);
   if (settings !== undefined) await writeSettings(service, settings);
   return undefined;

@@ -138,3 +138,24 @@ export async function planMove(
     nextSettings: nonEmptySettings({ ...withData, configuration: isImplied ? '' : configuration }),
   };
 }
+
+/**
+ * Rejects if the new version's data or configuration would be those of another service, as with `17/main` next to
+ * `18/main`. An adoption would take them for the converted ones.
+ */
+export async function requireOwnPlaces(
+  { old, next }: VersionChange,
+  others: ReadonlyMap<string, PostgresqlSettings>,
+): Promise<void> {
+  for (const [name, settings] of old === next ? [] : others) {
+    const places = await findPlaces(settings);
+    const shared = (['data', 'configuration'] as const).find(
+      (key) => realPathOf(places[key]) === realPathOf(next[key]),
+    );
+    if (shared !== undefined)
+      throw new Error(
+        `the new version needs ${next[shared]}, which belongs to the service ${name}. ` +
+          'Hand one of the two back, give it another name with pg_renamecluster, and add it again',
+      );
+  }
+}

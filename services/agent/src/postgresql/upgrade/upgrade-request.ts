@@ -19,7 +19,7 @@ import { convertData } from './convert-data.ts';
 import { applyPatch } from './data-patch.ts';
 import { freezePrimary, freezeStandby, holdOld } from './freeze-data.ts';
 import { claimNext, createNext, emptyNext, syncHost } from './next-data.ts';
-import { planMove } from './next-layout.ts';
+import { planMove, requireOwnPlaces } from './next-layout.ts';
 import { previewRemoval } from './old-files.ts';
 import {
   checkWayBack,
@@ -67,6 +67,14 @@ const STEPS: Readonly<Record<UpgradeStep, StepHandler>> = {
   clean: cleanOld,
 };
 
+/** Returns the settings of this host's other PostgreSQL services, by their names. */
+function settingsOfOthers() {
+  const given: Record<string, object> = JSON.parse(process.env['OTHER_SETTINGS'] ?? '{}');
+  return new Map(
+    Object.entries(given).map(([name, one]) => [name, settingsOf(POSTGRESQL_SETTINGS, one)]),
+  );
+}
+
 async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial<UpgradeAnswer>> {
   const settings = settingsOf(
     POSTGRESQL_SETTINGS,
@@ -88,6 +96,7 @@ async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial
     return {};
   }
   const move = await planMove(settings, request.version, request.programs);
+  await requireOwnPlaces(move, settingsOfOthers());
   const host = new UpgradedHost(move, settings, run);
   if (request.step === 'check-converted') {
     if (request.isPrimary) await checkConverted(host);

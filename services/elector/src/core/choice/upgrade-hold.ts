@@ -23,7 +23,8 @@ export function adviceInUpgrade(
   if (held.length === 0 || (!isAwaited && held.length < hosts.length)) return undefined;
   const names = held.map(({ name }) => name).join(' and ');
   const cause = `${service} waits for ${awaited.join(' and ')}, and a major upgrade holds ${names}`;
+  const command = `koi-setup upgrade-postgresql VERSION --service ${service}`;
   return isAwaited
     ? `${cause}. If its command has ended, type it again: "koi-setup status" shows it`
-    : `${cause}. Wait, or lose all writes to the new version: "koi-setup upgrade-postgresql VERSION --go-back"`;
+    : `${cause}. Wait, or lose all writes to the new version: "${command} --go-back"`;
 }
