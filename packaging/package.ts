@@ -64,9 +64,15 @@ const FILES: readonly (readonly [string, string])[] = [
     (name) => [`docs/${name}`, `doc/docs/${name}`] as const,
   ),
   ['dist/third-party-licenses.txt', 'doc/'],
-  ...['ansible', 'forking-daemon', 'hosters', 'monitoring', 'notify', 'replicated-data', 'website'].map(
-    (name) => [`examples/${name}`, `examples/${name}`] as const,
-  ),
+  ...[
+    'ansible',
+    'forking-daemon',
+    'hosters',
+    'monitoring',
+    'notify',
+    'replicated-data',
+    'website',
+  ].map((name) => [`examples/${name}`, `examples/${name}`] as const),
 ];
 
 /** Where each shell looks for the completions of a program, with NAME for its name. */

@@ -323,7 +323,10 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   const moves = movesIn(answers);
   requireReplaceable(answers, primary, moves);
   const others = names.filter((name) => name !== primary).join(', ');
-  const stopping = group.group === '' ? 'all services, also those in groups,' : `the services of group ${group.group}`;
+  const stopping =
+    group.group === ''
+      ? 'all services, also those in groups,'
+      : `the services of group ${group.group}`;
   await confirm(
     job,
     'adopt',

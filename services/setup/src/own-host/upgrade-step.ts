@@ -22,7 +22,12 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { parseDocument } from 'yaml';
 import { AGENT_ENVIRONMENT, agentBundle } from './agent-program.ts';
-import { type AgentService, postgresqlService, servicesWith, storedUpgrade } from './postgresql-service.ts';
+import {
+  type AgentService,
+  postgresqlService,
+  servicesWith,
+  storedUpgrade,
+} from './postgresql-service.ts';
 import { hasNonRootOwner, serviceFileAt } from './upgrade-paths-of-root.ts';
 import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 
@@ -37,7 +42,9 @@ async function store(upgrade: Upgrade, expected: string): Promise<void> {
 
 async function settingsOf({ agent, variables }: AgentService) {
   const { settings } = await readAgent(agent);
-  return Object.fromEntries(settings.map((one) => [propertyOf(one), valueOfSetting(one, variables)]));
+  return Object.fromEntries(
+    settings.map((one) => [propertyOf(one), valueOfSetting(one, variables)]),
+  );
 }
 
 /**

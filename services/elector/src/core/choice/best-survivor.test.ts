@@ -23,12 +23,20 @@ const ROWS: readonly (readonly [string, LossChoice['kind'], Told, Partial<Charte
   ['reports no data, and fails a check', 'not-yet', having({ ...EMPTY, checks: FAILED })],
   ['is the only member, but a read replica', 'chosen', REPLICA, { inSync: [setOf(['s'])] }],
   ['is wanted as master, and is no member', 'chosen', unsealed(), { target: 's' }],
-  ['is wanted as master, and is the only member', 'needless', unsealed(), { target: 's', inSync: [setOf(['s'])] }],
+  [
+    'is wanted as master, and is the only member',
+    'needless',
+    unsealed(),
+    { target: 's', inSync: [setOf(['s'])] },
+  ],
 ];
 
 for (const [title, kind, s, charter] of ROWS) {
   test(`D11: the answer is ${kind} if another host ${title}`, (t) => {
     const hosts = { r: having(sealedAt('4.5')), s };
-    t.is(chooseSurvivor(situation(hosts, { epoch: 4, inSync: [setOf(['x'])], ...charter })).kind, kind);
+    t.is(
+      chooseSurvivor(situation(hosts, { epoch: 4, inSync: [setOf(['x'])], ...charter })).kind,
+      kind,
+    );
   });
 }

@@ -4,11 +4,11 @@ import type { ServiceReport } from '@koi/lib/protocol/report';
 import { serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import { charterOf, LED_AT } from '../elector-core.fixture.ts';
+import type { Charter } from '../facts/charter.ts';
 import { attachAll, led, reporting } from '../mastership/led-cluster.fixture.ts';
+import type { ObstacleInput } from './obstacle.ts';
 import { resumableFrom, resumption, setsAfterResumption } from './resumption.ts';
 import { NOW, setOf, situation, type Told } from './rule-input.fixture.ts';
-import type { ObstacleInput } from './obstacle.ts';
-import type { Charter } from '../facts/charter.ts';
 import { emptySet } from './sealed-data.ts';
 
 test('S2: a suspended master that has missed its last epoch is resumed only after the wait of M2', (t) => {
@@ -69,7 +69,11 @@ const RESUMED: readonly (readonly [string, boolean, Change])[] = [
   ['a demoted database next to it confirms commits', false, withCache({ service: 'cache' }, {})],
   ['a database next to it has stopped', false, withCache(OFF, { state: 'stopped' })],
   ['another host has a promoted service', false, { s: { promoted: true } }],
-  ['its own host has a promoted service', false, { r: { promoted: true }, leader: { gone: new Set('r') } }],
+  [
+    'its own host has a promoted service',
+    false,
+    { r: { promoted: true }, leader: { gone: new Set('r') } },
+  ],
   ['its primary was only demoted', false, { r: { services: [{ ...FROZEN, suspended: false }] } }],
   ['maintenance is on', false, { charter: { maintenance: true } }],
   ['an administrator has demoted it', false, { charter: { manual: true } }],

@@ -12,7 +12,6 @@ import { stillPromoted } from './obstacle.ts';
 import { RepeatedDeclines } from './repeated-declines.ts';
 import { awaitsFitSuccessor } from './restart-rules.ts';
 import { Roster } from './roster.ts';
-import type { RuleInput } from './rule-input.ts';
 import { having, NOW, setOf, situation } from './rule-input.fixture.ts';
 import { choose } from './rules.ts';
 import { objectionTo } from './successor-objection.ts';

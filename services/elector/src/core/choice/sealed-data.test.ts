@@ -2,7 +2,13 @@
 import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import test from 'ava';
 import { having, LOST, SEAL, sealedAt, setOf, situation, type Told } from './rule-input.fixture.ts';
-import { acceptedLoss, awaitedSeals, setsAfterElection, setsAfterRelease, withAllSets } from './sealed-data.ts';
+import {
+  acceptedLoss,
+  awaitedSeals,
+  setsAfterElection,
+  setsAfterRelease,
+  withAllSets,
+} from './sealed-data.ts';
 
 type Hosts = Readonly<Record<string, Told>>;
 
@@ -62,7 +68,10 @@ test('D9: a host with less than it has reported counts once all members have ans
   const ruleWith = (third: Told) => {
     const hosts = { r: at('4.9'), s: at('4.5'), t: third };
     const input = situation(hosts, { epoch: 4, inSync: [setOf(['r', 's', 't'])] });
-    input.roster.durable.add([{ service: 'db', host: 's', epoch: 4, position: '4.8' }], input.charter);
+    input.roster.durable.add(
+      [{ service: 'db', host: 's', epoch: 4, position: '4.8' }],
+      input.charter,
+    );
     return awaitedSeals(input)?.rule;
   };
   t.is(ruleWith(LOST), 'data-missing');
@@ -95,7 +104,11 @@ const LOSSES: readonly (readonly [string, boolean, Hosts, Partial<InSyncSet>?])[
   ['it has all of another database', true, { r: withWiki('4.9'), s: wikiAt('4.8') }],
   ['it lacks commits of another database', false, { r: withWiki('4.7'), s: wikiAt('4.8') }],
   ['too few members of another database have sealed', false, { r: withWiki('4.9') }],
-  ['it has not sealed another database', false, { r: having(ACCEPTING), s: wikiAt('4.8'), t: wikiAt('4.8') }],
+  [
+    'it has not sealed another database',
+    false,
+    { r: having(ACCEPTING), s: wikiAt('4.8'), t: wikiAt('4.8') },
+  ],
   ['the other database promises nothing', true, { r: withWiki('4.7'), s: wikiAt('4.8') }, OFF],
   ['it is not heard', false, { r: { ...withWiki('4.9'), ...LOST } }, OFF],
 ];
