@@ -148,7 +148,7 @@ here('a major upgrade needs the name of a service, and touches only that one', a
   t.true((await desk.type(`${upgrade} --service wiki --yes`)).includes(finish));
   t.true((await desk.attempt(`${upgrade} --service postgresql --yes`)).err.includes(finish));
   t.true((await desk.attempt('koi-setup status')).err.includes(finish));
-  await desk.type(`${finish} --yes`);
+  t.log(await desk.type(`${finish} --yes`));
 
   await desk.untilReady();
   await assertNoLoss(t);
@@ -161,7 +161,8 @@ here('a major upgrade needs the name of a service, and touches only that one', a
       versions.map((text) => Number.parseInt(text, 10)),
       [Number(OLD), next],
     );
-    t.is(await desk.host(host).type(`ls /etc/postgresql/${OLD}`), 'main\n');
+    const clusters = await desk.host(host).type('pg_lsclusters --no-header | cut -d" " -f1,2');
+    t.is(clusters, `${OLD} main\n${next} wiki\n`);
   }
   await sql(
     'a',
