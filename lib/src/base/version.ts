@@ -7,7 +7,7 @@ export const VERSION = '0.2.0';
 declare const KOI_COMMIT: string | undefined;
 
 /** The commit from which this program was built. Empty if that is unknown, as when it runs from the sources. */
-export const COMMIT = typeof KOI_COMMIT === 'string' ? KOI_COMMIT : '';
+const COMMIT = typeof KOI_COMMIT === 'string' ? KOI_COMMIT : '';
 
 /** What a program is built from. Builds of 0.1.0 report no commit. */
 export interface Build {

@@ -190,7 +190,7 @@ await runDaemon({
   signals: [
     'SIGTERM, SIGINT  demotes and stops its services, then exits 0; a second signal kills them',
     'SIGUSR2          detaches: exits 0 and leaves everything running for the next koi-runner;',
-    '                 on a master, a second process keeps the lease for 30 s, or 8 masterLease',
+    '                 on a master, a second process keeps the lease meanwhile, for 30 s or more',
     'SIGHUP           reads the configuration again; what needs a restart is named in the log',
     'However it ends, promoted services stay up until the lease ends. Then koi-deadman takes them down.',
   ],
