@@ -9,7 +9,6 @@ import {
   type Refusal,
   type RunnerStanding,
 } from '@koi/gen/koi/local/v1/local_service_pb';
-import { formatBuild } from '@koi/lib/base/version';
 import { isWide } from '@koi/lib/terminal/answer';
 import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page';
 import type { Run } from '@koi/lib/terminal/terminal';
@@ -31,6 +30,7 @@ const REFUSALS_SHOWN = 5;
 
 function daemonPage(local: GetLocalResponse, wide: boolean): Page {
   const { uptime, configurationTime, loopLag, certificateExpiry, links, elector, runner } = local;
+  const commit = local.commit === '' ? '' : `, commit ${local.commit}`;
   const up = uptime ? `, up ${formatAge(uptime)}` : '';
   const read = configurationTime ? `, read ${formatTimeToSecond(configurationTime)}` : '';
   const identities = local.identities.join(', ');
@@ -40,7 +40,7 @@ function daemonPage(local: GetLocalResponse, wide: boolean): Page {
   const more = local.refusals.length - refusals.length;
   const all = more > 0 ? ` (and ${more} more peers: -o wide)` : '';
   return [
-    line(title, `, version ${formatBuild(local)}, process ${local.processId}${up}`),
+    line(title, `, version ${local.version}${commit}, process ${local.processId}${up}`),
     `configuration: ${local.configuration}${read}`,
     local.state !== '' && `state: ${local.state}`,
     loopLag && `event loop: late by at most ${formatAge(loopLag)} in the last minute`,
