@@ -4,6 +4,7 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { VERSION } from '@koi/lib/base/version';
 import test, { type ExecutionContext } from 'ava';
 import { makeOtherPackages } from '../../packaging/other-packages.ts';
 import { OWN_PROCESSOR } from '../../packaging/processors.ts';
@@ -66,7 +67,7 @@ files | diff before - | grep '^[<>]' | sed "s#$root##" || true
 
 function checkLife(t: ExecutionContext, said: string): void {
   const lines = said.trim().split('\n');
-  t.deepEqual(lines.slice(0, 3), ['0.1.0', 'koi-elector 0.1.0', '750 root:koi']);
+  t.deepEqual(lines.slice(0, 3), [VERSION, `koi-elector ${VERSION}`, '750 root:koi']);
   t.regex(lines[3] ?? '', /^koi-agent is started by the scripts of an agent/);
   t.is(lines.filter((line) => line.startsWith('/usr/lib/systemd/system/koi-')).length, 3);
   t.is(

@@ -5,6 +5,7 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { VERSION } from '@koi/lib/base/version';
 import test from 'ava';
 import { copySources } from '../../booted/source-copy.ts';
 
@@ -42,7 +43,7 @@ test('it installs every program, and no test', (t) => {
   );
   for (const name of ['koi-admin', 'koi-elector', 'koi-runner', 'koi-setup']) {
     const said = execFileSync(join(bin, name), ['--version'], { encoding: 'utf8' });
-    t.regex(said, /^(koi-\w+ )?0\.1\.0\n$/);
+    t.is(said.replace(/^koi-\w+ /, ''), `${VERSION}\n`);
   }
   const files = readdirSync(join(user, 'node_modules/koi'), { recursive: true, encoding: 'utf8' });
   t.deepEqual(
