@@ -193,7 +193,7 @@ here('koi-deadman raises the priority and calls the fence hook too', async (t) =
   const guest = cluster.guest((await cluster.untilSettled()).master);
   await guest.type(`touch /run/probe.stuck; kill -STOP ${mainProcess('koi-runner')}`);
   t.regex(await guest.untilSucceeds('grep . /run/probe.fenced', 500), /^not gone .*probe/);
-  t.is(await guest.type('cat /run/probe.raised'), 'RR 1\n');
+  t.is(await guest.type('cat /run/probe.raised'), 'RR 2\n', 'that of a busy koi-runner');
   await guest.type(`kill -CONT ${mainProcess('koi-runner')}`);
   await recovers(t);
 });
