@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { VERSION } from '@koi/lib/base/version';
-import { build, FIRST_RELEASE, git, unpackRelease } from './released-programs.ts';
+import { build, git, unpackRelease } from './released-programs.ts';
 import { copySources, inside } from './source-copy.ts';
 
 /** The changes that make a later version: file, old text, new text. */
@@ -51,12 +51,6 @@ export class PackageMaker {
     return this.#repack(version);
   }
 
-  /** The package of the first version, with another number. */
-  async first(version: string): Promise<string> {
-    const deb = await packRelease(FIRST_RELEASE, join(this.#folder, 'first'));
-    return this.#repack(version, { deb });
-  }
-
   /** A later version with another protocol and one more field in the charter. */
   async after(version: string): Promise<string> {
     const place = join(this.#folder, 'after');
@@ -70,13 +64,13 @@ export class PackageMaker {
     }
     await inside(place, ['node_modules/.bin/buf', 'generate']);
     await build(place);
-    return this.#repack(version, { built: place });
+    return this.#repack(version, place);
   }
 
-  /** Gives a package another version number, and the bundles of another build if there is one. */
-  #repack(version: string, { deb = this.#present, built }: { deb?: string; built?: string } = {}) {
+  /** Gives the current package another version number, and the bundles of another build if there is one. */
+  #repack(version: string, built?: string) {
     const unpacked = join(this.#folder, `unpacked-${version}`);
-    execFileSync('dpkg-deb', ['--raw-extract', deb, unpacked]);
+    execFileSync('dpkg-deb', ['--raw-extract', this.#present, unpacked]);
     const programs = join(unpacked, 'usr/lib/koi');
     const isBundle = (name: string) => /\.c?js$/.test(name);
     if (built !== undefined) {

@@ -7,7 +7,7 @@ import { VERSION } from '@koi/lib/base/version';
 import test from 'ava';
 import { missingForGuests } from './guest-base.ts';
 import { GuestCluster } from './guest-cluster.ts';
-import { PackageMaker } from './other-version.ts';
+import { PackageMaker, packRelease } from './other-version.ts';
 import { install, masterLast, PRESENT, rollOut } from './package-rollout.ts';
 import { FIRST_RELEASE, missingRelease } from './released-programs.ts';
 import { trialPackage } from './trial-package.ts';
@@ -15,8 +15,8 @@ import { ALLOW_UNATTENDED, TrialRepository } from './trial-repository.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
 
-/** Other versions. The current one is between the first two. */
-const BEFORE = '0.0.9';
+/** The version of the first release, and two after the current one. */
+const FIRST = '0.1.0';
 const NEXT = `${VERSION}+next`;
 const LATER = `${VERSION}+z.later`;
 
@@ -35,7 +35,8 @@ test.before('install', async (t) => {
   const present = trialPackage();
   cluster = await GuestCluster.openReady(present, `masterLease: ${MASTER_LEASE}`);
   maker = new PackageMaker(cluster.shared, present);
-  if (missingHistory === undefined) released = await maker.first(BEFORE);
+  if (missingHistory === undefined)
+    released = await packRelease(FIRST_RELEASE, join(cluster.shared, 'first'));
 });
 test.after.always('remove', async () => await cluster?.close());
 test.afterEach.always('one master at a time', (t) => {
@@ -89,7 +90,7 @@ here('unattended-upgrades bring the next release to all, and no service notices'
 });
 
 hereWithHistory('downgraded to the first release, no service notices', async (t) => {
-  await rollOut(t, cluster, BEFORE, (name) => install(cluster, name, released));
+  await rollOut(t, cluster, FIRST, (name) => install(cluster, name, released));
 });
 
 hereWithHistory('upgraded from the first release, no service notices', async (t) => {
