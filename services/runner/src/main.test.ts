@@ -1,4 +1,4 @@
-// Tests koi-runner as a process: its signals, and its first log line about an earlier process.
+// Tests koi-runner as a process: its signals, and its first log lines, about its build and an earlier process.
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdir, mkdtemp, rm, symlink, writeFile } from 'node:fs/promises';
@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { keepOutput } from '@koi/lib/base/kept-logs.fixture';
 import { until } from '@koi/lib/base/until.fixture';
+import { VERSION } from '@koi/lib/base/version';
 import { lockDirectory } from '@koi/lib/daemon/directory-lock';
 import { koiError } from '@koi/lib/rpc/errors';
 import { createServer, listen } from '@koi/lib/server/server';
@@ -113,27 +114,28 @@ test('SIGUSR2 ends it cleanly while it waits for the state directory', async (t)
   t.is(await runner.ended, 0, runner.said.err);
 });
 
-test('its first log line says where it continues, or that there is no record', async (t) => {
+test('its log begins with its build, and where it continues or that there is no record', async (t) => {
   const { folder, file } = await hostOf(t);
   const first = run(t, '--config', file);
   await first.saying('reports to 1 electors');
   await end(first.child, 'SIGKILL', first.ended);
+  t.true(sentences(first.said.err)[0]?.startsWith(`version ${VERSION}`));
   t.is(
-    sentences(first.said.err)[0],
+    sentences(first.said.err)[1],
     `there is no record of an earlier process in ${folder}/state: status scripts show which services run`,
   );
   const second = run(t, '--config', file);
   await second.saying('reports to 1 electors');
   t.is(await end(second.child, 'SIGUSR2', second.ended), 0);
   t.is(
-    sentences(second.said.err)[0],
+    sentences(second.said.err)[1],
     'continues where an earlier process ended: no services; it never held a lease',
   );
   await writeFile(join(folder, 'state', 'record.json'), '{');
   const third = run(t, '--config', file);
   await third.saying('reports to 1 electors');
   t.is(await end(third.child, 'SIGTERM', third.ended), 0);
-  t.true(sentences(third.said.err)[0]?.startsWith(`${folder}/state/record.json is damaged: `));
+  t.true(sentences(third.said.err)[1]?.startsWith(`${folder}/state/record.json is damaged: `));
 });
 
 test('a copied host that is refused again and again logs each message once', async (t) => {

@@ -29,9 +29,11 @@ async function placeMaster(leads: boolean): Promise<{ master: string; epoch: big
 test.serial('the leader shows the build of each daemon, but not of a dead one', async (t) => {
   const { master } = await placeMaster(true);
   const [dead = ''] = cluster.others(master);
-  const all = await cluster.until('all daemons are connected', ({ electors, runners }) =>
-    [...electors, ...runners].every(({ build }) => build !== undefined),
-  );
+  const untilConnected = () =>
+    cluster.until('all daemons are connected', ({ electors, runners }) =>
+      [...electors, ...runners].every(({ build }) => build !== undefined),
+    );
+  const all = await untilConnected();
   // The bundles may be older than the last commit, and a copy of the sources has none.
   const commit = sourceCommit(ROOT) === '' ? /^$/ : /^[0-9a-f]{12}(-dirty)?$/;
   for (const { build } of [...all.electors, ...all.runners]) {
@@ -43,6 +45,7 @@ test.serial('the leader shows the build of each daemon, but not of a dead one', 
     [...electors, ...runners].every(({ name, build }) => (build === undefined) === (name === dead)),
   );
   cluster.host(dead).start();
+  await untilConnected();
   await cluster.untilSettled(master);
 });
 

@@ -39,14 +39,14 @@ master: a (epoch 2)
 automatic failover: BLOCKED: no other runner is electable
 electors
 ├─ b  leader     127.0.0.1:42012  priority 3  charter
-├─ a  follower   127.0.0.1:42011  priority 2  no charter
+├─ a  follower   127.0.0.1:42011  priority 2  no charter  koi 0.2.0 (0123456789ab)
 └─ c  not heard  127.0.0.1:42013  priority 1
    its list has 2 electors
 runners
-├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago  epoch 2  released 1
+├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago  epoch 2  released 1  koi 0.2.0 (0123456789ab)
 │  ├─ 01  database  promoted   promotable  status runs (process 4711)  needs a restart for max_connections
 │  └─     web       promoting  promotable
-├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago
+├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago                        koi 0.1.0
 │  failed 12.0 s ago
 │  cannot become master: it is passive
 │  └─ web  failed  not promotable  start exited with 1
