@@ -106,7 +106,7 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     }
     // The leader may take a held host for a lost one, and advise a loss. But that host still has all commits.
     if (!manual && waiting !== '' && waitingFor === undefined)
-      return 'waits for the hosts in sync that are held, away or not ready';
+      return 'nobody is primary yet: `koi-admin why` has the cause. Do not accept a loss for a held host';
     if (!manual) return waiting || 'nobody is primary yet';
     const name = candidates.find((candidate) =>
       runners.some((one) => one.name === candidate && one.state !== RunnerState.DISCONNECTED),
