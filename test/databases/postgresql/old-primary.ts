@@ -8,6 +8,7 @@ import {
   readFileSync,
   rmSync,
   statSync,
+  utimesSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -56,6 +57,16 @@ test('changes that only the old primary has are removed', async (t) => {
   t.regex(said, /the rule rewound decides: accept/);
   t.regex(said, /leaves these files in .* as they are: dumps, server\.key/);
   t.deepEqual(own.changed(), []);
+});
+
+test('a new primary recycles no WAL files for a while, since a rewind would fetch them', async (t) => {
+  const { trial, a, b, c } = await partedTrial(t);
+  await trial.untilFollows(a);
+  await trial.untilInStep(a, b, c);
+  const recycling = [a, b, c].map((host) => trial.sql(host, 'show wal_recycle'));
+  t.deepEqual(recycling, ['on', 'off', 'on']);
+  utimesSync(join(trial.recordOf(b), 'follow.conf'), 0, 0);
+  await trial.until('it recycles again', () => trial.sql(b, 'show wal_recycle') === 'on');
 });
 
 test("a rewind waits while the primary cannot read a file, and then fetches the primary's files once", async (t) => {

@@ -19,6 +19,7 @@ test('the next primary knows without other hosts that it has everything', async 
   trial.kill(c);
   trial.mustPromote(b);
   t.is(trial.rows(b), '1');
+  t.is(trial.sql(b, 'show wal_recycle'), 'on', 'no rewind follows');
   await trial.untilFollows(a, c);
   await trial.untilInStep(a, b, c);
 });

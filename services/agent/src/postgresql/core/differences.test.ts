@@ -297,6 +297,7 @@ test('T5: the settings of one host, and servers of two major versions, are not c
     'port',
   ];
   t.false(isComparedSetting('wal_keep_size'), 'koi raises it while the archive lacks WAL');
+  t.false(isComparedSetting('wal_recycle'), 'koi turns it off for a failover');
   t.deepEqual(names.filter(isComparedSetting), ['transaction_timeout', 'port']);
   t.is(found({ ...access(SHOP), version: 17 }, {}), '');
 });

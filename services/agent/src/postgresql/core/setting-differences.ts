@@ -23,7 +23,7 @@ const OF_ONE_HOST = [
   'dynamic_library_path|extension_control_path|client_encoding',
   '(primary|recovery|transaction_(read|isol|defer)).*',
   'restore_command|archive_cleanup_command|hot_standby(_feedback)?|sync_replication_slots',
-  'synchronous_standby_names|synchronized_standby_slots|(max_slot_)?wal_keep_size',
+  'synchronous_standby_names|synchronized_standby_slots|(max_slot_)?wal_keep_size|wal_recycle',
 ];
 
 const OWN_SETTING = new RegExp(`^(${OF_ONE_HOST.join('|')})$`);

@@ -8,7 +8,7 @@ import { wantedDelay } from '../../core/rules/read-replica.ts';
 import type { Source } from '../../core/synchronous/facts/snapshot.ts';
 import { freeBytesIn } from '../../io/data-directory.ts';
 import type { Task } from '../../io/database.ts';
-import { namesIn } from '../../io/owned-files.ts';
+import { namesIn, writtenAt } from '../../io/owned-files.ts';
 import { signalQuietly } from '../../io/server-processes.ts';
 import { becomesTrue } from '../../io/waiting.ts';
 import { runningValue, serverValue } from '../core/configuration-facts.ts';
@@ -49,6 +49,14 @@ const DISK_FULL = '53100';
 const ALTER_SYSTEM_MAX: Duration = 20_000;
 
 const MEGABYTE = 1024 * 1024;
+
+/**
+ * The setting with which a sealed standby removes spent WAL files instead of keeping them for reuse, and for how long
+ * it then does so as a primary. The old primary's pg_rewind fetches each file of pg_wal. Most would be recycled by the
+ * promotion and its first checkpoint. Commits wait while a new file is created, so koi soon takes the setting back.
+ */
+const RECYCLE = 'wal_recycle';
+const UNRECYCLED_FOR: Duration = 120_000;
 
 /**
  * Returns how much WAL the server may keep for others, as a setting such as `2048MB`: the present WAL and half of the
@@ -168,7 +176,8 @@ async function reload(
 
 /**
  * Points primary_conninfo at `source`, or clears it if there is none, and reloads the server. First creates this
- * standby's slot on the source, if it uses one. Does not wait for the connection.
+ * standby's slot on the source, if it uses one. Does not wait for the connection. A standby that seals also stops
+ * recycling WAL files.
  */
 export async function follow(
   instance: Instance,
@@ -178,7 +187,9 @@ export async function follow(
 ): Promise<void> {
   if (source !== undefined) await claimSlot(instance, source.host, task);
   task.signal.throwIfAborted();
-  instance.run.write('follow.conf', followLine(instance, source));
+  const seals = source === undefined && instance.invocation.isSealing && serverStatus?.isStandby;
+  const more = seals ? `\n${RECYCLE} = off` : '';
+  instance.run.write('follow.conf', `${followLine(instance, source)}${more}`);
   await reload(instance, serverStatus, task);
 }
 
@@ -232,6 +243,12 @@ function changingSettings(
   return settings;
 }
 
+/** Whether this primary has gone without recycling WAL files for long enough since its seal. */
+function isRecyclingDue({ run }: Instance, { isStandby }: ServerStatus): boolean {
+  if (isStandby || settingIn(run.read('follow.conf'), RECYCLE) === undefined) return false;
+  return Date.now() - writtenAt(run.pathOf('follow.conf')) > UNRECYCLED_FOR;
+}
+
 interface Correction {
   readonly text: string;
   readonly followLine: string;
@@ -269,7 +286,7 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
   const written = run.read('follow.conf');
   const line = isCurrent || source === undefined ? followLine(instance, source) : written;
   const essence = (one: string) => settingIn(one, 'primary_conninfo')?.replace(SENDER_TIMEOUT, '');
-  const isMoved = essence(line) !== essence(written);
+  const isOutdated = essence(line) !== essence(written) || isRecyclingDue(instance, serverStatus);
   const slots = changing.get('synchronized_standby_slots');
   const isLoaded =
     serverStatus.conninfo === wantedConninfo(instance) &&
@@ -278,8 +295,8 @@ export function dueCorrection(instance: Instance, facts: CorrectionFacts): Corre
     (slots === undefined ||
       slots === runningValue(details.configuration, 'synchronized_standby_slots'));
   const needsReload = !isLoaded && details.configuration.loads;
-  if (text === present && overridden.length === 0 && !isMoved && !needsReload) return undefined;
-  return { text, overridden, followLine: isMoved ? line : written };
+  if (text === present && overridden.length === 0 && !isOutdated && !needsReload) return undefined;
+  return { text, overridden, followLine: isOutdated ? line : written };
 }
 
 /**
