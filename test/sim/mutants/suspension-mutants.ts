@@ -4,6 +4,7 @@ import { editorOf, type Mutant } from './mutant.ts';
 const suspension = editorOf('services/runner/src/core/service/suspension.ts');
 const service = editorOf('services/runner/src/core/service/service.ts');
 const scheduler = editorOf('services/runner/src/core/service/script-scheduler.ts');
+const replicas = editorOf('services/runner/src/core/service/replicas.ts');
 const resumption = editorOf('services/elector/src/core/choice/resumption.ts');
 const selection = editorOf('services/elector/src/core/mastership/master-selection.ts');
 const keeper = editorOf('services/elector/src/core/mastership/in-sync-keeper.ts');
@@ -125,6 +126,13 @@ export const SUSPENSION_MUTANTS: readonly Mutant[] = [
     edits: [following('epoch >= master.promotedIn', 'false')],
     story: 'a-resumption-ends-no-report',
     promise: { mustHold: 'the report on r-a runs at the end' },
+  },
+  {
+    name: 'a report from before the suspension shrinks the set',
+    rule: 'S6',
+    edits: [replicas("action === 'promote'", 'false')],
+    story: 'a-resumed-primary-is-slow-to-report',
+    promise: { mustHold: 'r-a is master at the end' },
   },
   {
     name: 'a leader that is cut off shrinks the set',

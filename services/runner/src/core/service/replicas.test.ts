@@ -7,7 +7,7 @@ const DATABASE = { name: 'database', data: '4.9' };
 /** A script of the service runs to its end. */
 function runs(
   replicas: Replicas,
-  action: 'status' | 'demote',
+  action: 'status' | 'promote' | 'demote',
   reported: Parameters<Replicas['ended']>[1],
 ): void {
   const orders = { inSync: [], environment: { epoch: 4 } };
@@ -50,6 +50,17 @@ test('a shutdown in order is reported until the service says something else', (t
   runs(replicas, 'demote', { position: '4.9' });
   runs(replicas, 'status', undefined);
   t.like(replicas.reportOf(DATABASE), { ended: 4, position: '4.9' });
+});
+
+test("S6: a promotion outdates a primary's report, but not a seal", (t) => {
+  const commitsAfter = (position: string) => {
+    const replicas = new Replicas();
+    runs(replicas, 'status', { commits: 'strict', position });
+    runs(replicas, 'promote', undefined);
+    return replicas.reportOf(DATABASE)?.commits;
+  };
+  t.is(commitsAfter(''), undefined);
+  t.is(commitsAfter('4.9'), 'strict');
 });
 
 test('D9: a durable position has the epoch of the master at the start of its status', (t) => {

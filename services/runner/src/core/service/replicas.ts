@@ -112,8 +112,18 @@ export class Replicas {
     const { epoch } = environment;
     const masterEpoch = promoted ? epoch : (environment.masterEpoch ?? 0);
     this.#scriptContexts.set(name, { action, seal: this.#seal, epoch, masterEpoch });
+    if (action === 'promote') this.#outdate(name);
     const set = inSync.find(({ service }) => service === name);
     return { ...(this.sealing && !promoted && { seal: true }), ...(set && { inSync: set }) };
+  }
+
+  /**
+   * S6: marks a primary as one that has not reported yet. Its last status before a suspension may have found no standby,
+   * and the leader would take that for news of the new epoch. A seal stays as it is: the promotion may be declined.
+   */
+  #outdate(service: string): void {
+    const report = this.#reports.get(service);
+    if (report?.position === '') this.#reports.set(service, { ...report, commits: undefined });
   }
 
   /**
