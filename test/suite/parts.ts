@@ -95,7 +95,7 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
       'test/programs/agents/woken-address',
       'test/daemons/e2e/{health-shown,planned-restart,restarts}',
       'test/daemons/hosts/{attacks,busy-host,cut-off,default-faults}',
-      'test/daemons/hosts/{forecast-faults,full-state,readers,rolling-upgrade}',
+      'test/daemons/hosts/{forecast-faults,full-state,readers,rolling-upgrade,slow-syncs}',
       'test/databases/takeovers/*',
     ),
   ),
