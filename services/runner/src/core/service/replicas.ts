@@ -118,8 +118,8 @@ export class Replicas {
   }
 
   /**
-   * S6: marks a primary as one that has not reported yet. Its last status before a suspension may have found no standby,
-   * and the leader would take that for news of the new epoch. A seal stays as it is: the promotion may be declined.
+   * S6: marks a primary as one that has not reported yet. Its last status before a suspension may have found no
+   * standby, and the leader would take that for news of the new epoch. A seal stays: the promotion may be declined.
    */
   #outdate(service: string): void {
     const report = this.#reports.get(service);
