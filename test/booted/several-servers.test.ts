@@ -14,6 +14,8 @@ import { PAIR, Workstation } from './workstation.ts';
 const here = skipIfMissing(test.serial, missingForUpgrades());
 const page = new MarkedPage('guides/postgresql.md', PAIR);
 const OLD = DEBIANS.trixie.postgresql;
+/** Debian's name of the second server. It contains the version, which an upgrade must not take for the directory's. */
+const WIKI = `wiki${OLD}`;
 
 const PORTS = { postgresql: 5432, wiki: 5433 };
 type Service = keyof typeof PORTS;
@@ -21,8 +23,8 @@ const SERVICES = ['postgresql', 'wiki'] as const;
 
 const TWO_SERVERS = `set -e
 apt-get install -y --no-install-recommends postgresql
-pg_createcluster ${OLD} wiki
-for name in main wiki; do
+pg_createcluster ${OLD} ${WIKI}
+for name in main ${WIKI}; do
   echo "listen_addresses = '*'" >>/etc/postgresql/${OLD}/$name/postgresql.conf
   echo 'host all app samenet trust' >>/etc/postgresql/${OLD}/$name/pg_hba.conf
   systemctl restart postgresql@${OLD}-$name
@@ -99,8 +101,12 @@ test.after.always('remove', async () => {
 here('two servers in two groups have one primary on each host', async (t) => {
   t.timeout(900_000);
   const unnamed = await desk.attempt('koi-setup add-service postgresql');
-  t.regex(unnamed.err, new RegExp(`cluster=${OLD}/main or cluster=${OLD}/wiki`));
-  await desk.typeLines(page.lines('several'));
+  t.regex(unnamed.err, new RegExp(`cluster=${OLD}/main or cluster=${OLD}/${WIKI}`));
+  await desk.typeLines(
+    page
+      .lines('several')
+      .map(({ host, line }) => ({ host, line: line.replace('/wiki', `/${WIKI}`) })),
+  );
   await desk.untilReady();
   t.deepEqual([await primariesOn('a'), await primariesOn('b')], [['postgresql'], ['wiki']]);
   const { network } = desk.guests;
@@ -144,6 +150,11 @@ here('a major upgrade needs the name of a service, and touches only that one', a
   const unnamed = await desk.attempt(`${upgrade} --yes`);
   t.is(unnamed.code, 1);
   t.regex(unnamed.err, /several PostgreSQL services: postgresql, wiki\n.*--service/);
+  // The new configuration must not move next to the old one, where a purge of the old version would drop the server.
+  await desk.host('b').type('chown root /etc/postgresql');
+  const closed = await desk.attempt(`${upgrade} --service wiki --dry-run`);
+  await desk.host('b').type('chown postgres /etc/postgresql');
+  t.regex(closed.err, new RegExp(`install -d -o postgres /etc/postgresql/${next}/${WIKI}`));
   const finish = `${upgrade} --service wiki --finish`;
   t.true((await desk.type(`${upgrade} --service wiki --yes`)).includes(finish));
   t.true((await desk.attempt(`${upgrade} --service postgresql --yes`)).err.includes(finish));
@@ -162,7 +173,7 @@ here('a major upgrade needs the name of a service, and touches only that one', a
       [Number(OLD), next],
     );
     const clusters = await desk.host(host).type('pg_lsclusters --no-header | cut -d" " -f1,2');
-    t.is(clusters, `${OLD} main\n${next} wiki\n`);
+    t.is(clusters, `${OLD} main\n${next} ${WIKI}\n`);
   }
   await sql(
     'a',

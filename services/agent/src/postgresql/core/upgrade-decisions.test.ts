@@ -8,7 +8,7 @@ import {
   withNewPaths,
 } from './upgrade-configuration.ts';
 import { restoreErrorsIn } from './upgrade-messages.ts';
-import { resolvePath, type UpgradePaths, whyNotUpgradable } from './upgrade-paths.ts';
+import { renumbered, resolvePath, type UpgradePaths, whyNotUpgradable } from './upgrade-paths.ts';
 import {
   type Entry,
   isAnotherDatabase,
@@ -212,6 +212,20 @@ test('an upgrade finds the files that a command uses, so that they stay', (t) =>
   t.true(paths.includes('/new/bin/send'));
   t.deepEqual(pathsIn('', '/new'), []);
 });
+
+for (const [old, next] of [
+  ['/var/lib/postgresql/17/main', '/var/lib/postgresql/18/main'],
+  ['/var/lib/postgresql/17/odoo17', '/var/lib/postgresql/18/odoo17'],
+  ['/etc/postgresql/17/pg17-shop', '/etc/postgresql/18/pg17-shop'],
+  ['/srv/disk17/postgresql/17', '/srv/disk17/postgresql/18'],
+  ['/srv/disk17/pg17', '/srv/disk17/pg18'],
+  ['/usr/pgsql-17/bin', '/usr/pgsql-18/bin'],
+  ['/srv/170/2017', '/srv/170/2017'],
+] as const) {
+  test(`an upgrade from 17 to 18 renumbers ${old} as ${next}`, (t) => {
+    t.is(renumbered(old, 17, 18), next);
+  });
+}
 
 test('an upgrade finds an included file by its absolute or relative path', (t) => {
   t.is(resolvePath('/new', '/old/own.conf'), '/old/own.conf');

@@ -1,4 +1,4 @@
-// Decides whether the directories of a server can be upgraded. All paths are absolute.
+// Decides whether the directories of a server can be upgraded, and how the new ones are named. All paths are absolute.
 import { isWithin } from './spare-files.ts';
 
 /**
@@ -12,6 +12,17 @@ export function resolvePath(directory: string, path: string): string {
     else if (name !== '' && name !== '.') names.push(name);
   }
   return `/${names.join('/')}`;
+}
+
+/**
+ * Returns the path with the new version instead of the old one, or unchanged if it names none. The last directory that
+ * is called just like the version changes, or else the last mention. So `17/odoo17` becomes `18/odoo17`: a purge of
+ * Debian's package postgresql-17 would drop a cluster `17/odoo18`.
+ */
+export function renumbered(path: string, from: number, to: number): string {
+  const directory = new RegExp(`^(.*/)${from}(?=/|$)`);
+  const mention = new RegExp(`^(.*\\D)${from}(?!\\d)`);
+  return path.replace(directory.test(path) ? directory : mention, (_, start) => `${start}${to}`);
 }
 
 export interface Directories {

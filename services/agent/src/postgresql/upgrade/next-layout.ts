@@ -6,6 +6,7 @@ import type { PostgresqlSettings } from '../../io/agent-settings.ts';
 import { nearestExisting, realPathOf } from '../../io/data-directory.ts';
 import { mayAccess } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
+import { renumbered } from '../core/upgrade-paths.ts';
 import { findPlaces, type Places } from '../server/places.ts';
 
 const PROGRAMS = [
@@ -20,11 +21,6 @@ const PROGRAMS = [
   'psql',
   'vacuumdb',
 ];
-
-/** The path with the new version instead of the old one's last mention. Unchanged if there is none. */
-function renumbered(path: string, from: number, to: number): string {
-  return path.replace(new RegExp(`^(.*\\D)${from}(?!\\d)`), (_, start) => `${start}${to}`);
-}
 
 /**
  * Returns possible paths for the new version, best first: the old path and its real path with the version replaced,
@@ -59,7 +55,11 @@ function nextData(old: Layout, version: number): string {
 function nextConfiguration(old: Layout, version: number, data: string): string {
   if (old.configuration === old.data) return data;
   const paths = candidatesFor(old.configuration, old.version, version);
-  const found = paths.find((path) => mayAccess(nearestExisting(path), 'write'));
+  // A purge of the old version's Debian package drops each cluster that has its configuration there.
+  const purged = `/etc/postgresql/${old.version}/`;
+  const found = paths.find(
+    (path) => !path.startsWith(purged) && mayAccess(nearestExisting(path), 'write'),
+  );
   if (found !== undefined) return found;
   throw new Error(`postgres cannot create ${paths[0]}. Type: install -d -o postgres ${paths[0]}`);
 }
