@@ -347,7 +347,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
 }
 
 /** Completes an adoption that was interrupted at its end. Throws unless the hosts have the new version already. */
-async function endAdoption(job: Job, { names, group }: Database): Promise<undefined> {
+async function endAdoption(job: Job, { service, names, group }: Database): Promise<undefined> {
   const { version } = job;
   const moves = movesIn(await checkHosts(job, 'check-converted', names, undefined));
   if (group.needsRestart || names.some((name) => moves[name]?.old.version !== version)) {
@@ -357,5 +357,5 @@ async function endAdoption(job: Job, { names, group }: Database): Promise<undefi
     );
   }
   const done = `all hosts have PostgreSQL ${version} already, and ${group.master} is the primary`;
-  return await take(job, [remark(done), ...afterAdoption(names)]);
+  return await take(job, [remark(done), ...afterAdoption(service, names)]);
 }

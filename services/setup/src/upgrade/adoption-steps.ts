@@ -34,7 +34,7 @@ export function adoptionSteps(
       candidates: [primary],
       acceptsLoss: true,
     },
-    ...afterAdoption(names),
+    ...afterAdoption(service, names),
   ];
 }
 
@@ -42,13 +42,15 @@ export function adoptionSteps(
  * Returns the steps after adopted data have been promoted: list the administrator's remaining tasks, and wait until
  * these hosts are ready.
  */
-export function afterAdoption(names: readonly string[]): readonly Step[] {
+export function afterAdoption(service: string, names: readonly string[]): readonly Step[] {
   return [
     {
       kind: 'list-tasks',
       title: 'left to do:',
       tasks: [
-        'make statistics, if you have not yet: vacuumdb --all --analyze-in-stages',
+        // Without a port, vacuumdb might reach another server of that host.
+        `make statistics on the primary, if you have not yet, with the port of the service ${service}: ` +
+          'vacuumdb --port PORT --all --analyze-in-stages',
         'take a new base backup. Remove the old data and configuration on all hosts',
       ],
     },

@@ -82,6 +82,13 @@ test('a --finish of an earlier release ends, although the way back has removed i
   t.notThrows(() => story.atEnd(world));
 });
 
+test('--adopt asks for statistics at the port of its own service', async (t) => {
+  const story = adopting(THREE_HOSTS);
+  const lines: string[] = [];
+  await story.type(story.build(new Moments()), quietSession(lines));
+  t.regex(lines.join(' '), /the port of the service \w+: vacuumdb --port PORT /);
+});
+
 test('--adopt is refused while the old version takes writes', async (t) => {
   const world = upgrading(THREE_HOSTS).build(new Moments());
   await t.throwsAsync(adopting(THREE_HOSTS).type(world, quietSession()), {

@@ -35,9 +35,13 @@ export function executorOf(world: UpgradeWorld): MemoryUpgrade {
   return new MemoryUpgrade(world.cluster, world.moments, world.desk);
 }
 
-function type(world: UpgradeWorld, options: UpgradeOptions): Promise<undefined> {
+function type(
+  world: UpgradeWorld,
+  options: UpgradeOptions,
+  session = quietSession(),
+): Promise<undefined> {
   const all = { yes: true, timeout: TIMEOUT, ...options };
-  return upgradePostgresql(quietSession(), executorOf(world), NEXT, all);
+  return upgradePostgresql(session, executorOf(world), NEXT, all);
 }
 
 /** Resolves with the message of a refusal. */
@@ -104,8 +108,8 @@ function storyOf(layout: Layout, use: Use): UseStory {
   return {
     sources: use.sources,
     build: use.build,
-    async type(world) {
-      await type(world, use.options);
+    async type(world, session) {
+      await type(world, use.options, session);
       if (world.away.length > 0) throw refused('type it again when a host that was away is back');
       await world.settle();
     },
