@@ -167,7 +167,9 @@ here('R4, R5: a power cut loses no edit, and one command restores its uploads', 
   await withoutCopying(standby, async () => {
     await editor.untilWorks();
     await untilVerdict(t, `^BLOCKED.*files on ${standby}.*may lack the files`);
-    t.regex(await witness().type('koi-admin get-cluster'), /lag of \w: \d\d[\d.]* s/);
+    // The lag is from the master's last status, which may be 10 s older than the standby's check.
+    const showsLag = `koi-admin get-cluster | grep -E 'files: lag of ${standby}: [0-9]{2}[0-9.]* s'`;
+    t.log(await witness().untilSucceeds(showsLag, 1_000));
     t.regex(await witness().type('koi-admin why'), /files.*may lack the files/);
     const metrics = 'fetch("http://127.0.0.1:42080/metrics").then((it) => it.text())';
     t.regex(
