@@ -78,7 +78,8 @@ here('a lagging standby gets no switchover, but a failover. The rest is set asid
 
 here('a master without its mount is no source, and gets no copy until it is mounted', async (t) => {
   await files.untilReady('b');
-  const before = files.listingOf('a');
+  await files.untilEqual();
+  const before = files.listingOf('b');
   files.type('b', 'cd /; mkdir /srv/away; mount --move "$D" /srv/away');
   await files.untilCheck('b', 'has-all-files', /is not mounted, so the standbys keep/);
   await (await leader()).promoteRunner({ runner: 'a' });
