@@ -4,23 +4,24 @@ import { once } from 'node:events';
 import { appendFileSync, closeSync, existsSync, openSync } from 'node:fs';
 import { parentPort } from 'node:worker_threads';
 import { asError } from '@koi/lib/base/caught-error';
+import { unlessGone } from '../../../services/agent/src/files/open-directory.ts';
 import { askForStatus } from '../../../services/runner/src/io/reports/report-directory.ts';
 import { needsNoScript } from '../../../services/runner/src/io/resident/agent-call.ts';
 import { callForScript } from '../../../services/runner/src/io/resident/script-call.ts';
 import { ResidentAgents } from '../../../services/runner/src/io/script/resident-agents.ts';
 import type { DirectCall, DirectRequest } from './direct-call.ts';
 
-/** Each service is named by its KOI_TELL. */
+/** Each service is named by its KOI_TELL. The test's own thread may remove its folder at any moment. */
 const logs = new Map<string, string>();
 const agents = new ResidentAgents(
   { directoryOf: (tell) => tell },
   {
     onAsk(tell) {
-      if (existsSync(tell)) askForStatus(tell);
+      if (existsSync(tell)) unlessGone(() => askForStatus(tell));
     },
     say(tell, text) {
       const log = logs.get(tell);
-      if (log !== undefined && existsSync(log)) appendFileSync(log, `${text}\n`);
+      if (log !== undefined && existsSync(log)) unlessGone(() => appendFileSync(log, `${text}\n`));
     },
   },
 );
