@@ -16,6 +16,7 @@ for (const { path, bytes } of bundles) console.log(`${path} ${(bytes / 1024).toF
 for (const [from, daemon] of [
   ['services/runner/deadman/koi-deadman', 'runner'],
   ['services/runner/deadman/koi-priority', 'runner'],
+  ['services/runner/deadman/koi-reaper', 'runner'],
   ['services/runner/deadman/koi-watchdog', 'runner'],
   ['services/runner/deadman/koi-watchdog-device.pl', 'runner'],
   ['services/runner/wrapper/koi-script', 'runner'],

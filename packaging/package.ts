@@ -36,6 +36,7 @@ import { formatSbom, withNode } from './sbom.ts';
 const FILES: readonly (readonly [string, string])[] = [
   ['services/runner/dist/koi-deadman', 'payload/usr/lib/koi/'],
   ['services/runner/dist/koi-priority', 'payload/usr/lib/koi/'],
+  ['services/runner/dist/koi-reaper', 'payload/usr/lib/koi/'],
   ['services/runner/dist/koi-watchdog', 'payload/usr/lib/koi/'],
   ['services/runner/dist/koi-watchdog-device.pl', 'payload/usr/lib/koi/'],
   ['services/runner/dist/koi-script', 'payload/usr/lib/koi/'],

@@ -1,8 +1,8 @@
 // Lists the files that a takedown reads, so that koi-pin keeps them in memory. A user's script may start further
 // programs, which koi cannot know. Nothing here waits for a disk.
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import type { FolderEntry } from '@koi/lib/services/service-place';
-import { findDeadmanProgram } from '../process/deadman-program.ts';
+import { besideDeadman } from '../process/deadman-program.ts';
 
 /**
  * The programs of koi-deadman, and of the agents after a lost lease. systemctl is left out: it needs large libraries
@@ -10,9 +10,13 @@ import { findDeadmanProgram } from '../process/deadman-program.ts';
  */
 const PROGRAMS = 'sh bash env ip sleep rm mv cat timeout chrt flock perl'.split(' ');
 
-const HELPERS = ['koi-deadman', 'koi-priority', 'koi-watchdog', 'koi-watchdog-device.pl'].map(
-  (name) => join(dirname(findDeadmanProgram()), name),
-);
+const HELPERS = [
+  'koi-deadman',
+  'koi-priority',
+  'koi-reaper',
+  'koi-watchdog',
+  'koi-watchdog-device.pl',
+].map(besideDeadman);
 
 /** An agent's directory, and what agents source from outside their own, in a package and in a checkout. */
 const OF_AGENT = [

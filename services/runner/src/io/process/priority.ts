@@ -2,9 +2,8 @@
 // CPU on a busy host. The scripts inherit the priority of koi-runner (script-wrapper.ts). The services' own processes
 // must react too, so the program koi-priority raises their priority for that time.
 import { spawn } from 'node:child_process';
-import { dirname, join } from 'node:path';
 import { isRealTime } from '@koi/lib/daemon/scheduling';
-import { findDeadmanProgram } from './deadman-program.ts';
+import { besideDeadman } from './deadman-program.ts';
 import type { ServiceTree } from './process-tree.ts';
 
 /**
@@ -14,9 +13,7 @@ import type { ServiceTree } from './process-tree.ts';
 export function changePriority(what: 'raise' | 'reset', trees: readonly ServiceTree[]): void {
   if (trees.length === 0 || !isRealTime()) return;
   const places = trees.map((tree) => (tree.kind === 'cgroup' ? tree.directory : tree.file));
-  // It is in the directory of koi-deadman, which uses it too.
-  const program = join(dirname(findDeadmanProgram()), 'koi-priority');
-  const child = spawn(program, [String(process.pid), what, ...places], {
+  const child = spawn(besideDeadman('koi-priority'), [String(process.pid), what, ...places], {
     cwd: '/',
     detached: true,
     stdio: 'ignore',

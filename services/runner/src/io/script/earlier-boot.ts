@@ -16,7 +16,7 @@ const BYTES_MAX = 65_536;
 const FILES = { boot: /^[\w-]*\n?$/, cgroup: /^(\/.*\n)?$/ };
 
 const OF_DEADMAN =
-  /^(lease|watch|watchdog|runner|pid|result|new-lock|(lock|down)\.\d+|job\..+)(\.new)?$/;
+  /^(lease|watch|watchdog|runner|pid|acting|result|new-lock|(lock|down)\.\d+|job\..+)(\.new)?$/;
 
 /** The reports of releases that did not create the file `health` for each service. */
 const REPORT =

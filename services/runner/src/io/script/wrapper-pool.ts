@@ -3,6 +3,7 @@
 // ten short scripts. A demotion does not have that time.
 import { type ChildProcess, spawn } from 'node:child_process';
 import type { Duration } from '@koi/lib/base/time';
+import { besideDeadman } from '../process/deadman-program.ts';
 import {
   findLiving,
   livingMembers,
@@ -39,6 +40,7 @@ export class Wrapper {
     this.isUrgent = isUrgent;
     // If its input is a socket, bash reads .bashrc unless told otherwise.
     const words = ['--norc', '-c', wrapperTexts().freshStart, '/bin/sh', file, entrance, service];
+    if (isUrgent) words.push(besideDeadman('koi-reaper'));
     this.#child = spawn('/bin/bash', words, {
       // The script's environment is in its order.
       env: { KOI_OPEN_FILES: process.env['KOI_OPEN_FILES'] },
