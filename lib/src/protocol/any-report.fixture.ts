@@ -155,6 +155,7 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   announces: fc.constantFrom(true, undefined),
   prepared: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   declinedSwitchover: fc.constantFrom(undefined, { number: 7, text: 'web: not now' }),
+  awaitsEpoch: fc.constantFrom(true, undefined),
   httpProblem: fc.constantFrom(undefined, 'the port is taken'),
   handingBack: fc.constantFrom(undefined, ['db']),
   waiting: fc.constantFrom(undefined, ['web']),

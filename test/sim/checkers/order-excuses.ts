@@ -8,15 +8,22 @@ import type { SimRunner } from '../hosts/sim-runner.ts';
 export class OrderExcuses {
   /** The services that have begun a restart in place since their host last demoted them with the others. */
   readonly #restarted = new Set<string>();
+  /** The services that have begun to start below running ones. If that start is cut short, they are stopped alone. */
+  readonly #startingAlone = new Set<string>();
 
   scriptBegins(runner: SimRunner, service: string, action: Action): void {
     if (action === 'status') return;
     const key = `${runner.name}/${service}`;
     const report = reportOf(runner, service);
     const hasFailed = report?.contained && (report.state === 'failing' || keepsFailing(report));
-    if (hasFailed || report?.restarting || startsAlone(runner, service, action))
-      this.#restarted.add(key);
+    if (startsAlone(runner, service, action)) this.#startingAlone.add(key);
+    if (hasFailed || report?.restarting) this.#restarted.add(key);
     else if (action === 'demote' && !keepsRole(runner, action)) this.#restarted.delete(key);
+  }
+
+  scriptEnded(runner: SimRunner, service: string, action: Action, succeeded: boolean): void {
+    if (action === 'stop' || (action === 'start' && succeeded))
+      this.#startingAlone.delete(`${runner.name}/${service}`);
   }
 
   /** Whether a service may go down while those above it stay up. A host that leaves its role keeps the order. */
@@ -26,11 +33,14 @@ export class OrderExcuses {
     const { removed, onProbation, state } = reportOf(runner, service) ?? {};
     if (removed) return true;
     if (onProbation && state === 'failing' && keepsRole(runner, action)) return true;
-    return this.#restarted.has(`${runner.name}/${service}`) && keepsRole(runner, action);
+    const key = `${runner.name}/${service}`;
+    const isExcused =
+      this.#restarted.has(key) || (action === 'stop' && this.#startingAlone.has(key));
+    return isExcused && keepsRole(runner, action);
   }
 }
 
-/** Whether a service that was found stopped starts again below others. A start that is cut short is stopped. */
+/** Whether a service that was found stopped starts again below others. */
 function startsAlone({ services, scripts }: SimRunner, service: string, action: Action): boolean {
   const own = services.find(({ name }) => name === service)?.priority;
   if (action !== 'start' || own === undefined) return false;

@@ -12,9 +12,12 @@ const TAKING_DOWN: readonly Action[] = ['demote', 'failed', 'stop'];
 
 type Reached = 'down' | 'started' | 'promoted';
 
-/** A service that moves between groups leaves one order and joins another, whatever the other services do then. */
+/**
+ * A service that moves between groups leaves one order and joins another, whatever the other services do then. It is
+ * in the new order as soon as it has come up there.
+ */
 function orderedServices({ services, scripts }: SimRunner) {
-  return services.filter(({ name }) => !scripts.standing(name).hasMoved);
+  return services.filter(({ name }) => !scripts.standing(name).isMoving);
 }
 
 export class ScriptChecker implements Observer {
@@ -95,6 +98,10 @@ export class ScriptChecker implements Observer {
   scriptEnded(runner: SimRunner, service: string, action: Action, succeeded: boolean): void {
     const key = `${runner.name}/${service}`;
     this.#running.delete(key);
+    this.#excuses.scriptEnded(runner, service, action, succeeded);
+    const hasRisen = succeeded && (action === 'start' || action === 'promote');
+    if (hasRisen && runner.services.some(({ name }) => name === service))
+      runner.scripts.arrive(service);
     const { up, promoted } = runner.scripts.standing(service);
     // M6: no process saw how the script ended, so the next process relies on the service's status.
     const isFound = !runner.alive && (action === 'promote' ? promoted : up);

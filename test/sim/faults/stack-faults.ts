@@ -4,6 +4,7 @@ import { keepsFailing } from '../checkers/order-excuses.ts';
 import type { Slowness } from '../hosts/service-truth.ts';
 import { GROUP } from '../hosts/sim-host.ts';
 import type { SimRunner } from '../hosts/sim-runner.ts';
+import { MOUNT } from '../plan/plan.ts';
 import { applicationsOf } from './application-faults.ts';
 import { cutFor } from './network-faults.ts';
 import { killRunner, pauseRunner, restartRunner } from './process-faults.ts';
@@ -64,6 +65,26 @@ export function slowApplication(storm: Storm): void {
   if (runner === undefined) return;
   slowDown(storm, runner, false);
   unseatMaster(storm);
+}
+
+/**
+ * L1: something keeps the master's mount busy, so that its `demote` and `stop` fail and leave it mounted. Then the
+ * master loses its role, or the mount fails.
+ */
+export function busyMount(storm: Storm): void {
+  const { random, cluster } = storm;
+  const { master, times } = cluster;
+  if (master === undefined) return;
+  const { scripts, host } = master;
+  const { life } = host;
+  storm.say(`the mount of ${master.name} is busy`);
+  storm.felt();
+  scripts.busy.add(MOUNT);
+  storm.until(random.between(0.2, 3) * (times.masterLease + times.demoteGrace), () => {
+    if (host.life === life) scripts.busy.delete(MOUNT);
+  });
+  if (random.chance(0.8)) unseatMaster(storm);
+  else if (scripts.break(MOUNT)) scripts.askStatus(MOUNT);
 }
 
 /** F3: an application fails until koi pauses. An administrator then starts a repaired version on the master. */

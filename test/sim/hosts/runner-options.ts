@@ -15,7 +15,7 @@ const TIMEOUTS = {
 };
 
 export function runnerOptionsOf(
-  { fast, statusInterval, recoveryDelay }: Plan,
+  { fast, statusInterval, recoveryDelay, hasWatchdogs }: Plan,
   times: Times,
   own: Pick<RunnerOptions, 'name' | 'session' | 'mode' | 'priority' | 'suspendFor'>,
 ): RunnerOptions {
@@ -24,6 +24,7 @@ export function runnerOptionsOf(
     ...own,
     heartbeat: times.heartbeat,
     demoteGrace: times.demoteGrace,
+    hasFence: hasWatchdogs,
     statusInterval,
     timeouts: {
       start: TIMEOUTS.start * scale,

@@ -25,7 +25,7 @@ export interface Truth {
   promoted: boolean;
   /** The scripts of the group that has promoted it last. A service that has moved is known to two groups. */
   promotedBy?: object;
-  hasMoved?: boolean;
+  isMoving?: boolean;
   /** The end of a start by hand. A status waits for that, as the agent of a systemd unit does. */
   startsUntil: number;
   /** Number of promotions, so that a late kill does not end a newer one. */
@@ -46,6 +46,6 @@ export interface Standing {
   readonly works: boolean;
   /** A SIGKILL has been sent to all of its processes. */
   readonly dying: boolean;
-  /** Its directory has moved from one group to another. */
-  readonly hasMoved: boolean;
+  /** Its directory has moved from one group to another, and it has not come up there yet. */
+  readonly isMoving: boolean;
 }

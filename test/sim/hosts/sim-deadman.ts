@@ -8,6 +8,7 @@ import { SimProcess } from '../simulation/sim-process.ts';
 import type { Simulation } from '../simulation/simulation.ts';
 import type { Machine } from './machine.ts';
 import { type DownService, Takedown, type Watched } from './sim-takedown.ts';
+import type { SimWatchdog } from './sim-watchdog.ts';
 import type { SimulatedScripts } from './simulated-scripts.ts';
 
 /** The largest delay from the resolution of /proc/uptime and the speed of a shell. */
@@ -27,6 +28,7 @@ export interface SimDeadmanOptions {
   readonly host: Machine;
   readonly random: Random;
   readonly scripts: SimulatedScripts;
+  readonly watchdog: SimWatchdog | undefined;
   /** From the protocol times with which the runner started. */
   readonly demoteGrace: () => number;
   /** The runner's process; undefined if it has died. */
@@ -130,6 +132,7 @@ export class SimDeadman {
   lose(): void {
     this.#lease = { epoch: 0, end: 0, maintenance: false, demoteGrace: 0 };
     this.#watched = [];
+    this.#options.watchdog?.follow(this.#lease, false);
   }
 
   /** Receives a new lease. Returns false if the deadman has already started to act on the end of the earlier one. */
@@ -194,8 +197,9 @@ export class SimDeadman {
 
   #watch(): void {
     this.#cancel();
-    const { random } = this.#options;
+    const { random, watchdog } = this.#options;
     const { end, maintenance } = this.#lease;
+    watchdog?.follow(this.#lease, this.#watched.length > 0);
     if (this.#process === undefined || maintenance || this.#watched.length === 0) return;
     this.#lookAt(end + this.#times.begin + random.between(0, LATE_MAX));
   }
@@ -250,6 +254,8 @@ export class SimDeadman {
     const onDone = (services: readonly DownService[]) => {
       this.#takedown = undefined;
       this.#result = { epoch, after: host.clock.now() - endedAt, services };
+      if (services.every(({ outcome }) => outcome !== 'stop-failed'))
+        this.#options.watchdog?.follow({ ...this.#lease, epoch, isDown: true }, true);
       sim.say(`deadman of ${name}`, `has acted for epoch ${epoch}`);
       this.#options.onActed(this.#result);
     };

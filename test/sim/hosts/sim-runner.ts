@@ -8,6 +8,7 @@ import type { Input } from '../../../services/runner/src/core/facts/input.ts';
 import {
   type LeaseRecord,
   LOST_RECORD,
+  mayBeActive,
   type RunnerRecord,
   withLease,
 } from '../../../services/runner/src/core/facts/record.ts';
@@ -25,6 +26,7 @@ import { definitionsOf, scriptsOf } from './runner-scripts.ts';
 import { linkTo } from './runner-stream.ts';
 import { type DeadmanResult, SimDeadman } from './sim-deadman.ts';
 import type { RunnerKit } from './sim-kit.ts';
+import { SimWatchdog } from './sim-watchdog.ts';
 import type { SimulatedScripts } from './simulated-scripts.ts';
 
 /** The shortest time before a process that died is restarted. */
@@ -51,6 +53,7 @@ export class SimRunner {
   readonly kit: RunnerKit<SimRunner>;
   readonly scripts: SimulatedScripts;
   readonly deadman: SimDeadman;
+  readonly watchdog: SimWatchdog | undefined;
   /** What its services directory has. */
   services: readonly ServiceDefinition[];
   /** The services that a story has moved out of that directory. */
@@ -108,7 +111,9 @@ export class SimRunner {
       daemon?.process.deliver(() => daemon.loop.feed(input));
       return daemon !== undefined;
     });
+    this.watchdog = kit.plan.hasWatchdogs ? new SimWatchdog(sim, host) : undefined;
     this.deadman = new SimDeadman({
+      watchdog: this.watchdog,
       name: this.name,
       sim,
       host,
@@ -176,7 +181,7 @@ export class SimRunner {
     this.host.services.note(this.group, record);
     const { epoch, released } = record.lease;
     const watched = record.services
-      .filter(({ promoted, mayRunByHand }) => (promoted || mayRunByHand) && epoch > released)
+      .filter((one) => (mayBeActive(one) || one.mayRunByHand) && epoch > released)
       .map(({ definition, suspendFor }) => ({ ...definition, suspendFor }))
       .sort((one, other) => (other.priority ?? 100) - (one.priority ?? 100));
     // As in production, the deadman is informed only of changes.

@@ -91,14 +91,14 @@ export class Takedown {
     const { scripts, process } = this.#options;
     const left = this.#left;
     let waiting = left.length;
-    const ended = (name: string) => {
-      this.#outcomes.set(name, 'killed');
+    const ended = (name: string, isStopped: boolean) => {
+      this.#outcomes.set(name, isStopped ? 'killed' : 'stop-failed');
       waiting -= 1;
       if (waiting === 0) this.#done();
     };
     const stop = (name: string) =>
       scripts.whenIdle(name, () =>
-        process.deliver(() => this.#run(name, 'stop', () => ended(name))),
+        process.deliver(() => this.#run(name, 'stop', (isStopped) => ended(name, isStopped))),
       );
     for (const { name } of left) scripts.kill(name, () => process.deliver(() => stop(name)));
   }

@@ -63,6 +63,8 @@ export class SimulatedScripts {
   /** By the names of their services. Unlike `break`, these outlast a restart, as a broken deployment does. */
   readonly defects = new Map<string, Defect>();
   readonly slowness = new Map<string, Slowness>();
+  /** The services that something keeps in use until the host's next boot, so that `demote` and `stop` fail. */
+  readonly busy = new Set<string>();
   /** Number of crashes of the host: results from before a crash are dropped. */
   #life = 0;
 
@@ -98,13 +100,18 @@ export class SimulatedScripts {
 
   /** Lets the scripts of another group of this host act on the same service. */
   share(service: string, other: SimulatedScripts): void {
-    this.#truth(service).hasMoved = true;
+    this.#truth(service).isMoving = true;
     other.#truths.set(service, this.#truth(service));
     other.slowness.set(service, this.slowness.get(service) ?? {});
     const agent = this.#agents.get(service);
     if (agent === undefined) return;
     other.#agents.set(service, agent);
     agent.askStatus = () => other.askStatus(service);
+  }
+
+  /** Notes that a service has come up in the group that has its directory, which ends its move. */
+  arrive(service: string): void {
+    this.#truth(service).isMoving = false;
   }
 
   /** An administrator starts a service as master. It works at once, as in a migration, but shows that only later. */
@@ -141,7 +148,7 @@ export class SimulatedScripts {
     const truth = this.#truths.get(service);
     const { up = false, promoted = false, broken = false, kills = [] } = truth ?? {};
     const works = up && !broken && !this.defects.get(service)?.status && this.#manners.tellsTruth;
-    return { up, promoted, works, dying: kills.length > 0, hasMoved: truth?.hasMoved === true };
+    return { up, promoted, works, dying: kills.length > 0, isMoving: truth?.isMoving === true };
   }
 
   /** Makes all scripts fast and successful. Scripts that hang come to their end. */
@@ -150,6 +157,7 @@ export class SimulatedScripts {
     this.speech.behave();
     this.defects.clear();
     this.slowness.clear();
+    this.busy.clear();
     for (const truth of this.#truths.values())
       Object.assign(truth, { broken: false, startsUntil: 0 });
     for (const running of this.#running.values()) {
@@ -179,6 +187,7 @@ export class SimulatedScripts {
     this.#running.clear();
     this.#news.hostDies();
     this.#idle.clear();
+    this.busy.clear();
     for (const agent of this.#agents.values()) agent.crash();
     for (const truth of this.#truths.values()) {
       truth.up = false;
@@ -309,7 +318,8 @@ export class SimulatedScripts {
     const truth = this.#truth(service);
     const fails =
       action !== 'status' && !outlivesKill(service) && this.#random.chance(this.#manners.fails);
-    const defect = fails ? 'fails' : this.defects.get(service)?.[action];
+    const isBusy = this.busy.has(service) && truth.promoted && ['demote', 'stop'].includes(action);
+    const defect = fails || isBusy ? 'fails' : this.defects.get(service)?.[action];
     if (defect !== undefined) {
       this.#finish(running, { kind: 'exited', code: defect === 'does nothing' ? 0 : 1 });
       return;

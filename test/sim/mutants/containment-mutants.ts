@@ -80,8 +80,8 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
     rule: 'F3',
     edits: [
       supervision(
-        'some(({ promoted }) => promoted)',
-        'some((one) => one.promoted && !one.isContained)',
+        'some(({ mayBeActive }) => mayBeActive)',
+        'some((one) => one.mayBeActive && !one.isContained)',
       ),
     ],
     story: 'a-failed-application-holds-the-lease',

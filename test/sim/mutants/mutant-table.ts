@@ -9,6 +9,7 @@ import { CONTRACT_MUTANTS } from './contract-mutants.ts';
 import { DATA_MUTANTS } from './data-mutants.ts';
 import { DEADMAN_MUTANTS } from './deadman-mutants.ts';
 import { ELECTION_MUTANTS } from './election-mutants.ts';
+import { FAILED_STOP_MUTANTS } from './failed-stop-mutants.ts';
 import { GROUP_MUTANTS } from './group-mutants.ts';
 import { LOSS_MUTANTS } from './loss-mutants.ts';
 import { MASTERSHIP_MUTANTS } from './mastership-mutants.ts';
@@ -36,6 +37,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...SUSPENSION_MUTANTS,
   ...CONTAINMENT_MUTANTS,
   ...TAKEDOWN_MUTANTS,
+  ...FAILED_STOP_MUTANTS,
   ...AGENT_MUTANTS,
   ...REPAIR_MUTANTS,
   ...CHORE_MUTANTS,

@@ -81,6 +81,7 @@ export const STACK_KINDS = [
   'database-crashes',
   'moves',
   'two-databases',
+  'busy-mounts',
 ] as const;
 
 export type StackKind = (typeof STACK_KINDS)[number];
@@ -88,6 +89,7 @@ export type StackKind = (typeof STACK_KINDS)[number];
 export type FaultKind =
   | 'slow-application'
   | 'deploy-in-pause'
+  | 'busy-mount'
   | 'crash-below-application'
   | 'move-service'
   | 'split-data'
@@ -221,6 +223,8 @@ export interface Plan {
   readonly hasPoolers?: boolean;
   /** F1, F2: whether a storm's services have keys for their failures. */
   readonly hasApplications?: boolean;
+  /** W1: whether a watchdog resets a host whose services are not down in time. */
+  readonly hasWatchdogs?: boolean;
   /** The first service of each host is Redis, or with `commits` the second one. */
   readonly redis?: RedisPlan | undefined;
   /** S1: for how long a lost lease suspends that service's primary. Absent: it is killed. */

@@ -15,9 +15,9 @@ import {
 import { vary } from './plan-variety.ts';
 import { redisStorm } from './redis-plan.ts';
 
-/** Four seeds in so many, one of each kind. Tests of the simulator itself depend on the lower seeds. */
+/** Five seeds in so many, one of each kind. Tests of the simulator itself depend on the lower seeds. */
 const STACKS_EVERY = 24;
-const STACK_REMAINDERS = [4, 8, 16, 20];
+const STACK_REMAINDERS = [4, 8, 16, 20, 10];
 const STACKS_FROM = 10_000;
 
 export function stackKindOf(seed: number): StackKind | undefined {
@@ -30,6 +30,7 @@ const DRAWS: Readonly<Record<StackKind, (drawn: Plan, random: Random) => Plan>> 
   'database-crashes': withDatabaseCrashes,
   moves: withMoves,
   'two-databases': withTwoDatabases,
+  'busy-mounts': withBusyMounts,
 };
 
 export function stackStorm(drawn: Plan, stack: StackKind): Plan {
@@ -80,6 +81,14 @@ function withSlowApplications(drawn: Plan, random: Random): Plan {
   // Only a status that tells the role can show a start by hand.
   const manners = { ...plan.manners, tellsTruth: true };
   return withFaults({ ...plan, manners, grouped: false }, 'slow-application', 'deploy-in-pause');
+}
+
+/** All services lie on a mount whose scripts may fail, so the hosts have watchdogs. */
+function withBusyMounts(drawn: Plan, random: Random): Plan {
+  const plan = withRunners(ordinaryStorm(drawn, random), (all) => ({
+    services: [...all, { name: MOUNT, priority: 1 }],
+  }));
+  return withFaults({ ...plan, grouped: false, hasWatchdogs: true }, 'busy-mount');
 }
 
 /** The second group has a service of its own, or begins with the first one that moves. */

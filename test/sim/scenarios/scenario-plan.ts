@@ -63,6 +63,7 @@ const FLAGS = [
   'pgbouncer',
   'unasked',
   'later-group',
+  'watchdogs',
 ] as const;
 
 const COMMIT_POLICIES: readonly CommitPolicy[] = ['available', 'strict', 'off'];
@@ -123,6 +124,7 @@ export function parseCluster(line: Line): ScenarioPlan {
     commits,
     isMysql: flags.has('mysql'),
     hasSecondDatabase: flags.has('second-database'),
+    hasWatchdogs: flags.has('watchdogs'),
     hasPoolers: flags.has('pgbouncer'),
     redis: wish.redis(),
     ...(wish.value('suspend') !== '' && { suspendFor: wish.duration('suspend') }),

@@ -53,6 +53,12 @@ const FORMS: readonly PromiseForm[] = [
   })),
   form('no script runs in maintenance', noScripts),
   form(`the hook of (${RUNNER}) is (called|never called)`, hookCalled),
+  form(`the watchdog of (${RUNNER}) (resets it|never resets it)`, (stage, name, wanted) => ({
+    verdict: () => {
+      const { resets = 0 } = runnerNamed(stage, name).watchdog ?? {};
+      return resets > 0 === (wanted === 'resets it') ? undefined : `it has done so ${resets} times`;
+    },
+  })),
   form(`(${RUNNER}) never runs (${ACTION})`, (stage, name, action) => runs(stage, name, action, 0)),
   form(`(${RUNNER}) runs (${ACTION}) (once|twice)`, (stage, name, action, often) =>
     runs(stage, name, action, often === 'once' ? 1 : 2),

@@ -38,6 +38,9 @@ export const SERVICE_COMMANDS: readonly CommandForm[] = [
     const { defects } = scriptsOf(stage, name, service);
     defects.set(service, { ...defects.get(service), [action]: how });
   }),
+  form(`(\\S+) of (${RUNNER}) is busy`, ({ stage }, service, name) => {
+    scriptsOf(stage, name, service).busy.add(service);
+  }),
   form(`(\\S+) of (${RUNNER}) gets a mistake in its file`, ({ stage }, service, name) => {
     runner(stage, name).edit(service, {
       noWayDown: 'it is not promoted, because its file is wrong',

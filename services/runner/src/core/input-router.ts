@@ -77,7 +77,7 @@ export class InputRouter {
       this.#parts.supervision.onStarted(run, processId, now),
     'script-ended': (input, now) => this.#onScriptEnd(input, now),
     killed: ({ service, reach }) => {
-      this.#parts.supervision.kills.onKilled(service);
+      this.#parts.supervision.kills.onKilled(service, reach);
       this.#parts.lostLease.onKilled(service, reach);
     },
     'status-wanted': ({ service }, now) => {

@@ -26,9 +26,12 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   // M7: the leader asks every other runner to release the epochs before the master's.
   const masterEpoch = follows === undefined ? undefined : (told?.release ?? 0) + 1;
   const isResumed = masterEpoch !== undefined && (told?.resumableFrom ?? masterEpoch) < masterEpoch;
-  const stopCause = stopCauseOf(parts);
-  const rises = ownLease.mayBeMaster(now) && !declined;
-  const mayStay = ownLease.holding(now) && stopCause === undefined && !declined;
+  const rises = ownLease.mayBeMaster(now) && !declined && !parts.failedStops.awaitsEpoch(now);
+  const ownCause = stopCauseOf(parts);
+  const mayStay = ownLease.holding(now) && ownCause === undefined && !declined;
+  // L3: a failed demotion stops all services in their order, even while this host may yet stay master.
+  const isHeld = !rises && supervision.services.some((one) => one.isDemotionHeld);
+  const stopCause = ownCause ?? (isHeld ? 'failure' : undefined);
   return {
     level: stopCause !== undefined ? 'stopped' : rises ? 'promoted' : 'started',
     stopCause,

@@ -4,6 +4,7 @@ import type { ProxyOrders, RunnerState, SwitchoverOrders } from '@koi/lib/protoc
 import type { Effect, Say } from './facts/effect.ts';
 import type { RunnerOptions } from './facts/options.ts';
 import type { RunnerRecord } from './facts/record.ts';
+import { FailedStops } from './failed-stops.ts';
 import { Declining } from './lease/declining.ts';
 import { LeaseGauge } from './lease/lease-gauge.ts';
 import { LostRecord } from './lease/lost-record.ts';
@@ -32,6 +33,7 @@ export class RunnerParts {
   readonly recovery: Recovery;
   readonly lostRecord: LostRecord;
   readonly lostLease: LostLeaseSteps;
+  readonly failedStops: FailedStops;
   readonly electorContact: ElectorContact;
   readonly reporting: Reporting;
   readonly shutdown: Shutdown;
@@ -74,6 +76,19 @@ export class RunnerParts {
       now,
     );
     this.shutdown = new Shutdown(options.heartbeat, this.say);
+    const { options: own, lostLease, say } = this;
+    const mustGo = (at: Instant) =>
+      this.shutdown.begun ||
+      this.switchover?.forced === true ||
+      this.declining.reason(ownLease, at) !== '';
+    this.failedStops = new FailedStops({
+      options: own,
+      ownLease,
+      supervision,
+      lostLease,
+      say,
+      mustGo,
+    });
     if (this.supervision.failed) this.recovery.resume(now);
   }
 
@@ -109,9 +124,16 @@ export class RunnerParts {
 
   /**
    * Marks this runner as failed because these services have failed, unless a failure is contained or deferred (F1 to
-   * F6).
+   * F6, L3).
    */
   fail(failures: readonly ServiceFailure[], now: Instant): void {
+    this.#applyFailures(
+      failures.filter((one) => !this.failedStops.hold(one, now)),
+      now,
+    );
+  }
+
+  #applyFailures(failures: readonly ServiceFailure[], now: Instant): void {
     const { containment, heldFailures } = this.supervision;
     const isLeaseLost = this.ownLease.record.ended && this.ownLease.unreleased;
     for (const failure of failures) {
@@ -129,8 +151,9 @@ export class RunnerParts {
     this.declining.note(`${service.name}: ${reason}`, this.ownLease.record.epoch, now);
   }
 
-  /** F5, F9: lets the deferred failures and declines take effect whose wait is over. */
+  /** F5, F9, L3: lets the deferred failures and declines take effect whose wait is over. */
   releaseFailures(now: Instant): void {
+    this.#applyFailures(this.failedStops.release(now), now);
     for (const failure of this.supervision.heldFailures.release(this.#role(now), now))
       this.#failHost(failure, now);
     const declined = this.#heldDeclines.release(this.#role(now), now);

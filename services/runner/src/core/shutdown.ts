@@ -78,7 +78,10 @@ export class Shutdown {
    */
   over(done: boolean, releasable: boolean, now: Instant): boolean {
     if (this.#hurried) return true;
-    if (!this.begun || !done) return false;
+    if (!this.begun || !done) {
+      this.#exitAt = NEVER;
+      return false;
+    }
     this.#timeLimit = NEVER;
     if (!releasable) return true;
     if (this.#exitAt === NEVER) {

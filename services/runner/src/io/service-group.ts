@@ -209,7 +209,8 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   // earlier one.
   const processors = availableParallelism();
   const changeable = changeableOf(config, group);
-  const own = { name, session, heartbeat, demoteGrace, processors, ...changeable };
+  const hasFence = (fence ?? config.runner.watchdog) !== undefined;
+  const own = { name, session, heartbeat, demoteGrace, processors, hasFence, ...changeable };
   const core = new Runner(own, clock.now(), record);
   const loop = createLoop<Input, Effect>({ core, clock, world, onFault, onLag: options.onLag });
   options.hostServices.join(group, feed, record);

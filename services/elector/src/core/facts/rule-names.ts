@@ -48,6 +48,9 @@ export const CHANGE = {
   /** The same for files that a host has set aside (R5). */
   filesSetAside: 'files-set-aside',
   noFilesAside: 'no-files-aside',
+  /** The same for a service that may still be active on a host because its stop has failed (L2). */
+  stopFailed: 'stop-failed',
+  nothingLeftBehind: 'nothing-left-behind',
 } as const;
 
 export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];
@@ -67,11 +70,12 @@ const PREFERENCE_RULES = [
 export type PreferenceRule = (typeof PREFERENCE_RULES)[number];
 
 /** Why a runner is chosen as master. */
-export type ChoiceRule = 'target' | 'resumed' | 'only-one' | PreferenceRule;
+export type ChoiceRule = 'target' | 'resumed' | 'stayed' | 'only-one' | PreferenceRule;
 
 export const CHOICE_RULES: ReadonlySet<EventRule> = new Set<ChoiceRule>([
   'target',
   'resumed',
+  'stayed',
   'only-one',
   ...PREFERENCE_RULES,
 ]);

@@ -18,16 +18,18 @@ export class LeaderSwitchover {
 
   /**
    * Updates the master's orders about a switchover. `input` has the committed charter. `couldStay`: whether nothing but
-   * the target makes the master step down.
+   * the target makes the master step down. A forced switchover is passed on in any case, since it ends the wait of a
+   * master that cannot stop a service (L3).
    */
   update(input: RuleInput, couldStay: boolean): void {
     const { master, target: successor, forced } = input.charter;
-    if (master === undefined || successor === undefined || successor === master || !couldStay) {
+    const isOpen = couldStay || forced;
+    if (master === undefined || successor === undefined || successor === master || !isOpen) {
       this.orders = undefined;
       return;
     }
     if (this.orders?.successor !== successor) this.#last += 1;
-    const waits = rejectionOf(successor, input) !== undefined;
+    const waits = couldStay && rejectionOf(successor, input) !== undefined;
     const objection = forced ? undefined : objectionTo(successor, input)?.text;
     this.orders = { number: this.#last, successor, forced, waits, objection };
   }

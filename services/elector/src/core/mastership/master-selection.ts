@@ -1,5 +1,5 @@
 // Decides who is master of one group of services. A master is replaced only after it was released or counted out, and
-// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, S2).
+// the next one is chosen by `choice/rules.ts` (M2, M3, M5, M8, M10, M15, S2, L3).
 import { type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import type { AssumedLease } from '../choice/assumed-lease.ts';
 import { describeChoice, withAuthor } from '../choice/choice-text.ts';
@@ -28,6 +28,7 @@ import {
   setsAfterRelease,
   withAllSets,
 } from '../choice/sealed-data.ts';
+import { mayStayInNewEpoch, setsAfterStay } from '../choice/stuck-master.ts';
 import { isVacant } from '../choice/vacant-role.ts';
 import { type Charter, newestEpoch, promotionEpoch } from '../facts/charter.ts';
 import type { EndingRule } from '../facts/rule-names.ts';
@@ -92,7 +93,7 @@ export class MasterSelection {
     }
     this.#dropLostTarget(now);
     this.#giveUpDeclinedSwitchover(now);
-    if (this.#deciding > 0 || this.#resume(now)) return undefined;
+    if (this.#deciding > 0 || this.#resume(now) || this.#renewEpoch(now)) return undefined;
     return draft.master === undefined
       ? this.#fillVacancy(now)
       : this.#reviewHolder(draft.master, now);
@@ -171,6 +172,33 @@ export class MasterSelection {
     const choice = resumption(input);
     if (choice !== undefined) this.#elect(choice, '', input);
     return choice !== undefined;
+  }
+
+  /**
+   * L3: gives a new epoch to a master that could not step down, and may stay. False: none needs one. The bound of its
+   * lease stays as it is, since it has released nothing.
+   */
+  #renewEpoch(now: Instant): boolean {
+    const input = this.ruleInput(now);
+    const { charter: draft } = input;
+    const holder = this.#roster.get(draft.master);
+    if (holder === undefined || !mayStayInNewEpoch(holder, input)) return false;
+    if (this.#assignments.reasonToGo(holder) !== undefined) return false;
+    const epoch = this.#nextEpoch(draft);
+    const choiceReason = 'it could not stop a service, and so stays master';
+    const text = describeChoice('', holder.name, epoch, choiceReason);
+    const inSync = setsAfterStay(holder, draft, this.#seal.number);
+    this.#commit(
+      { masterSession: holder.session, epoch, promotedIn: undefined, inSync },
+      { subject: holder.name, rule: 'stayed', text, choiceReason },
+      now,
+    );
+    return true;
+  }
+
+  /** M3: an epoch above all that were committed or reported. */
+  #nextEpoch(charter: Charter): number {
+    return Math.max(newestEpoch(charter), this.#roster.highestEpoch()) + 1;
   }
 
   /**
@@ -256,7 +284,7 @@ export class MasterSelection {
   #elect(choice: Chosen, why: string, input: ObstacleInput): void {
     const { charter: draft, now } = input;
     const { chosen } = choice;
-    const epoch = Math.max(newestEpoch(draft), this.#roster.highestEpoch()) + 1;
+    const epoch = this.#nextEpoch(draft);
     const text = describeChoice(why, chosen.name, epoch, choice.reason);
     const isResumed = choice.rule === 'resumed';
     this.#assumedLease.elected(epoch, now);

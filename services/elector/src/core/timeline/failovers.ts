@@ -154,7 +154,7 @@ export function failovers(
   }
 
   function choose(event: Decision): void {
-    const draft = begin(event, event.rule === 'target');
+    const draft = begin(event, event.rule === 'target' || event.rule === 'stayed');
     draft.epoch = event.epoch;
     draft.to = event.subject;
     draft.decidedAt = event.at;
@@ -237,6 +237,9 @@ export function isChoice(event: Decision): boolean {
 /** Why the last switchover was given up. Undefined if it was not, or another one or an election has followed. */
 export function abandonedSwitchoverReason(events: readonly Decision[]): string | undefined {
   const isGivingUp = ({ rule }: Decision) => GIVING_UP_RULES.includes(rule);
-  const last = events.findLast((one) => isGivingUp(one) || isChoice(one) || one.rule === 'promote');
+  const isElection = (one: Decision) => isChoice(one) && one.rule !== 'stayed';
+  const last = events.findLast(
+    (one) => isGivingUp(one) || isElection(one) || one.rule === 'promote',
+  );
   return last !== undefined && isGivingUp(last) ? last.text : undefined;
 }

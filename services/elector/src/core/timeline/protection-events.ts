@@ -12,6 +12,7 @@ export const TOPICS = {
   protection: { good: CHANGE.protected, bad: CHANGE.unprotected },
   outage: { good: CHANGE.up, bad: CHANGE.down },
   archive: { good: CHANGE.archiveWorks, bad: CHANGE.archiveStuck },
+  leftovers: { good: CHANGE.nothingLeftBehind, bad: CHANGE.stopFailed },
   files: { good: CHANGE.noFilesAside, bad: CHANGE.filesSetAside },
 } as const;
 

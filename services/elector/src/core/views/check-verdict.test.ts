@@ -67,6 +67,16 @@ class Led {
   }
 }
 
+test('L2, BLOCKED: a service may still be active on a host, although another standby is sound', (t) => {
+  const [reason, ...others] = new Led({ r: SOUND, s: having('failed', ['is-down']), u: SOUND })
+    .blocked;
+  t.regex(
+    reason ?? '',
+    /^database may still be active on s: repair the is-down\. Remove the cause on s/,
+  );
+  t.deepEqual(others, []);
+});
+
 test('BLOCKED: checks of the master have failed', (t) => {
   const healthy = having('failed', []);
   t.deepEqual(new Led({ r: having('failed', ['disk', 'login']), s: healthy, u: healthy }).blocked, [

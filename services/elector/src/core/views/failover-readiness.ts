@@ -1,6 +1,7 @@
 // Finds out whether there would be an automatic failover if the master's host died now, and how long it would take,
 // or else why not.
 
+import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
@@ -16,6 +17,7 @@ import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
 import { mayHold } from '../mastership/assignments.ts';
+import { leftoverReasons } from './leftovers.ts';
 import {
   failedCheckOn,
   mainReasonAmong,
@@ -62,6 +64,7 @@ function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readon
   const input = { ...source, charter };
   const successors = successorFindings(input);
   return [
+    ...leftoverReasons(input).map((text) => ({ text, short: unplanned(text) })),
     ...masterFindings(charter, source),
     ...primaryFindings(input),
     ...successors,
@@ -249,7 +252,7 @@ function checkFailureOf(
 ): Finding | undefined {
   const entry = roster.get(name);
   if (!roster.fresh(entry, now)) return undefined;
-  const checks = failedChecks(entry.report).filter(counts);
+  const checks = failedChecks(entry.report).filter((one) => one.name !== DOWN_CHECK && counts(one));
   return (
     checks[0] && {
       text: describeFailedChecks(name, checks) ?? '',

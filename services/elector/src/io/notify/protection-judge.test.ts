@@ -1,4 +1,5 @@
 // Tests after which histories people hear that the protection is lost, or is back.
+import { describeLeftover } from '@koi/lib/protocol/leftover';
 import type { RunnerState, ServiceReport } from '@koi/lib/protocol/report';
 import { downReportOf, reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import type { Check } from '@koi/lib/protocol/service-health';
@@ -257,6 +258,17 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     ['down: db on a fails the check disk: it is full', UP],
   ],
   ['a demotion by an administrator', [[600, { ...DOWN, ...PLANNED, manual: true }]], []],
+  [
+    'a stop that fails, and later succeeds',
+    [
+      [60, { runners: runnersWith({ name: 'is-down', result: 'failed', text: 'it is busy' }) }],
+      [60, READY],
+    ],
+    [
+      describeLeftover('db', 'a', 'it is busy'),
+      'no host reports a service that it could not stop any more',
+    ],
+  ],
   [
     'files that are set aside, and then restored',
     [

@@ -17,6 +17,7 @@ import {
   transitionOf,
 } from '../../core/timeline/protection-events.ts';
 import { asideStateOf } from './files-topic.ts';
+import { leftoverStateOf } from './leftover-topic.ts';
 import { PlannedWork } from './planned-work.ts';
 import {
   archiveStateOf,
@@ -118,6 +119,7 @@ export class ProtectionJudge {
       // A cluster that is still being set up has no outage.
       if (!isNew) standings.push([TOPICS.outage, outageStateOf(group)]);
       standings.push([TOPICS.archive, archiveStateOf(group)], [TOPICS.files, asideStateOf(group)]);
+      standings.push([TOPICS.leftovers, leftoverStateOf(group)]);
       const work = this.#work.get(group.name) ?? new PlannedWork();
       this.#work.set(group.name, work);
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
@@ -201,6 +203,8 @@ const STILL = {
   [CHANGE.archiveStuck]: 'backups still lack data',
   [CHANGE.filesSetAside]: 'files are still set aside',
   [CHANGE.noFilesAside]: undefined,
+  [CHANGE.stopFailed]: 'a service may still be active on a host that could not stop it',
+  [CHANGE.nothingLeftBehind]: undefined,
   [CHANGE.up]: undefined,
   [CHANGE.archiveWorks]: undefined,
 };

@@ -56,8 +56,8 @@ export interface ScriptReport {
   readonly output?: string | undefined;
 }
 
-/** How the deadman has taken a service down. */
-export type TakenDown = 'demoted' | 'suspended' | 'stopped' | 'killed';
+/** How the deadman has taken a service down. `stop-failed`: it was killed, but may still be active (L1). */
+export type TakenDown = 'demoted' | 'suspended' | 'stopped' | 'killed' | 'stop-failed';
 
 /** What has happened to the processes of a service. */
 export type ScriptEvent =

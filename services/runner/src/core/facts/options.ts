@@ -15,6 +15,8 @@ export interface RunnerOptions {
   readonly demoteGrace: Duration;
   /** S4: how long a primary stays suspended at most. Absent or 0: none is suspended. */
   readonly suspendFor?: Duration | undefined;
+  /** L2: whether a watchdog or a fence hook is set up. Absent: no. */
+  readonly hasFence?: boolean | undefined;
   /** The number of this host's processors. More of them let more scripts start at once. Absent: 2. */
   readonly processors?: number | undefined;
   readonly statusInterval: Duration;

@@ -94,6 +94,16 @@ export interface CheckRecord {
   readonly pastFailure: string;
 }
 
+/**
+ * L1: a service that may still be active because its stop has failed. `new`: it gets a second try after its
+ * kill. `held`: that has failed too. `abandoned`: its host has given up the role without it (L2).
+ */
+export interface Leftover {
+  readonly stage: 'new' | 'held' | 'abandoned';
+  /** How its last script has ended, with the last line of the output. */
+  readonly failure: string;
+}
+
 /** The stored fields of a `Service`, where they are described. */
 export interface ServiceRecord {
   readonly definition: ServiceDefinition;
@@ -110,6 +120,8 @@ export interface ServiceRecord {
   readonly running: RunRecord | undefined;
   /** F3: whether a lost lease demotes it although it is not `promoted`. */
   readonly mayRunByHand?: boolean;
+  /** Absent: no stop has failed, or a later script has succeeded. */
+  readonly leftover?: Leftover | undefined;
   /** Set while the state of the service is unknown. */
   readonly doubt?: InDoubtStep | undefined;
   /** The last master that was passed to the service's scripts. Absent: none. */
@@ -132,6 +144,11 @@ export interface ServiceRecord {
   readonly hasOnlyProcesses?: boolean;
   /** Absent: it is not suspended. */
   readonly suspension?: SuspensionStage | undefined;
+}
+
+/** M2: whether a service keeps its host from releasing its epoch: it is promoted, or its stop has failed (L1). */
+export function mayBeActive({ promoted, leftover }: Pick<ServiceRecord, 'promoted' | 'leftover'>) {
+  return promoted || (leftover !== undefined && leftover.stage !== 'abandoned');
 }
 
 export interface RecoveryRecord {

@@ -193,14 +193,15 @@ test('M2: a killed service counts as promoted until stop has run, since an addre
   t.false(trial.report?.promoted);
 });
 
-test('M2: if stop fails too, the service counts as demoted after the next kill', (t) => {
+test('M2: if stop fails too, it runs once more after the next kill', (t) => {
   const trial = Trial.master(WEB);
   trial.pass(1_600 + 700);
   trial.feed({ kind: 'killed', service: 'web' });
   trial.endAs('web', { kind: 'signalled', signal: 'SIGKILL' });
   t.deepEqual(killed(trial.endAs('web', { kind: 'exited', code: 1 })), ['web']);
-  t.true(trial.report?.promoted);
   trial.feed({ kind: 'killed', service: 'web' });
+  t.true(trial.report?.promoted);
+  trial.finish();
   t.false(trial.report?.promoted);
 });
 

@@ -9,7 +9,7 @@ import type { Effect, Say } from '../facts/effect.ts';
 import type { Input, KillReach } from '../facts/input.ts';
 import type { OwnLease } from '../lease/own-lease.ts';
 import type { ServiceFailure } from '../service/failure-recovery.ts';
-import { hasOnlyProcesses } from '../service/only-processes.ts';
+import { isEndedBy } from '../service/only-processes.ts';
 import type { Supervision } from '../service/supervision.ts';
 import { type MarginReport, Margins } from './margins.ts';
 
@@ -55,7 +55,7 @@ export class LostLeaseSteps {
 
   /** Whether a service may still act as master. */
   get #needsFence(): boolean {
-    return this.#supervision.services.some((one) => one.promoted && !this.#ended.has(one.name));
+    return this.#supervision.services.some((one) => one.mayBeActive && !this.#ended.has(one.name));
   }
 
   /** Whether the deadman takes services down, or may do so: then this process runs no scripts and kills nothing. */
@@ -140,8 +140,7 @@ export class LostLeaseSteps {
   /** Notes a service of which a kill has left nothing. */
   onKilled(name: string, reach: KillReach | undefined): void {
     const service = this.#supervision.services.find((one) => one.name === name);
-    if (service === undefined || reach === undefined) return;
-    if (reach === 'server' || hasOnlyProcesses(service)) this.#ended.add(name);
+    if (service !== undefined && isEndedBy(reach, service)) this.#ended.add(name);
   }
 
   /** Applies the deadman's result. Returns the failures of the services that the deadman had to kill. */
@@ -177,6 +176,13 @@ export class LostLeaseSteps {
     if (!this.#ownLease.cutOff(now)) return;
     this.#margins.overtaken(this.#ownLease.record.epoch);
     this.#begin(now);
+  }
+
+  /** L2: ends the lease at once, so that the steps lead to the reset of this host. */
+  giveUp(now: Instant): void {
+    const { epoch } = this.#ownLease.record;
+    this.cutOff(epoch, now);
+    this.#claim(epoch, false);
   }
 
   /** Ends the lease of `epoch` now, because it is over by the deadman's clock, which is coarser. */

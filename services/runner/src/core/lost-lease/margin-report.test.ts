@@ -2,18 +2,9 @@
 // scripts has checked that.
 import { lostLeaseIn } from '@koi/lib/protocol/earlier-sentences';
 import test from 'ava';
-import { definition, killed, logged, Trial } from '../runner-core.fixture.ts';
+import { definition, logged, Trial } from '../runner-core.fixture.ts';
 
 const NOT_KNOWN = /; whether web is down is not known: it has no script that takes it down/;
-
-test('M4: if a service without a stop script was killed, nobody knows whether it is down', (t) => {
-  const trial = Trial.master({ ...definition('web'), missing: ['stop'] });
-  const effects = [...trial.pass(1_600 + 700)];
-  t.deepEqual(killed(effects), ['web']);
-  effects.push(...trial.end('web'), ...trial.end('web'));
-  t.regex(logged(effects), /epoch 1: down 700 ms after the lease ended, 300 ms before/);
-  t.regex(logged(effects), NOT_KNOWN);
-});
 
 test('M4: a demote script that succeeds proves that the service is down, even without a stop script', (t) => {
   const trial = Trial.master({ ...definition('web'), missing: ['stop'] });
@@ -54,7 +45,7 @@ for (const [down, margin, late] of [
   [1_040, 40, true],
 ] as const) {
   test(`M4: down after ${down} ms: the fields and the sentence for earlier releases agree`, (t) => {
-    const trial = Trial.master({ ...definition('web'), missing: ['stop'] });
+    const trial = Trial.master(definition('web'));
     trial.pass(1_600 + down);
     trial.end('web');
     trial.feed({ kind: 'killed', service: 'web' });

@@ -38,17 +38,19 @@ export class Margins {
       if (this.#lostEpoch !== epoch) this.#late = undefined;
       this.#lostEpoch = epoch;
       if (now >= demoteAt + demoteGrace)
-        this.#late ??= services.services.filter(({ promoted }) => promoted).map(({ name }) => name);
+        this.#late ??= services.services.filter((one) => one.mayBeActive).map(({ name }) => name);
       return undefined;
     }
     const down = Math.min(now, this.#downAt) - demoteAt;
     this.#downAt = NEVER;
     if (this.#lostEpoch !== epoch || this.#reportedEpoch === epoch) return undefined;
     this.#reportedEpoch = epoch;
-    const { margin, late, clause } =
+    const left = services.services.filter(({ leftover }) => leftover).map(({ name }) => name);
+    const timed =
       epoch === this.#overtakenEpoch ? withoutMargin(down) : withMargin(down, demoteGrace);
+    const { margin, late, clause } = left.length > 0 ? withLeftovers(left) : timed;
     const frozen = services.suspended.map((name) => `; ${name} was only suspended`).join('');
-    const names = this.#late ?? [];
+    const names = (this.#late ?? []).filter((name) => !left.includes(name));
     const isPartlyLate = late && names.length > 0 && names.length < services.services.length;
     const culprits = isPartlyLate ? `; late: ${names.join(', ')}` : '';
     const summary = `${clause}${culprits}${frozen}${describeUnseen(services.unseen)}`;
@@ -79,6 +81,12 @@ function withMargin(down: Duration, demoteGrace: Duration) {
 function withoutMargin(down: Duration) {
   const took = `down ${describeDuration(down)} after it heard of its successor`;
   const clause = `${took}, which may have been promoted long before`;
+  return { margin: undefined, late: true, clause };
+}
+
+/** L2: describes a takedown that has not succeeded. */
+function withLeftovers(names: readonly string[]) {
+  const clause = `${names.join(', ')} could not be stopped, and may still be active`;
   return { margin: undefined, late: true, clause };
 }
 

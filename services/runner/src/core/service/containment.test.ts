@@ -120,6 +120,7 @@ test('F3: after a failed stop nothing starts and nothing is released until the k
   scriptsAfter(trial, () => trial.assign({ release: 1 }));
   t.is(trial.report?.released, 0);
   trial.feed({ kind: 'killed', service: 'app' });
+  trial.finish();
   t.is(trial.report?.released, 1);
 });
 

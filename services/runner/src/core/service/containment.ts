@@ -132,6 +132,13 @@ export class Containment {
     return isRepeated ? 'repeated' : 'contained';
   }
 
+  /** L3: restarts a service whose planned demotion has failed, because its host stays master. */
+  restartAtOnce(service: Service, now: Instant): void {
+    // Its status comes first: a start may fail for the same reason as its stop.
+    service.requireProof();
+    this.#restartAfter(service, 0, now);
+  }
+
   #restartAfter({ restarts }: Service, pause: Duration, now: Instant): void {
     restarts.stage = 'failed';
     restarts.dueAt = now + pause;

@@ -67,7 +67,7 @@ test('if stop fails, the service is killed and its failed script runs, but not a
   t.is(trial.stateOf('web'), 'failed');
 });
 
-test('a failed service whose stop fails too is killed, and then no longer counts as promoted', (t) => {
+test('a failed service whose stop fails too is killed, and counts as promoted until its next stop has succeeded', (t) => {
   const trial = Trial.master(WEB);
   trial.folder(WEB);
   trial.end('web', 1);
@@ -75,7 +75,9 @@ test('a failed service whose stop fails too is killed, and then no longer counts
   t.deepEqual(killed(trial.end('web', 1)), ['web']);
   t.is(trial.stateOf('web'), 'failed');
   t.true(trial.report?.promoted);
-  trial.feed({ kind: 'killed', service: 'web' });
+  t.deepEqual(begun(trial.feed({ kind: 'killed', service: 'web' })), ['web stop']);
+  t.true(trial.report?.promoted);
+  trial.end('web');
   t.false(trial.report?.promoted);
 });
 

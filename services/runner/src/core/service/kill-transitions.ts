@@ -1,17 +1,30 @@
 // Changes the state of a service that goes down without koi-runner's scripts: by a kill, or by koi-deadman (M4).
-import type { TakenDown } from '../facts/input.ts';
+import type { KillReach, TakenDown } from '../facts/input.ts';
+import { beginSecondTry } from './leftover.ts';
+import { isEndedBy } from './only-processes.ts';
 import type { Service } from './service.ts';
+
+/** The outcome whose change of state applies. */
+const LIKE = {
+  demoted: 'demoted',
+  suspended: 'demoted',
+  stopped: 'stopped',
+  killed: 'killed',
+  'stop-failed': 'killed',
+} as const;
 
 /**
  * Updates the state of a service that koi-deadman has demoted, suspended, stopped or killed in place of this process.
  */
 export function applyDeadmanOutcome(service: Service, outcome: TakenDown): void {
-  applyTakedown(service, outcome === 'suspended' ? 'demoted' : outcome);
+  const failure = service.leftover?.failure ?? 'its stop has failed under koi-deadman';
+  service.leftover = outcome === 'stop-failed' ? { stage: 'held', failure } : undefined;
+  applyTakedown(service, LIKE[outcome]);
   // The scripts of a service that has failed meanwhile end the suspension.
   if (outcome === 'suspended' && service.state === 'started') service.suspend();
 }
 
-function applyTakedown(service: Service, outcome: Exclude<TakenDown, 'suspended'>): void {
+function applyTakedown(service: Service, outcome: (typeof LIKE)[TakenDown]): void {
   // The deadman has ended the running script, or has waited for it without reporting the result.
   const stopping = service.running?.action === 'stop' && outcome === 'demoted';
   service.running = undefined;
@@ -59,19 +72,22 @@ export function beginKill(service: Service, text: string): boolean {
 
 /**
  * Updates the state of a killed service once none of its processes is left. It no longer counts as promoted, unless its
- * stop script still has to succeed or its state is unknown.
+ * stop script still has to succeed or its state is unknown. L1: after a failed stop it may still be active, unless the
+ * kill has reached all of it.
  */
-export function endKill(service: Service): void {
+export function endKill(service: Service, reach?: KillReach): void {
   if (!service.killing) return;
   service.killing = false;
   // M2: an address or a mount has no process to kill, so the result of its stop script decides.
   // M6: if the record was lost, nobody knows which processes belonged to it.
   if (isStopAhead(service) || (service.inDoubt && !service.removed)) return;
+  if (isEndedBy(reach, service)) service.leftover = undefined;
+  if (beginSecondTry(service)) return;
   service.promoted = false;
   // A service without a failure was killed because it had left the services directory. It may have returned since.
   if (service.state !== 'failing' || service.failure !== '') return;
   service.state = 'stopped';
-  service.begun = false;
+  service.begun = service.leftover !== undefined;
   service.ceiling = 'promoted';
 }
 

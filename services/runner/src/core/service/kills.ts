@@ -1,5 +1,6 @@
 // Kills services: at once if their time is over, or as soon as the deadman allows it if a script has failed (M4).
 import type { Effect, Say } from '../facts/effect.ts';
+import type { KillReach } from '../facts/input.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import { beginKill, endKill, isKillUnfinished } from './kill-transitions.ts';
 import type { Service } from './service.ts';
@@ -65,13 +66,14 @@ export class Kills {
     }
   }
 
-  onKilled(name: string): void {
+  onKilled(name: string, reach: KillReach | undefined): void {
     const service = this.#list.find(name);
     if (service === undefined) return;
     const { promoted } = service;
-    endKill(service);
+    endKill(service, reach);
     if (!promoted) return;
-    const left = service.promoted ? 'its stop script must succeed too' : 'it is not promoted';
+    const isOpen = service.promoted || service.leftover !== undefined;
+    const left = isOpen ? 'its stop script must succeed too' : 'it is not promoted';
     this.#say('info', `${name}: no process of it is left, ${left}`);
   }
 

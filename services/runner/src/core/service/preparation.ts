@@ -37,6 +37,12 @@ export class Preparation {
     this.#declineWith(switchover, text);
   }
 
+  /** L3: declines the switchover, if there is one, because a service cannot be taken down. */
+  giveUp(reason: string): void {
+    if (this.#switchover && this.declined === undefined)
+      this.#declineWith(this.#switchover, reason);
+  }
+
   /**
    * Updates `keepsRole` and `declined`. `isAnnounced`: whether proxies were asked to hold their clients, who should not
    * wait for the successor as well.

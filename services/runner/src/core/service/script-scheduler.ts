@@ -7,6 +7,7 @@ import type { RunnerRecord } from '../facts/record.ts';
 import type { DataRound } from './data-round.ts';
 import type { FailedDatabase } from './failed-database.ts';
 import { LeavingStandby } from './leaving-standby.ts';
+import { cleanupStep, isCleaningUp, isSecondTry, SECOND_TRY_MAX } from './leftover.ts';
 import {
   isPreparing,
   isWaitingPrimary,
@@ -194,6 +195,7 @@ export class ScriptScheduler {
       return false;
     }
     const step =
+      cleanupStep(service, others, orders) ??
       permittedStep(service, others, orders, this.goingDown) ??
       masterChangedStep(service, orders) ??
       proxyStep(service, orders) ??
@@ -217,8 +219,15 @@ export class ScriptScheduler {
     if (action === 'master-changed') service.knownMaster = orders.follows;
     if (action === 'before-switchover' || action === 'master-promoted')
       service.knownNews = notificationKeyOf(orders);
-    if (action !== 'status') this.#say('info', `${service.name}: ${action}: ${step.reason}`);
-    const timeout = timeoutOf(action, service.definition, this.#options);
+    const isCleanup = isCleaningUp(service);
+    const isAwaited = isSecondTry(service);
+    if (action !== 'status' && !isCleanup)
+      this.#say('info', `${service.name}: ${action}: ${step.reason}`);
+    const timeout = Math.min(
+      timeoutOf(action, service.definition, this.#options),
+      isAwaited ? SECOND_TRY_MAX : NEVER,
+    );
+    const isTimeSet = isAwaited || isTimeoutSet(action, service.definition, this.#options);
     const isHurried = this.#failedDatabase.hurries(service);
     const time = Math.min(
       timeout,
@@ -236,8 +245,9 @@ export class ScriptScheduler {
         ...(action === 'status' && isWaitingPrimary(service, orders) && { state: 'master' }),
         time,
         ...(isHurried && { isHurried }),
-        ...(isTimeoutSet(action, service.definition, this.#options) && { isTimeSet: true }),
-        promoted: service.promoted,
+        ...(action === 'failed' && orders.reason === 'lost-lease' && { isUrgent: true }),
+        ...(isTimeSet && { isTimeSet }),
+        promoted: service.promoted || isCleanup,
         ...(service.isProxy && { masterPromoted: orders.proxies.promoted }),
         ...(service.held && { held: service.held }),
         reason,

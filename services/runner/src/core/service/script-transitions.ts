@@ -4,6 +4,14 @@ import type { Instant } from '@koi/lib/base/time';
 import type { ScriptEnd, ScriptReport } from '../facts/input.ts';
 import type { Action } from '../facts/service-definition.ts';
 import {
+  endCleanup,
+  endsLeftover,
+  isCleaningUp,
+  isEmptyStop,
+  markLeftover,
+  transitionOfLeftover,
+} from './leftover.ts';
+import {
   describeEnd,
   type Outcome,
   outcomeOf,
@@ -39,6 +47,7 @@ export function beginScript(
   }
   if (action === 'promote') {
     service.promoted = true;
+    service.awaitsReadiness = false;
     service.suspension = undefined;
     service.epoch = epoch;
     // The service follows no master now, so it must be notified of the next one, even if it has followed that one
@@ -65,10 +74,16 @@ export function endScript(
   const action = service.running?.action ?? 'status';
   const { state: before, promotable: wasPromotable, proven: wasProven } = service;
   let outcome = outcomeOf(action, end, reported);
+  const isCleanup = isCleaningUp(service);
   service.running = undefined;
   const isRefusal = outcome === 'declined' && !mayDecline;
-  const text = isRefusal ? `promote has declined: ${reported.declined}` : describeEnd(action, end);
-  if (isRefusal) outcome = 'failed';
+  const isEmpty = isEmptyStop(service, action);
+  let text = isRefusal ? `promote has declined: ${reported.declined}` : describeEnd(action, end);
+  if (isEmpty) text = 'it has no stop script';
+  if (isRefusal || isEmpty) outcome = 'failed';
+  const failure = withLastLine(text, reported.output);
+  if (isCleanup) return endCleanup(service, end, outcome, { text, failure });
+  if (endsLeftover(service, action, outcome)) service.leftover = undefined;
   if (outcome === 'declined' && service.probation) service.probation.declines += 1;
   const telling = !PROVES_NOTHING.has(action) && outcome !== 'cut-short' && outcome !== 'unknown';
   service.proven ||= !maintenance && telling;
@@ -84,7 +99,12 @@ export function endScript(
   }
   service.suspension = undefined;
   const removal = endOfRemoved(service, action, outcome, text);
-  if (removal !== undefined) return removal;
+  if (removal !== undefined) {
+    if (end.kind !== 'gone' && end.kind !== 'not-started')
+      markLeftover(service, failure, end.kind === 'timed-out');
+    else service.leftover = undefined;
+    return removal;
+  }
   if (action === 'before-demote') return nothing;
   if (action === 'before-switchover' || action === 'master-promoted') {
     if (end.kind === 'cut-short') service.knownNews = undefined;
@@ -110,7 +130,10 @@ export function endScript(
     service.promoted = false;
   const isLast = action === 'stop' && (service.remaining[0] !== 'stop' || outcome === 'succeeded');
   if (before === 'failing' && service.remaining.length > 0 && !isLast) return nothing;
-  const row = transitionInDoubt(service.doubt, before, outcome) ?? TRANSITIONS[before][outcome];
+  const row =
+    transitionInDoubt(service.doubt, before, outcome) ??
+    transitionOfLeftover(service, outcome) ??
+    TRANSITIONS[before][outcome];
   if (row === undefined) return nothing;
   // If stop ran first, the failed script still has to run.
   service.state = service.remaining.length > 0 && before === 'failing' ? before : row.next;
@@ -130,11 +153,12 @@ export function endScript(
   if (outcome === 'found-promoted') service.epoch = before === 'promoted' ? service.epoch : 0;
   if (outcome === 'found-promoted' && before !== 'promoted') service.check.onStartByHand();
   const failed = row.next === 'failing';
-  if (failed) service.fail(withLastLine(text, reported.output), row.remaining ?? []);
+  if (failed) service.fail(failure, row.remaining ?? []);
   const isSuspended = reported.isSuspended && before === 'demoting' && outcome === 'succeeded';
   if (isSuspended && !wasEnding) service.suspend();
   const { reason, kill = false } = row;
   service.killing ||= kill;
+  if (kill) markLeftover(service, failure, end.kind === 'timed-out');
   return { text, reason, moved: service.state !== before, failed, kill };
 }
 

@@ -93,8 +93,9 @@ export class ServiceList {
   /** Drops removed services that are down. */
   dismiss(): void {
     const gone = this.all.filter(
-      ({ removed, state, running, promoted, mayRunByHand }) =>
+      ({ removed, state, running, promoted, mayRunByHand, leftover }) =>
         removed &&
+        leftover === undefined &&
         running === undefined &&
         !promoted &&
         !mayRunByHand &&

@@ -1,6 +1,7 @@
 // Describes a service in reports to the leader, and the results of its scripts in the log.
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import type { ReplicationReport } from '@koi/lib/protocol/in-sync-set';
+import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { PROBATION_CHECK, RUNNING_CHECK, type ServiceReport } from '@koi/lib/protocol/report';
 import { CHECKS_MAX, type Check, describeCheck } from '@koi/lib/protocol/service-health';
 import type { Say } from '../facts/effect.ts';
@@ -76,6 +77,9 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
   const { probation, complaint, hasData } = service;
   const { remark, onFailure, status } = service.definition;
   const checks: Check[] = [];
+  const { leftover, wanted } = service;
+  if (leftover !== undefined && leftover.stage !== 'new' && wanted !== 'promoted')
+    checks.push({ name: DOWN_CHECK, result: 'failed', text: leftover.failure });
   const cause = probation && !probation.hasStoodBy ? complaint || probation.failure : '';
   if (cause !== '') {
     const text = `it has never worked on this host, whose other services continue: ${cause}`;

@@ -4,7 +4,14 @@ import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { FailurePolicy, StatusRule } from '@koi/lib/base/service-action';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import type { ServiceState } from '@koi/lib/protocol/report';
-import type { InDoubtStep, Level, ServiceRecord, SuspensionStage } from '../facts/record.ts';
+import {
+  type InDoubtStep,
+  type Leftover,
+  type Level,
+  mayBeActive,
+  type ServiceRecord,
+  type SuspensionStage,
+} from '../facts/record.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
 import { CheckState } from './check-state.ts';
 import { pendingSettings, settingsInForce, settingsOf } from './held-settings.ts';
@@ -30,6 +37,13 @@ export class Service {
   promoted = false;
   /** F3: whether it is down on the master, and may be started by hand unseen. See start-by-hand.ts. */
   mayRunByHand = false;
+  /** L1: set while it may still be active because its stop has failed. See leftover.ts. */
+  leftover: Leftover | undefined;
+  isCleanupDue = false;
+  /** L3: whether its planned demotion has failed, and its host may yet stay master. */
+  isDemotionHeld = false;
+  /** L3: whether its next promotion waits until it is promotable, since no election has checked that. */
+  awaitsReadiness = false;
   promotable = false;
   /** A sentence about its failure. Empty: it has not failed, or that is forgotten. */
   failure = '';
@@ -136,6 +150,7 @@ export class Service {
       epoch: this.epoch,
       running: running && { run: running.run, action: running.action, since: running.since },
       ...(this.mayRunByHand && { mayRunByHand: true }),
+      ...(this.leftover && { leftover: this.leftover }),
       ...(this.doubt && { doubt: this.doubt }),
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),
@@ -152,6 +167,11 @@ export class Service {
 
   get name(): string {
     return this.definition.name;
+  }
+
+  /** M2: whether it keeps its host from releasing its epoch. */
+  get mayBeActive(): boolean {
+    return mayBeActive(this);
   }
 
   /** M14: whether it passes clients on to the master. */
@@ -208,7 +228,7 @@ export class Service {
 
   /** Whether its host stays master although this service may be down. */
   get isContained(): boolean {
-    if (this.heldDecline !== undefined) return true;
+    if (this.heldDecline !== undefined || this.isDemotionHeld) return true;
     return this.isOptional || this.restarts.stage !== 'none' || this.isFailureHeld;
   }
 
@@ -222,7 +242,7 @@ export class Service {
   /** Whether it has a failure that takes all services of its host down. */
   get failsHost(): boolean {
     if (this.failure === '' || this.probation !== undefined) return false;
-    return this.restarts.stage === 'none' && !this.isFailureHeld;
+    return this.restarts.stage === 'none' && !this.isFailureHeld && !this.isDemotionHeld;
   }
 
   /** F4: whether the service has failed as master, and cannot prove a repair because its host is no longer master. */
@@ -381,8 +401,8 @@ export class Service {
     if (step?.action === 'promote' && this.isOptional && this.isUnfit) return undefined;
     if (step?.action === 'promote' && this.complaint !== '') return undefined;
     // Its host may have become master without it, while it was not ready.
-    if (step?.action === 'promote' && this.probation?.isNeeded && !this.promotable)
-      return undefined;
+    const mayBeUnready = this.probation?.isNeeded || this.awaitsReadiness;
+    if (step?.action === 'promote' && mayBeUnready && !this.promotable) return undefined;
     return rises && !this.proven ? undefined : step;
   }
 

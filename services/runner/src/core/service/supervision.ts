@@ -83,7 +83,7 @@ export class Supervision {
     return this.#scheduler.switchover;
   }
 
-  get preparation(): Pick<Preparation, 'keepsRole' | 'declined'> {
+  get preparation(): Pick<Preparation, 'keepsRole' | 'declined' | 'giveUp'> {
     return this.#scheduler.preparation;
   }
 
@@ -153,9 +153,9 @@ export class Supervision {
     return earliest(...parts.map(({ deadline }) => deadline), ...statuses);
   }
 
-  /** M2: whether anything is or may be promoted. */
+  /** M2: whether anything is or may be promoted, or may still be active after a failed stop (L1). */
   get promoted(): boolean {
-    return this.services.some(({ promoted }) => promoted);
+    return this.services.some(({ mayBeActive }) => mayBeActive);
   }
 
   /** S1: the names of the services whose primaries are frozen, and wait for a new lease. */
@@ -166,7 +166,7 @@ export class Supervision {
   /** M4: the names of services that may not be down, because no script has checked that. */
   get unseen(): readonly string[] {
     return this.services
-      .filter(({ state, definition }) => isTakedownUnverified(state, definition))
+      .filter(({ definition }) => isTakedownUnverified(definition))
       .map(({ name }) => name);
   }
 
@@ -275,17 +275,21 @@ export class Supervision {
     if (service === undefined || !service.promoted) return undefined;
     if (outcome === 'demoted') explainKill(this.#say, service);
     applyDeadmanOutcome(service, outcome);
-    this.#say('warn', `${name}: the deadman has ${outcome} it, it is ${service.state}`);
-    if (outcome !== 'killed') return undefined;
+    const deed = outcome === 'stop-failed' ? 'failed to stop' : outcome;
+    this.#say('warn', `${name}: the deadman has ${deed} it, it is ${service.state}`);
+    if (outcome !== 'killed' && outcome !== 'stop-failed') return undefined;
     return { service: name, action: 'demote', text: service.failure };
   }
 
   /**
    * Makes a status due for each service that has no interval of its own and has not asked for a pause. Also queues
-   * unfinished kills again.
+   * unfinished kills and cleanups again.
    */
   demandStatus(now: Instant): void {
-    for (const service of this.services) service.status.demandRound(now);
+    for (const service of this.services) {
+      service.status.demandRound(now);
+      service.isCleanupDue = service.leftover !== undefined;
+    }
     this.kills.repeatUnfinished();
   }
 
@@ -304,7 +308,11 @@ export class Supervision {
 
   /** Demotes all promoted services from now on, even in maintenance. */
   goDown(): void {
-    for (const service of this.services) assumeStartByHand(service);
+    for (const service of this.services) {
+      // L1: a service whose stop has failed gets another try, in the same way.
+      service.mayRunByHand ||= service.mayBeActive;
+      assumeStartByHand(service);
+    }
     if (this.promoted) this.#scheduler.goingDown = true;
   }
 
@@ -313,6 +321,8 @@ export class Supervision {
     const services = this.#uncontained;
     // During a kill, old processes may still run, and the service must not start again next to them.
     if (services.some(({ state, killing }) => state === 'failing' || killing)) return false;
+    // L2: a host that fails does not come back before it has given up its role.
+    if (services.some(({ mayBeActive, promoted }) => mayBeActive && !promoted)) return false;
     return services.some(({ state }) => state === 'failed');
   }
 

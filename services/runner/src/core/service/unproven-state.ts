@@ -25,10 +25,10 @@ export function promotable({ missing = [] }: ServiceDefinition): boolean {
  * M4: whether a service that was promoted may still be active, because no script has checked that. A missing script
  * counts as a success, but has checked nothing. A kill ends only processes, not an address, a mount or a systemd unit.
  */
-export function isTakedownUnverified(state: ServiceState, definition: ServiceDefinition): boolean {
+export function isTakedownUnverified(definition: ServiceDefinition): boolean {
   const { missing = [], disabled } = definition;
-  if (disabled || !promotable(definition) || !missing.includes('stop')) return false;
-  return missing.includes('demote') || state === 'failing' || state === 'failed';
+  if (disabled || !promotable(definition)) return false;
+  return missing.includes('demote') && missing.includes('stop');
 }
 
 /** Returns the next script for a service whose state is unknown, or undefined if its status script has to run first. */

@@ -6,7 +6,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { KILL_SHARE } from '@koi/lib/config/lost-lease-times';
 import type { LeaseUpdate, ScriptEnvironment } from '../../core/facts/effect.ts';
 import type { Input, TakenDown } from '../../core/facts/input.ts';
-import type { RunnerRecord, ServiceRecord } from '../../core/facts/record.ts';
+import { mayBeActive, type RunnerRecord, type ServiceRecord } from '../../core/facts/record.ts';
 import { changePriority } from '../process/priority.ts';
 import type { ServiceTree } from '../process/process-tree.ts';
 import type { ScriptRunner } from '../script/script.ts';
@@ -38,6 +38,8 @@ export class DeadmanLink {
   #plans: ReadonlyMap<string, KeptPlan> | undefined;
   /** The services that have a real-time priority because they are taken down. */
   #raised: readonly WatchedService[] = [];
+  /** The epoch of that takedown. */
+  #raisedIn = 0;
 
   constructor(options: DeadmanLinkOptions) {
     this.#options = options;
@@ -74,6 +76,7 @@ export class DeadmanLink {
     this.#options.feed({ kind: 'demotion-claimed', epoch, by });
     if (by === 'deadman') return;
     this.#raised = this.#watched;
+    this.#raisedIn = epoch;
     // The scripts start first.
     setImmediate(() => changePriority('raise', treesOf(this.#raised)));
   }
@@ -87,7 +90,7 @@ export class DeadmanLink {
   #watch({ lease: { epoch, released }, services }: RunnerRecord): void {
     // A service that is promoted without ever having had a lease here is taken down by the core.
     const promoted =
-      epoch > released ? services.filter((one) => one.promoted || one.mayRunByHand) : [];
+      epoch > released ? services.filter((one) => mayBeActive(one) || one.mayRunByHand) : [];
     // Making a plan takes several file accesses, so only those of changed services are made again.
     const plans = new Map<string, KeptPlan>();
     let hasChanged = promoted.length !== this.#plans?.size;
@@ -103,7 +106,8 @@ export class DeadmanLink {
     this.#plans = plans;
     if (!hasChanged) return;
     this.#watched = [...plans.values()].flatMap(({ watched }) => watched);
-    if (this.#watched.length === 0) {
+    // A host may be elected again before its list has ever been empty.
+    if (this.#watched.length === 0 || epoch > this.#raisedIn) {
       changePriority('reset', treesOf(this.#raised));
       this.#raised = [];
     }

@@ -13,10 +13,17 @@ import {
 import { readText } from '../process/text-file.ts';
 
 /**
- * `stopped`: a stop script of koi-runner was running and succeeded. `killed`: its processes are gone, but its
- * stop script failed. `left`: it was still up at the end of demoteGrace.
+ * `stopped`: a stop script of koi-runner was running and succeeded. `killed`: its stop script failed, but it
+ * had nothing but processes, which are gone. `stop-failed`: the same for any other service, which may still be active.
+ * `left`: it was still up at the end of demoteGrace.
  */
-export type DeadmanOutcome = 'demoted' | 'stopped' | 'killed' | 'killed-and-stopped' | 'left';
+export type DeadmanOutcome =
+  | 'demoted'
+  | 'stopped'
+  | 'killed'
+  | 'killed-and-stopped'
+  | 'stop-failed'
+  | 'left';
 
 export interface DeadmanResult {
   readonly epoch: number;

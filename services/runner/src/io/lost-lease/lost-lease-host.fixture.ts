@@ -111,7 +111,10 @@ const world: ByKind<Effect> = {
   exit: () => process.exit(0),
   log: ({ text }) => note(text),
 };
-const core = new Runner({ ...OPTIONS, heartbeat, demoteGrace, statusInterval: 300 }, clock.now());
+const core = new Runner(
+  { ...OPTIONS, heartbeat, demoteGrace, statusInterval: 300, hasFence: true },
+  clock.now(),
+);
 const loop = createLoop<Input, Effect>({ core, clock, world, onFault });
 await deadmanLink.deadman.open();
 loop.start();

@@ -17,6 +17,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { keepLogs } from '@koi/lib/base/kept-logs.fixture';
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
+import { readScheduling } from '@koi/lib/daemon/scheduling';
 import { readBootId, uptime } from '@koi/lib/loop/uptime';
 import type { ExecutionContext } from 'ava';
 import type { ServiceRecord } from '../../core/facts/record.ts';
@@ -75,6 +76,8 @@ export interface Account {
   readonly notes: readonly Note[];
   readonly fates: Readonly<Record<string, Fate>>;
   readonly log: string;
+  /** The scheduling policy and the cgroup of the process that a script has named in the file `daemon`. */
+  readonly daemon: { readonly isRealTime: boolean | undefined; readonly cgroup: string };
   /** Whether koi-deadman still runs. */
   readonly isWatched: boolean;
   /** Whether koi-watchdog would have stopped its timer. */
@@ -112,6 +115,10 @@ export async function loseLease(t: ExecutionContext, loss: Loss, by: Undertaker)
       }),
     fates: by === 'koi-runner' ? fatesByRunner(stateDirectory) : fatesByDeadman(stateDirectory),
     log: read('log'),
+    daemon: {
+      isRealTime: readScheduling(Number(read('daemon')))?.realTime,
+      cgroup: readText(`/proc/${Number(read('daemon'))}/cgroup`),
+    },
     isDown: existsSync(join(stateDirectory, 'deadman/down.1')),
     isWatched: deadman !== undefined && findLiving(deadman) !== undefined,
   };
@@ -123,8 +130,8 @@ function deadmanOf(stateDirectory: string): ProcessIdentity | undefined {
 
 function fatesByRunner(stateDirectory: string): Account['fates'] {
   const fates = servicesIn(stateDirectory).map(
-    ({ definition: { name }, promoted, failure }): [string, Fate] => {
-      if (promoted) return [name, 'left'];
+    ({ definition: { name }, promoted, leftover, failure }): [string, Fate] => {
+      if (promoted || leftover !== undefined) return [name, 'left'];
       return [name, failure === '' ? 'down' : 'failed'];
     },
   );
@@ -134,7 +141,7 @@ function fatesByRunner(stateDirectory: string): Account['fates'] {
 function fatesByDeadman(stateDirectory: string): Account['fates'] {
   const result = parseResult(readText(join(stateDirectory, 'deadman/result')));
   const fates = (result?.services ?? []).map(({ name, outcome }): [string, Fate] => {
-    if (outcome === 'left') return [name, 'left'];
+    if (outcome === 'left' || outcome === 'stop-failed') return [name, 'left'];
     return [name, outcome.startsWith('killed') ? 'failed' : 'down'];
   });
   return Object.fromEntries(fates);

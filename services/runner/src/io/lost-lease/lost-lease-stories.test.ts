@@ -40,6 +40,8 @@ interface Story extends Omit<Loss, 'demoteGrace'> {
   readonly missing?: Missing;
   /** The events that happen once; within a part they happen in this order. */
   readonly happens: Readonly<Partial<Record<Part, readonly string[]>>>;
+  /** Whether the hook must be called, at any time. */
+  readonly isFenced?: boolean;
   /** Events that must not happen. */
   readonly never?: RegExp;
   /** A log line of the program that takes the services down. */
@@ -160,6 +162,19 @@ printf '/${BESIDE}\\n' >>"$KOI_TELL/cgroups"`,
     never: /hook/,
     fates: { web: 'failed' },
   },
+  'L1: if the demote and the stop fail, the hook is called, although the kill finds nothing': {
+    services: { disk: { demote: 'exit 32', stop: 'exit 32' }, web: { demote: WORKS } },
+    happens: { 'before the kill': ['web demote end'] },
+    says: /(still promoted|not gone .*: disk \(stop-failed\))/,
+    fates: { disk: 'left', web: 'down' },
+    isFenced: true,
+  },
+  'L1: without a stop script, the demote runs again after the kill': {
+    services: { disk: { demote: 'mkdir "$KOI_TELL/tried" && exit 32; note again' } },
+    happens: { 'before the kill': ['disk demote again'] },
+    never: /hook/,
+    fates: { disk: 'failed' },
+  },
   'if the demote fails and the stop hangs, the hook is called': {
     services: {
       web: {
@@ -254,6 +269,7 @@ for (const [what, story] of Object.entries(stories)) {
       t.true(survived < fence, `${survived}`);
       if (never !== undefined) t.notRegex(told, never);
       t.regex(log, says);
+      if (story.isFenced) t.regex(told, /the hook/);
       // W1: the watchdog resets the host in the same cases.
       t.true(isDown !== told.includes('hook') || story.needsDeadman, log);
       for (const [name, fate] of Object.entries(fates)) t.is(account.fates[name], fate, log);
@@ -275,9 +291,25 @@ test('M16: koi-deadman demotes a service whose directory has gone, by its copy',
   t.like({ notes, fates }, { notes: [{ text: 'web demote 1' }], fates: { web: 'down' } }, log);
 });
 
+for (const by of ['koi-runner', 'koi-deadman'] as const) {
+  skipIfMissing(test.serial, missing)(
+    `${by}: a daemon that a demote has detached is in its service's cgroup, with a normal priority`,
+    async (t) => {
+      const demote = `setsid --fork sh -c 'echo $$ >../../daemon; exec sleep 60' >/dev/null 2>&1`;
+      const loss = { services: { web: { demote } }, demoteGrace: 1_000 };
+      const { daemon, fates, log } = await loseLease(t, loss, by);
+      t.is(fates['web'], 'down', log);
+      t.false(daemon.isRealTime);
+      t.regex(daemon.cgroup, /^0::.*koi-services-\w+\/web/m);
+    },
+  );
+}
+
 test('F3: koi-deadman demotes a service that pauses after its failure', async (t) => {
   const loss = {
-    services: { web: { promote: 'exit 1', failed: 'note end', demote: 'note "$KOI_REASON"' } },
+    services: {
+      web: { promote: 'exit 1', stop: ':', failed: 'note end', demote: 'note "$KOI_REASON"' },
+    },
     settings: 'failed: { failover: false }',
     until: 'web failed end',
     demoteGrace: 1_000,

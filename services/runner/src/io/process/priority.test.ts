@@ -32,7 +32,7 @@ const scripts: readonly (readonly [Action, TakedownReason | undefined, boolean])
   ['demote', 'lost-lease', true],
   ['stop', 'shutdown', false],
   ['stop', 'lost-lease', true],
-  ['failed', undefined, true],
+  ['failed', undefined, false],
 ];
 
 for (const [action, reason, hurries] of scripts) {
@@ -54,6 +54,24 @@ for (const [action, reason, hurries] of scripts) {
     t.deepEqual(await stage.ended(run), { kind: 'exited', code: 5 });
   });
 }
+
+test('a daemon that a lost-lease script has detached has a normal priority', async (t) => {
+  const stage = await Stage.open(t, { copied: true });
+  const text = `#!/bin/sh\necho "daemon $(setsid sh -c 'sleep 60 >/dev/null 2>&1 & echo $!')"\n`;
+  writeFileSync(join(stage.services, 'slow/demote'), text, { mode: 0o755 });
+  const reason = 'lost-lease' as const;
+  const environment = {
+    promoted: true,
+    state: 'standby' as const,
+    epoch: 0,
+    master: undefined,
+    reason,
+  };
+  await stage.ended(stage.run('slow', 'demote', { environment }));
+  const daemon = Number((await stage.line(/^daemon (\d+)$/))[1]);
+  t.teardown(() => process.kill(daemon, 'SIGKILL'));
+  t.false(readScheduling(daemon)?.realTime);
+});
 
 test('a service has a real-time priority while it is taken down', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'koi-priority-'));

@@ -102,7 +102,7 @@ export class ScriptRunner {
       if (environment.reason !== 'lost-lease') this.#agents.killIfStuck(order);
       const isOfAgent = plan.file === join(plan.environment['KOI_AGENT'] ?? '', action);
       const connection = isOfAgent ? this.#agents.connect(service) : undefined;
-      const isUrgent = action === 'failed' || environment.reason === 'lost-lease';
+      const isUrgent = environment.isUrgent === true || environment.reason === 'lost-lease';
       if (connection && !environment.resumes && needsNoScript(connection, action, plan.environment))
         this.#call(order, plan, connection, environment);
       else this.#begin(this.#follow(this.state.runs.create(order, plan), true), isUrgent);

@@ -182,7 +182,7 @@ test.serial(
     await host.ask({ kind: 'watch', services: [{ ...web, demote, stop }] });
     await host.ask({ kind: 'lease', epoch: 7, length: 200 });
     host.signal('SIGKILL');
-    t.deepEqual(await stage.outcomes(), { web: 'killed' });
+    t.deepEqual(await stage.outcomes(), { web: 'stop-failed' });
     t.is(findLiving(daemon), undefined);
     t.deepEqual(stage.story, []);
   },

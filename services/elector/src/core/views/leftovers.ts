@@ -1,0 +1,32 @@
+// L2, L3: names the services that may still be active on a host because their stop has failed, with the remedy.
+import { DOWN_CHECK, describeLeftover } from '@koi/lib/protocol/leftover';
+import type { Report } from '@koi/lib/protocol/report';
+import { failedChecks } from '../choice/failed-checks.ts';
+import type { RuleInput } from '../choice/rule-input.ts';
+import { type Charter, commandFor } from '../facts/charter.ts';
+
+/** Returns the sentences about each service that a host could not stop. */
+export function leftoversOn(host: string, report: Report | undefined): readonly string[] {
+  return failedChecks(report ?? { services: [] })
+    .filter(({ name }) => name === DOWN_CHECK)
+    .map(({ service, text }) => describeLeftover(service, host, text));
+}
+
+/** Returns these sentences for all hosts that are heard. Those of a master that waits also name the ways out. */
+export function leftoverReasons({ charter, roster, now }: RuleInput): readonly string[] {
+  return charter.runners.flatMap((host) => {
+    const entry = roster.get(host);
+    if (!roster.fresh(entry, now)) return [];
+    const waysOut = host === charter.master ? waysOutOf(host, charter) : '';
+    return leftoversOn(host, entry.report).map((text) => `${text}${waysOut}`);
+  });
+}
+
+/** L3: says how to end the wait of a master that an administrator has stopped or demoted. */
+function waysOutOf(master: string, charter: Charter): string {
+  const isStopped = charter.stopped.includes(master);
+  if (!isStopped && !charter.manual) return '';
+  const back = commandFor(charter, isStopped ? `start ${master}` : 'elect');
+  const force = commandFor(charter, 'promote --force HOST');
+  return `, and promotes no other host until then. ${back} lets ${master} serve again, and ${force} ends the wait`;
+}

@@ -1,0 +1,136 @@
+// L1: keeps track of a promoted service whose stop has failed. A kill ends its processes, but not a mount or an
+// address, so it may still be active until one of its scripts succeeds. `../failed-stops.ts` decides what the host does
+// meanwhile.
+import type { Duration } from '@koi/lib/base/time';
+import type { ServiceState } from '@koi/lib/protocol/report';
+import type { ScriptEnd } from '../facts/input.ts';
+import type { Action } from '../facts/service-definition.ts';
+import type { Orders, OtherServices } from './permission.ts';
+import type { Outcome, ScriptResult } from './script-outcome.ts';
+import type { Service } from './service.ts';
+import type { Step, Transition } from './transition.ts';
+
+/** The time limit of the second try, for which a failover or a switchover waits. */
+export const SECOND_TRY_MAX: Duration = 10_000;
+
+/** In these states, a demote or stop script is a cleanup: it changes no state, and its failure is no new one. */
+const CLEANUP_STATES: ReadonlySet<ServiceState> = new Set(['failed', 'stopped', 'started']);
+
+function lacks({ definition }: Service, action: Action): boolean {
+  return definition.missing?.includes(action) === true;
+}
+
+/**
+ * Whether only a script can show that a service is down. One without a demote script does the same on every host, and
+ * one whose state is unknown counts as promoted anyway (M6).
+ */
+function needsProof(service: Service): boolean {
+  return service.promoted && !service.inDoubt && !lacks(service, 'demote');
+}
+
+/** Whether a missing stop script has just counted as a success, although nothing has ended the promotion. */
+export function isEmptyStop(service: Service, action: Action): boolean {
+  return action === 'stop' && lacks(service, action) && needsProof(service);
+}
+
+/**
+ * Records that the script has failed that should have ended a service's promotion. `isLate`: it has only run out of
+ * time, so an earlier error says more.
+ */
+export function markLeftover(service: Service, failure: string, isLate = false): void {
+  const { leftover } = service;
+  if (!needsProof(service)) return;
+  service.leftover = leftover
+    ? {
+        stage: leftover.stage === 'new' ? 'held' : leftover.stage,
+        failure: isLate ? leftover.failure : failure,
+      }
+    : { stage: 'new', failure };
+}
+
+/**
+ * Lets a service whose stop has just failed run it once more after its kill, since its own processes may have been the
+ * obstacle. It stays promoted meanwhile. Returns false if it has had that try.
+ */
+export function beginSecondTry(service: Service): boolean {
+  const { leftover, promoted, remaining } = service;
+  if (leftover?.stage !== 'new' || !promoted) return false;
+  service.state = 'failing';
+  service.remaining = lacks(service, 'stop') ? [...remaining, 'demote'] : ['stop', ...remaining];
+  return true;
+}
+
+/** Whether the running script of a service is that second try. */
+export function isSecondTry({ running, leftover }: Service): boolean {
+  return isTakedown(running?.action) && leftover?.stage === 'new';
+}
+
+/** Whether the result of a script shows that nothing is left over: the service is down, or is the master's again. */
+export function endsLeftover(service: Service, action: Action, outcome: Outcome): boolean {
+  if (outcome !== 'succeeded') return false;
+  return action === 'promote' || (isTakedown(action) && !lacks(service, action));
+}
+
+const PROMOTE_AGAIN: Transition = {
+  next: 'started',
+  promotable: true,
+  begun: true,
+  reason: 'its status may show only what its stop has left, so it is promoted again',
+};
+
+/** L3: returns the special transition of a master's service whose stop has failed, or undefined if none applies. */
+export function transitionOfLeftover(service: Service, outcome: Outcome): Transition | undefined {
+  const { leftover, wanted, promoted } = service;
+  const isDue = leftover !== undefined && wanted === 'promoted' && !promoted;
+  return isDue && outcome === 'found-promoted' ? PROMOTE_AGAIN : undefined;
+}
+
+function isTakedown(action: Action | undefined): boolean {
+  return action === 'demote' || action === 'stop';
+}
+
+/** Whether the running script of a service is a cleanup. */
+export function isCleaningUp({ running, state }: Service): boolean {
+  return isTakedown(running?.action) && CLEANUP_STATES.has(state);
+}
+
+/**
+ * Returns the script that tries again to take down what may be left, if one is due. A master needs none: it promotes
+ * the service again, unless that was removed.
+ */
+export function cleanupStep(
+  service: Service,
+  { order }: OtherServices,
+  orders: Orders,
+): Step | undefined {
+  const { leftover, promoted, killing, state, removed, isCleanupDue } = service;
+  if (leftover === undefined || !isCleanupDue || promoted || killing) return undefined;
+  if (orders.scripts !== 'all' || orders.leaving || !CLEANUP_STATES.has(state)) return undefined;
+  if (orders.level === 'promoted' && !removed) return undefined;
+  // A standby keeps running.
+  const action = state === 'started' || lacks(service, 'stop') ? 'demote' : 'stop';
+  if (!order.mayAct(action, service)) return undefined;
+  return { action, during: state, reason: 'it may still be active' };
+}
+
+/** Applies the end of a cleanup. `text` says how it has ended, and `failure` adds the script's last line. */
+export function endCleanup(
+  service: Service,
+  end: ScriptEnd,
+  outcome: Outcome,
+  { text, failure }: { readonly text: string; readonly failure: string },
+): ScriptResult {
+  const { leftover, removed, state } = service;
+  const result = { text, reason: '', moved: false, failed: false, kill: false };
+  service.isCleanupDue = false;
+  // Nobody could repair the scripts of a service that has been removed together with them.
+  const isBeyondReach = removed && (end.kind === 'gone' || end.kind === 'not-started');
+  if (outcome === 'succeeded' || isBeyondReach) {
+    service.leftover = undefined;
+    service.begun &&= state === 'started';
+    const reason = isBeyondReach ? 'its scripts are gone' : 'nothing of it is active any more';
+    return { ...result, moved: true, reason };
+  }
+  if (leftover !== undefined && end.kind === 'exited') service.leftover = { ...leftover, failure };
+  return result;
+}
