@@ -84,8 +84,8 @@ export class InputRouter {
       this.#parts.supervision.demandStatusOf(service);
       this.#parts.checks.onStatusWanted(service, now);
     },
-    'check-ended': ({ run, problem }, now) => {
-      const promotion = this.#parts.checks.onEnded(run, problem, now);
+    'check-ended': (input, now) => {
+      const promotion = this.#parts.checks.onEnded(input.run, input, now);
       if (promotion)
         this.#parts.reporting.scriptClock.note(promotion.service, 'promote', promotion.took);
     },

@@ -37,6 +37,7 @@ import { describeFoundRecord, RecordStore } from './record-store.ts';
 import { CheckRunner } from './script/check-runner.ts';
 import { inBatches } from './script/event-batches.ts';
 import { FolderLock } from './script/folder-lock.ts';
+import { OutputSecrets } from './script/output-secrets.ts';
 import { type KnownScript, ScriptRunner } from './script/script.ts';
 import { groupDirectoriesOf } from './service-places.ts';
 import { TrialGate } from './trial-gate.ts';
@@ -102,6 +103,9 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   log[account.level](account.text);
   const objection = stateDiskWarning(stateDirectory);
   if (objection !== '') alarms.warn(objection);
+  const secrets = new OutputSecrets();
+  secrets.place(places);
+  const batches = inBatches(feed);
   const scripts = new ScriptRunner({
     cluster,
     node: name,
@@ -110,8 +114,9 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     stateDirectory,
     electors,
     tls: config.tls,
-    log: alarms,
-    ...inBatches(feed),
+    log: secrets.inLog(alarms),
+    ...batches,
+    tell: (event) => batches.tell(secrets.inEvent(event)),
   });
   scripts.place(places);
   const checks = new CheckRunner((service) => scripts.plans.checkPlaceOf(service), feed);
@@ -161,7 +166,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     const contents = await folder.read();
     fenceHook = canFence();
     if (contents.kind === 'folder') {
-      for (const one of [scripts, clients]) one.place(contents.services);
+      for (const one of [secrets, scripts, clients]) one.place(contents.services);
       options.loads.set(feed, contents.services);
       options.memory.keep(stateDirectory, takedownFiles(contents.services, fence));
     }

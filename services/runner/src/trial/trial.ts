@@ -153,7 +153,8 @@ export async function runTrial(
     const begun = performance.now();
     const attempt = async () => {
       checkStop = new AbortController();
-      const found = over || (await runCheck(check, scripts.checkPlace(), timeout, checkStop));
+      const found =
+        over || (await runCheck(check, scripts.checkPlace(), timeout, checkStop)).problem;
       if (over !== '') throw new Interruption();
       return found;
     };

@@ -79,6 +79,14 @@ export type ScriptEvent =
  */
 export type KillReach = 'cgroups' | 'server';
 
+/** K1: the result of `status.master` or `status.standby`. */
+export interface CheckResult {
+  /** One line on why the check has failed. Empty: it has passed. */
+  readonly problem: string;
+  /** Whether the application has answered that it is unavailable only for the moment. */
+  readonly isTemporary?: boolean;
+}
+
 export type Input =
   /** A deadline has passed. */
   | { readonly kind: 'time' }
@@ -100,8 +108,7 @@ export type Input =
   | { readonly kind: 'elector-heard'; readonly elector: string; readonly fewer?: boolean }
   | { readonly kind: 'assignment'; readonly elector: string; readonly assignment: Assignment }
   | ScriptEvent
-  /** K1: `problem` says why the check has failed, and is empty if it has passed. */
-  | { readonly kind: 'check-ended'; readonly run: number; readonly problem: string }
+  | ({ readonly kind: 'check-ended'; readonly run: number } & CheckResult)
   /**
    * A batch of script events, in order. A step examines all services, so one step per event would be slow with many
    * services.

@@ -100,6 +100,34 @@ test('K2: a restart by hand gets the time of a start, but only once', (t) => {
   }
 });
 
+test('K2: an answer that is temporary is reported, and gets the time of a start', (t) => {
+  const trial = serving();
+  const beUnavailable = (seconds: number) => {
+    for (let step = 0; step < 2 * seconds; step += 1) {
+      const run = checksOf(trial).at(-1)?.run ?? 0;
+      trial.feed({ kind: 'check-ended', run, problem: '503', isTemporary: true });
+      trial.pass(500);
+      for (const { service } of trial.running.values()) trial.end(service);
+    }
+  };
+  beUnavailable(110);
+  t.like(appOf(trial), { state: 'promoted', checks: [{ text: '503', prevents: 'serving' }] });
+  answer(trial, '', 3);
+  beUnavailable(110);
+  t.false(hasStopped(trial));
+  beUnavailable(15);
+  t.true(hasStopped(trial));
+});
+
+test('K2: an error after the end of a temporary answer counts at once', (t) => {
+  const trial = serving();
+  const run = checksOf(trial).at(-1)?.run ?? 0;
+  trial.feed({ kind: 'check-ended', run, problem: '503', isTemporary: true });
+  answer(trial, '', 3);
+  answer(trial, '500', 4);
+  t.true(hasStopped(trial));
+});
+
 test('K2: a check that is added or changed stops nothing until it has passed', (t) => {
   for (const status of [{}, { master: { url: 'http://localhost/old' } }]) {
     const trial = serving({ ...APP, status });

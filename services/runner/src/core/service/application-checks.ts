@@ -6,6 +6,7 @@ import { type Duration, earliest, type Instant, LONG_AGO, NEVER } from '@koi/lib
 import type { Member } from '@koi/lib/protocol/bulletin';
 import { CHECKS_MAX } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
+import type { CheckResult } from '../facts/input.ts';
 import { checkTimesOf, type RunnerOptions } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
@@ -104,7 +105,7 @@ export class ApplicationChecks {
   }
 
   /** Applies the result of a check. Returns the service and the time of its promotion, if that has ended now. */
-  onEnded(run: number, problem: string, now: Instant) {
+  onEnded(run: number, { problem, isTemporary = false }: CheckResult, now: Instant) {
     const service = this.#supervision.services.find(({ check }) => check.running?.run === run);
     if (service?.check.running === undefined) return undefined;
     const { check, statusRule } = service;
@@ -112,6 +113,9 @@ export class ApplicationChecks {
     check.running = undefined;
     // Usually the next status script starts the check. This time is for one that rests or hangs.
     check.dueAt = now + (statusRule.every ?? this.#options.statusInterval) + RETRY_MAX;
+    check.isTemporary = isTemporary;
+    // An application that updates itself answers so, and ending it would leave the update half done.
+    if (isTemporary && check.role === 'master') allowStart(service, now);
     if (check.role === 'standby') this.#show(service, problem, now);
     else if (problem === '') return this.#onPassed(service, since, now);
     else this.#onFailed(service, problem, decides, now);
@@ -184,7 +188,7 @@ export class ApplicationChecks {
       if (!check.hasFailed || state !== 'promoted' || running !== undefined) continue;
       check.hasFailed = false;
       if (this.#foundationsOf(service).some(isAway)) continue;
-      const advice = check.stage === 'starting' ? ' (a slower start needs promote.timeout)' : '';
+      const advice = adviceOn(check);
       check.stage = 'in-force';
       const failsHost = !containment.wouldContain(service, now);
       if (failsHost && !members.some((member) => this.#wouldDoBetter(member))) continue;
@@ -206,6 +210,12 @@ export class ApplicationChecks {
     );
     return healthyStandby === true || failing.every(({ name }) => healthyIn.includes(name));
   }
+}
+
+/** Returns what to do if the application only needed more time, in parentheses. Empty if nothing suggests that. */
+function adviceOn({ stage, isTemporary }: Service['check']): string {
+  if (stage === 'starting') return ' (a slower start needs promote.timeout)';
+  return isTemporary ? ' (a longer update needs promote.timeout, or maintenance)' : '';
 }
 
 /** Returns the role whose check applies to a service now, if it has one. */

@@ -24,6 +24,8 @@ export class CheckState {
   running: { readonly run: number; readonly since: Instant; decides: boolean } | undefined;
   /** Whether the last result is a failure that counts. */
   hasFailed = false;
+  /** Whether the last result says that the application is unavailable only for the moment. */
+  isTemporary = false;
   /** Since when the application may be starting. Undefined: it has passed since. */
   startingSince: Instant | undefined;
   /** When statuses were ordered, which may explain the failures. */

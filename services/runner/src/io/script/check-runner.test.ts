@@ -1,23 +1,33 @@
 // Tests checks against real servers on loopback, and with real commands (K1).
-import { execFileSync } from 'node:child_process';
+import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { createServer, type RequestListener, type Server } from 'node:http';
 import { createServer as createTlsServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import type { TLSSocket } from 'node:tls';
 import type { ApplicationCheck } from '@koi/lib/base/service-action';
 import { until } from '@koi/lib/base/until.fixture';
 import { SCRIPT_PATH } from '@koi/lib/config/script-check';
 import test, { type ExecutionContext } from 'ava';
 import { readText } from '../process/text-file.ts';
+import { underKeeper } from './check-keeper.ts';
 import { runCheck } from './check-runner.ts';
 
 const PLACE = { directory: '/', environment: { PATH: SCRIPT_PATH } };
-const run = (check: ApplicationCheck, timeout = 30_000) => runCheck(check, PLACE, timeout);
+const run = async (check: ApplicationCheck, timeout = 30_000) =>
+  (await runCheck(check, PLACE, timeout)).problem;
 const shell = (line: string, timeout?: number) => run({ command: ['sh', '-c', line] }, timeout);
 
-async function listen(t: ExecutionContext, server: Server, host = '127.0.0.1'): Promise<number> {
-  await once(server.listen(0, host), 'listening');
+async function listen(
+  t: ExecutionContext,
+  server: Server,
+  host = '127.0.0.1',
+  port = 0,
+): Promise<number> {
+  await once(server.listen(port, host), 'listening');
   t.teardown(() => server.close().closeAllConnections());
   return (server.address() as AddressInfo).port;
 }
@@ -32,6 +42,11 @@ const site: RequestListener = ({ url = '', headers, socket }, response) => {
     '/': () => response.end(`${headers.host} ${(socket as TLSSocket).servername}`),
     '/html': () => response.writeHead(500).end(PAGE),
     '/json': () => response.writeHead(503).end('{\n "db": "down"\n}'),
+    '/limit': () => response.writeHead(429).end(),
+    '/echo': () => {
+      const values = [...new URLSearchParams(search).values()];
+      response.writeHead(500).end(`no ${values.join(' ')} in ${JSON.stringify(values)}`);
+    },
     '/binary': () => response.writeHead(500).end(Buffer.alloc(100)),
     '/huge': () => response.writeHead(500).write('<a'.repeat(1e6)),
     '/endless': () => response.write('event'),
@@ -48,7 +63,7 @@ const site: RequestListener = ({ url = '', headers, socket }, response) => {
 for (const [path, expected, options] of [
   ['/endless', /^$/],
   ['/endless', /^$/, { contains: 'event' }],
-  ['/', /answers without "wiki": localhost/, { contains: 'wiki' }],
+  ['/', /answers without the text in "contains": localhost/, { contains: 'wiki' }],
   ['/html', /html answers 500: Error no "table" in pg:\/\/a:\*\*\*@db$/],
   ['/json', /answers 503: \{ "db": "down" \}$/],
   ['/binary', /answers 500$/],
@@ -60,6 +75,7 @@ for (const [path, expected, options] of [
   ['/to?/html', /^$/, { code: 302 }],
   ['/public?/html', /answers 500/],
   ['/public?/login', /^$/],
+  ['/public?/limit', /answers 429$/],
   ['/loop', /redirects without end/],
 ] as const) {
   test(`K1: the answer of ${path} with ${JSON.stringify(options ?? {})}`, async (t) => {
@@ -88,6 +104,41 @@ test('K1: a login is sent, and neither it nor the query is shown', async (t) => 
   t.is(problem, `http://${host}/login answers 401 instead of 200: Basic *** ***`);
 });
 
+test('K1: no value of the query is shown, however the application spells it', async (t) => {
+  const url = `http://localhost:${await listen(t, createServer(site))}/echo`;
+  const problem = await run({ url: `${url}?a=first&b=se%22c%2Fo+nd&third=%3Cb%3E%C3%A4` });
+  t.is(problem, `${url} answers 500: no *** *** *** in ["***","***","***"]`);
+});
+
+test('K1: a token in the path and the arguments of a command are not shown', async (t) => {
+  t.regex(await run({ url: 'http://localhost:1/ping/9f3a7c21e4b8d6' }), /:1\/ping\/\*\*\* gives/);
+  const command = ['sh', '-c', 'echo denied: "$@"; exit 1', 'sh', 'hunter', '--key=sesame', '/etc'];
+  t.is(await run({ command }), 'sh exited with code 1: denied: *** --key=*** /etc');
+});
+
+test('K2: only 503 and 429 are temporary', async (t) => {
+  const host = `localhost:${await listen(t, createServer(site))}`;
+  const isTemporary = async (path: string) =>
+    (await runCheck({ url: `http://${host}${path}` }, PLACE, 30_000)).isTemporary;
+  const paths = ['/json', '/limit', '/public?/json', '/html', '/login'];
+  t.deepEqual(await Promise.all(paths.map(isTemporary)), [true, true, true, false, false]);
+});
+
+test('K1: a redirect reaches a site on another address of this host', async (t) => {
+  const front = `localhost:${await listen(t, createServer(site))}`;
+  const port = await listen(t, createServer(site), '127.0.0.78');
+  t.regex(await run({ url: `http://${front}/to?http://127.0.0.78:${port}/html` }), /answers 500/);
+});
+
+test('K1: a server that only repeats a redirect does not hide the site behind it', async (t) => {
+  const redirector = createServer(({ socket }, response) =>
+    response.writeHead(301, { location: `http://site.invalid:${socket.localPort}/html` }).end(),
+  );
+  const port = await listen(t, redirector, '127.0.0.79');
+  await listen(t, createServer(site), '127.0.0.1', port);
+  t.regex(await run({ url: `http://localhost:${port}/`, address: '127.0.0.79' }), /answers 500/);
+});
+
 test('K1: tcp passes while the port is open on the chosen address', async (t) => {
   const server = createServer();
   const check = {
@@ -109,13 +160,57 @@ test('K1: a command fails with its cause', async (t) => {
   t.regex(await run({ command: ['id'], user: 'no-such-user' }), /this host has no user/);
   t.regex(await shell('yes', 300), /no answer within/);
   const lost = { ...PLACE, directory: '/no-such-directory' };
-  t.regex(await runCheck({ command: ['id'] }, lost, 30_000), /could not be started/);
+  t.regex((await runCheck({ command: ['id'] }, lost, 30_000)).problem, /could not be started/);
 });
 
 test('K1: the children of a command end with it', async (t) => {
   const [, id] = /: (\d+)$/.exec(await shell('sleep 100 & echo $!; exit 1')) ?? [];
   t.truthy(id);
   await until(() => readText(`/proc/${id}/cmdline`) === '');
+});
+
+/** Returns a shell line that leaves a daemon in a session of its own, and functions that wait for its start and end. */
+function daemonOf(t: ExecutionContext) {
+  const directory = mkdtempSync(join(tmpdir(), 'koi-check-'));
+  t.teardown(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'id');
+  const start = `setsid --fork sh -c 'sleep 100 & echo $! >${file}; wait'`;
+  return {
+    line: `${start}; until [ -s ${file} ]; do sleep 0.01; done`,
+    started: () => until(() => readText(file) !== ''),
+    ended: () => until(() => readText(`/proc/${readText(file).trim()}/stat`) === ''),
+  };
+}
+
+for (const code of [0, 1]) {
+  test(`K1: a daemon ends with a command that exits with ${code}`, async (t) => {
+    const { line, ended } = daemonOf(t);
+    t.is((await shell(`${line}; exit ${code}`)) === '', code === 0);
+    await ended();
+  });
+}
+
+test('K1: a daemon ends with a check that is cancelled', async (t) => {
+  const { line, started, ended } = daemonOf(t);
+  const stop = new AbortController();
+  const result = runCheck({ command: ['sh', '-c', `${line}; sleep 100`] }, PLACE, 100_000, stop);
+  await started();
+  stop.abort();
+  t.regex((await result).problem, /no answer/);
+  await ended();
+});
+
+test('K1: a daemon ends with the process that has started the check', async (t) => {
+  const { line, started, ended } = daemonOf(t);
+  const command = underKeeper(['sh', '-c', `${line}; sleep 100`], 100_000);
+  const runner = spawn('sh', ['-c', '"$@"; :', 'sh', ...command], { stdio: 'ignore' });
+  await started();
+  runner.kill('SIGKILL');
+  await t.notThrowsAsync(ended);
+});
+
+test('K1: a command that is killed says so', async (t) => {
+  t.is(await shell('kill -s KILL 0'), 'sh was ended by SIGKILL');
 });
 
 test('K1: a command with a user never runs as another one', async (t) => {

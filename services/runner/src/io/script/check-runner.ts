@@ -3,32 +3,39 @@
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { ApplicationCheck } from '@koi/lib/base/service-action';
 import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { hiderOf, secretsOf } from '@koi/lib/services/check-secrets';
 import type { Effect } from '../../core/facts/effect.ts';
-import type { Input } from '../../core/facts/input.ts';
+import type { CheckResult, Input } from '../../core/facts/input.ts';
 import { oneLine } from './answer-text.ts';
 import { type CheckPlace, checkCommand } from './command-check.ts';
 import { checkUrl, shownUrl } from './url-check.ts';
 
-/** Runs a check once, and returns one line on why it fails, or '' if it passes. Never rejects. `stop` ends it early. */
+/** Runs a check once. Never rejects. `stop` ends it early. */
 export async function runCheck(
   check: ApplicationCheck,
   place: CheckPlace,
   timeout: Duration,
   stop = new AbortController(),
-): Promise<string> {
+): Promise<CheckResult> {
   const { signal } = stop;
+  const { credentials, values } = secretsOf(check);
+  const hide = hiderOf([...credentials, ...values]);
   const timer = setTimeout(() => stop.abort(), timeout);
-  const result =
-    'url' in check ? checkUrl(check, signal) : checkCommand(check, place, timeout, signal);
-  const problem = await result.catch((error) =>
-    signal.aborted
+  const running =
+    'url' in check
+      ? checkUrl(check, signal, hide)
+      : checkCommand(check, place, timeout, signal, hide).then((problem) => ({ problem }));
+  const result: CheckResult = await running.catch((error) => ({
+    problem: signal.aborted
       ? `gives no answer within ${describeDuration(timeout)} (status.timeout)`
-      : `could not be started: ${oneLine(messageOf(error))}`,
-  );
+      : `could not be started: ${oneLine(hide(messageOf(error)))}`,
+  }));
   clearTimeout(timer);
-  if (problem === '') return '';
+  if (result.problem === '') return result;
   // Arguments may be secret.
-  return `${'url' in check ? shownUrl(check.url) : oneLine(check.command[0] ?? '')} ${problem}`;
+  const subject =
+    'url' in check ? shownUrl(check.url, hiderOf(credentials)) : oneLine(check.command[0] ?? '');
+  return { ...result, problem: `${subject} ${result.problem}` };
 }
 
 export class CheckRunner {
@@ -45,8 +52,8 @@ export class CheckRunner {
   async run({ run, service, check, timeout }: Extract<Effect, { kind: 'check' }>): Promise<void> {
     const stop = new AbortController();
     this.#running.set(run, stop);
-    const problem = await runCheck(check, this.#placeOf(service), timeout, stop);
-    if (this.#running.delete(run)) this.#feed({ kind: 'check-ended', run, problem });
+    const result = await runCheck(check, this.#placeOf(service), timeout, stop);
+    if (this.#running.delete(run)) this.#feed({ kind: 'check-ended', run, ...result });
   }
 
   cancel(run: number): void {

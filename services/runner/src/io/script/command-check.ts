@@ -1,13 +1,13 @@
-// K1: runs the command of a check in a process group of its own, which ends with it. Its output is not logged: a test
-// that passes would fill the log.
+// K1: runs the command of a check under a keeper, which ends all of its processes with it. Its output is not logged: a
+// test that passes would fill the log.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { CommandCheck } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
 import { asOrdinaryProcess } from '@koi/lib/daemon/scheduling';
-import { signalGroup } from '../process/living-process.ts';
 import { causeInOutput, oneLine } from './answer-text.ts';
+import { underKeeper } from './check-keeper.ts';
 
 /** How many characters at the end of the output are kept. */
 const OUTPUT_MAX = 16_384;
@@ -15,7 +15,7 @@ const OUTPUT_MAX = 16_384;
 /** The pause after each read, so that a flood leaves koi-runner its time. */
 const READ_PAUSE: Duration = 3;
 
-/** How long the rest of a failed command's output may take. A child in the background may keep it open. */
+/** How long the rest of a failed command's output may take. A process that outlives SIGKILL keeps it open. */
 const OUTPUT_WAIT: Duration = 500;
 
 /** Runs its arguments as the user in `$1`. `runuser` would log a session each time. */
@@ -34,21 +34,22 @@ export interface CheckPlace {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** Returns why a check fails, as the words after its program, or '' if it passes. Rejects if nothing can be started. */
+/**
+ * Returns why a check fails, as the words after its program, or '' if it passes. Rejects if nothing can be started.
+ * `hide` removes the check's secrets from a text.
+ */
 export async function checkCommand(
   { command, user }: CommandCheck,
   { directory, environment }: CheckPlace,
   timeout: Duration,
   signal: AbortSignal,
+  hide: (text: string) => string,
 ): Promise<string> {
   const shell = (text: string) => ['/bin/bash', '--norc', '-c', text, 'koi-check'];
-  const [program, ...words] = asOrdinaryProcess([
-    // This limit holds if koi-runner is killed meanwhile.
-    ...['timeout', '--signal=KILL', `${Math.ceil(timeout / 1_000) + 1}`],
-    ...(user === undefined ? [] : [...shell(AS_USER), user]),
-    ...shell(WITH_PIPE),
-    ...command,
-  ]);
+  const asUser = user === undefined ? [] : [...shell(AS_USER), user];
+  const [program, ...words] = asOrdinaryProcess(
+    underKeeper([...asUser, ...shell(WITH_PIPE), ...command], timeout),
+  );
   const child = spawn(program, words, {
     cwd: directory,
     env: environment,
@@ -70,10 +71,12 @@ export async function checkCommand(
     const [code, killer] = await exited;
     if (code === 0) return '';
     await Promise.race([closed, sleep(OUTPUT_WAIT)]);
-    const cause = oneLine(causeInOutput(output).replace(/koi-check: line \d+: (exec: )?/g, ''));
+    const cause = oneLine(
+      hide(causeInOutput(output)).replace(/koi-check: line \d+: (exec: )?/g, ''),
+    );
     return `${killer ? `was ended by ${killer}` : `exited with code ${code}`}${cause && `: ${cause}`}`;
   } finally {
-    if (child.pid !== undefined) signalGroup(child.pid, 'SIGKILL');
+    child.kill('SIGTERM');
     for (const stream of streams) stream?.destroy();
   }
 }

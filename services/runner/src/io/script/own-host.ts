@@ -38,6 +38,18 @@ export async function connectHere(
   throw new NoListener(`port ${port} of this host cannot be reached (${reason})`);
 }
 
+/**
+ * Returns all addresses of this host, in the order in which a redirect tries them: those among `preferred` first. The
+ * name of a site leads clients to the host's other addresses, so loopback comes last unless it is preferred.
+ */
+export function allAddresses(preferred: readonly string[]): readonly string[] {
+  const first = preferred.filter((host) => isIP(host) !== 0 || host === 'localhost');
+  const others = ownAddresses().filter((one) => !LOOPBACK.includes(one));
+  return [
+    ...new Set([...first.flatMap((host) => [...addressesFor(host)]), ...others, ...LOOPBACK]),
+  ];
+}
+
 function* addressesFor(host: string): Iterable<string> {
   if (isIP(host) === 0 || host === '0.0.0.0' || host === '::') {
     yield* LOOPBACK;

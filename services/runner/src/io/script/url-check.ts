@@ -2,19 +2,28 @@
 import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { isIP } from 'node:net';
-import { unescape as decodePercents } from 'node:querystring';
 import { connect as connectTls } from 'node:tls';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { UrlCheck } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
+import { loginOf } from '@koi/lib/services/check-secrets';
+import type { CheckResult } from '../../core/facts/input.ts';
 import { oneLine, textOfPage } from './answer-text.ts';
-import { connectHere, hostOf, NoListener } from './own-host.ts';
+import { allAddresses, connectHere, hostOf, NoListener } from './own-host.ts';
 
 const REDIRECTS_MAX = 5;
 
 /** How much of an answer is read, and for how long unless a text is expected in it. It may never end. */
 const BODY_BYTES_MAX = 256 * 1_024;
 const BODY_TIME_MAX: Duration = 500;
+
+/** The codes by which an application says that it will be back: Too Many Requests, and Service Unavailable. */
+const TEMPORARY_CODES = [429, 503];
+
+const PASSED: CheckResult = { problem: '' };
+
+/** Removes the secrets of a check from a text. */
+type Hide = (text: string) => string;
 
 interface Answer {
   readonly code: number;
@@ -23,80 +32,118 @@ interface Answer {
   readonly body: string;
 }
 
-/** Returns a URL without its password and query, which may be secret. */
-export function shownUrl(url: string): string {
+/** Returns a URL without its login and query, which may be secret. */
+export function shownUrl(url: string, hide: Hide): string {
   const { protocol, host, pathname } = new URL(url);
-  return oneLine(`${protocol}//${host}${pathname}`.slice(0, 120));
+  return oneLine(`${protocol}//${host}${hide(pathname)}`.slice(0, 120));
 }
 
-/** Returns why a check fails, as the words after its URL, or '' if it passes. Rejects only after `signal`. */
-export async function checkUrl(check: UrlCheck, signal: AbortSignal): Promise<string> {
+/** Returns a check's result, whose problem has the words after its URL. Rejects only after `signal`. */
+export async function checkUrl(
+  check: UrlCheck,
+  signal: AbortSignal,
+  hide: Hide,
+): Promise<CheckResult> {
   const url = new URL(check.url);
   try {
-    if (url.protocol !== 'tcp:') return await followRedirects(check, url, signal);
-    (await connectHere(check.address ?? hostOf(url), Number(url.port), signal)).destroy();
-    return '';
+    if (url.protocol === 'tcp:') {
+      (await connectHere(check.address ?? hostOf(url), Number(url.port), signal)).destroy();
+      return PASSED;
+    }
+    const answer = await followRedirects(check, url, signal);
+    if (answer === undefined) return PASSED;
+    const problem = judge(check, answer, hide);
+    const isTemporary = TEMPORARY_CODES.includes(answer.code) && answer.code !== check.code;
+    return { problem, isTemporary };
   } catch (error) {
     signal.throwIfAborted();
     const isTls = /SSL routines/.test(messageOf(error));
-    return `gives no answer: ${isTls ? 'the TLS handshake has failed' : oneLine(messageOf(error))}`;
+    const cause = isTls ? 'the TLS handshake has failed' : oneLine(messageOf(error));
+    return { problem: `gives no answer: ${cause}` };
   }
 }
 
 /**
- * Follows redirects on this host, and judges the last answer. Their target may lie elsewhere, like a login service, or
- * a load balancer with the certificate. So it need not listen here, and under another name only a server error counts.
+ * Follows redirects on this host, and returns the last answer, or undefined if that does not count. Their target may
+ * lie elsewhere, like a login service, or a load balancer with the certificate. So it need not listen here, and under
+ * another name only an answer counts that says that the server is in trouble.
  */
-async function followRedirects(check: UrlCheck, first: URL, signal: AbortSignal): Promise<string> {
-  const mayLeave = check.contains === undefined;
-  let answer = await ask(check, first, signal);
+async function followRedirects(check: UrlCheck, first: URL, signal: AbortSignal) {
+  const mayLeave = check.contains === undefined && check.code === undefined;
+  let answer = await ask(check, first, check.address ?? hostOf(first), signal);
   let hasOtherName = false;
   for (let count = 0; count < REDIRECTS_MAX && answer.next && answer.code !== check.code; count++) {
     hasOtherName ||= answer.next.hostname !== first.hostname;
     try {
-      answer = await ask(check, answer.next, signal);
+      answer = await askAnywhere(check, answer.next, signal);
     } catch (error) {
       const isElsewhere = error instanceof NoListener || (hasOtherName && !signal.aborted);
-      if (isElsewhere && mayLeave && check.code === undefined) return '';
+      if (isElsewhere && mayLeave) return undefined;
       throw error;
     }
   }
-  if (hasOtherName && mayLeave && check.code === undefined && answer.code < 500) return '';
-  return judge(check, answer);
+  return hasOtherName && mayLeave && !isTrouble(answer) ? undefined : answer;
 }
 
-function judge(check: UrlCheck, { code, next, body }: Answer): string {
+function isTrouble({ code }: Answer): boolean {
+  return code >= 500 || TEMPORARY_CODES.includes(code);
+}
+
+/**
+ * Sends the request of a redirect to the addresses of this host, until one of them serves the site. A server that does
+ * not have the site refuses the request, repeats the redirect, or shows another page. If all do, the first answer counts.
+ */
+async function askAnywhere(check: UrlCheck, url: URL, signal: AbortSignal): Promise<Answer> {
+  const first = new URL(check.url);
+  // Under the same name, the redirect goes where the first request went.
+  const same = url.hostname === first.hostname && isIP(hostOf(url)) === 0 ? ['localhost'] : [];
+  const refusals: Answer[] = [];
+  const errors: unknown[] = [];
+  for (const address of allAddresses([check.address ?? [], same, hostOf(url)].flat())) {
+    try {
+      const answer = await ask(check, url, address, signal);
+      const lacksText = answer.next === undefined && !answer.body.includes(check.contains ?? '');
+      const isRefused = (answer.code >= 400 || lacksText) && !isTrouble(answer);
+      if (answer.code === check.code || (!isRefused && answer.next?.href !== url.href))
+        return answer;
+      // Under the same name, a refusal is the site's own.
+      if (isRefused && url.host === first.host) return answer;
+      refusals.push(answer);
+    } catch (error) {
+      signal.throwIfAborted();
+      errors.push(error);
+    }
+  }
+  if (refusals[0] !== undefined) return refusals[0];
+  throw errors.find((error) => !(error instanceof NoListener)) ?? errors[0];
+}
+
+function judge(check: UrlCheck, { code, next, body }: Answer, hide: Hide): string {
   const isExpected = check.code === undefined ? code >= 200 && code < 300 : code === check.code;
   if (isExpected && body.includes(check.contains ?? '')) return '';
-  const text = oneLine(withoutSecrets(textOfPage(body), new URL(check.url)));
+  // A secret may look like markup, or be written with entities.
+  const text = oneLine(hide(textOfPage(hide(body))));
   const said = text && `: ${text}`;
-  if (isExpected) return `answers without "${oneLine(check.contains ?? '').slice(0, 60)}"${said}`;
+  if (isExpected) return `answers without the text in "contains"${said}`;
   if (check.code !== undefined) return `answers ${code} instead of ${check.code}${said}`;
   const remedy = `if that is right, add "code: ${code}" to the check`;
   if (next !== undefined) return `redirects without end (${remedy})`;
   return `answers ${code}${code === 401 || code === 403 ? ` (${remedy})` : ''}${said}`;
 }
 
-/** Removes the password and the query of a request from an error page, which may repeat them. */
-function withoutSecrets(text: string, url: URL): string {
-  const secrets = [loginOf(url), url.password, decodePercents(url.password), url.search];
-  return secrets.filter(Boolean).reduce((rest, secret) => rest.replaceAll(secret, '***'), text);
-}
-
-/** Returns the user and password of a URL as HTTP sends them. Empty if it has none. */
-function loginOf({ username, password }: URL): string {
-  if (username === '' && password === '') return '';
-  return Buffer.from(decodePercents(`${username}:${password}`)).toString('base64');
-}
-
-/** Sends one request. The certificate is not verified: the connection does not leave this host. */
-async function ask(check: UrlCheck, url: URL, signal: AbortSignal): Promise<Answer> {
+/** Sends one request to `address`. The certificate is not verified: the connection does not leave this host. */
+async function ask(
+  check: UrlCheck,
+  url: URL,
+  address: string,
+  signal: AbortSignal,
+): Promise<Answer> {
   const first = new URL(check.url);
   const host = hostOf(url);
   const isTls = url.protocol === 'https:';
   const port = Number(url.port || (isTls ? 443 : 80));
   const login = url.hostname === first.hostname && loginOf(first);
-  const plain = await connectHere(check.address ?? hostOf(first), port, signal);
+  const plain = await connectHere(address, port, signal);
   try {
     const servername = isIP(host) === 0 ? host : '';
     const socket = isTls
