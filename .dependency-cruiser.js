@@ -138,6 +138,7 @@ const PURE_FILES = [
   'protocol/service-view',
   'protocol/shared-storage',
   'services/file-directories',
+  'services/resource-clash',
   'services/service-description',
 ];
 

@@ -42,6 +42,11 @@ export interface ServiceDefinition {
   readonly missing?: readonly Action[] | undefined;
   /** Why none of its scripts may be run, as a sentence. Absent: they may. */
   readonly objection?: string | undefined;
+  /**
+   * M17: set if it names what another service names, and koi does not know which is the original. It has an objection
+   * then. `pending`: the leader may still know.
+   */
+  readonly contest?: 'pending' | 'contested' | undefined;
   /** Whether its demote and stop scripts may still be run, since nobody has changed them since they were safe. */
   readonly descends?: boolean | undefined;
   /** Its optional scripts. Absent: it has none. */

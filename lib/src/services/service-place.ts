@@ -8,6 +8,11 @@ export interface FolderEntry extends ServiceDefinition {
   readonly place: ServicePlace;
 }
 
+/** Returns the path of a service's entry in the services directory. */
+export function pathOf({ place }: Pick<FolderEntry, 'place'>): string {
+  return place.kind === 'directory' ? place.directory : place.file;
+}
+
 /** Returns the path of a service's script for an action, its own or its agent's, whether the file exists or not. */
 export function scriptFile(place: ServicePlace, action: Action): string {
   if (place.kind === 'executable') return place.file;

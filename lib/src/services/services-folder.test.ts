@@ -74,27 +74,13 @@ for (const [file, hasScripts, isNamed] of [
   });
 }
 
-test('a service that is also in a group is promoted in neither place', async (t) => {
-  const { directory, read, script } = await openFolder(t);
-  await mkdir(join(directory, 'web.group'));
-  for (const path of ['50-proxy', 'mail', 'web.group/site']) await script(path);
-  const group = createFolderReader(join(directory, 'web.group'), { warn: () => {} });
-  const refusals = async () => {
-    const inGroup = await group.read();
-    const both = [...(await read()), ...(inGroup.kind === 'folder' ? inGroup.services : [])];
-    return both.flatMap(({ name, noWayDown }) =>
-      noWayDown === undefined ? [] : [name, noWayDown],
-    );
-  };
-  t.deepEqual(await refusals(), []);
-  await script('web.group/10-proxy');
-  const because = 'it is not promoted, because there is a service proxy in';
-  t.deepEqual(await refusals(), [
-    'proxy',
-    `${because} ${directory}/web.group too: remove one of them`,
-    'proxy',
-    `${because} ${directory} too: remove one of them`,
-  ]);
+test('M17: a copy with the same name and a lower priority does not replace the service', async (t) => {
+  const { read, script, warnings } = await openFolder(t);
+  await script('50-proxy');
+  await read();
+  await script('10-proxy');
+  t.like(await read(), [{ name: 'proxy', priority: 50 }]);
+  t.regex(warnings.join(), /10-proxy is ignored: there is another service proxy/);
 });
 
 test('directories and executables are services', async (t) => {

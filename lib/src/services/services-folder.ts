@@ -15,7 +15,7 @@ import {
   whyNameIsIgnored,
   withScriptFlaws,
 } from './service-entry.ts';
-import type { FolderEntry } from './service-place.ts';
+import { type FolderEntry, pathOf } from './service-place.ts';
 
 /** Services of a runner; further ones are ignored. */
 export const SERVICES_MAX = 256;
@@ -54,6 +54,7 @@ export function createFolderReader(
   /** The fingerprints of scripts from the time when nobody else could change them. */
   const safe = new Map<string, string>();
   const settings = new KnownSettings(agents, left);
+  let lastPaths = left.map(pathOf);
 
   return {
     // Only one reading at a time: on a hanging disk they would pile up and block all of Node's threads.
@@ -79,11 +80,12 @@ export function createFolderReader(
     const entries = await Promise.all(names.map((name) => readEntry(name, reading)));
     const found = withoutDuplicates(
       entries.filter((entry) => entry !== undefined),
+      lastPaths,
       problems,
     );
-    const elsewhere = await servicesElsewhere(directory);
+    lastPaths = found.map(pathOf);
     const checked = await Promise.all(found.map((entry) => withScriptFlaws(entry, reading)));
-    const services = withinLimit(checked.map((entry) => notInTwoGroups(entry, elsewhere)));
+    const services = withinLimit(checked);
     for (const problem of problems) {
       if (!warned.has(problem)) log.warn(`services directory ${directory}: ${problem}`);
     }
@@ -155,17 +157,6 @@ export async function servicesIn(
   return found;
 }
 
-/**
- * Forbids the promotion of a service that another group has too: it would have two masters. koi cannot know which group
- * is meant, so neither promotes the service from now on. If it runs already, it continues.
- */
-function notInTwoGroups(entry: FolderEntry, elsewhere: ReadonlyMap<string, string>): FolderEntry {
-  const other = elsewhere.get(entry.name);
-  if (other === undefined) return entry;
-  const noWayDown = `it is not promoted, because there is a service ${entry.name} in ${other} too: remove one of them`;
-  return { ...entry, noWayDown };
-}
-
 /** Forbids the promotion of the first service above the limit, so that a host with too many cannot be master. */
 function withinLimit(services: readonly FolderEntry[]): readonly FolderEntry[] {
   const most = Math.max(PROMOTABLE_LEAST, PROMOTABLE_PER_PROCESSOR * availableParallelism());
@@ -175,13 +166,17 @@ function withinLimit(services: readonly FolderEntry[]): readonly FolderEntry[] {
   return services.map((entry, index) => (index === most ? { ...entry, noWayDown } : entry));
 }
 
+/** Keeps one entry of each name: that of the last reading, or else the first. */
 function withoutDuplicates(
   entries: readonly FolderEntry[],
+  lastPaths: readonly string[],
   problems: string[],
 ): readonly FolderEntry[] {
   const byName = new Map<string, FolderEntry>();
+  const known = entries.filter((entry) => lastPaths.includes(pathOf(entry)));
   for (const entry of entries) {
-    if (byName.has(entry.name)) {
+    const isCopy = known.some((one) => one.name === entry.name) && !known.includes(entry);
+    if (isCopy || byName.has(entry.name)) {
       problems.push(`${pathOf(entry)} is ignored: there is another service ${entry.name}`);
     } else if (byName.size >= SERVICES_MAX) {
       problems.push(`${pathOf(entry)} is ignored: there are ${SERVICES_MAX} services already`);
@@ -190,8 +185,4 @@ function withoutDuplicates(
     }
   }
   return [...byName.values()];
-}
-
-function pathOf({ place }: FolderEntry): string {
-  return place.kind === 'directory' ? place.directory : place.file;
 }

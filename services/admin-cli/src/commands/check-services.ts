@@ -5,8 +5,16 @@ import { readdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
 import type { Config } from '@koi/lib/config/config';
-import { ConfigError, type ConfigProblem, describeProblem } from '@koi/lib/config/config-error';
-import type { FolderEntry } from '@koi/lib/services/service-place';
+import {
+  ConfigError,
+  type ConfigProblem,
+  describeProblem,
+  problemWith,
+} from '@koi/lib/config/config-error';
+import { readConfigText } from '@koi/lib/config/config-file';
+import { ConfigSource } from '@koi/lib/config/config-source';
+import { clashesAmong, type FoundClash } from '@koi/lib/services/service-clashes';
+import { type FolderEntry, pathOf } from '@koi/lib/services/service-place';
 import { createFolderReader } from '@koi/lib/services/services-folder';
 import { type AgentFolders, agentNameOf } from '@koi/lib/settings/agent-folders';
 import { type ClusterHosts, checkHostNames } from '@koi/lib/settings/host-settings';
@@ -80,7 +88,29 @@ export async function checkServices(
     }
   }
   problems.push(...(await checkFiles(all, surroundings.config)));
+  // `checkFiles` has compared the services of its agent with each other.
+  const clashes = (await clashesAmong(all)).filter(
+    ({ entry, rival, clash }) =>
+      clash[0].kind === 'name' || !(copiesFiles(entry) && copiesFiles(rival)),
+  );
+  problems.push(...(await Promise.all(clashes.map(problemOf))));
   return { services, problems, unusable, advice };
+}
+
+function copiesFiles({ place }: FolderEntry): boolean {
+  return place.kind === 'directory' && !!place.settings && agentNameOf(place.settings) === 'files';
+}
+
+/** M17: returns a clash as an error at the line of its setting, or of the agent if the setting has its default. */
+async function problemOf({
+  entry,
+  clash: [{ setting }],
+  text,
+}: FoundClash): Promise<ConfigProblem> {
+  if (setting === '') return problemWith(pathOf(entry), text);
+  const file = join(pathOf(entry), SERVICE_FILE);
+  const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
+  return source.atValue([source.has([setting]) ? setting : 'agent'], `${entry.name} ${text}`);
 }
 
 /** Returns the errors in a service's koi-service.yaml. Empty if it has no such file. */

@@ -18,7 +18,7 @@ import type { WatchdogState } from '@koi/lib/protocol/watchdog-state';
 import { renewOnChange } from '@koi/lib/rpc/link-renewal';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import type { SharedConnection } from '@koi/lib/rpc/shared-connection';
-import { createFolderReader } from '@koi/lib/services/services-folder';
+import { createFolderReader, type FolderContents } from '@koi/lib/services/services-folder';
 import type { Effect } from '../core/facts/effect.ts';
 import type { Input } from '../core/facts/input.ts';
 import type { ChangeableOptions } from '../core/facts/options.ts';
@@ -30,9 +30,11 @@ import { ClientWaker } from './clients/client-waker.ts';
 import { createElectorLink, hostAddress } from './elector-link.ts';
 import type { GroupLoads } from './group-loads.ts';
 import { servicesInHandBack } from './hand-back-notes.ts';
+import { HostResources } from './host-resources.ts';
 import { stateDiskWarning } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
 import { takedownFiles } from './lost-lease/takedown-files.ts';
+import { CgroupTrees } from './process/cgroup.ts';
 import { describeFoundRecord, RecordStore } from './record-store.ts';
 import { CheckRunner } from './script/check-runner.ts';
 import { inBatches } from './script/event-batches.ts';
@@ -44,6 +46,11 @@ import { TrialGate } from './trial-gate.ts';
 
 /** How long an ending runner waits until its last report is sent. */
 const LAST_REPORT_TIMEOUT: Duration = 300;
+
+/** M17: all groups of this process share it. */
+const hostResources = new HostResources();
+
+const ENDED: FolderContents = { kind: 'folder-failed', reason: 'the group has ended' };
 
 export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'wait' | 'exit'> {
   /** Undefined for the services in no group. */
@@ -162,8 +169,22 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   let handingBack: readonly string[] = [];
   const canFence = () => fence !== undefined && canStart(fence);
   let fenceHook = canFence();
-  const readFolder = async () => {
-    const contents = await folder.read();
+  let hasEnded = false;
+  const { trees } = scripts.state;
+  const resources = hostResources.join(
+    {
+      // A reading would take the lock again.
+      read: async () => (hasEnded ? ENDED : await folder.read()),
+      wake: () => void (hasEnded || readFolder().catch(onFault)),
+      hasProcesses: (service) =>
+        record?.lost === true &&
+        trees instanceof CgroupTrees &&
+        trees.processesOf(service).length > 0,
+      log,
+    },
+    record,
+  );
+  const applyFolder = (contents: FolderContents) => {
     fenceHook = canFence();
     if (contents.kind === 'folder') {
       for (const one of [secrets, scripts, clients]) one.place(contents.services);
@@ -171,6 +192,9 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       options.memory.keep(stateDirectory, takedownFiles(contents.services, fence));
     }
     feed(contents);
+  };
+  const readFolder = async (): Promise<void> => {
+    const contents = await resources.read(applyFolder);
     if (contents.kind === 'folder') await scripts.state.copies.refresh(contents.services);
     options.onFolder?.();
     if (group === undefined) handingBack = await servicesInHandBack(config, servicesDirectory);
@@ -192,6 +216,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
       clients.onReport(report);
+      resources.noteBulletin(core.ownLease.bulletin);
     },
     run: (order) => scripts.run(order),
     'cut-short': ({ run }) => scripts.cutShort(run),
@@ -203,6 +228,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     record: (effect) => {
       deadmanLink.keep(effect.record);
       options.hostServices.note(group, effect.record);
+      resources.noteRecord(effect.record);
     },
     lease: (update) => deadmanLink.lease(update),
     'claim-demotion': ({ epoch, force }) => deadmanLink.claim(epoch, force),
@@ -224,6 +250,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   async function end(detached: boolean): Promise<void> {
     await Promise.all(links.map((link) => link.stop(LAST_REPORT_TIMEOUT)));
     loop.stop();
+    hasEnded = true;
     options.loads.set(feed, []);
     clients.close();
     if (detached) {
@@ -258,6 +285,8 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       feed({ kind: 'options', options: changeableOf(changed, group) }),
     /** Takes the services down, and ends. The second call kills them. In maintenance they stay as they are. */
     stop: () => void trials.whenOver(() => feed({ kind: 'stop' })),
+    /** M17: frees the resources of its services, after the end of a group whose directory is gone. */
+    leave: resources.leave,
     /** Leaves the services to the next koi-runner, and ends. */
     detach: () => feed({ kind: 'detach' }),
   };

@@ -86,6 +86,7 @@ export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) 
     log.info(`the directory of group ${name} is gone: its services are taken down`);
     group.stop();
     const { detached } = await group.ended;
+    if (!detached) group.leave();
     open.delete(name);
     ending.delete(name);
     if (!detached) rmSync(stateOf(name), { recursive: true, force: true });

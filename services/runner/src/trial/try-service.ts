@@ -10,8 +10,9 @@ import type { Config } from '@koi/lib/config/config';
 import { ConfigError } from '@koi/lib/config/config-error';
 import { loadSafeConfig } from '@koi/lib/config/config-safety';
 import { tolerateClosedOutput } from '@koi/lib/daemon/signals';
+import { objectionByOthers } from '@koi/lib/services/service-clashes';
 import { parseName, whyNameIsIgnored } from '@koi/lib/services/service-entry';
-import type { FolderEntry } from '@koi/lib/services/service-place';
+import { type FolderEntry, pathOf } from '@koi/lib/services/service-place';
 import {
   createFolderReader,
   readLoneService,
@@ -97,6 +98,8 @@ async function locate(config: Config, service: string, named: string | undefined
     ? await findService(servicesDirectory, name)
     : await readNewService(path, servicesDirectory);
   if (entry.objection !== undefined) throw new TrialRefusal(`${entry.name}: ${entry.objection}`);
+  const clash = await objectionByOthers(entry, config.runner.servicesDirectory);
+  if (clash !== undefined) throw new TrialRefusal(clash);
   return { entry, group, isLive };
 }
 
@@ -125,8 +128,6 @@ async function findService(servicesDirectory: string, name: string): Promise<Fol
     throw new TrialRefusal(`services directory ${servicesDirectory}: ${contents.reason}`);
   }
   const { services } = contents;
-  const pathOf = ({ place }: FolderEntry) =>
-    place.kind === 'directory' ? place.directory : place.file;
   const entry = services.find((one) => one.name === name || basename(pathOf(one)) === name);
   if (entry === undefined) {
     const names = services.map((one) => one.name).join(', ');

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import type { Duration } from '@koi/lib/base/time';
 import type { DataCheck, NewService } from '@koi/lib/services/adding-request';
+import { hiderOf } from '@koi/lib/services/check-secrets';
 import type { Written } from '@koi/lib/services/host-inventory';
 import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
@@ -17,6 +18,7 @@ import { failureOn } from './adding-waits.ts';
 import { type AddingStep, type FirstPrimary, requestStep } from './adding-work.ts';
 import { addressRecipe } from './address-recipe.ts';
 import { applicationRemarks } from './application-defaults.ts';
+import { secretsInText } from './check-privacy.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { databaseRecipe } from './database-recipe.ts';
 import { dnsRecipe } from './dns-recipe.ts';
@@ -369,7 +371,8 @@ function liveSteps(work: PlanContext): Stages {
 function fileRemarks({ service, first, draft, newcomers }: PlanContext): readonly string[] {
   if (newcomers.length === 0) return [`all hosts have ${draft.name} already`];
   const file = join(first.config.runner.servicesDirectory, service.path, SERVICE_FILE);
-  const lines = service.text.trimEnd().split('\n');
+  const hide = hiderOf(secretsInText(service.text).credentials);
+  const lines = hide(service.text).trimEnd().split('\n');
   return [`${file} for ${namesOf(newcomers)}:`, ...lines.map((line) => `  ${line}`)];
 }
 

@@ -5,12 +5,16 @@ import { groupOfFolder } from '@koi/lib/base/group-name';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { syncPath } from '@koi/lib/base/sync-path';
 import type { AddingRequest, NewService } from '@koi/lib/services/adding-request';
+import { objectionByOthers } from '@koi/lib/services/service-clashes';
+import { readLoneService } from '@koi/lib/services/services-folder';
+import { agentFoldersOf } from '@koi/lib/settings/agent-folders';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { configFile } from '@koi/lib/terminal/config-choice';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { claimDirectory, removeClaimed } from '../own-host/claimed-directory.ts';
 import { tryProgram } from '../own-host/local-programs.ts';
+import { secretsInText } from './check-privacy.ts';
 import { hasPassword, makePassword } from './new-password.ts';
 
 /** These agents have no data to check, but their dry run refuses a container that koi could not control. */
@@ -43,7 +47,9 @@ async function withStage(
   rmSync(stage, { recursive: true, force: true });
   makeDirectory(join(stage, path));
   try {
-    await replaceFile(join(stage, path, SERVICE_FILE), text, { mode: 0o644 });
+    const { credentials, values } = secretsInText(text);
+    const mode = credentials.length + values.length > 0 ? 0o600 : 0o644;
+    await replaceFile(join(stage, path, SERVICE_FILE), text, { mode });
     await use(stage);
   } finally {
     makeDirectory(stage);
@@ -74,6 +80,9 @@ export function checkService(
     const settings = admin('check-config', '--services', stage);
     if (!settings.succeeded) throw refused(settings.errors);
     say(settings.errors);
+    const entry = await readLoneService(join(stage, path), agentFoldersOf(services), []);
+    const clash = entry && (await objectionByOthers(entry, services));
+    if (clash !== undefined) throw refused(clash);
     if (data === 'unasked' && !CONTAINER_AGENTS.includes(request.agent)) return;
     const group = groupOfFolder(dirname(path));
     const trial = admin(

@@ -1,10 +1,12 @@
 // M16: decides which services of its directory this group supervises. A service waits while it belongs to another
 // group, or while another group of this host still takes it down. No script runs for a service that waits.
+// M17: nor for one that is contested, because it may be the copy of another.
 import type { Bulletin, HomeOrders } from '@koi/lib/protocol/bulletin';
 import type { Say } from '../facts/effect.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
 import { isInUse } from './host-services.ts';
 import type { ServiceList } from './service-list.ts';
+import { mayNeed } from './user-services.ts';
 
 export class Admission {
   /** The services that are in the directory, and have to wait. */
@@ -14,21 +16,47 @@ export class Admission {
   /** Undefined: the leader gives services no home, or none was heard. */
   #homes: HomeOrders | undefined;
   #usedElsewhere: readonly string[] = [];
+  /** M17: the contested services of the first reading. The winner among them is not new on this host. */
+  #contestedAtStart: readonly ServiceDefinition[] = [];
 
   constructor(list: ServiceList, say: Say) {
     this.#list = list;
     this.#say = say;
   }
 
-  /** Whether services wait, and no other one needs a master. */
+  /** Whether this host should not be master for lack of the services that wait, or are contested. */
   get holdsAll(): boolean {
-    return this.waiting.length > 0 && this.#list.all.every(({ removed }) => removed);
+    const present = this.#list.all.filter(({ removed }) => !removed);
+    if (this.waiting.length > 0 && present.length === 0) return true;
+    const others = present.filter(({ definition }) => definition.contest === undefined);
+    // An application must not start without its mount.
+    return this.#contestedAtStart.some(({ name, contest }) => {
+      const service = this.#list.find(name);
+      if (contest === 'pending' || others.length === 0) return true;
+      return service !== undefined && others.some((one) => mayNeed(one.definition, service));
+    });
   }
 
   /** Returns those services of the directory that need not wait. */
   admit(definitions: readonly ServiceDefinition[]): readonly ServiceDefinition[] {
-    this.#hold(definitions.map(({ name }) => name));
-    return definitions.filter(({ name }) => !this.waiting.includes(name));
+    this.#noteContests(definitions);
+    // A report would give such a service a home, which would then look like evidence.
+    const shown = definitions.filter(({ contest }) => contest !== 'pending');
+    this.#hold(shown.map(({ name }) => name));
+    return shown.filter(({ name }) => !this.waiting.includes(name));
+  }
+
+  /** M17: lets each service join anew whose contest begins or ends. */
+  #noteContests(definitions: readonly ServiceDefinition[]): void {
+    for (const { name, definition } of this.#list.all) {
+      const next = definitions.find((one) => one.name === name);
+      if (definition.contest !== next?.contest) this.#list.withdraw(name);
+    }
+    const earlier = definitions.filter(
+      ({ name }) => !this.#list.known || this.#contestedAtStart.some((one) => one.name === name),
+    );
+    if (this.#list.known) for (const { name } of earlier) this.#list.spareProbation(name);
+    this.#contestedAtStart = earlier.filter(({ contest }) => contest !== undefined);
   }
 
   /** Applies the leader's orders. True: a wait is over, so the directory should be read again. */

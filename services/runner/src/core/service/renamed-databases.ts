@@ -38,7 +38,10 @@ export class RenamedDatabases {
   }
 
   #review(): void {
-    const names = this.#directory.map(({ name }) => name);
+    // M17: a database whose file was never valid cannot be compared with its copy, so it counts as missing.
+    const isUnread = ({ objection, inSuspension }: ServiceDefinition) =>
+      objection !== undefined && inSuspension === undefined;
+    const names = this.#directory.filter((one) => !isUnread(one)).map(({ name }) => name);
     const missing = this.#bulletin?.inSync.find(
       ({ service, commits }) => commits !== 'off' && !names.includes(service),
     )?.service;

@@ -57,7 +57,9 @@ export class ServiceList {
       const service = this.find(definition.name);
       if (service === undefined) {
         const added = new Service(definition);
-        if (!this.#trusted.has(added.name)) added.probation = new Probation();
+        // M17: the leader says only of a service on probation whether it works on the master.
+        const isNew = !this.#trusted.has(added.name) || definition.contest !== undefined;
+        if (isNew) added.probation = new Probation();
         joined.push(added);
         this.#say('info', `${definition.name} has joined: it is in the services directory`);
       } else {

@@ -1,0 +1,70 @@
+// M17: describes what only one service of a host can have, and finds out whether two services name the same.
+import { isWithin } from './file-directories.ts';
+
+/** A port, a directory or another thing that a service manages. */
+export interface Resource {
+  /** As a message names it. */
+  readonly kind:
+    | 'name'
+    | 'data directory'
+    | 'data file'
+    | 'configuration'
+    | 'port'
+    | 'unit'
+    | 'address'
+    | 'DNS name'
+    | 'mount point'
+    | 'device'
+    | 'command'
+    | 'resource agent and parameters';
+  /** The same for all spellings. It may contain secrets. */
+  readonly id: string;
+  /** How a message shows it. Empty: not at all. */
+  readonly shown: string;
+  /** The key of koi-service.yaml that chooses it. Empty: none does. */
+  readonly setting: string;
+  /** Whether two services that have it can work together, so that earlier releases may have run both. */
+  readonly isShareable?: boolean;
+}
+
+/** A resource of one service, and the resource of another one that is the same, or overlaps with it. */
+export type Clash = readonly [own: Resource, other: Resource];
+
+function areSame(one: Resource, other: Resource): boolean {
+  if (one.kind !== other.kind) return false;
+  // Copying or restoring the outer directory replaces the inner one too.
+  if (one.kind === 'data directory')
+    return isWithin(one.id, other.id) || isWithin(other.id, one.id);
+  return one.id === other.id;
+}
+
+/** Whether earlier releases may have run both services in spite of this clash. */
+export function isShareable([own, other]: Clash): boolean {
+  return own.isShareable === true && other.isShareable === true;
+}
+
+/** Returns the first clash between the resources of two services, and a shareable one only if there is no other. */
+export function clashOf(own: readonly Resource[], others: readonly Resource[]): Clash | undefined {
+  let found: Clash | undefined;
+  for (const one of own) {
+    for (const other of others) {
+      if (!areSame(one, other)) continue;
+      if (!isShareable([one, other])) return [one, other];
+      found ??= [one, other];
+    }
+  }
+  return found;
+}
+
+/** Returns the cause of a clash, as the words after the first service or its file. `rival`: the other one's path. */
+export function describeClash([own, other]: Clash, rival: string): string {
+  const shown = own.shown && ` (${own.shown})`;
+  if (own.id === other.id) return `has the same ${own.kind}${shown} as ${rival}`;
+  return `has a ${own.kind}${shown} that overlaps with ${other.shown} of ${rival}`;
+}
+
+/** Returns what to do about a clash. */
+export function remedyFor([{ kind, setting }]: Clash): string {
+  const change = kind === 'name' ? 'rename it' : `change its \`${setting}\``;
+  return `If one is a backup, move it out of the services directory. If it is a further service, ${change}`;
+}

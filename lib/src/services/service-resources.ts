@@ -1,0 +1,241 @@
+// M17: lists the resources of a service with one of koi's agents. koi does not know what other scripts manage.
+// The disk is asked one question at a time, so that one that hangs blocks only one of Node's threads.
+import { isIPv6, SocketAddress } from 'node:net';
+import { basename, join, resolve } from 'node:path';
+import { escapeControlCharacters } from '../base/escape-control-characters.ts';
+import { agentNameOf } from '../settings/agent-folders.ts';
+import { SERVICE_FILE } from '../settings/service-file.ts';
+import { variableOf } from '../settings/setting.ts';
+import type { Resource } from './resource-clash.ts';
+import { DISK, type Disk, serverOptionsIn, valueIn } from './server-files.ts';
+import type { FolderEntry } from './service-place.ts';
+import { fullUnitName } from './unit-name.ts';
+
+const UNIT_DIRECTORIES = ['/etc/systemd/system', '/lib/systemd/system'];
+
+/** The OCF agents that have nothing but a state file, which is named after the service. */
+const OCF_DUMMIES = /\/(Dummy|Stateful|Delay)$/;
+
+/** The file systems that several mounts can share. */
+const SHARED_MOUNT = /^(fstype=(gfs2|ocfs2|btrfs)|options=.*\b(bind|subvol|ro\b).*)$/m;
+
+interface Settings {
+  /** Returns the value of a setting, or else its default. */
+  readonly text: (name: string) => string;
+  readonly list: (name: string) => readonly string[];
+  /** The service's own directory. */
+  readonly directory: string;
+  readonly disk: Disk;
+}
+
+function resource(kind: Resource['kind'], setting: string, id: string, shown = id): Resource {
+  return { kind, setting, id, shown: escapeControlCharacters(shown) };
+}
+
+function shareable(one: Resource): Resource {
+  return { ...one, isShareable: true };
+}
+
+/** Returns the resource at a path, or none if the path is not absolute. */
+async function atPath(kind: Resource['kind'], setting: string, path: string, disk: Disk) {
+  if (!path.startsWith('/')) return [];
+  return [resource(kind, setting, await disk.realPath(resolve(path)), path)];
+}
+
+async function configurationAt(path: string, disk: Disk) {
+  return (await atPath('configuration', 'configuration', path, disk)).map(shareable);
+}
+
+/** Returns the first of these files that has a text, or else the first one. */
+async function usualFile(files: readonly [string, ...string[]], disk: Disk): Promise<string> {
+  for (const file of files) if ((await disk.text(file)) !== '') return file;
+  return files[0];
+}
+
+/** An alias of a unit is a link to its file. */
+async function unitNamed(setting: string, written: string, disk: Disk): Promise<Resource> {
+  const name = fullUnitName(written);
+  for (const directory of UNIT_DIRECTORIES) {
+    const target = basename(await disk.realPath(join(directory, name)));
+    // A masked unit leads to /dev/null, and an instance to its template.
+    const isAlias = target !== name && target === fullUnitName(target) && !target.includes('@.');
+    if (isAlias) return resource('unit', setting, target);
+  }
+  return resource('unit', setting, name);
+}
+
+/** Returns the distribution's unit of a server, if the service has the distribution's configuration. */
+async function usualUnit(name: string, { text, disk }: Settings) {
+  return text('configuration') === '' ? [await unitNamed('configuration', name, disk)] : [];
+}
+
+function addressOf(setting: string, written: string, device: string): Resource {
+  const [plain = ''] = written.split('/');
+  const address = isIPv6(plain)
+    ? new SocketAddress({ address: plain, family: 'ipv6' }).address
+    : plain;
+  // Each link has its own link-local addresses.
+  return resource(
+    'address',
+    setting,
+    address.startsWith('fe80:') ? `${address}%${device}` : address,
+  );
+}
+
+async function ofPostgresql(settings: Settings) {
+  const { text, disk } = settings;
+  const cluster = text('cluster');
+  const isDebian = (await disk.text('/etc/debian_version')) !== '';
+  const configuration =
+    text('configuration') || (isDebian ? `/etc/postgresql/${cluster}` : text('data'));
+  const file = configuration && (await disk.text(join(configuration, 'postgresql.conf')));
+  const usual = isDebian ? `/var/lib/postgresql/${cluster}` : '';
+  const data = text('data') || valueIn(file, 'data_directory') || usual;
+  const unit = `postgresql@${cluster.replace('/', '-')}`;
+  return [
+    ...(await atPath('data directory', 'data', data, disk)),
+    resource('port', 'port', text('port')),
+    ...(await configurationAt(configuration, disk)),
+    ...(isDebian && text('data') === '' ? await usualUnit(unit, settings) : []),
+  ];
+}
+
+async function ofMysqlFamily(settings: Settings, unit: string) {
+  const { text, disk } = settings;
+  const file =
+    text('configuration') || (await usualFile(['/etc/mysql/my.cnf', '/etc/my.cnf'], disk));
+  const usual = text('configuration') === '' && text('programs') === '' ? '/var/lib/mysql' : '';
+  const data = valueIn(await serverOptionsIn(file, disk), 'datadir') || usual;
+  return [
+    ...(await atPath('data directory', 'configuration', data, disk)),
+    resource('port', 'port', text('port')),
+    ...(await configurationAt(file, disk)),
+    ...(await usualUnit(unit, settings)),
+  ];
+}
+
+/** Several servers may share a directory, if their dumps have different names. */
+async function ofRedis(settings: Settings) {
+  const { text, disk } = settings;
+  const program = basename(text('program'));
+  const owner = program.replace(/-server$/, '');
+  const usual = [`/etc/${owner}/${owner}.conf`, `/etc/${owner}.conf`] as const;
+  const file = text('configuration') || (await usualFile(usual, disk));
+  const lines = await disk.text(file);
+  const dump = join(valueIn(lines, 'dir'), valueIn(lines, 'dbfilename') || 'dump.rdb');
+  // An included file may name another dump.
+  const isCertain = valueIn(lines, 'include') === '';
+  return [
+    resource('port', 'port', text('port')),
+    ...(await configurationAt(file, disk)),
+    ...(isCertain ? await atPath('data file', 'configuration', dump, disk) : []).map(shareable),
+    ...(await usualUnit(program, settings)),
+  ];
+}
+
+/** The port of the database that a pooler serves is not the pooler's. */
+async function ofPgbouncer({ text, disk }: Settings) {
+  const lines = await disk.text(text('configuration'));
+  const port = valueIn(lines, 'listen_port');
+  const isEverywhere = ['*', '0.0.0.0'].includes(valueIn(lines, 'listen_addr'));
+  const isExclusive = port !== '' && isEverywhere && valueIn(lines, 'so_reuseport') !== '1';
+  return [
+    ...(await atPath('configuration', 'configuration', text('configuration'), disk)),
+    ...(isExclusive ? [resource('port', 'configuration', port)] : []),
+  ];
+}
+
+async function ofSystemdUnit({ list, disk }: Settings) {
+  const units: Resource[] = [];
+  for (const setting of ['unit', 'triggers', 'base-unit']) {
+    for (const name of list(setting)) {
+      const unit = await unitNamed(setting, name, disk);
+      units.push(setting === 'base-unit' ? shareable(unit) : unit);
+    }
+  }
+  return units;
+}
+
+/** Different name servers may have the same name, as for an internal and a public zone. */
+async function ofDns({ text }: Settings) {
+  const name = text('name').toLowerCase().replace(/\.$/, '');
+  const server = addressOf('server', text('server'), '').id;
+  return [shareable(resource('DNS name', 'name', `${name} ${server} ${text('port')}`, name))];
+}
+
+async function ofFiles({ text, list, disk }: Settings) {
+  const directories: Resource[] = [];
+  for (const path of list('directory'))
+    directories.push(...(await atPath('data directory', 'directory', path, disk)));
+  return [...directories, resource('port', 'port', text('port'))];
+}
+
+/** The same program is another one with another user, environment or working directory. */
+async function ofCommand({ text, list, directory, disk }: Settings) {
+  const real = async (path: string) => (path.startsWith('/') ? await disk.realPath(path) : path);
+  const [program = '', ...words] = list('command');
+  const hasOwnFiles = (await disk.names(directory)).some(
+    (name) => !name.startsWith(SERVICE_FILE) && name !== 'disabled',
+  );
+  const place = await real(text('directory') || (hasOwnFiles ? directory : ''));
+  const environment = await real(text('environment-file'));
+  // A program may behave by the name of its link.
+  const file = join(await real(resolve('/', program, '..')), basename(program));
+  const id = JSON.stringify([file, words, text('user') || 'root', place, environment]);
+  return [shareable(resource('command', 'command', id, ''))];
+}
+
+async function ofOcf({ text, list, disk }: Settings) {
+  const agent = text('resource-agent');
+  const lines = [...list('parameters'), ...(await disk.text(text('parameters-file'))).split('\n')];
+  const parameters = lines.filter((line) => /^\w/.test(line)).toSorted();
+  const value = (name: string) =>
+    parameters.find((line) => line.startsWith(`${name}=`))?.slice(name.length + 1) ?? '';
+  const at = (kind: Resource['kind'], name: string) =>
+    atPath(kind, 'parameters', value(name), disk);
+  const address = value('ip') || value('ipv6addr');
+  if (/\/(IPaddr2?|IPv6addr)$/.test(agent) && address !== '')
+    return [addressOf('parameters', address, value('nic'))];
+  if (agent.endsWith('/Filesystem')) {
+    const isDisk = value('device').startsWith('/dev/') && !SHARED_MOUNT.test(parameters.join('\n'));
+    return [
+      ...(await at('mount point', 'directory')),
+      ...(isDisk ? await at('device', 'device') : []),
+    ];
+  }
+  if (OCF_DUMMIES.test(agent) && value('state') === '') return [];
+  const id = JSON.stringify([agent, parameters, parameters.length > 0 || text('parameters-file')]);
+  return [
+    ...(await at('data directory', agent.endsWith('/pgsql') ? 'pgdata' : 'datadir')),
+    shareable(resource('resource agent and parameters', 'parameters', id, '')),
+  ];
+}
+
+const BY_AGENT: Readonly<Record<string, (settings: Settings) => Promise<readonly Resource[]>>> = {
+  postgresql: ofPostgresql,
+  mariadb: (settings) => ofMysqlFamily(settings, 'mariadb'),
+  mysql: (settings) => ofMysqlFamily(settings, 'mysql'),
+  redis: ofRedis,
+  pgbouncer: ofPgbouncer,
+  'systemd-unit': ofSystemdUnit,
+  'virtual-ip': async ({ text, list }) =>
+    list('addresses').map((one) => addressOf('addresses', one, text('interface'))),
+  dns: ofDns,
+  files: ofFiles,
+  command: ofCommand,
+  ocf: ofOcf,
+};
+
+/** Returns what a service manages, with the defaults of its settings. Its name comes first. */
+export async function resourcesOf(
+  { name, place }: Pick<FolderEntry, 'name' | 'place'>,
+  disk = DISK,
+): Promise<readonly Resource[]> {
+  const own = resource('name', '', name);
+  if (place.kind !== 'directory' || place.settings === undefined) return [own];
+  const { directory, settings } = place;
+  const text = (key: string) => settings.variables[variableOf({ name: key })] ?? '';
+  const list = (key: string) => text(key).split('\n').filter(Boolean);
+  const find = BY_AGENT[agentNameOf(settings)];
+  return [own, ...((await find?.({ text, list, directory, disk })) ?? [])];
+}

@@ -1,0 +1,264 @@
+// M17: compares the services of all groups of this host, before the core of any group learns of them. A refused service
+// reaches neither the core nor the code that runs scripts. resource-owners.ts decides.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import type { Duration } from '@koi/lib/base/time';
+import type { SentenceLog } from '@koi/lib/log/log-throttle';
+import type { Bulletin } from '@koi/lib/protocol/bulletin';
+import { describeClash, type Resource, remedyFor } from '@koi/lib/services/resource-clash';
+import { DISK, type Disk, NO_DISK } from '@koi/lib/services/server-files';
+import { type FolderEntry, pathOf } from '@koi/lib/services/service-place';
+import { resourcesOf } from '@koi/lib/services/service-resources';
+import type { FolderContents } from '@koi/lib/services/services-folder';
+import type { RunnerRecord } from '../core/facts/record.ts';
+import { isInUse } from '../core/service/host-services.ts';
+import { type Holder, type Ruling, ruleOnClashes } from '../core/service/resource-owners.ts';
+
+/** How long links and the configuration files of servers are awaited. The disk with the data may hang. */
+const DISK_WAIT: Duration = 5_000;
+
+export interface GroupAccess {
+  readonly read: () => Promise<FolderContents>;
+  /** Makes the group read its directory, and pass the result to its core. */
+  readonly wake: () => void;
+  /** M6: whether a service has processes from before the loss of the record. */
+  readonly hasProcesses: (service: string) => boolean;
+  readonly log: Pick<SentenceLog, 'info' | 'warn'>;
+}
+
+/** A service in a group's record. `running`: its entry with the settings that its scripts get. */
+interface Supervised extends Pick<Holder, 'isInUse' | 'isOnProbation'> {
+  readonly entry: FolderEntry;
+  readonly running: FolderEntry;
+  readonly removed: boolean;
+}
+
+interface Group extends GroupAccess {
+  /** Undefined: its directory was not read yet. */
+  entries?: readonly FolderEntry[];
+  /** Whether the last reading has failed, as after a rename of the directory. */
+  isUnreadable?: boolean;
+  /** The keys of its entries when the other directories were last read for it. */
+  compared?: readonly string[];
+  supervised: readonly Supervised[];
+  bulletin?: Bulletin | undefined;
+  /** The sentences about its services, when its core last got them. Undefined: it never has. */
+  told?: readonly string[];
+}
+
+/** Returns a text that changes with everything in a service's files from which its resources follow. */
+function keyOf(entry: FolderEntry): string {
+  const { agent, variables } = (entry.place.kind === 'directory' && entry.place.settings) || {};
+  return JSON.stringify([pathOf(entry), agent, variables]);
+}
+
+function supervisedIn(record: RunnerRecord | undefined): readonly Supervised[] {
+  return (record?.services ?? []).flatMap((service) => {
+    const { definition, held, removed, probation } = service;
+    const { place } = definition;
+    if (place === undefined || definition.contest !== undefined) return [];
+    const entry = { ...definition, place };
+    const running = held ? { ...entry, place: { ...place, settings: held } } : entry;
+    return { entry, running, removed, isInUse: isInUse(service), isOnProbation: !!probation };
+  });
+}
+
+async function readInto(group: Group): Promise<FolderContents> {
+  const contents = await group.read();
+  group.isUnreadable = contents.kind !== 'folder';
+  if (contents.kind === 'folder') group.entries = contents.services;
+  return contents;
+}
+
+/** Returns an entry with its previous settings. Whether its scripts are safe to run is a matter of its present files. */
+function withSettingsOf(previous: FolderEntry, entry: FolderEntry): FolderEntry {
+  const { priority, disabled, objection, descends, noWayDown } = entry;
+  const place = { ...previous.place, directory: pathOf(entry) };
+  return { ...previous, place, priority, disabled, objection, descends, noWayDown };
+}
+
+/** Returns what happens to a service and why, and what to do, as the words after its path. */
+function describeRuling({ kind, clash, rival }: Ruling, isRivalLeaving: boolean): string {
+  const cause = describeClash(clash, rival.path);
+  if (isRivalLeaving) return `waits: it ${cause}, which has to stop first`;
+  const consequence = {
+    refused: `is refused, and none of its scripts runs: it ${cause}`,
+    unchanged: `keeps its previous settings: with the new ones it ${cause}`,
+    shared: `${cause}. Both continue, but after a boot koi may start neither`,
+    contested: `${cause}. koi cannot tell which is the original, and runs neither`,
+    pending: `waits until a leader is heard: it ${cause}`,
+  }[kind];
+  return kind === 'pending' ? consequence : `${consequence}. ${remedyFor(clash)}`;
+}
+
+export class HostResources {
+  readonly #groups = new Set<Group>();
+  readonly #disk: Disk;
+  readonly #diskWait: Duration;
+  /** By `keyOf`. */
+  #resources = new Map<string, readonly Resource[]>();
+  /** The look at the disk that has not ended yet. If the disk hangs, it resolves after the wait for it, and stays here. */
+  #looking: Promise<void> | undefined;
+  #hasClash = false;
+
+  constructor(disk = DISK, diskWait = DISK_WAIT) {
+    this.#disk = disk;
+    this.#diskWait = diskWait;
+  }
+
+  /** Adds a group, with the record of the previous process. */
+  join(access: GroupAccess, found: RunnerRecord | undefined) {
+    const group: Group = { ...access, supervised: supervisedIn(found) };
+    this.#groups.add(group);
+    return {
+      /** Reads the group's directory, and passes the services that its core may have to `use`. Returns them too. */
+      read: async (use: (contents: FolderContents) => void): Promise<FolderContents> => {
+        const contents = await readInto(group);
+        if (contents.kind === 'folder') await this.#refresh(group, contents.services.map(keyOf));
+        // Nothing is awaited between the last look and the ruling, since another reading may bring further entries.
+        for (let entry = this.#unknown(); entry !== undefined; entry = this.#unknown())
+          await this.#find(entry);
+        const admitted =
+          contents.kind === 'folder' ? { ...contents, services: this.#admit(group) } : contents;
+        use(admitted);
+        return admitted;
+      },
+      noteRecord: (record: RunnerRecord): void => {
+        const before = group.supervised;
+        group.supervised = supervisedIn(record);
+        if (this.#hasClash && !deepEqual(before, group.supervised)) group.wake();
+      },
+      noteBulletin: (bulletin: Bulletin | undefined): void => {
+        // M6: the first services that a core gets count as promoted if the record is lost. No contested one may.
+        if (bulletin === group.bulletin || group.told === undefined) return;
+        group.bulletin = bulletin;
+        if (this.#hasClash) group.wake();
+      },
+      /** Forgets a group whose directory is gone, and whose services are down. */
+      leave: (): void => {
+        this.#groups.delete(group);
+        if (this.#hasClash) for (const other of this.#groups) other.wake();
+      },
+    };
+  }
+
+  /** Reads the other directories and the disk again, if the services of a group have changed. */
+  async #refresh(group: Group, keys: readonly string[]): Promise<void> {
+    const hasChanged = !deepEqual(keys, group.compared);
+    // A service that has just moved here is still in the last reading of its old group.
+    for (const other of hasChanged ? this.#groups : []) if (other !== group) await readInto(other);
+    group.compared = keys;
+    // A clash may be corrected in a server's own configuration.
+    if (hasChanged || this.#hasClash) await this.#lookAtDisk();
+  }
+
+  #unknown(): FolderEntry | undefined {
+    return this.#all().find((entry) => !this.#resources.has(keyOf(entry)));
+  }
+
+  /** Finds the resources of an entry. If the disk hangs, its settings have to be enough. */
+  async #find(entry: FolderEntry): Promise<void> {
+    await this.#lookAtDisk();
+    if (this.#resources.has(keyOf(entry)) || this.#looking === undefined) return;
+    const resources = await resourcesOf(entry, NO_DISK);
+    this.#resources.set(keyOf(entry), resources);
+  }
+
+  #all(): readonly FolderEntry[] {
+    return [...this.#groups].flatMap(({ entries = [], supervised }) => [
+      ...entries,
+      ...supervised.map(({ running }) => running),
+    ]);
+  }
+
+  #lookAtDisk(): Promise<void> {
+    const look = async () => {
+      const found = new Map<string, readonly Resource[]>();
+      for (const [key, entry] of new Map(this.#all().map((one) => [keyOf(one), one])))
+        found.set(key, await resourcesOf(entry, this.#disk));
+      for (const key of this.#all().map(keyOf)) {
+        const earlier = this.#resources.get(key);
+        if (earlier !== undefined && !found.has(key)) found.set(key, earlier);
+      }
+      this.#resources = found;
+      this.#looking = undefined;
+    };
+    const begin = () => Promise.resolve().then(look);
+    this.#looking ??= Promise.race([begin(), sleep(this.#diskWait, undefined, { ref: false })]);
+    return this.#looking;
+  }
+
+  /** Rules on the services of all groups. */
+  #judge() {
+    const holders: Holder[] = [];
+    const claimants = [...this.#groups].flatMap((group) => {
+      const current = new Map<string, Holder>();
+      for (const { entry, running, removed, ...state } of group.supervised) {
+        const resources = this.#resources.get(keyOf(running)) ?? [];
+        const holder = { ...state, name: entry.name, path: pathOf(entry), resources };
+        holders.push(holder);
+        if (!removed) current.set(entry.name, holder);
+      }
+      return (group.isUnreadable ? [] : (group.entries ?? [])).map((entry) => ({
+        group,
+        entry,
+        name: entry.name,
+        path: pathOf(entry),
+        resources: this.#resources.get(keyOf(entry)) ?? [],
+        holder: current.get(entry.name),
+        hasProcesses: group.told === undefined && group.hasProcesses(entry.name),
+        bulletin: group.bulletin,
+      }));
+    });
+    const rulings = ruleOnClashes(claimants, holders);
+    this.#hasClash = rulings.size > 0;
+    const cases = claimants.flatMap((one) => {
+      const ruling = rulings.get(one);
+      if (ruling === undefined) return [];
+      const isLeaving = !claimants.some((other) => other === ruling.rival);
+      const words = describeRuling(ruling, isLeaving);
+      const isWait = isLeaving || ruling.kind === 'pending';
+      // A refused service is in no report, so its rival has the warning.
+      const warnsAt = ruling.kind === 'refused' ? ruling.rival.path : one.path;
+      return { ...one, ...ruling, words, sentence: `${one.path} ${words}`, isWait, warnsAt };
+    });
+    return { claimants, cases };
+  }
+
+  /** Returns the services for a group's core, logs what is new about them, and wakes the groups that must learn it. */
+  #admit(group: Group): readonly FolderEntry[] {
+    group.isUnreadable = false;
+    const { claimants, cases } = this.#judge();
+    const about = (one: Group) =>
+      cases
+        .filter(
+          (it) => it.group === one || one.entries?.some((entry) => pathOf(entry) === it.warnsAt),
+        )
+        .map(({ sentence }) => sentence);
+    for (const { sentence, isWait } of cases.filter((one) => one.group === group))
+      if (!group.told?.includes(sentence)) group.log[isWait ? 'info' : 'warn'](sentence);
+    group.told = about(group);
+    for (const other of this.#groups)
+      if (other.told !== undefined && !deepEqual(other.told, about(other))) other.wake();
+    return claimants
+      .filter((one) => one.group === group)
+      .flatMap(({ entry, path }): FolderEntry | [] => {
+        const own = cases.find((one) => one.path === path);
+        const remark = cases.find(({ warnsAt }) => warnsAt === path)?.sentence ?? entry.remark;
+        if (own?.kind === 'refused') return [];
+        if (own?.kind === 'pending' || own?.kind === 'contested')
+          return { ...entry, disabled: false, contest: own.kind, objection: own.sentence };
+        if (own?.kind === 'unchanged') {
+          const previous = group.supervised.find((one) => one.entry.name === entry.name)?.entry;
+          return { ...withSettingsOf(previous ?? entry, entry), remark };
+        }
+        // With a master in each group, it would be promoted twice.
+        if (own?.clash[0].kind === 'name')
+          return {
+            ...entry,
+            noWayDown: `it is not promoted, because it ${describeClash(own.clash, own.rival.path)}: remove one of them`,
+          };
+        return remark === undefined ? entry : { ...entry, remark };
+      });
+  }
+}
