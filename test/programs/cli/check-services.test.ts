@@ -127,3 +127,14 @@ for (const [what, folder, text, expected] of [
     for (const [index, pattern] of expected.entries()) t.regex(advice[index] ?? '', pattern);
   });
 }
+
+test('M17: a copy of a service in another group is an error, with its line', async (t) => {
+  const host = new HostDirectory(t);
+  host.write('services', {
+    '10-web/koi-service.yaml': 'agent: systemd-unit\nunit: nginx\n',
+    'wiki.group/10-wiki/koi-service.yaml': 'agent: systemd-unit\nunit: nginx.service\n',
+  });
+  const { exit, err } = await check(host);
+  t.is(exit, 1);
+  t.regex(err, /10-wiki\/koi-service.yaml:2:7: unit: wiki has the same unit .*10-web, /);
+});

@@ -246,6 +246,15 @@ test.serial('a starting koi-runner ends the trial, and waits for its end', async
   t.is(await ended, 0, log);
 });
 
+test.serial('M17: a copy of an installed service is not tried', async (t) => {
+  const host = new TrialHost(t);
+  for (const name of ['20-web', '20-copy'])
+    host.write(`${name}/koi-service.yaml`, 'agent: command\ncommand: [sleep, "600"]\n', 0o644);
+  const { exit, err } = await tried(t, host, 'copy', '--only-here');
+  t.is(exit, 1);
+  t.regex(err, /^copy has the same command as .*20-web/);
+});
+
 /** The agent keeps its state in /run. */
 const asRoot = skipIfMissing(test.serial, missingRoot());
 

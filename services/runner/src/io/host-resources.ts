@@ -1,5 +1,6 @@
 // M17: compares the services of all groups of this host, before the core of any group learns of them. A refused service
 // reaches neither the core nor the code that runs scripts. resource-owners.ts decides.
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration } from '@koi/lib/base/time';
@@ -256,7 +257,7 @@ export class HostResources {
         if (own?.clash[0].kind === 'name')
           return {
             ...entry,
-            noWayDown: `it is not promoted, because it ${describeClash(own.clash, own.rival.path)}: remove one of them`,
+            noWayDown: `it is not promoted, because there is a service ${entry.name} in ${dirname(own.rival.path)} too: remove one of them`,
           };
         return remark === undefined ? entry : { ...entry, remark };
       });

@@ -181,6 +181,32 @@ test('a service arrives with its group, and leaves the others and no stage behin
   t.like(agent, { passwords: ['password-file'], status: { every: '1s' } });
 });
 
+test('K1: only root can read the file of a service whose check may have a secret', (t) => {
+  const host = new HostDirectory(t);
+  const checks = [
+    'http://localhost/',
+    '[nginx, -t]',
+    'http://me:pw@localhost/',
+    '{ url: "http://localhost/?t=sesame" }',
+    '[probe, sesame]',
+  ];
+  const modes = checks.map((check, index) => {
+    step(host, { kind: 'place', path: `s${index}`, text: `status:\n  master: ${check}\n` });
+    return statSync(join(host.folder, `services/s${index}/koi-service.yaml`)).mode & 0o777;
+  });
+  t.deepEqual(modes, [0o644, 0o644, 0o600, 0o600, 0o600]);
+});
+
+test('M17: a check refuses a service with the address of an installed one', (t) => {
+  const host = new HostDirectory(t);
+  const text = 'agent: virtual-ip\ninterface: eth0\naddresses: 192.0.2.10/32\n';
+  host.write('bin', { 'koi-admin': '#!/bin/sh\n' });
+  host.write('services', { '60-address/koi-service.yaml': text.replace('/32', '/24') });
+  const about = { agent: 'virtual-ip', passwords: [], data: 'unasked' } as const;
+  const { err } = step(host, { kind: 'check', path: 'web.group/60-second', text, ...about });
+  t.regex(err, /second has the same address \(192.0.2.10\) as .*60-address/);
+});
+
 test("a check has a stand-in for a missing password, and refuses to lose a standby's data", (t) => {
   const host = new HostDirectory(t);
   const admin = `#!/bin/sh

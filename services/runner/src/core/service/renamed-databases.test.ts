@@ -63,3 +63,11 @@ test('D12: it does not wait on a host that is not master, such as one with only 
   trial.finish();
   t.is(trial.stateOf('new'), 'started');
 });
+
+test('M17: a copy of a database waits while the file of the original cannot be read', (t) => {
+  const trial = Trial.standby({ ...definition('old', 50), objection: 'its file is wrong' });
+  trial.assign(KNOWN);
+  trial.folder({ ...definition('old', 50), objection: 'its file is wrong' }, NEW);
+  trial.finish();
+  t.deepEqual(scriptsOfNew(trial), []);
+});
