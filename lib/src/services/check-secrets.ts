@@ -1,5 +1,5 @@
-// K1: finds what may be secret in `status.master` and `status.standby`, and hides it in texts. Applications and programs
-// repeat a request or an argument in their errors, and those reach the verdict, which everybody can read.
+// K1: finds what may be secret in `status.master` and `status.standby`, and hides it in texts. Programs repeat
+// a request or an argument in their errors, and those reach the verdict, which everybody can read.
 import { unescape as decodePercents } from 'node:querystring';
 import type { ApplicationCheck, StatusRule } from '../base/service-action.ts';
 

@@ -71,7 +71,7 @@ async function readInto(group: Group): Promise<FolderContents> {
   return contents;
 }
 
-/** Returns an entry with its previous settings. Whether its scripts are safe to run is a matter of its present files. */
+/** Returns an entry with its previous settings. Its present files decide whether its scripts are safe. */
 function withSettingsOf(previous: FolderEntry, entry: FolderEntry): FolderEntry {
   const { priority, disabled, objection, descends, noWayDown } = entry;
   const place = { ...previous.place, directory: pathOf(entry) };
@@ -92,13 +92,17 @@ function describeRuling({ kind, clash, rival }: Ruling, isRivalLeaving: boolean)
   return kind === 'pending' ? consequence : `${consequence}. ${remedyFor(clash)}`;
 }
 
+function whyNotPromoted(name: string, folder: string): string {
+  return `it is not promoted, because there is a service ${name} in ${folder} too: remove one of them`;
+}
+
 export class HostResources {
   readonly #groups = new Set<Group>();
   readonly #disk: Disk;
   readonly #diskWait: Duration;
   /** By `keyOf`. */
   #resources = new Map<string, readonly Resource[]>();
-  /** The look at the disk that has not ended yet. If the disk hangs, it resolves after the wait for it, and stays here. */
+  /** The unfinished look at the disk. If the disk hangs, it resolves after the wait, and stays here. */
   #looking: Promise<void> | undefined;
   #hasClash = false;
 
@@ -257,7 +261,7 @@ export class HostResources {
         if (own?.clash[0].kind === 'name')
           return {
             ...entry,
-            noWayDown: `it is not promoted, because there is a service ${entry.name} in ${dirname(own.rival.path)} too: remove one of them`,
+            noWayDown: whyNotPromoted(entry.name, dirname(own.rival.path)),
           };
         return remark === undefined ? entry : { ...entry, remark };
       });

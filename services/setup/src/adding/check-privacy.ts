@@ -3,7 +3,7 @@ import { type CheckSecrets, secretsOfChecks } from '@koi/lib/services/check-secr
 import { checkSetting } from '@koi/lib/settings/check-setting';
 import { parseDocument } from 'yaml';
 
-/** Returns the secrets of the checks in the text of a koi-service.yaml. A check that is wrong is a secret as a whole. */
+/** Returns the secrets of the checks in the text of a koi-service.yaml. A wrong check is a secret as a whole. */
 export function secretsInText(text: string): CheckSecrets {
   const document = parseDocument(text, { schema: 'failsafe' });
   const status = document.errors.length === 0 ? Object(Object(document.toJS()).status) : {};

@@ -79,3 +79,9 @@ test('M16: a renamed group passes its service on, and is forgotten at once', (t)
     ['new'],
   );
 });
+
+test('M17: a group whose only service was refused is forgotten with its directory', (t) => {
+  const empty = { 'r.wiki': { services: [] }, 's.wiki': { services: [] } };
+  t.is(play(empty).view.groups?.length, 1);
+  t.deepEqual(play(empty, {}).view.groups ?? [], []);
+});

@@ -77,8 +77,8 @@ export class HomeKeeper {
   }
 
   /**
-   * Forgets the runners of a group whose services have all moved away, once their hosts have removed its directory.
-   * Otherwise it would count as a group without a master until `forgetAfter`.
+   * Forgets the runners of a group whose services have all moved away, or were all refused (M17), once their hosts have
+   * removed its directory. Otherwise it would count as a group without a master until `forgetAfter`.
    */
   forgetDeserted(masterships: readonly Mastership[], now: Instant): void {
     const { replication, rosters } = this.#dependencies;
@@ -90,9 +90,12 @@ export class HomeKeeper {
       timeline,
     } of masterships) {
       if (group === undefined || draft.master !== undefined) continue;
-      if (!homes.some(({ from }) => from === group)) continue;
       if (homes.some((home) => home.group === group || home.stage !== 'settled')) continue;
       const roster = rosters.seen(group);
+      const isEmpty =
+        storedServices(draft).length === 0 &&
+        draft.runners.every((host) => roster.get(host)?.report?.services.length === 0);
+      if (!isEmpty && !homes.some(({ from }) => from === group)) continue;
       const stays = (host: string) => {
         const entry = roster.get(host);
         return entry?.connected || roster.heard(entry, now) || !main.heard(main.get(host), now);

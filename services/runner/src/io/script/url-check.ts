@@ -91,7 +91,8 @@ function isTrouble({ code }: Answer): boolean {
 
 /**
  * Sends the request of a redirect to the addresses of this host, until one of them serves the site. A server that does
- * not have the site refuses the request, repeats the redirect, or shows another page. If all do, the first answer counts.
+ * not have the site refuses the request, repeats the redirect, or shows another page. If all do, the first answer
+ * counts.
  */
 async function askAnywhere(check: UrlCheck, url: URL, signal: AbortSignal): Promise<Answer> {
   const first = new URL(check.url);
