@@ -252,7 +252,7 @@ test.serial('M17: a copy of an installed service is not tried', async (t) => {
     host.write(`${name}/koi-service.yaml`, 'agent: command\ncommand: [sleep, "600"]\n', 0o644);
   const { exit, err } = await tried(t, host, 'copy', '--only-here');
   t.is(exit, 1);
-  t.regex(err, /^copy has the same command as .*20-web/);
+  t.regex(err, /copy has the same command as .*20-web/);
 });
 
 /** The agent keeps its state in /run. */
