@@ -46,6 +46,12 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: A master of {{ $labels.cluster }} was down only {{ $value }} s before another one could be promoted.
+      - alert: KoiWatchdogFailed
+        expr: koi_watchdog_state{state="failed"} == 1
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The watchdog would not reset {{ $labels.host }} in {{ $labels.cluster }}. "koi-admin get-cluster" shows why.
       - alert: KoiCertificateEnds
         expr: koi_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }

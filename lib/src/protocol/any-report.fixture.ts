@@ -163,7 +163,16 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
     undefined,
     { device: 'softdog', state: 'armed', problem: '', shortest: 1_000 } as const,
     { device: '/dev/watchdog0', state: 'failed', problem: 'it is busy', shortest: 0 } as const,
+    {
+      device: '/dev/watchdog0',
+      state: 'idle',
+      problem: '',
+      shortest: 0,
+      lastingName: 'softdog',
+    } as const,
   ),
+  linkFaults: fc.constantFrom(undefined, [{ elector: 'c', kind: 'small-only' } as const]),
+  slowTakedown: fc.constantFrom(undefined, { service: 'web', demotion: 1_500, neededGrace: 3_000 }),
   memoryProblem: fc.constantFrom(undefined, 'no cgroup has the memory controller'),
   leaseLow: fc.option(
     fc.record({ left: duration, lowTime: fc.integer({ min: 1 }) }, { noNullPrototype: true }),

@@ -6,6 +6,7 @@ import type { AddMetric, Labels, Sample, Value } from './metrics-text.ts';
 import { SCRIPT_TIME_BOUNDS, type ScriptTimes, SERVICE_STATES } from './report.ts';
 import { CHECK_RESULTS } from './service-health.ts';
 import type { ServiceView } from './service-view.ts';
+import { WATCHDOG_STATES, type WatchdogState } from './watchdog-state.ts';
 
 /** One group of services on this host. */
 interface HostGroup {
@@ -97,6 +98,13 @@ export function addHostMetrics(add: AddMetric, groups: readonly HostGroup[]): vo
     scriptTimes.flatMap((script) => histogramOf(script, labels)),
   );
   add('script_duration_seconds', times);
+}
+
+/** Adds the state of the host's watchdog, which all its groups share. Undefined: it has none, or is not heard. */
+export function addWatchdogMetric(add: AddMetric, watchdog: WatchdogState | undefined): void {
+  if (watchdog === undefined) return;
+  const states = WATCHDOG_STATES.map((state): Sample => [state === watchdog.state, { state }]);
+  add('watchdog_state', states);
 }
 
 function histogramOf(

@@ -39,6 +39,11 @@ export const METRICS = {
     'gauge',
     'The time between the last demotion after a lost lease and the next possible promotion.',
   ),
+  watchdog_state: metric(
+    'gauge',
+    'Whether the watchdog of this host is armed, idle or failed; only if runner.watchdog is set.',
+    'state',
+  ),
   service_state: metric(
     'gauge',
     'The state of a service: 1 for the current state, 0 for all others.',

@@ -1,14 +1,18 @@
 // A host's watchdog: the timer that resets the host if its services are still promoted after a lost lease.
 import type { Duration } from '../base/time.ts';
 
+export const WATCHDOG_STATES = ['armed', 'idle', 'failed'] as const;
+
 /** What koi-runner reports of its watchdog. */
 export interface WatchdogState {
-  /** As configured: `softdog`, or a path. */
+  /** As configured: `softdog`, `identity:` and a device's identity, or a path. */
   readonly device: string;
   /** `armed`: its timer runs. `idle`: it works, but nothing is promoted, or maintenance is on. */
-  readonly state: 'armed' | 'idle' | 'failed';
+  readonly state: (typeof WATCHDOG_STATES)[number];
   /** The cause and the remedy. Empty unless it has failed. */
   readonly problem: string;
   /** The device's shortest timeout; 0: not known. */
   readonly shortest: Duration;
+  /** If `device` is a path: the name by which this device is found again after a boot. Absent: it has none. */
+  readonly lastingName?: string | undefined;
 }

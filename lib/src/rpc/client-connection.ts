@@ -47,6 +47,9 @@ export const CHANNEL_OPTIONS: ChannelOptions = {
   'grpc.min_reconnect_backoff_ms': 0,
 };
 
+/** The server's host has accepted the connection, but the server has not answered in time. */
+export class SilentServer extends Error {}
+
 /** A connection to a server that has answered. */
 export class Connection {
   readonly #dial: SocketDial;
@@ -73,16 +76,19 @@ export class Connection {
     if (signal?.aborted) throw new Error('stopped');
     const dial = new SocketDial(address, tls);
     let ended: Error | undefined;
-    const end = (why: string) => {
-      ended ??= new Error(why);
+    const end = (why: Error) => {
+      ended ??= why;
       dial.end();
     };
-    const giveUp = (after: Duration) => end(dial.describeTimeout(after));
+    const giveUp = (after: Duration) => {
+      const why = dial.describeTimeout(after);
+      end(dial.isAccepted ? new SilentServer(why) : new Error(why));
+    };
     let timer = setTimeout(() => {
       if (!dial.isAccepted || handshakeMax <= within) giveUp(within);
       else timer = setTimeout(() => giveUp(handshakeMax), handshakeMax - within);
     }, within);
-    const stopped = () => end('stopped');
+    const stopped = () => end(new Error('stopped'));
     signal?.addEventListener('abort', stopped);
     try {
       return new Connection(dial, await greet(await dial.ready, keepalive));

@@ -3,8 +3,8 @@ package Device;
 use strict;
 use warnings;
 use Cwd qw(realpath);
-use Errno qw(EBUSY);
-use Fcntl qw(O_WRONLY);
+use Errno qw(EBUSY EPIPE);
+use Fcntl qw(F_SETFL O_NONBLOCK O_WRONLY);
 
 # From linux/watchdog.h.
 my ($SET_OPTIONS, $KEEP_ALIVE, $SET_TIMEOUT) = (0x80045704, 0x80045705, 0xc0045706);
@@ -13,6 +13,9 @@ my ($DISABLE, $ENABLE) = (1, 2);
 # In seconds. Every device should be able to count this far.
 my $TIMEOUT_MAX = 30;
 my $CLASS = '/sys/class/watchdog';
+# Well above the highest number that Linux gives to a watchdog.
+my $NUMBER_MAX = 127;
+my $SOFTDOG = 'Software Watchdog';
 
 sub attribute {
     my ($node, $name) = @_;
@@ -20,13 +23,50 @@ sub attribute {
     return (<$file> // '') =~ s/\n//r;
 }
 
+sub identity_of {
+    my ($node) = @_;
+    return attribute($node, 'identity') =~ s/^\s+|\s+$//gr;
+}
+
+sub nodes_with {
+    my ($identity) = @_;
+    return grep { identity_of($_) eq $identity } map { "watchdog$_" } 0 .. $NUMBER_MAX;
+}
+
 sub find_softdog {
-    opendir(my $class, $CLASS) or return;
-    my ($node) = grep { attribute($_, 'identity') eq 'Software Watchdog' } readdir $class;
+    my ($node) = nodes_with($SOFTDOG);
     return $node;
 }
 
-# The kernel's name of a device, such as watchdog0. The number of softdog depends on the order in which drivers load.
+# What the kernel's log still has. Empty without the right to read it.
+sub kernel_log {
+    open(my $log, '<', '/dev/kmsg') or return '';
+    fcntl($log, F_SETFL, O_NONBLOCK) or return '';
+    my $text = '';
+    # Each read returns one record. EPIPE: the next one was overwritten meanwhile.
+    1 while sysread($log, $text, 8192, length $text) // $! == EPIPE;
+    return $text;
+}
+
+# The kernel's command line, and the options for modprobe.
+sub module_options {
+    my $text = '';
+    for my $path ('/proc/cmdline', glob '{/lib,/usr/local/lib,/run,/etc}/modprobe.d/*.conf') {
+        open(my $file, '<', $path) or next;
+        $text .= join('', <$file>, "\n");
+    }
+    return $text;
+}
+
+# Whether softdog would only log the end of its timer. /sys does not show that parameter, but softdog logs it when it is
+# loaded. If that line is gone, the configuration is the best evidence. No program is started, since a timer may run.
+sub is_softdog_harmless {
+    my @logged = kernel_log() =~ /softdog: .*initialized\. soft_noboot=(-?\d+)/g;
+    return $logged[-1] != 0 if @logged;
+    return module_options() =~ /^[^#\n]*(?:\bsoftdog\.|\boptions\s+softdog\s(?:[^#\n]*\s)?)soft[_-]noboot=0*[1-9]/m;
+}
+
+# The kernel's name of a device, such as watchdog0. Its number depends on the order in which drivers load.
 sub node_of {
     my ($name) = @_;
     if ($name eq 'softdog') {
@@ -35,10 +75,24 @@ sub node_of {
         return find_softdog() // die "this host has no softdog ($cause): it needs kmod, the modules of the running kernel, " .
             "and CONFIG_WATCHDOG_SYSFS. A container has no watchdog\n";
     }
+    if (my ($identity) = $name =~ /^identity:(.+)$/) {
+        my @nodes = nodes_with($identity);
+        die qq(this host has no watchdog called "$identity": load its driver, or use softdog\n) if !@nodes;
+        die qq(@{[join ' and ', @nodes]} are each called "$identity": name one by its path, or use softdog\n) if @nodes > 1;
+        return $nodes[0];
+    }
     my $path = realpath($name) // $name;
     return 'watchdog0' if $path eq '/dev/watchdog';
     my ($node) = $path =~ m{^/dev/(watchdog\d+)$} or die "$name is not a watchdog: name one such as /dev/watchdog0, or softdog\n";
     return $node;
+}
+
+# The name that finds a device again after a boot, if it is named by its path. Empty if no such name is certain.
+sub lasting_name {
+    my ($name, $identity) = @_;
+    return '' if $name !~ m{^/};
+    return 'softdog' if $identity eq $SOFTDOG;
+    return $identity =~ /^[ -~]{1,32}$/ && nodes_with($identity) == 1 ? "identity:$identity" : '';
 }
 
 # Opens a device, and stops its timer. The kernel lets only one process have it.
@@ -46,18 +100,21 @@ sub take {
     my ($class, $name) = @_;
     my $node = node_of($name);
     my $path = "/dev/$node";
-    my $identity = attribute($node, 'identity');
+    my $identity = identity_of($node);
     die "this host has no $path: load its driver, or use softdog. A container has no watchdog\n" if $identity eq '';
     die "$path is an iTCO_wdt, which on many boards resets only after twice its timeout: use softdog\n" if $identity eq 'iTCO_wdt';
     # Opening starts the timer, so this must be known before.
     die "$path cannot be stopped once it runs, and would reset a standby: load its driver with nowayout=0, or use softdog\n"
         if attribute($node, 'nowayout') ne '0';
+    die "softdog has soft_noboot=1, and would reset nothing: remove that option from /etc/modprobe.d or the kernel's " .
+        "command line, and run `rmmod softdog` or reboot\n" if $identity eq $SOFTDOG && is_softdog_harmless();
+    my $lasting = lasting_name($name, $identity);
     my $file;
     if (!sysopen($file, $path, O_WRONLY)) {
         die "$path cannot be opened: $!. koi-runner needs root for it, and a container has no watchdog\n" if $! != EBUSY;
         die "another program has $path, such as systemd with RuntimeWatchdogSec=: use another device, or end that\n";
     }
-    my $self = bless { file => $file, path => $path, identity => $identity, seconds => 0 }, $class;
+    my $self = bless { file => $file, path => $path, identity => $identity, lasting => $lasting, seconds => 0 }, $class;
     $self->stop;
     # Some devices count in larger steps, and round a timeout up.
     $self->{timeouts} = [grep { $self->set_timeout($_) } 1 .. $TIMEOUT_MAX];

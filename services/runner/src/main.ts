@@ -14,6 +14,8 @@ import { EXIT_STOPPED } from '@koi/lib/daemon/signals';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createClock } from '@koi/lib/loop/clock';
 import { createLagWatch, type LagWatch } from '@koi/lib/loop/loop-lag';
+import { echoesTo, LinkTrials } from '@koi/lib/rpc/link-trials';
+import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';
 import { addStandardServices } from '@koi/lib/server/standard-services';
@@ -83,11 +85,13 @@ async function start(context: DaemonContext): Promise<() => void> {
     notifier?.alive(now);
   };
   let watchdog: Watchdog | undefined;
+  let linkTrials: LinkTrials | undefined;
   const shared = {
     ...context,
     clock,
     connections,
     watchdog: () => watchdog?.state,
+    linkFaults: () => linkTrials?.faults,
     loads: new GroupLoads(),
     hostServices: new HostServices(),
   };
@@ -117,6 +121,10 @@ async function start(context: DaemonContext): Promise<() => void> {
   await groups.review();
   const roles = await openRoleSocket({ ...config.runner, groups: all, clock, log });
   main.start();
+  const tlsOf = (elector: string) => tls?.dial({ role: 'elector', name: elector });
+  const echoTo = echoesTo(config.electors, reconnectPolicyOf(config.timing), tlsOf);
+  linkTrials = new LinkTrials({ host: config.name, streams: links, clock, echoTo, onFault });
+  linkTrials.start();
   reload.onChange((changed) => {
     for (const group of all()) group.configure(changed);
   });
@@ -143,6 +151,7 @@ async function start(context: DaemonContext): Promise<() => void> {
   async function finish(): Promise<void> {
     const { detached } = await main.ended;
     await groups.ended();
+    linkTrials?.stop();
     watchdog?.leave();
     await listener.stop(0);
     await roles?.stop(0);

@@ -7,6 +7,7 @@ import { ServerReflection } from '@koi/gen/grpc/reflection/v1/reflection_pb';
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import { ElectionService } from '@koi/gen/koi/election/v1/election_service_pb';
 import { FilesService } from '@koi/gen/koi/files/v1/files_service_pb';
+import { LinkService } from '@koi/gen/koi/link/v1/link_service_pb';
 import { LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
 import { ClientListService } from '@koi/gen/koi/runner/v1/client_list_service_pb';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
@@ -28,6 +29,7 @@ const SERVICES: readonly DescService[] = [
   ClientListService,
   ElectionService,
   FilesService,
+  LinkService,
   LocalService,
   RunnerService,
   Health,

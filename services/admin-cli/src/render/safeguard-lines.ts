@@ -1,6 +1,6 @@
 // Shows the hosts' watchdogs, and the daemons that their host does not protect against a lack of memory.
 import type { Safeguards } from '@koi/gen/koi/admin/v1/admin_service_pb';
-import { WatchdogState } from '@koi/gen/koi/cluster/v1/runner_pb';
+import { type Watchdog, WatchdogState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { type Span, span } from '@koi/lib/terminal/page';
 
 const STATES: Readonly<Partial<Record<WatchdogState, string>>> = {
@@ -20,9 +20,14 @@ function watchdogLines(hosts: readonly Safeguards[], isFull: boolean): readonly 
   const parts = known.map(({ host, watchdog }) =>
     watchdog === undefined
       ? `not set on ${host}`
-      : `${STATES[watchdog.state] ?? 'set'} on ${host} (${watchdog.device})`,
+      : `${STATES[watchdog.state] ?? 'set'} on ${host} (${describeDevice(watchdog)})`,
   );
   return [span(`watchdog: ${parts.join(', ')}`)];
+}
+
+/** A path may lead to another device after a boot, so this also says which one it is now. */
+function describeDevice({ device, lastingName }: Watchdog): string {
+  return lastingName === '' ? device : `${device}, which is ${lastingName}`;
 }
 
 /** Hosts are mostly alike, so each problem has one line, with all daemons that have it. */

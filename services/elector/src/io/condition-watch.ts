@@ -69,6 +69,10 @@ export class ConditionWatch {
     this.#note({ memoryProblem });
   }
 
+  noteLinkFaults(linkFaults: HostCondition['linkFaults']): void {
+    this.#note({ linkFaults });
+  }
+
   noteStopping(): void {
     this.#note({ stopping: true });
   }

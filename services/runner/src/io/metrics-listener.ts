@@ -5,7 +5,7 @@ import type { Clock } from '@koi/lib/base/time';
 import { HTTP_DEFAULT } from '@koi/lib/config/config';
 import type { DaemonContext } from '@koi/lib/daemon/daemon';
 import { openWhenPossible } from '@koi/lib/daemon/local-socket';
-import { addHostMetrics } from '@koi/lib/protocol/host-metrics';
+import { addHostMetrics, addWatchdogMetric } from '@koi/lib/protocol/host-metrics';
 import {
   createMetricsText,
   type Labels,
@@ -13,6 +13,7 @@ import {
   type Sample,
 } from '@koi/lib/protocol/metrics-text';
 import { servesAsMaster } from '@koi/lib/protocol/report';
+import type { WatchdogState } from '@koi/lib/protocol/watchdog-state';
 import { type HttpQuery, listenHttp, type Reply } from '@koi/lib/server/http-server';
 import type { RefusalLog } from '@koi/lib/server/refusal-log';
 import type { Listener } from '@koi/lib/server/server';
@@ -26,6 +27,7 @@ interface MetricsOptions extends Pick<DaemonContext, 'config' | 'log' | 'tls'> {
   readonly refusals: Pick<RefusalLog, 'note'>;
   /** The services in no group come first. */
   readonly groups: () => readonly ServiceGroup[];
+  readonly watchdog: () => WatchdogState | undefined;
   /** Gets the reason why the address cannot be opened, and undefined when it is open. */
   readonly onProblem: (problem: string | undefined) => void;
 }
@@ -62,7 +64,7 @@ export async function listenForMetrics(options: MetricsOptions): Promise<Metrics
 }
 
 /** Returns this host's metrics in the Prometheus text format. */
-function metricsOf({ config, tls, groups: all }: MetricsOptions): string {
+function metricsOf({ config, tls, groups: all, watchdog }: MetricsOptions): string {
   const { add, text } = createMetricsText(config.cluster, config.name);
   const groups = all().map(({ name, core, measured }) => {
     const labels: Labels = name === undefined ? {} : { group: name };
@@ -76,6 +78,7 @@ function metricsOf({ config, tls, groups: all }: MetricsOptions): string {
   add('master', masters);
   add('maintenance', groups[0]?.maintenance ?? false);
   addHostMetrics(add, groups);
+  addWatchdogMetric(add, watchdog());
   add('loop_lag_seconds', [
     [(groups[0]?.standstill?.longest ?? 0) / 1_000, { daemon: 'koi-runner' }],
   ]);

@@ -25,6 +25,8 @@ import {
   askChoice,
   describeNeed,
   longerTimesCommand,
+  reportedWatchdog,
+  slowServiceWarnings,
   whyOtherWatchdog,
   workingWatchdog,
 } from '../hosts/host-watchdogs.ts';
@@ -32,7 +34,7 @@ import type { Executor, Step } from '../hosts/host-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { EARLIER_RELEASE } from '../own-host/earlier-release.ts';
-import { describeChoice } from '../own-host/watchdog-choice.ts';
+import { describeChoice, nameToStore } from '../own-host/watchdog-choice.ts';
 
 /** A runner reports within seconds of its start, and a watchdog that has failed does not recover by waiting. */
 const REPORTS_WITHIN: Duration = 30_000;
@@ -59,7 +61,9 @@ interface Setting {
 export const prepare: Prepare<WatchdogOptions> = async (executor, session, _args, options) => {
   const { device: named, off = false } = options;
   if (named !== undefined && !isWatchdogDevice(named))
-    throw misused(`--device ${named}: must be softdog, or a path like /dev/watchdog0`);
+    throw misused(
+      `--device ${named}: must be softdog, or a path like /dev/watchdog0, or identity:NAME`,
+    );
   const seen = await survey(session, executor, options);
   // This throws if any change is unfinished. Its hosts have files that a restart must not put in force.
   unfinishedChange(seen, '');
@@ -73,7 +77,8 @@ export const prepare: Prepare<WatchdogOptions> = async (executor, session, _args
     : await chooseAll(executor, hosts, cluster, named);
   for (const { host, device } of settings.filter(changesFile))
     outputFrom(host.name, await executor.act({ kind: 'check-watchdog', host, device }));
-  const texts = settings.map(({ text }) => text);
+  const slow = off ? [] : slowServiceWarnings(cluster, seen.via.config.timing);
+  const texts = [...settings.map(({ text }) => text), ...slow];
   const asks = !off && !options.yes && !options.dryRun && settings.some(changesFile);
   if (asks)
     await confirmByTyping(session, {
@@ -144,8 +149,13 @@ async function chooseAll(
     const { name, config } = host;
     // A probe would find this device busy.
     const working = workingWatchdog(cluster, name);
-    if (working !== undefined && working === (named ?? working))
-      return { host, device: working, text: `${name} keeps ${working}, which works` };
+    if (working !== undefined) {
+      const device = nameToStore(working, reportedWatchdog(cluster, name)?.lastingName);
+      const renaming =
+        device === working ? '' : `. A boot may change its number, so it is now named ${device}`;
+      if ([working, device, undefined].includes(named))
+        return { host, device, text: `${name} keeps ${working}, which works${renaming}` };
+    }
     const choice = await askChoice(executor, host, named);
     for (const { device, shortest } of choice.chosen ? [] : choice.rejected)
       if (shortest)

@@ -6,10 +6,11 @@ import type { Duration } from '@koi/lib/base/time';
 import { formatDuration } from '@koi/lib/config/config-duration';
 import type { ProtocolTimes } from '@koi/lib/config/lost-lease-times';
 import { SOFTDOG, WATCHDOG_TIMEOUT_MIN } from '@koi/lib/config/watchdog-device';
+import { describeSlowTakedown } from '@koi/lib/protocol/slow-takedown';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { spellTimes, wordsOf } from '../own-host/wanted-times.ts';
 import { Choice } from '../own-host/watchdog-choice.ts';
-import { isHeard, type Member, type Survey } from './cluster-survey.ts';
+import { groupsIn, isHeard, type Member, type Survey } from './cluster-survey.ts';
 import { runs } from './host-facts.ts';
 import { answerTo, type Requester } from './host-request.ts';
 import type { Step } from './host-work.ts';
@@ -61,6 +62,23 @@ export function longerTimesCommand(times: ProtocolTimes, shortest: Duration): st
     'set-times',
     ...wordsOf(spellTimes({ ...times, demoteGrace: shortest })),
   );
+}
+
+/** Returns a warning for each host and group whose services are known to be too slow for these times. */
+export function slowServiceWarnings(cluster: Cluster, times: ProtocolTimes): readonly string[] {
+  const found = groupsIn(cluster)
+    .flatMap(({ runners }) => runners)
+    .flatMap(({ name, slowTakedown }) => {
+      const { service = '', demotion, neededGrace } = slowTakedown ?? {};
+      if (demotion === undefined || neededGrace === undefined) return [];
+      return { name, service, demotion: durationMs(demotion), needed: durationMs(neededGrace) };
+    });
+  // One demoteGrace has to do for all.
+  const enough = Math.max(...found.map(({ needed }) => needed));
+  return found.map(({ name, ...slow }) => {
+    const danger = describeSlowTakedown(name, slow, times.demoteGrace);
+    return `warning: ${danger}. Speed up those scripts, or run \`${longerTimesCommand(times, enough)}\``;
+  });
 }
 
 /** Throws if the host's watchdog could not reset it within the `demoteGrace` of these new times. */

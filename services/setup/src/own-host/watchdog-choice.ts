@@ -11,7 +11,7 @@ const SOFTDOG_IDENTITY = 'Software Watchdog';
 /** The answer of `koi-watchdog probe`. */
 export const Probe = v.union([
   v.object({ problem: v.string() }),
-  v.object({ identity: v.string(), shortest: v.number() }),
+  v.object({ identity: v.string(), lastingName: v.optional(v.string()), shortest: v.number() }),
 ]);
 export type Probe = v.InferOutput<typeof Probe>;
 
@@ -42,6 +42,11 @@ interface Wish {
   readonly present?: string | undefined;
 }
 
+/** Returns the name for koi.yaml. The number in a path may change with a boot, but a link of udev's is the owner's choice. */
+export function nameToStore(device: string, lastingName = ''): string {
+  return lastingName !== '' && /^\/dev\/watchdog\d*$/.test(device) ? lastingName : device;
+}
+
 /** Probes one device after the other until one is usable, so that softdog is loaded only if it is needed. */
 export function chooseWatchdog(devices: Devices, { demoteGrace, named, present }: Wish): Choice {
   const order = named === undefined ? [present ?? [], devices.paths, SOFTDOG].flat() : [named];
@@ -62,7 +67,7 @@ export function chooseWatchdog(devices: Devices, { demoteGrace, named, present }
       rejected.push({ device, reason, shortest });
     } else
       return {
-        chosen: { device, identity, shortest },
+        chosen: { device: nameToStore(device, found.lastingName), identity, shortest },
         wasNamed: device === (named ?? present),
         rejected,
       };
@@ -75,8 +80,9 @@ export function describeChoice({ chosen, wasNamed, rejected }: Choice): string {
   const reasons = rejected.map(({ device, reason }) => `${device}: ${reason}`).join('; ');
   if (chosen === undefined) return `has no usable watchdog (${reasons})`;
   const { device, identity, shortest } = chosen;
+  const name = device.endsWith(identity) ? device : `${device} (${identity})`;
   if (device !== SOFTDOG)
-    return `gets ${device} (${identity}), which is free and takes a timeout of ${formatDuration(shortest)}`;
+    return `gets ${name}, which is free and takes a timeout of ${formatDuration(shortest)}`;
   if (wasNamed) return 'gets softdog, as named';
   const lack = reasons ? `usable device (${reasons})` : 'device that koi knows to be punctual';
   return `gets softdog, since it has no ${lack}`;

@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/runner.proto.
  */
 export const file_koi_cluster_v1_runner: GenFile = /*@__PURE__*/
-  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxIu4FCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIkCgVidWlsZBgWIAEoCzIVLmtvaS5jbHVzdGVyLnYxLkJ1aWxkQg0KC19mZW5jZV9ob29rIigKBUJ1aWxkEg8KB3ZlcnNpb24YASABKAkSDgoGY29tbWl0GAIgASgJIoYBCghXYXRjaGRvZxIOCgZkZXZpY2UYASABKAkSLAoFc3RhdGUYAiABKA4yHS5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ1N0YXRlEg8KB3Byb2JsZW0YAyABKAkSKwoIc2hvcnRlc3QYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24qxwEKC1J1bm5lclN0YXRlEhwKGFJVTk5FUl9TVEFURV9VTlNQRUNJRklFRBAAEhcKE1JVTk5FUl9TVEFURV9GQUlMRUQQARIdChlSVU5ORVJfU1RBVEVfRElTQ09OTkVDVEVEEAISGAoUUlVOTkVSX1NUQVRFX1NUT1BQRUQQAxIVChFSVU5ORVJfU1RBVEVfTElWRRAEEhgKFFJVTk5FUl9TVEFURV9TVEFOREJZEAUSFwoTUlVOTkVSX1NUQVRFX01BU1RFUhAGKloKClJ1bm5lck1vZGUSGwoXUlVOTkVSX01PREVfVU5TUEVDSUZJRUQQABIWChJSVU5ORVJfTU9ERV9BQ1RJVkUQARIXChNSVU5ORVJfTU9ERV9QQVNTSVZFEAIqfQoNV2F0Y2hkb2dTdGF0ZRIeChpXQVRDSERPR19TVEFURV9VTlNQRUNJRklFRBAAEhgKFFdBVENIRE9HX1NUQVRFX0FSTUVEEAESFwoTV0FUQ0hET0dfU1RBVEVfSURMRRACEhkKFVdBVENIRE9HX1NUQVRFX0ZBSUxFRBADYgZwcm90bzM", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
+  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxIqMGCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIkCgVidWlsZBgWIAEoCzIVLmtvaS5jbHVzdGVyLnYxLkJ1aWxkEjMKDXNsb3dfdGFrZWRvd24YGSABKAsyHC5rb2kuY2x1c3Rlci52MS5TbG93VGFrZWRvd25CDQoLX2ZlbmNlX2hvb2sifQoMU2xvd1Rha2Vkb3duEg8KB3NlcnZpY2UYASABKAkSKwoIZGVtb3Rpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMbmVlZGVkX2dyYWNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIigKBUJ1aWxkEg8KB3ZlcnNpb24YASABKAkSDgoGY29tbWl0GAIgASgJIpwBCghXYXRjaGRvZxIOCgZkZXZpY2UYASABKAkSLAoFc3RhdGUYAiABKA4yHS5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ1N0YXRlEg8KB3Byb2JsZW0YAyABKAkSKwoIc2hvcnRlc3QYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMbGFzdGluZ19uYW1lGAUgASgJKscBCgtSdW5uZXJTdGF0ZRIcChhSVU5ORVJfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNSVU5ORVJfU1RBVEVfRkFJTEVEEAESHQoZUlVOTkVSX1NUQVRFX0RJU0NPTk5FQ1RFRBACEhgKFFJVTk5FUl9TVEFURV9TVE9QUEVEEAMSFQoRUlVOTkVSX1NUQVRFX0xJVkUQBBIYChRSVU5ORVJfU1RBVEVfU1RBTkRCWRAFEhcKE1JVTk5FUl9TVEFURV9NQVNURVIQBipaCgpSdW5uZXJNb2RlEhsKF1JVTk5FUl9NT0RFX1VOU1BFQ0lGSUVEEAASFgoSUlVOTkVSX01PREVfQUNUSVZFEAESFwoTUlVOTkVSX01PREVfUEFTU0lWRRACKn0KDVdhdGNoZG9nU3RhdGUSHgoaV0FUQ0hET0dfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRXQVRDSERPR19TVEFURV9BUk1FRBABEhcKE1dBVENIRE9HX1NUQVRFX0lETEUQAhIZChVXQVRDSERPR19TVEFURV9GQUlMRUQQA2IGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
 
 /**
  * A runner as the leader sees it.
@@ -180,6 +180,13 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
    * @generated from field: koi.cluster.v1.Build build = 22;
    */
   build?: Build | undefined;
+
+  /**
+   * The service that is too slow for demoteGrace. Absent: none is known to be.
+   *
+   * @generated from field: koi.cluster.v1.SlowTakedown slow_takedown = 25;
+   */
+  slowTakedown?: SlowTakedown | undefined;
 };
 
 /**
@@ -188,6 +195,42 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
  */
 export const RunnerSchema: GenMessage<Runner> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_runner, 0);
+
+/**
+ * A service that would still be promoted at the end of demoteGrace after a lost lease, by the last times of its scripts. A
+ * watchdog or a fence hook would then reset its host. Of several such services, it is the one that needs the most time.
+ *
+ * @generated from message koi.cluster.v1.SlowTakedown
+ */
+export type SlowTakedown = Message<"koi.cluster.v1.SlowTakedown"> & {
+  /**
+   * The service's name.
+   *
+   * @generated from field: string service = 1;
+   */
+  service: string;
+
+  /**
+   * How long its demote took, together with those of higher priorities for which it waits.
+   *
+   * @generated from field: google.protobuf.Duration demotion = 2;
+   */
+  demotion?: Duration | undefined;
+
+  /**
+   * A demoteGrace that is enough, with some reserve.
+   *
+   * @generated from field: google.protobuf.Duration needed_grace = 3;
+   */
+  neededGrace?: Duration | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.SlowTakedown.
+ * Use `create(SlowTakedownSchema)` to create a new message.
+ */
+export const SlowTakedownSchema: GenMessage<SlowTakedown> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_runner, 1);
 
 /**
  * What a daemon is built from.
@@ -216,7 +259,7 @@ export type Build = Message<"koi.cluster.v1.Build"> & {
  * Use `create(BuildSchema)` to create a new message.
  */
 export const BuildSchema: GenMessage<Build> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 1);
+  messageDesc(file_koi_cluster_v1_runner, 2);
 
 /**
  * The timer that resets a host whose services are still promoted after a lost lease.
@@ -225,7 +268,7 @@ export const BuildSchema: GenMessage<Build> = /*@__PURE__*/
  */
 export type Watchdog = Message<"koi.cluster.v1.Watchdog"> & {
   /**
-   * As in runner.watchdog: "softdog", or the path of a device.
+   * As in runner.watchdog: "softdog", "identity:" and the identity of a device, or the path of a device.
    *
    * @generated from field: string device = 1;
    */
@@ -251,6 +294,14 @@ export type Watchdog = Message<"koi.cluster.v1.Watchdog"> & {
    * @generated from field: google.protobuf.Duration shortest = 4;
    */
   shortest?: Duration | undefined;
+
+  /**
+   * The name by which this device is found again after a boot, if `device` is a path. Empty: it has failed, has no such name,
+   * or is already named so.
+   *
+   * @generated from field: string lasting_name = 5;
+   */
+  lastingName: string;
 };
 
 /**
@@ -258,7 +309,7 @@ export type Watchdog = Message<"koi.cluster.v1.Watchdog"> & {
  * Use `create(WatchdogSchema)` to create a new message.
  */
 export const WatchdogSchema: GenMessage<Watchdog> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 2);
+  messageDesc(file_koi_cluster_v1_runner, 3);
 
 /**
  * The state of a runner, from lowest to highest.

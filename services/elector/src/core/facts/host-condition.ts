@@ -1,6 +1,7 @@
 // What an elector tells the others about its host: what a takeover would need there, which counts for READY, and its
 // notifications. No guarantee depends on it.
 import type { Duration } from '@koi/lib/base/time';
+import type { LinkFault } from '@koi/lib/protocol/link-fault';
 
 /** Who can reach the HTTP listener. `unset`: it is off, or has its default address. */
 export type HttpReach = 'unset' | 'local' | 'network';
@@ -19,6 +20,8 @@ export interface HostCondition {
   readonly slowWrite?: Duration | undefined;
   /** Which part of its protection against a lack of memory the host refuses, with the remedy. Absent: none. */
   readonly memoryProblem?: string | undefined;
+  /** The faults of its links to other electors. Absent: it knows of none. */
+  readonly linkFaults?: readonly LinkFault[] | undefined;
 }
 
 /** The notifications of a leader that the charter may not have yet, by the numbers of their events. */

@@ -48,6 +48,9 @@ export const CHANGE = {
   /** The same for files that a host has set aside (R5). */
   filesSetAside: 'files-set-aside',
   noFilesAside: 'no-files-aside',
+  /** The same for a watchdog that would not reset its host (W1). */
+  watchdogFailed: 'watchdog-failed',
+  watchdogWorks: 'watchdog-works',
 } as const;
 
 export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];

@@ -13,6 +13,7 @@ export const TOPICS = {
   outage: { good: CHANGE.up, bad: CHANGE.down },
   archive: { good: CHANGE.archiveWorks, bad: CHANGE.archiveStuck },
   files: { good: CHANGE.noFilesAside, bad: CHANGE.filesSetAside },
+  watchdog: { good: CHANGE.watchdogWorks, bad: CHANGE.watchdogFailed },
 } as const;
 
 export type Topic = (typeof TOPICS)[keyof typeof TOPICS];

@@ -21,7 +21,7 @@ import { abandonedSwitchoverReason } from '../timeline/failovers.ts';
 import { readinessOf } from './failover-readiness.ts';
 import { serviceWarnings } from './host-warnings.ts';
 import { listenerWarnings } from './load-balancers.ts';
-import { storageWarnings } from './safeguards.ts';
+import { resetWarnings, storageWarnings } from './safeguards.ts';
 import type { ViewSource } from './view-source.ts';
 
 /**
@@ -54,7 +54,12 @@ export function describeCluster(source: ViewSource): ClusterView {
     waitingFor: until === NEVER ? undefined : Math.max(0, until - now),
     ...readinessOf(source, electors),
     givenUp: abandonedSwitchoverReason(decisions),
-    warnings: [...serviceWarnings(source), ...storageWarnings(source), ...listenerWarnings(source)],
+    warnings: [
+      ...serviceWarnings(source),
+      ...storageWarnings(source),
+      ...resetWarnings(source),
+      ...listenerWarnings(source),
+    ],
     failures: failures.sort((a, b) => a.at - b.at),
     replicated: replicatedServices(source.charter, servicesOfMaster(source)),
     ...(charter.restart && { restart: charter.restart }),

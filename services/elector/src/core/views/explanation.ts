@@ -14,6 +14,7 @@ import type { CandidateView, ExplainRefusal, ExplainView, RunnerView } from '../
 import { isChoice } from '../timeline/failovers.ts';
 import { withEvents } from '../timeline/timeline-writer.ts';
 import { describeCluster } from './cluster-view.ts';
+import { linkWarnings } from './failover-links.ts';
 import { leaseReserve } from './lease-reserve.ts';
 import { safeguardsOf, watchdogWarnings } from './safeguards.ts';
 import { timesAdvice } from './times-advice.ts';
@@ -74,7 +75,7 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     blocked,
     takeover,
     replicated,
-    warnings: [...warnings, ...watchdogWarnings(source)],
+    warnings: [...warnings, ...watchdogWarnings(source), ...linkWarnings(source, view)],
     safeguards: safeguardsOf(source).filter(({ host }) => runner === undefined || host === runner),
     verdict: verdictOf({ ...view, name: source.charter?.seenBy }),
     leaseReserve: leaseReserve(source),

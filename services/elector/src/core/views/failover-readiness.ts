@@ -16,6 +16,7 @@ import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
 import { mayHold } from '../mastership/assignments.ts';
+import { linkFindings } from './failover-links.ts';
 import {
   failedCheckOn,
   mainReasonAmong,
@@ -69,6 +70,7 @@ function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readon
     ...(successors.length > 0 ? [] : doubtFindings(input)),
     ...dataBlockingFailover(input).map((text) => ({ text, short: lackOfSync(input) })),
     ...electorFindings(source, electors),
+    ...linkFindings(input, electors),
   ];
 }
 

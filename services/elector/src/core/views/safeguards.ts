@@ -1,5 +1,6 @@
 // Shows what protects each host if it hangs or lacks memory: its fence hook, its watchdog, and its daemons' protection.
 // Hosts that are not heard are left out, and earlier releases report none of this.
+import { formatDuration } from '@koi/lib/config/config-duration';
 import type { Report } from '@koi/lib/protocol/report';
 import {
   DRBD_CHECK,
@@ -7,6 +8,7 @@ import {
   describeMissingFence,
   OUTLASTS_KILL_CHECK,
 } from '@koi/lib/protocol/shared-storage';
+import { describeSlowTakedown } from '@koi/lib/protocol/slow-takedown';
 import type { ReportedEntry } from '../choice/roster.ts';
 import type { SafeguardsView } from '../facts/view.ts';
 import { heardRunners } from './heard-runners.ts';
@@ -30,9 +32,26 @@ export function safeguardsOf(source: ViewSource): readonly SafeguardsView[] {
 
 /** Returns a warning for each watchdog that would not reset its host. */
 export function watchdogWarnings(source: ViewSource): readonly string[] {
-  return heardRunners(source).flatMap(({ name, report: { watchdog } }) =>
-    watchdog?.state === 'failed' ? `the watchdog of ${name} has failed: ${watchdog.problem}` : [],
+  return heardRunners(source).flatMap(
+    ({ name, report }) => describeFailedWatchdog(name, report.watchdog) ?? [],
   );
+}
+
+/** Returns the sentence about a host's watchdog, if it has failed. */
+export function describeFailedWatchdog(host: string, watchdog: Report['watchdog']) {
+  if (watchdog?.state !== 'failed') return undefined;
+  return `the watchdog of ${host} has failed: ${watchdog.problem}`;
+}
+
+/** Returns a warning for each host that its watchdog or fence hook would reset, because a service is too slow. */
+export function resetWarnings(source: ViewSource): readonly string[] {
+  return heardRunners(source).flatMap(({ name, report }) => {
+    const { slowTakedown: slow, watchdog, fenceHook } = report;
+    if (slow === undefined || !mayBeMaster(report) || (!watchdog && !fenceHook)) return [];
+    const danger = describeSlowTakedown(name, slow, source.options.times.demoteGrace);
+    const grace = formatDuration(slow.neededGrace);
+    return `${danger}. Speed up those scripts, or raise demoteGrace to ${grace} with \`koi-setup set-times\``;
+  });
 }
 
 /** Returns a warning for each service whose storage needs a fence that a possible master lacks, or is on DRBD. */

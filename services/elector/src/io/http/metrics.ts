@@ -1,6 +1,6 @@
 // Writes the metrics for Prometheus: the cluster as this host's elector sees it.
 import type { Clock, Duration } from '@koi/lib/base/time';
-import { addHostMetrics } from '@koi/lib/protocol/host-metrics';
+import { addHostMetrics, addWatchdogMetric } from '@koi/lib/protocol/host-metrics';
 import { READ_REPLICA_STATES } from '@koi/lib/protocol/in-sync-set';
 import {
   createMetricsText,
@@ -114,6 +114,7 @@ function metricsText(
     add,
     groups.map(({ labels, report, scriptTimes }) => ({ ...report, labels, scriptTimes })),
   );
+  addWatchdogMetric(add, report?.watchdog);
   // Of all hosts, so that a read replica that is not heard has samples, too.
   const replicas = groups.flatMap(({ runners, labels }) =>
     runners.flatMap((runner) => replicaSamples(runner, labels)),

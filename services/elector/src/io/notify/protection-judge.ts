@@ -24,6 +24,7 @@ import {
   protectionStateOf,
   type TopicState,
 } from './topic-states.ts';
+import { watchdogStateOf } from './watchdog-topic.ts';
 
 /** Planned work is no news, unless somebody has forgotten to end it. */
 const PLANNED_MAX: Duration = 15 * 60_000;
@@ -118,6 +119,8 @@ export class ProtectionJudge {
       // A cluster that is still being set up has no outage.
       if (!isNew) standings.push([TOPICS.outage, outageStateOf(group)]);
       standings.push([TOPICS.archive, archiveStateOf(group)], [TOPICS.files, asideStateOf(group)]);
+      // All groups of a host share its watchdog.
+      if (group.name === undefined) standings.push([TOPICS.watchdog, watchdogStateOf(group)]);
       const work = this.#work.get(group.name) ?? new PlannedWork();
       this.#work.set(group.name, work);
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
@@ -201,6 +204,8 @@ const STILL = {
   [CHANGE.archiveStuck]: 'backups still lack data',
   [CHANGE.filesSetAside]: 'files are still set aside',
   [CHANGE.noFilesAside]: undefined,
+  [CHANGE.watchdogFailed]: 'a watchdog still does not work',
+  [CHANGE.watchdogWorks]: undefined,
   [CHANGE.up]: undefined,
   [CHANGE.archiveWorks]: undefined,
 };

@@ -18,6 +18,7 @@ import {
   RefusalReason as WireRefusalReason,
 } from '@koi/gen/koi/election/v1/election_service_pb';
 import { BUILD, GROUPS_PROTOCOL, PROTOCOL } from '@koi/lib/base/version';
+import { linkFaults } from '@koi/lib/protocol/wire-links';
 import {
   assignmentFromWire,
   assignmentToWire,
@@ -129,6 +130,7 @@ const condition = w.message('condition', {
   httpProblem: w.text,
   diskProblem: w.text,
   memoryProblem: w.maybe(w.text),
+  linkFaults,
   stopping: w.maybe(w.flag),
   slowWrite: w.maybe(w.duration),
   deliveries: w.maybe(

@@ -94,6 +94,12 @@ export interface CheckRecord {
   readonly pastFailure: string;
 }
 
+/** M4: how long a service's scripts last took to end its promotion. Absent: that script has not done so yet. */
+export interface TakedownTimes {
+  readonly demote?: Duration;
+  readonly stop?: Duration;
+}
+
 /** The stored fields of a `Service`, where they are described. */
 export interface ServiceRecord {
   readonly definition: ServiceDefinition;
@@ -116,6 +122,8 @@ export interface ServiceRecord {
   readonly knownMaster?: string | undefined;
   /** Absent: it is not on probation. */
   readonly probation?: ProbationRecord | undefined;
+  /** Absent: nothing was measured. */
+  readonly takedownTimes?: TakedownTimes | undefined;
   /** Absent: it has reported no data. */
   readonly hasData?: boolean | undefined;
   /** Absent: it has neither `status.master` nor `status.standby`. */

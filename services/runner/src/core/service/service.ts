@@ -4,7 +4,13 @@ import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { FailurePolicy, StatusRule } from '@koi/lib/base/service-action';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import type { ServiceState } from '@koi/lib/protocol/report';
-import type { InDoubtStep, Level, ServiceRecord, SuspensionStage } from '../facts/record.ts';
+import type {
+  InDoubtStep,
+  Level,
+  ServiceRecord,
+  SuspensionStage,
+  TakedownTimes,
+} from '../facts/record.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
 import { CheckState } from './check-state.ts';
 import { pendingSettings, settingsInForce, settingsOf } from './held-settings.ts';
@@ -47,6 +53,8 @@ export class Service {
   isUnfit = false;
   /** What takes effect only after its restart, by its last status. */
   pendingRestart = '';
+  /** See takedown-times.ts. */
+  takedownTimes: TakedownTimes | undefined;
   /** Whether its `before-demote` has run since it was promoted. */
   isPrepared = false;
   /** The last master that was passed to its scripts. */
@@ -139,6 +147,7 @@ export class Service {
       ...(this.doubt && { doubt: this.doubt }),
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),
+      ...(this.takedownTimes && { takedownTimes: this.takedownTimes }),
       ...(restarts && { restarts }),
       ...(this.hasChecks && { check: this.check.record }),
       ...(this.hasData && { hasData: true }),

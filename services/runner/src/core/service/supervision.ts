@@ -1,7 +1,7 @@
 // Supervises the services of this host as a whole: applies events to them, and sums up their states. Its
 // `ScriptScheduler` starts and ends their scripts, and `Kills` kills them.
 import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
-import type { ServiceReport } from '@koi/lib/protocol/report';
+import type { ServiceReport, SlowTakedown } from '@koi/lib/protocol/report';
 import type { Health, Readings } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
 import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
@@ -32,6 +32,7 @@ import { logCheckChange, logScriptResult, reportOf, warnOfSlowDemote } from './s
 import { assumeStartByHand } from './start-by-hand.ts';
 import { explainKill } from './suspension.ts';
 import type { TakedownCapacity } from './takedown-capacity.ts';
+import { noteTakedown, slowTakedownOf } from './takedown-times.ts';
 import { isTakedownUnverified } from './unproven-state.ts';
 
 const NO_HEALTH: Health = { checks: [], lags: [], progress: undefined };
@@ -115,6 +116,10 @@ export class Supervision {
         checks,
       );
     });
+  }
+
+  get slowTakedown(): SlowTakedown | undefined {
+    return slowTakedownOf(this.services, this.#options.demoteGrace);
   }
 
   /** How many checks and lags each service may report. */
@@ -234,6 +239,7 @@ export class Supervision {
     const { action, since } = service.running;
     const took = now - since;
     if (action === 'demote') warnOfSlowDemote(this.#say, service, took, this.#options.demoteGrace);
+    noteTakedown(service, action, took, end);
     // If the service's directory was removed just before the script started, the service has not failed.
     if (end.kind === 'gone') this.#list.lose(service);
     const mayDecline = !service.isOptional && this.newServices.mayDecline(service, hasRunInCluster);

@@ -99,18 +99,21 @@ export class Watchdog {
   }
 
   #onReport(line: string): void {
-    const [, state, shortest, problem = ''] = /^(armed|idle|failed) (\d+) ?(.*)$/.exec(line) ?? [];
+    const [, state, shortest, rest = ''] = /^(armed|idle|failed) (\d+) ?(.*)$/.exec(line) ?? [];
     if (state !== 'armed' && state !== 'idle' && state !== 'failed') return;
     this.#hasReported = true;
     this.#silentChecks = 0;
-    this.#note({ device: this.#options.device, state, problem, shortest: Number(shortest) });
+    const { device } = this.#options;
+    const known = { device, state, problem: '', shortest: Number(shortest) } as const;
+    if (state === 'failed') this.#note({ ...known, problem: rest });
+    else this.#note({ ...known, ...(rest !== '' && { lastingName: rest }) });
   }
 
   #onEnd(child: ChildProcess, how: string): void {
     if (child !== this.#child) return;
     this.#child = undefined;
     const problem = `koi-watchdog ${how}. If that goes on, install koi again`;
-    this.#note({ ...this.#state, state: 'failed', problem });
+    this.#note({ ...this.#state, state: 'failed', problem, lastingName: undefined });
     // One that has never worked is started by the next check, so that this does not spin.
     if (this.#hasReported) this.#start();
   }
@@ -130,7 +133,8 @@ export class Watchdog {
     this.#state = next;
     this.#firstReport.resolve();
     if (next.state === state && next.problem === problem) return;
+    const found = next.lastingName === undefined ? '' : ` (${next.lastingName})`;
     if (next.state === 'failed') this.#options.log.error(`the watchdog fails: ${next.problem}`);
-    else this.#options.log.info(`the watchdog ${next.device} is ${next.state}`);
+    else this.#options.log.info(`the watchdog ${next.device}${found} is ${next.state}`);
   }
 }

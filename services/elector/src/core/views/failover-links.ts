@@ -1,0 +1,176 @@
+// Finds out whether the links between the hosts would carry a failover. Each daemon tries its own links, and reports
+// their faults. A fault is a reason against READY if the failover needs that link, and otherwise a warning.
+import type { Duration } from '@koi/lib/base/time';
+import { sealsNeeded } from '@koi/lib/protocol/in-sync-set';
+import type { LinkFault } from '@koi/lib/protocol/link-fault';
+import { rejectionOf } from '../choice/eligibility.ts';
+import { likelySuccessor } from '../choice/rules.ts';
+import type { Charter } from '../facts/charter.ts';
+import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
+import { FEWER_HEARTBEATS, majority } from '../leadership/peers.ts';
+import { heardRunners } from './heard-runners.ts';
+import { unplanned } from './main-reason.ts';
+import type { ViewSource } from './view-source.ts';
+
+/** After an elector's return, the others get this long to connect to it and to say so. */
+const SETTLING_MIN: Duration = 5_000;
+const SETTLING_HEARTBEATS = 3 * FEWER_HEARTBEATS;
+
+/** A fault, with the daemon that has reported it. */
+interface BadLink extends LinkFault {
+  readonly host: string;
+  readonly daemon: 'elector' | 'runner';
+}
+
+/** Returns a reason against READY for each bad link that the failover needs. `electors`: the highest rank first. */
+export function linkFindings(
+  source: ViewSource & { readonly charter: Charter },
+  electors: readonly ElectorView[],
+): readonly { readonly text: string; readonly short: MainReason }[] {
+  const links = badLinks(source);
+  if (links.length === 0) return [];
+  const left = electors
+    .filter(({ name, heard, problem }) => name !== source.charter.master && heard && problem === '')
+    .map(({ name }) => name);
+  return distinct(neededAmong(links, left, source)).map((link) => {
+    const { subject, predicate } = wordsFor(link);
+    return {
+      text: `a failover needs a link that does not work: ${describe(link)}`,
+      short: unplanned(`a failover needs ${subject}, which ${predicate}`),
+    };
+  });
+}
+
+/** Returns a warning for each bad link, unless it is among the reasons against READY. */
+export function linkWarnings(
+  source: ViewSource,
+  { blocked }: Pick<ClusterView, 'blocked'>,
+): readonly string[] {
+  return distinct(badLinks(source))
+    .map(describe)
+    .filter((text) => !blocked.some((reason) => reason.endsWith(text)));
+}
+
+/** The faults that heard daemons report, without those that a host's absence or its recent return explains. */
+function badLinks(source: ViewSource): readonly BadLink[] {
+  const { options, peers, now } = source;
+  const settling = Math.max(SETTLING_MIN, SETTLING_HEARTBEATS * options.times.heartbeat);
+  const peerOf = (name: string) => peers.listed().find((peer) => peer.name === name);
+  const isAbsent = (name: string) => {
+    const peer = peerOf(name);
+    return peer !== undefined && !peers.heard(peer, now);
+  };
+  const isJustBack = (name: string) => {
+    const peer = peerOf(name);
+    return peer !== undefined && !isAbsent(name) && now < peer.heardSince + settling;
+  };
+  const from = (host: string, daemon: BadLink['daemon'], faults: readonly LinkFault[] = []) =>
+    faults.map((fault) => ({ ...fault, host, daemon }));
+  return [
+    ...options.electors
+      .filter(({ name }) => !isAbsent(name))
+      .flatMap(({ name }) => from(name, 'elector', peers.conditionOf(name)?.linkFaults)),
+    ...heardRunners(source).flatMap(({ name, report }) => from(name, 'runner', report.linkFaults)),
+  ].filter(({ host, elector, kind }) => {
+    if (!options.electors.some(({ name }) => name === elector)) return false;
+    // Large packets that are dropped also break streams, so these two kinds may be why an elector is not heard.
+    if (kind === 'small-only') return true;
+    if (isJustBack(host) || isJustBack(elector)) return false;
+    return kind === 'stalled' || !isAbsent(elector);
+  });
+}
+
+/** Whether a fault spoils the stream from a daemon to an elector. Large packets are lost for all daemons of both hosts. */
+function spoils(link: BadLink, daemon: BadLink['daemon'], host: string, elector: string): boolean {
+  const isSameWay = link.host === host && link.elector === elector;
+  if (link.kind !== 'small-only') return isSameWay && link.daemon === daemon;
+  return isSameWay || (link.host === elector && link.elector === host);
+}
+
+/** Returns the links that would stop the failover. `left`: the electors that would survive, the highest rank first. */
+function neededAmong(
+  links: readonly BadLink[],
+  left: readonly string[],
+  source: ViewSource & { readonly charter: Charter },
+): readonly BadLink[] {
+  const needed = majority(source.options);
+  // Too few electors are a reason of their own.
+  if (left.length < needed) return [];
+  const calls = (from: string, to: string) =>
+    !links.some((link) => spoils(link, 'elector', from, to));
+  // P4, P7: a leader needs its own streams to a majority. The present one stays if it has them.
+  const able = left.filter((name) => left.filter((other) => calls(name, other)).length >= needed);
+  const leader = able.find((name) => name === source.leader) ?? able[0];
+  if (leader === undefined)
+    return links.filter(({ host, elector }) => left.includes(host) && left.includes(elector));
+
+  const between = (runner: string, elector: string) =>
+    links.filter((link) => spoils(link, 'runner', runner, elector));
+  // M9: another elector relays the reports of a runner that has no stream to the leader. That does not help while a
+  // stream passes small messages, since the runner hears the leader until the large one is due.
+  const isRelayed = (runner: string) =>
+    between(runner, leader).every(({ kind }) => kind !== 'small-only') &&
+    left.some(
+      (via) => between(runner, via).length === 0 && calls(via, leader) && calls(leader, via),
+    );
+  const isLost = (runner: string) => between(runner, leader).length > 0 && !isRelayed(runner);
+  return neededRunners(isLost, source).flatMap((runner) => between(runner, leader));
+}
+
+/** Returns those of the runners without a way to the next leader that the failover cannot do without. */
+function neededRunners(
+  isLost: (runner: string) => boolean,
+  source: ViewSource & { readonly charter: Charter },
+): readonly string[] {
+  const { charter, roster, now } = source;
+  const standbys = charter.runners.filter(
+    (name) => name !== charter.master && roster.heard(roster.get(name), now),
+  );
+  // D4: enough standbys must tell the leader how much data they have.
+  const unsealed = charter.inSync.flatMap((set) => {
+    const members = standbys.filter((name) => set.members.includes(name));
+    const lost = members.filter(isLost);
+    return members.length - lost.length < sealsNeeded(set) ? lost : [];
+  });
+  const electable = standbys.filter((name) => rejectionOf(name, source) === undefined);
+  // A runner that still sends its small reports is chosen, and then does not get its orders.
+  const successor = likelySuccessor(source);
+  const chosen = electable.every(isLost) ? electable : electable.filter((one) => one === successor);
+  return [...unsealed, ...chosen.filter(isLost)];
+}
+
+/** Keeps one fault for each sentence. Both ends of a link, and both daemons of a host, may report the same. */
+function distinct(links: readonly BadLink[]): readonly BadLink[] {
+  const bySentence = new Map(links.map((link) => [describe(link), link]));
+  return [...bySentence].toSorted(([a], [b]) => (a < b ? -1 : 1)).map(([, link]) => link);
+}
+
+function describe(link: BadLink): string {
+  const { subject, predicate, remedy } = wordsFor(link);
+  return `${subject} ${predicate}. ${remedy}`;
+}
+
+function wordsFor({ host, elector, kind }: BadLink) {
+  const subject = `the link from ${host} to the elector of ${elector}`;
+  switch (kind) {
+    case 'small-only':
+      return {
+        subject: `the link between ${[host, elector].sort().join(' and ')}`,
+        predicate: 'passes only small packets, probably because of a wrong MTU',
+        remedy:
+          'Lower the MTU on both hosts to what every switch and tunnel between them can carry',
+      };
+    case 'stalled':
+      return {
+        subject,
+        predicate: 'falls silent after connecting',
+        remedy: `Unless koi-elector hangs on ${elector}, the link drops large packets: check the MTU of both hosts and of everything between them`,
+      };
+    case 'cut':
+      return {
+        subject,
+        predicate: 'is cut',
+        remedy: `Check the firewalls and routes between them. koi's log on ${host} has the error`,
+      };
+  }
+}
