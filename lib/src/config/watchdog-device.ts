@@ -14,3 +14,8 @@ const BY_IDENTITY = /^identity:[!-~](?:[ -~]{0,30}[!-~])?$/;
 export function isWatchdogDevice(written: string): boolean {
   return written === SOFTDOG || BY_IDENTITY.test(written) || /^\/[\w./:@+-]{1,255}$/.test(written);
 }
+
+/** Whether a device is named by its number, which depends on the order in which the kernel has loaded its drivers. */
+export function isNumbered(device: string): boolean {
+  return /^\/dev\/watchdog\d*$/.test(device);
+}

@@ -153,7 +153,7 @@ name are removed from the files.`)
     .command('watchdog')
     .description('set up a watchdog on all hosts with services, while the services go on')
     .addOptions([
-      new Option('--device <device>', 'softdog, or a path such as /dev/watchdog0'),
+      new Option('--device <device>', 'softdog, a path such as /dev/watchdog0, or identity:NAME'),
       new Option('--off', 'remove the watchdog').conflicts('device'),
     ])
     .option('--yes', 'do not ask for confirmation')

@@ -181,6 +181,11 @@ export class TestNetwork implements HostNetwork {
     this.#filter(`${this.#way(one, other)} drop`, `${this.#way(other, one)} drop`);
   }
 
+  /** Drops the packets from one host to another that are larger than this, as a tunnel with a wrong MTU does. */
+  dropLarge(from: string, to: string, bytes: number): void {
+    this.#filter(`${this.#way(from, to)} meta length > ${bytes} drop`);
+  }
+
   /** Drops a percentage of a host's packets, in each direction. */
   lose(member: string, percent: number): void {
     const chance = `numgen random mod 100 < ${percent} drop`;

@@ -36,6 +36,17 @@ tests:
         expr: count by (alertname) (ALERTS{alertstate="firing"})
         exp_samples: [{ labels: '{alertname="KoiDown"}', value: 1 }]
 
+  - name: a watchdog fails for a moment at minute 2, and for good from minute 5
+    interval: 1m
+    input_series:
+      - { series: 'koi_watchdog_state{cluster="shop",host="b",state="idle"}', values: 1 1 0 1 1 0x5 }
+      - { series: 'koi_watchdog_state{cluster="shop",host="b",state="failed"}', values: 0 0 1 0 0 1x5 }
+    promql_expr_test:
+      - { eval_time: 2m, expr: 'ALERTS{alertstate="firing"}', exp_samples: [] }
+      - eval_time: 7m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples: [{ labels: '{alertname="KoiWatchdogFailed"}', value: 1 }]
+
   - name: a switchover, a short restart, a host that alone hears nobody, and a long lease
     interval: 1m
     input_series:

@@ -30,6 +30,8 @@ function startRunner(cluster: TestCluster, listen: string): void {
     servicesDirectory: services,
     stateDirectory: join(directory, 'run'),
     socket: join(directory, 'runner.sock'),
+    // No machine has this device.
+    watchdog: 'identity:a missing one',
   };
   writeFileSync(file, JSON.stringify({ ...content, name: 'd', runner, http: { listen } }));
   const files = { electorFile: file, runnerFile: file, log };
@@ -86,5 +88,6 @@ test('a host without a vote has metrics as soon as its port is free', async (t) 
   const metrics = await metricsOf(`127.0.0.1:${port}`);
   t.regex(metrics, /^koi_master\{.*host="d"\} 1$/m);
   t.regex(metrics, /^koi_service_state\{.*service="store",state="promoted"\} 1$/m);
+  t.regex(metrics, /^koi_watchdog_state\{.*host="d",state="failed"\} 1$/m);
   t.is((await fetch(`http://127.0.0.1:${port}/primary`)).status, 404);
 });

@@ -35,6 +35,10 @@ test('why shows the watchdog of each host that reports one, or that it has none'
   t.deepEqual(await why(t, [...hosts, UNSET, { host: 'w' }]), [
     'watchdog: armed on a (/dev/watchdog0), idle on b (softdog), failed on c (softdog), not set on d',
   ]);
+  const watchdog = { device: '/dev/watchdog0', state: WatchdogState.IDLE, lastingName: 'softdog' };
+  t.deepEqual(await why(t, [{ ...UNSET, watchdog }]), [
+    'watchdog: idle on d (/dev/watchdog0, which is softdog)',
+  ]);
   t.deepEqual(await why(t, [UNSET]), []);
   t.deepEqual(await why(t, [UNSET], 'd'), ['watchdog: not set on d']);
   t.deepEqual(await why(t, [], 'd'), []);

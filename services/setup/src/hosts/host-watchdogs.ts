@@ -77,7 +77,7 @@ export function slowServiceWarnings(cluster: Cluster, times: ProtocolTimes): rea
   const enough = Math.max(...found.map(({ needed }) => needed));
   return found.map(({ name, ...slow }) => {
     const danger = describeSlowTakedown(name, slow, times.demoteGrace);
-    return `warning: ${danger}. Speed up those scripts, or run \`${longerTimesCommand(times, enough)}\``;
+    return `warning: ${danger}. Make the demote scripts faster, or run \`${longerTimesCommand(times, enough)}\``;
   });
 }
 

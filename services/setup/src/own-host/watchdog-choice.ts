@@ -2,7 +2,7 @@
 // whose kernel hangs.
 import type { Duration } from '@koi/lib/base/time';
 import { formatDuration } from '@koi/lib/config/config-duration';
-import { SOFTDOG } from '@koi/lib/config/watchdog-device';
+import { isNumbered, SOFTDOG } from '@koi/lib/config/watchdog-device';
 import * as v from 'valibot';
 
 /** What softdog calls itself. Its device's number can change with each boot, so it is never chosen by its path. */
@@ -44,7 +44,7 @@ interface Wish {
 
 /** Returns the name for koi.yaml. The number in a path may change with a boot, but a link of udev's is the owner's choice. */
 export function nameToStore(device: string, lastingName = ''): string {
-  return lastingName !== '' && /^\/dev\/watchdog\d*$/.test(device) ? lastingName : device;
+  return lastingName !== '' && isNumbered(device) ? lastingName : device;
 }
 
 /** Probes one device after the other until one is usable, so that softdog is loaded only if it is needed. */

@@ -79,7 +79,12 @@ function watchdogOf({
   if ('problem' in found)
     return create(WatchdogSchema, { device, state: WatchdogState.FAILED, ...found });
   const state = isPromoted ? WatchdogState.ARMED : WatchdogState.IDLE;
-  return create(WatchdogSchema, { device, state, shortest: durationFromMs(found.shortest) });
+  return create(WatchdogSchema, {
+    device,
+    state,
+    shortest: durationFromMs(found.shortest),
+    lastingName: found.lastingName ?? '',
+  });
 }
 
 function stateOf(world: MemoryCluster, host: MemoryHost): RunnerState {

@@ -1,5 +1,8 @@
 // Interrupts `koi-setup watchdog` at every moment, tests what it refuses, and what the key means for other commands.
 import assert from 'node:assert/strict';
+import { create } from '@bufbuild/protobuf';
+import { durationFromMs } from '@bufbuild/protobuf/wkt';
+import { SlowTakedownSchema } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { Failure } from '@koi/lib/terminal/command-failure';
 import { CONFIG_FILE } from '@koi/lib/terminal/config-choice';
 import test from 'ava';
@@ -105,6 +108,42 @@ test('watchdog: it says which device and why, takes the master last, and restart
     /on b|error/,
   );
   t.is(watchdogsOf(world), 'softdog softdog -');
+});
+
+test('watchdog: a device is stored by its identity, also one that was set up by its number', async (t) => {
+  const lastingName = 'identity:i6300ESB timer';
+  const found = { identity: 'i6300ESB timer', shortest: 1_000 };
+  const world = clusterOf(PAIR);
+  const upgrade = (name: string) => {
+    world.host(name).watchdogs = { [DEVICE]: { ...found, lastingName }, [lastingName]: found };
+  };
+  giveHardware(world, 'a');
+  upgrade('b');
+  t.regex(await outputOf(world, ON), /^b gets identity:i6300ESB timer, which is free/m);
+  t.is(watchdogsOf(world), `${DEVICE} ${lastingName} -`);
+  upgrade('a');
+  t.regex(await outputOf(world, ON), /^a keeps \/dev\/watchdog0, .* now named identity:/m);
+  t.is(watchdogsOf(world), `${lastingName} ${lastingName} -`);
+});
+
+test('watchdog: it warns of a slow service before it asks, with times that are enough', async (t) => {
+  const slowTakedown = create(SlowTakedownSchema, {
+    service: 'disk',
+    demotion: durationFromMs(1_500),
+    neededGrace: durationFromMs(3_000),
+  });
+  const output = await outputOf(clusterOf(PAIR), async (world, session) => {
+    const executor = executorOn(world);
+    const cluster: typeof executor.cluster = async (host) => {
+      const view = await executor.cluster(host);
+      return view && { ...view, runners: view.runners.map((one) => ({ ...one, slowTakedown })) };
+    };
+    await commandOn({ ...executor, cluster }, prepare)(session, [], {});
+  });
+  t.regex(
+    output,
+    /needs --yes\n.*would reset a, .* disk .*koi-setup set-times \w+ demoteGrace=3s/s,
+  );
 });
 
 test('watchdog: each refusal comes before any change, and has its remedy', async (t) => {

@@ -85,3 +85,14 @@ test('why explains a witness, with the memory problem of its elector', (t) => {
   cluster.now += 5_000;
   t.deepEqual(explain(cluster, 'b').safeguards, []);
 });
+
+test('a service that is too slow for demoteGrace is a warning on a host that would be reset', (t) => {
+  const slowTakedown = { service: 'disk', demotion: 1_500, neededGrace: 3_000 };
+  const viewOf = (s: Partial<Report>) => new RunningCluster({ s: { slowTakedown, ...s } }).view;
+  const { warnings, blocked } = viewOf({ ...UNFENCED, watchdog: ARMED });
+  t.regex(`${warnings}`, /^a lost lease would reset s, .* disk .* 1\.5 s, .* demoteGrace to 3 s/);
+  t.deepEqual(blocked, []);
+  t.deepEqual(viewOf({ fenceHook: true }).warnings, warnings);
+  t.deepEqual(viewOf(UNFENCED).warnings, []);
+  t.deepEqual(viewOf({ fenceHook: true, mode: 'passive' }).warnings, []);
+});

@@ -50,7 +50,7 @@ export function resetWarnings(source: ViewSource): readonly string[] {
     if (slow === undefined || !mayBeMaster(report) || (!watchdog && !fenceHook)) return [];
     const danger = describeSlowTakedown(name, slow, source.options.times.demoteGrace);
     const grace = formatDuration(slow.neededGrace);
-    return `${danger}. Speed up those scripts, or raise demoteGrace to ${grace} with \`koi-setup set-times\``;
+    return `${danger}. Make the demote scripts faster, or raise demoteGrace to ${grace} with \`koi-setup set-times\``;
   });
 }
 

@@ -1,5 +1,6 @@
 // Tests that the failover metric counts correctly with several service groups, and that a client gets its answer only
 // when this elector can know whether the host is master.
+import { reportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import type { ReportedEntry } from '../../core/choice/roster.ts';
 import type { Decision } from '../../core/facts/charter.ts';
@@ -125,4 +126,24 @@ test('with `gone`, the status is 410 only while another host reports that it is 
   t.is(await statusWith('c', []), 503);
   t.is(await statusWith('b', [['gone', '']]), 503);
   t.is(await statusWith(undefined, [['gone', '']]), 503);
+});
+
+test('a host has the metric of its watchdog, if it has one', async (t) => {
+  const samplesWith = async (part: Parameters<typeof reportOf>[1]) => {
+    const runner = {
+      name: 'a',
+      state: 'standby',
+      reportAge: 0,
+      stopped: false,
+      rejected: '',
+    } as const;
+    const view = { ...emptyView, runners: [{ ...runner, report: reportOf(1, part) }] };
+    const { text } = await answersOf({ cluster: () => view })({ path: '/metrics', parameters: [] });
+    return [...text.matchAll(/^koi_watchdog_state\{.*state="(\w+)"\} (\d)$/gm)].map(
+      ([, state, value]) => `${state} ${value}`,
+    );
+  };
+  const watchdog = { device: 'softdog', state: 'failed', problem: 'busy', shortest: 0 } as const;
+  t.deepEqual(await samplesWith({ watchdog }), ['armed 0', 'idle 0', 'failed 1']);
+  t.deepEqual(await samplesWith({}), []);
 });

@@ -40,6 +40,18 @@ const STUCK: Part = {
 const ASIDE: Part = {
   runners: runnersWith({ name: 'files-set-aside', result: 'warning', text: '2 files' }),
 };
+/** The watchdog of the standby b has failed. */
+const withoutWatchdog = (state: RunnerState): Part => {
+  const watchdog = {
+    device: 'softdog',
+    state: 'failed',
+    problem: 'it is busy',
+    shortest: 0,
+  } as const;
+  return {
+    runners: [...runners, { ...master, name: 'b', state, report: reportOf(1, { watchdog }) }],
+  };
+};
 const RESTART: Part = {
   ...LOST,
   restart: {
@@ -280,6 +292,30 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       ],
     ],
     ['db on a: 2 files'],
+  ],
+  [
+    'a watchdog that fails, and comes back',
+    [
+      [60, withoutWatchdog('standby')],
+      [60, READY],
+    ],
+    ['the watchdog of b has failed: it is busy', 'no host reports a failed watchdog any more'],
+  ],
+  [
+    'a failed watchdog, whose host falls silent',
+    [
+      [60, withoutWatchdog('standby')],
+      [60, withoutWatchdog('disconnected')],
+    ],
+    ['the watchdog of b has failed: it is busy'],
+  ],
+  [
+    'a watchdog that fails for a moment',
+    [
+      [5, withoutWatchdog('standby')],
+      [60, READY],
+    ],
+    [],
   ],
   [
     'a stuck archive',

@@ -49,7 +49,8 @@ export function slowTakedownOf(
       // Until a stop has been seen to end a promotion, it is assumed to have the same work as the demote.
       const { demote = 0, stop = demote }: TakedownTimes = service.takedownTimes ?? {};
       const demotion = waitOf(service, measured) + demote;
-      return { service, demotion, needed: Math.min(demotion / KILL_SHARE, stop / STOP_SHARE) };
+      const needed = Math.round(Math.min(demotion / KILL_SHARE, stop / STOP_SHARE));
+      return { service, demotion, needed };
     })
     .toSorted((one, other) => other.needed - one.needed);
   if (slowest === undefined || slowest.needed <= demoteGrace) return undefined;

@@ -12,19 +12,26 @@ import { leaseText } from './deadman-watch.ts';
 
 const SOURCES = dirname(findDeadmanProgram());
 
-export const DEVICE = '/dev/watchdog7';
+export const DEVICE = 'identity:a "model"';
 
 interface Model {
   /** It rounds each timeout up to a multiple of these seconds. */
   readonly step?: number;
   readonly nowayout?: boolean;
   readonly isBusy?: boolean;
-  readonly identity?: string;
+  /** The identity of each device, by its number. */
+  readonly devices?: Readonly<Record<number, string>>;
+  readonly kernelLog?: string;
+  readonly moduleOptions?: string;
 }
 
 /** Replaces the device's Perl file, and loads it with other system calls. Opening starts the timer, as in Linux. */
 function modelText(notes: string, model: Model): string {
-  const { step = 1, nowayout = false, isBusy = false, identity = 'a "model"' } = model;
+  const { step = 1, nowayout = false, isBusy = false } = model;
+  const { devices = { 7: 'a "model"' }, kernelLog = '', moduleOptions = '' } = model;
+  const identities = Object.entries(devices).map(
+    ([number, name]) => `watchdog${number} => '${name}'`,
+  );
   return `my ($seconds, $runs) = (60, 0);
 sub note {
     open(my $clock, '<', '/proc/uptime');
@@ -41,7 +48,10 @@ BEGIN {
     };
 }
 require '${join(SOURCES, 'koi-watchdog-device.pl')}';
-*Device::attribute = sub { $_[0] ne 'watchdog7' ? '' : $_[1] eq 'nowayout' ? ${Number(nowayout)} : '${identity}' };
+my %identities = (${identities.join()});
+*Device::attribute = sub { !$identities{$_[0]} ? '' : $_[1] eq 'nowayout' ? ${Number(nowayout)} : $identities{$_[0]} };
+*Device::kernel_log = sub { '${kernelLog}' };
+*Device::module_options = sub { '${moduleOptions}' };
 1;
 `;
 }

@@ -129,19 +129,73 @@ test('W1: a device whose shortest timeout exceeds demoteGrace is refused, and st
   t.is(stage.expiry, undefined);
 });
 
+function probe(stage: WatchdogStage, device = '/dev/watchdog7') {
+  return JSON.parse(execFileSync(stage.program, ['probe', device], { encoding: 'utf8' }));
+}
+
 test('a probe describes a device and leaves it stopped, or says what is wrong', (t) => {
-  const probe = (stage: WatchdogStage, device = DEVICE) =>
-    JSON.parse(execFileSync(stage.program, ['probe', device], { encoding: 'utf8' }));
   const good = new WatchdogStage(t, { step: 2 });
-  t.deepEqual(probe(good), { device: DEVICE, identity: 'a "model"', shortest: 2_000 });
+  t.deepEqual(probe(good), {
+    device: '/dev/watchdog7',
+    identity: 'a "model"',
+    lastingName: DEVICE,
+    shortest: 2_000,
+  });
   t.is(good.expiry, undefined);
   t.regex(probe(good, '/dev/watchdog8').problem, /^this host has no \/dev\/watchdog8: /);
   t.regex(probe(good, '/dev/null').problem, /^\/dev\/null is not a watchdog: /);
   t.regex(probe(new WatchdogStage(t, { isBusy: true })).problem, /RuntimeWatchdogSec=/);
-  t.regex(probe(new WatchdogStage(t, { identity: 'iTCO_wdt' })).problem, /twice its timeout/);
+  t.regex(probe(new WatchdogStage(t, { devices: { 7: 'iTCO_wdt' } })).problem, /twice its timeout/);
   const unstoppable = new WatchdogStage(t, { nowayout: true });
   t.regex(probe(unstoppable).problem, /cannot be stopped once it runs/);
   t.deepEqual(unstoppable.expiries, [], 'it was never opened');
+});
+
+test('W1: a device is found by its identity under any number, and no other one takes its place', (t) => {
+  const renumbered = new WatchdogStage(t, { devices: { 0: 'a "model"', 7: 'another' } });
+  t.like(probe(renumbered, DEVICE), { device: '/dev/watchdog0' });
+  const gone = new WatchdogStage(t, { devices: { 7: 'another' } });
+  t.regex(probe(gone, DEVICE).problem, /^this host has no watchdog called "a "model"": load/);
+  const twins = new WatchdogStage(t, { devices: { 0: 'a "model"', 7: 'a "model"' } });
+  t.regex(probe(twins, DEVICE).problem, /^watchdog0 and watchdog7 are each called /);
+  t.deepEqual([...gone.expiries, ...twins.expiries], [], 'none was opened');
+  t.like(probe(twins), { device: '/dev/watchdog7', lastingName: '' });
+});
+
+test('W1: softdog is refused if it would only log the end of its timer', (t) => {
+  const isRefused = (kernelLog: string, moduleOptions: string) => {
+    const stage = new WatchdogStage(t, {
+      devices: { 7: 'Software Watchdog' },
+      kernelLog,
+      moduleOptions,
+    });
+    return /soft_noboot=1, and would reset nothing/.test(probe(stage, 'softdog').problem ?? '');
+  };
+  const loaded = (value: number) =>
+    `6,1,1,-;softdog: initialized. soft_noboot=${value} soft_margin=60 sec\n`;
+  const option = 'options softdog soft_margin=9 soft_noboot=1\n';
+  t.true(isRefused(loaded(1), ''));
+  t.false(isRefused(loaded(1) + loaded(0), option), 'the last load counts');
+  t.true(isRefused('', `blacklist other\n${option}`));
+  t.true(isRefused('', 'ro quiet softdog.soft_noboot=1\n'));
+  t.false(isRefused('', `# ${option}options softdog soft_noboot=0\noptions other soft_noboot=1\n`));
+});
+
+test('W1: koi-runner says which device a path has led to, and warns that a boot may change that', async (t) => {
+  const { directory: stateDirectory, program } = new WatchdogStage(t);
+  const warnings: string[] = [];
+  const log = { info() {}, error() {}, warn: (text: string) => void warnings.push(text) };
+  const watchdog = new Watchdog({
+    device: '/dev/watchdog7',
+    stateDirectory,
+    demoteGrace: 1_000,
+    log,
+    program,
+  });
+  t.teardown(() => watchdog.leave());
+  await watchdog.known;
+  t.like(watchdog.state, { state: 'idle', problem: '', lastingName: DEVICE });
+  t.regex(`${warnings}`, /^\/dev\/watchdog7 is identity:a "model" now, .*koi-setup watchdog/);
 });
 
 for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {

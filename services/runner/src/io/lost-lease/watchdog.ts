@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
+import { isNumbered } from '@koi/lib/config/watchdog-device';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import type { WatchdogState } from '@koi/lib/protocol/watchdog-state';
 import { findDeadmanProgram } from '../process/deadman-program.ts';
@@ -129,12 +130,15 @@ export class Watchdog {
   }
 
   #note(next: WatchdogState): void {
-    const { state, problem } = this.#state;
+    const { state, problem, lastingName } = this.#state;
     this.#state = next;
     this.#firstReport.resolve();
+    if (next.lastingName && next.lastingName !== lastingName && isNumbered(next.device)) {
+      const risk = `${next.device} is ${next.lastingName} now, but a boot may give that number to another device`;
+      this.#options.log.warn(`${risk}: run \`koi-setup watchdog\`, which names it by its identity`);
+    }
     if (next.state === state && next.problem === problem) return;
-    const found = next.lastingName === undefined ? '' : ` (${next.lastingName})`;
     if (next.state === 'failed') this.#options.log.error(`the watchdog fails: ${next.problem}`);
-    else this.#options.log.info(`the watchdog ${next.device}${found} is ${next.state}`);
+    else this.#options.log.info(`the watchdog ${next.device} is ${next.state}`);
   }
 }
