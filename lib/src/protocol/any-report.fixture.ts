@@ -161,8 +161,20 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   fenceHook: fc.constantFrom(undefined, false, true),
   watchdog: fc.constantFrom(
     undefined,
-    { device: 'softdog', state: 'armed', problem: '', shortest: 1_000 } as const,
-    { device: '/dev/watchdog0', state: 'failed', problem: 'it is busy', shortest: 0 } as const,
+    {
+      device: 'softdog',
+      state: 'armed',
+      problem: '',
+      shortest: 1_000,
+      lastingName: undefined,
+    } as const,
+    {
+      device: '/dev/watchdog0',
+      state: 'failed',
+      problem: 'it is busy',
+      shortest: 0,
+      lastingName: undefined,
+    } as const,
     {
       device: '/dev/watchdog0',
       state: 'idle',

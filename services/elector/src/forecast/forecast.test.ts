@@ -123,3 +123,8 @@ test('in maintenance nobody takes over', async (t) => {
   );
   t.is(failover, undefined);
 });
+
+test('a forecast does not promise a takeover that needs a bad link', async (t) => {
+  const { text } = await run({ ...present(), needsBadLink: true }, 'host-dies', 'b');
+  t.regex(text, /c is promoted in about .* unless a bad link prevents it/);
+});

@@ -111,7 +111,7 @@ export async function forecast(
 }
 
 function describe(outcome: Omit<Forecast, 'text'>, present: ClusterSnapshot): string {
-  const { options, charter, runners } = present;
+  const { options, charter, runners, needsBadLink } = present;
   const { fault, subject, leader, master, failover, blocked } = outcome;
   const found: string[] = [];
   if (failover !== undefined) {
@@ -120,9 +120,11 @@ function describe(outcome: Omit<Forecast, 'text'>, present: ClusterSnapshot): st
     const when = rounded <= 100 ? 'at once' : `in about ${describeDuration(rounded)}`;
     // The simulated scripts always succeed.
     const isInDoubt = runners.some(({ name, report }) => name === master && hasFailedCheck(report));
-    found.push(
-      `${master} is promoted ${when}${isInDoubt ? ' unless its failed check prevents it' : ''}`,
-    );
+    const doubts = [
+      ...(isInDoubt ? ['its failed check'] : []),
+      ...(needsBadLink && fault !== 'service-fails' ? ['a bad link'] : []),
+    ].join(' or ');
+    found.push(`${master} is promoted ${when}${doubts && ` unless ${doubts} prevents it`}`);
   } else if (master !== undefined) {
     found.push(`${master} stays master`);
   } else {

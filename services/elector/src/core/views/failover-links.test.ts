@@ -158,6 +158,7 @@ test('the verdict and `why` name the hosts of a bad link, its likely cause and t
   t.regex(`${mainReason?.text}`, /^a failover needs the link between a and s, which .* MTU$/);
   t.regex(`${warnings}`, /^the link between b and s passes only small packets/);
   t.like(cluster.driver.core.explain(undefined, 0, cluster.now), { blocked, warnings });
+  t.true(cluster.driver.core.present(cluster.now)?.needsBadLink);
   cluster.run(500, { s: {} });
   t.like(cluster.view, { blocked: [], warnings: [] });
 });

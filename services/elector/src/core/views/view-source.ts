@@ -32,6 +32,8 @@ export interface ClusterSnapshot {
   /** The electors that are heard and take part, including the leader. */
   readonly electors: readonly string[];
   readonly runners: readonly Pick<ReportedEntry, 'name' | 'session' | 'digest' | 'report'>[];
+  /** Whether the death of the master's host would need a link that does not work. Simulated links always work. */
+  readonly needsBadLink?: boolean;
 }
 
 /**

@@ -154,6 +154,7 @@ const requestBody: Arbitrary<RequestBody> = fc.oneof(
       stopping: true,
       slowWrite: 800,
       memoryProblem: 'it may be killed first',
+      linkFaults: [{ elector: 'c', kind: 'stalled' }],
       deliveries: { sending: [7], sent: [6, 8] },
     } as const),
   }),

@@ -134,8 +134,10 @@ export class Watchdog {
     this.#state = next;
     this.#firstReport.resolve();
     if (next.lastingName && next.lastingName !== lastingName && isNumbered(next.device)) {
-      const risk = `${next.device} is ${next.lastingName} now, but a boot may give that number to another device`;
-      this.#options.log.warn(`${risk}: run \`koi-setup watchdog\`, which names it by its identity`);
+      const remedy = 'run `koi-setup watchdog`, which names it by its identity';
+      this.#options.log.warn(
+        `${next.device} is ${next.lastingName} now, but a boot may give that number to another device: ${remedy}`,
+      );
     }
     if (next.state === state && next.problem === problem) return;
     if (next.state === 'failed') this.#options.log.error(`the watchdog fails: ${next.problem}`);
