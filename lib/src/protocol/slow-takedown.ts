@@ -8,7 +8,8 @@ export function describeSlowTakedown(
   { service, demotion }: Omit<SlowTakedown, 'neededGrace'>,
   demoteGrace: Duration,
 ): string {
-  const cause = `by the last times of the scripts, ${service} would be demoted only after ${describeDuration(demotion)}`;
+  const took = describeDuration(demotion);
+  const cause = `by the last times of the scripts, ${service} would be demoted only after ${took}`;
   const limit = `which is too late for a timing.demoteGrace of ${describeDuration(demoteGrace)}`;
   return `a lost lease would reset ${host}, as after a short network outage: ${cause}, ${limit}`;
 }

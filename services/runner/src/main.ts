@@ -14,7 +14,7 @@ import { EXIT_STOPPED } from '@koi/lib/daemon/signals';
 import { throttledLog } from '@koi/lib/log/log-throttle';
 import { createClock } from '@koi/lib/loop/clock';
 import { createLagWatch, type LagWatch } from '@koi/lib/loop/loop-lag';
-import { echoesTo, LinkTrials } from '@koi/lib/rpc/link-trials';
+import { echoesTo, LinkTrials } from '@koi/lib/protocol/link-trials';
 import { reconnectPolicyOf } from '@koi/lib/rpc/reconnect-policy';
 import { RefusalLog } from '@koi/lib/server/refusal-log';
 import { createServer } from '@koi/lib/server/server';

@@ -42,7 +42,7 @@ interface Wish {
   readonly present?: string | undefined;
 }
 
-/** Returns the name for koi.yaml. The number in a path may change with a boot, but a link of udev's is the owner's choice. */
+/** Returns the name for koi.yaml. A number may change with a boot. A symbolic link is kept, as its owner's choice. */
 export function nameToStore(device: string, lastingName = ''): string {
   return lastingName !== '' && isNumbered(device) ? lastingName : device;
 }

@@ -80,7 +80,10 @@ function badLinks(source: ViewSource): readonly BadLink[] {
   });
 }
 
-/** Whether a fault spoils the stream from a daemon to an elector. Large packets are lost for all daemons of both hosts. */
+/**
+ * Whether a fault spoils the stream from a daemon to an elector. If large packets are lost, that holds for all daemons
+ * of both hosts.
+ */
 function spoils(link: BadLink, daemon: BadLink['daemon'], host: string, elector: string): boolean {
   const isSameWay = link.host === host && link.elector === elector;
   if (link.kind !== 'small-only') return isSameWay && link.daemon === daemon;
@@ -164,7 +167,7 @@ function wordsFor({ host, elector, kind }: BadLink) {
       return {
         subject,
         predicate: 'falls silent after connecting',
-        remedy: `Unless koi-elector hangs on ${elector}, the link drops large packets: check the MTU of both hosts and of everything between them`,
+        remedy: `Unless koi-elector hangs on ${elector}, the link drops large packets: check the MTU on the way`,
       };
     case 'cut':
       return {

@@ -3,8 +3,8 @@
 import { randomBytes } from 'node:crypto';
 import { type EchoRequest, LinkService } from '@koi/gen/koi/link/v1/link_service_pb';
 import type { Duration } from '../base/time.ts';
+import { Connection, SilentServer } from '../rpc/client-connection.ts';
 import type { DialTls } from '../tls/tls-dial.ts';
-import { Connection, SilentServer } from './client-connection.ts';
 
 /**
  * This fills seven ordinary frames, or the largest jumbo frame. The bytes are random, so that a tunnel that compresses

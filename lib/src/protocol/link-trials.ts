@@ -2,11 +2,11 @@
 // small, and the votes and reports of a failover are not. And the leader does not see the links between other hosts.
 import { deepEqual } from '../base/deep-equal.ts';
 import type { Clock, Duration, Instant } from '../base/time.ts';
-import type { LinkFault } from '../protocol/link-fault.ts';
+import type { Link } from '../rpc/link.ts';
+import type { ReconnectPolicy } from '../rpc/reconnect-policy.ts';
 import type { DialTls } from '../tls/tls-dial.ts';
-import type { Link } from './link.ts';
 import { type EchoResult, LinkEcho } from './link-echo.ts';
-import type { ReconnectPolicy } from './reconnect-policy.ts';
+import type { LinkFault } from './link-fault.ts';
 
 /** The other times are counted in these ticks, so that a pause of this process is not blamed on a link. */
 const TICK: Duration = 1_000;

@@ -2,9 +2,9 @@
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer as createTcpServer } from 'node:net';
 import { LinkService } from '@koi/gen/koi/link/v1/link_service_pb';
+import { echoService, LinkEcho } from '@koi/lib/protocol/link-echo';
+import { createServer, listen } from '@koi/lib/server/server';
 import test, { type ExecutionContext } from 'ava';
-import { createServer, listen } from '../server/server.ts';
-import { echoService, LinkEcho } from './link-echo.ts';
 
 /** The number of bytes that pass in each direction of a connection. */
 interface Room {

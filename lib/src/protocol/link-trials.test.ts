@@ -3,8 +3,8 @@ import { setImmediate } from 'node:timers/promises';
 import test from 'ava';
 import type { Instant } from '../base/time.ts';
 import { FakeClock } from '../loop/fake-clock.fixture.ts';
-import type { LinkFault } from '../protocol/link-fault.ts';
 import type { EchoResult } from './link-echo.ts';
+import type { LinkFault } from './link-fault.ts';
 import { LinkTrials } from './link-trials.ts';
 
 class FakeLink {
