@@ -102,9 +102,15 @@ const CASES: readonly (readonly [string, readonly string[], Layout, string])[] =
     '4 needed, 0 spare',
   ],
   [
-    'the only standby of five hosts is behind a tunnel',
+    'the elector that would lead first is behind a tunnel',
     ['b>c small-only', 'b>d small-only', 'b>e small-only'],
-    FIVE,
+    { ...FIVE, runners: 'ac' },
+    '3 needed, 0 spare',
+  ],
+  [
+    'the only standby of five hosts is behind a tunnel',
+    ['e>b small-only', 'e>c small-only', 'e>d small-only'],
+    { ...FIVE, runners: 'ae' },
     '1 needed, 2 spare',
   ],
   [

@@ -99,13 +99,20 @@ function neededAmong(
   const needed = majority(source.options);
   // Too few electors are a reason of their own.
   if (left.length < needed) return [];
-  const calls = (from: string, to: string) =>
-    !links.some((link) => spoils(link, 'elector', from, to));
+  const calls = (from: string, to: string, faults = links) =>
+    !faults.some((link) => spoils(link, 'elector', from, to));
   // P4, P7: a leader needs its own streams to a majority. The present one stays if it has them.
-  const able = left.filter((name) => left.filter((other) => calls(name, other)).length >= needed);
-  const leader = able.find((name) => name === source.leader) ?? able[0];
-  if (leader === undefined)
-    return links.filter(({ host, elector }) => left.includes(host) && left.includes(elector));
+  const canLead = (name: string, faults = links) =>
+    left.filter((other) => calls(name, other, faults)).length >= needed;
+  const among = links.filter(({ host, elector }) => left.includes(host) && left.includes(elector));
+  if (!left.some((name) => canLead(name))) return among;
+  // An election begins with small messages. If its winner then loses the large ones, another elector can lead only
+  // after that one's lease, which about doubles the time of the takeover.
+  const cuts = links.filter(({ kind }) => kind !== 'small-only');
+  const candidates = left.filter((name) => canLead(name, cuts));
+  const leader = candidates.find((name) => name === source.leader) ?? candidates[0] ?? '';
+  if (!canLead(leader))
+    return among.filter(({ host, elector }) => [host, elector].includes(leader));
 
   const between = (runner: string, elector: string) =>
     links.filter((link) => spoils(link, 'runner', runner, elector));
