@@ -67,6 +67,8 @@ export interface ServiceGroupOptions extends Omit<DaemonContext, 'notifier' | 'w
   readonly httpProblem?: () => string | undefined;
   /** The state of the host's watchdog, for the reports. Undefined: `runner.watchdog` is not set. */
   readonly watchdog: () => WatchdogState | undefined;
+  /** The faults of the host's links to the electors, for the reports. */
+  readonly linkFaults?: () => Report['linkFaults'];
 }
 
 export type ServiceGroup = Awaited<ReturnType<typeof openServiceGroup>>;
@@ -212,6 +214,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
         httpProblem: options.httpProblem?.(),
         memoryProblem: options.memory.problem,
         watchdog: options.watchdog(),
+        linkFaults: options.linkFaults?.(),
         fenceHook,
       };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);

@@ -51,6 +51,9 @@ export const CHANGE = {
   /** The same for a service that may still be active on a host because its stop has failed (L2). */
   stopFailed: 'stop-failed',
   nothingLeftBehind: 'nothing-left-behind',
+  /** The same for a watchdog that would not reset its host (W1). */
+  watchdogFailed: 'watchdog-failed',
+  watchdogWorks: 'watchdog-works',
 } as const;
 
 export type ChangeRule = (typeof CHANGE)[keyof typeof CHANGE];

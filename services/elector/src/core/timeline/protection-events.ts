@@ -14,6 +14,7 @@ export const TOPICS = {
   archive: { good: CHANGE.archiveWorks, bad: CHANGE.archiveStuck },
   leftovers: { good: CHANGE.nothingLeftBehind, bad: CHANGE.stopFailed },
   files: { good: CHANGE.noFilesAside, bad: CHANGE.filesSetAside },
+  watchdog: { good: CHANGE.watchdogWorks, bad: CHANGE.watchdogFailed },
 } as const;
 
 export type Topic = (typeof TOPICS)[keyof typeof TOPICS];

@@ -25,6 +25,7 @@ import {
   protectionStateOf,
   type TopicState,
 } from './topic-states.ts';
+import { watchdogStateOf } from './watchdog-topic.ts';
 
 /** Planned work is no news, unless somebody has forgotten to end it. */
 const PLANNED_MAX: Duration = 15 * 60_000;
@@ -120,6 +121,8 @@ export class ProtectionJudge {
       if (!isNew) standings.push([TOPICS.outage, outageStateOf(group)]);
       standings.push([TOPICS.archive, archiveStateOf(group)], [TOPICS.files, asideStateOf(group)]);
       standings.push([TOPICS.leftovers, leftoverStateOf(group)]);
+      // All groups of a host share its watchdog.
+      if (group.name === undefined) standings.push([TOPICS.watchdog, watchdogStateOf(group)]);
       const work = this.#work.get(group.name) ?? new PlannedWork();
       this.#work.set(group.name, work);
       const isAtWork = work.sample(group, ofGroup(decisions, group.name), elapsed, after);
@@ -205,6 +208,8 @@ const STILL = {
   [CHANGE.noFilesAside]: undefined,
   [CHANGE.stopFailed]: 'a service may still be active on a host that could not stop it',
   [CHANGE.nothingLeftBehind]: undefined,
+  [CHANGE.watchdogFailed]: 'a watchdog still does not work',
+  [CHANGE.watchdogWorks]: undefined,
   [CHANGE.up]: undefined,
   [CHANGE.archiveWorks]: undefined,
 };

@@ -11,6 +11,7 @@ import {
   mayBeActive,
   type ServiceRecord,
   type SuspensionStage,
+  type TakedownTimes,
 } from '../facts/record.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
 import { CheckState } from './check-state.ts';
@@ -61,6 +62,8 @@ export class Service {
   isUnfit = false;
   /** What takes effect only after its restart, by its last status. */
   pendingRestart = '';
+  /** See takedown-times.ts. */
+  takedownTimes: TakedownTimes | undefined;
   /** Whether its `before-demote` has run since it was promoted. */
   isPrepared = false;
   /** The last master that was passed to its scripts. */
@@ -154,6 +157,7 @@ export class Service {
       ...(this.doubt && { doubt: this.doubt }),
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),
+      ...(this.takedownTimes && { takedownTimes: this.takedownTimes }),
       ...(restarts && { restarts }),
       ...(this.hasChecks && { check: this.check.record }),
       ...(this.hasData && { hasData: true }),

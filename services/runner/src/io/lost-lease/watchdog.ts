@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
+import { isNumbered } from '@koi/lib/config/watchdog-device';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import type { WatchdogState } from '@koi/lib/protocol/watchdog-state';
 import { findDeadmanProgram } from '../process/deadman-program.ts';
@@ -99,18 +100,21 @@ export class Watchdog {
   }
 
   #onReport(line: string): void {
-    const [, state, shortest, problem = ''] = /^(armed|idle|failed) (\d+) ?(.*)$/.exec(line) ?? [];
+    const [, state, shortest, rest = ''] = /^(armed|idle|failed) (\d+) ?(.*)$/.exec(line) ?? [];
     if (state !== 'armed' && state !== 'idle' && state !== 'failed') return;
     this.#hasReported = true;
     this.#silentChecks = 0;
-    this.#note({ device: this.#options.device, state, problem, shortest: Number(shortest) });
+    const { device } = this.#options;
+    const known = { device, state, problem: '', shortest: Number(shortest) } as const;
+    if (state === 'failed') this.#note({ ...known, problem: rest });
+    else this.#note({ ...known, ...(rest !== '' && { lastingName: rest }) });
   }
 
   #onEnd(child: ChildProcess, how: string): void {
     if (child !== this.#child) return;
     this.#child = undefined;
     const problem = `koi-watchdog ${how}. If that goes on, install koi again`;
-    this.#note({ ...this.#state, state: 'failed', problem });
+    this.#note({ ...this.#state, state: 'failed', problem, lastingName: undefined });
     // One that has never worked is started by the next check, so that this does not spin.
     if (this.#hasReported) this.#start();
   }
@@ -126,9 +130,15 @@ export class Watchdog {
   }
 
   #note(next: WatchdogState): void {
-    const { state, problem } = this.#state;
+    const { state, problem, lastingName } = this.#state;
     this.#state = next;
     this.#firstReport.resolve();
+    if (next.lastingName && next.lastingName !== lastingName && isNumbered(next.device)) {
+      const remedy = 'run `koi-setup watchdog`, which names it by its identity';
+      this.#options.log.warn(
+        `${next.device} is ${next.lastingName} now, but a boot may give that number to another device: ${remedy}`,
+      );
+    }
     if (next.state === state && next.problem === problem) return;
     if (next.state === 'failed') this.#options.log.error(`the watchdog fails: ${next.problem}`);
     else this.#options.log.info(`the watchdog ${next.device} is ${next.state}`);
