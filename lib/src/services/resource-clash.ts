@@ -32,6 +32,8 @@ export type Clash = readonly [own: Resource, other: Resource];
 
 function areSame(one: Resource, other: Resource): boolean {
   if (one.kind !== other.kind) return false;
+  // Several services may build on one unit that runs on all hosts.
+  if (one.setting === 'base-unit' && other.setting === 'base-unit') return false;
   // Copying or restoring the outer directory replaces the inner one too.
   if (one.kind === 'data directory')
     return isWithin(one.id, other.id) || isWithin(other.id, one.id);

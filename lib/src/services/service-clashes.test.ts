@@ -121,6 +121,7 @@ for (const [first, second, kind] of [
 for (const [first, second] of [
   [`${PG}, data: /a, configuration: /c`, `${PG2}, data: /ab, configuration: /d`],
   [PG, 'agent: pgbouncer, configuration: HERE/one.ini'],
+  [`${UNIT} a, base-unit: c`, `${UNIT} b, base-unit: c`],
   [
     `${MARIADB}, configuration: HERE/one.cnf`,
     `${MARIADB}, port: 3307, configuration: HERE/three.cnf`,

@@ -148,10 +148,7 @@ async function ofPgbouncer({ text, disk }: Settings) {
 async function ofSystemdUnit({ list, disk }: Settings) {
   const units: Resource[] = [];
   for (const setting of ['unit', 'triggers', 'base-unit']) {
-    for (const name of list(setting)) {
-      const unit = await unitNamed(setting, name, disk);
-      units.push(setting === 'base-unit' ? shareable(unit) : unit);
-    }
+    for (const name of list(setting)) units.push(await unitNamed(setting, name, disk));
   }
   return units;
 }

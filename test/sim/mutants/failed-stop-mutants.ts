@@ -51,7 +51,7 @@ export const FAILED_STOP_MUTANTS: readonly Mutant[] = [
         'this.#assumedLease.elected(epoch, now);\n    const inSync = setsAfterStay(',
       ),
     ],
-    story: 'a-master-that-stays-is-cut-off',
+    story: 'a-master-that-stays-loses-its-runner',
     promise: 'at most one promoted runner',
   },
   {

@@ -229,8 +229,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M3',
     edits: [
       selection(
-        'const epoch = Math.max(newestEpoch(draft), this.#roster.highestEpoch()) + 1;',
-        'const epoch = Math.max(draft.epoch, this.#roster.highestEpoch(), 1);',
+        'return Math.max(newestEpoch(charter), this.#roster.highestEpoch()) + 1;',
+        'return Math.max(charter.epoch, this.#roster.highestEpoch(), 1);',
       ),
     ],
     story: 'master-host-dies',
@@ -241,8 +241,8 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
     rule: 'M3',
     edits: [
       selection(
-        'const epoch = Math.max(newestEpoch(draft), this.#roster.highestEpoch()) + 1;',
-        'const epoch = draft.epoch + 1;',
+        'return Math.max(newestEpoch(charter), this.#roster.highestEpoch()) + 1;',
+        'return charter.epoch + 1;',
       ),
     ],
     story: 'all-disks-are-replaced',

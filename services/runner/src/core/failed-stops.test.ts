@@ -127,6 +127,16 @@ test('L1: a removed service is supervised until its stop has succeeded', (t) => 
   t.deepEqual(trial.runner.services, []);
 });
 
+test('L1: a service that comes back during its removal starts again after its second try', (t) => {
+  const trial = master(false);
+  trial.folder();
+  trial.end('disk', 1);
+  trial.folder(DISK);
+  trial.feed({ kind: 'killed', service: 'disk' });
+  trial.finish();
+  t.is(trial.stateOf('disk'), 'promoted');
+});
+
 test('L2: a failed master with a fence gives up its lease, and never its epoch', (t) => {
   const trial = master(true);
   breakDisk(trial);

@@ -226,6 +226,20 @@ test('M17: two services that an earlier release has started both continue', asyn
   t.regex(group.log.join(), /Both continue/);
 });
 
+test('M17: two equal workers of one group both start after a boot, as in earlier releases', async (t) => {
+  const settings = {
+    agent: '/agents/command',
+    shared: [],
+    variables: { KOI_SET_COMMAND: '/bin/work' },
+  };
+  const workers = ['one', 'two'].map((name) => ({
+    ...definition(name),
+    place: { kind: 'directory' as const, directory: `/services/${name}`, settings },
+  }));
+  const { runner } = await serving(...workers);
+  t.like(runner().services, [{ state: 'started' }, { state: 'started' }]);
+});
+
 test('M17: a disk that hangs is asked once, and the settings are still compared', async (t) => {
   let questions = 0;
   const realPath = () => {

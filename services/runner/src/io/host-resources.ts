@@ -85,7 +85,7 @@ function describeRuling({ kind, clash, rival }: Ruling, isRivalLeaving: boolean)
   const consequence = {
     refused: `is refused, and none of its scripts runs: it ${cause}`,
     unchanged: `keeps its previous settings: with the new ones it ${cause}`,
-    shared: `${cause}. Both continue, but after a boot koi may start neither`,
+    shared: `${cause}. Both continue, but koi may refuse one of them after a boot`,
     contested: `${cause}. koi cannot tell which is the original, and runs neither`,
     pending: `waits until a leader is heard: it ${cause}`,
   }[kind];

@@ -1,7 +1,7 @@
 // L1: keeps track of a promoted service whose stop has failed. A kill ends its processes, but not a mount or an
 // address, so it may still be active until one of its scripts succeeds. `../failed-stops.ts` decides what the host does
 // meanwhile.
-import type { Duration } from '@koi/lib/base/time';
+import { type Duration, LONG_AGO } from '@koi/lib/base/time';
 import type { ServiceState } from '@koi/lib/protocol/report';
 import type { ScriptEnd } from '../facts/input.ts';
 import type { Action } from '../facts/service-definition.ts';
@@ -57,6 +57,8 @@ export function beginSecondTry(service: Service): boolean {
   if (leftover?.stage !== 'new' || !promoted) return false;
   service.state = 'failing';
   service.remaining = lacks(service, 'stop') ? [...remaining, 'demote'] : ['stop', ...remaining];
+  // One that was removed has no failure to recover from. If it has come back meanwhile, it starts again at once.
+  if (service.failure === '' && !service.restarts.waits) service.restarts.dueAt = LONG_AGO;
   return true;
 }
 
@@ -111,6 +113,15 @@ export function cleanupStep(
   const action = state === 'started' || lacks(service, 'stop') ? 'demote' : 'stop';
   if (!order.mayAct(action, service)) return undefined;
   return { action, during: state, reason: 'it may still be active' };
+}
+
+/** Returns why a running cleanup has to end early, or undefined if it may continue or none runs. */
+export function reasonToInterruptCleanup(
+  service: Service,
+  { scripts }: Orders,
+): string | undefined {
+  const isInTheWay = scripts === 'all' && service.wanted === 'promoted' && isCleaningUp(service);
+  return isInTheWay && !service.running?.cutting ? 'this host is master' : undefined;
 }
 
 /** Applies the end of a cleanup. `text` says how it has ended, and `failure` adds the script's last line. */

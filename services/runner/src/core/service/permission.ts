@@ -5,7 +5,6 @@ import type { InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import type { ProxyOrders, SwitchoverOrders } from '@koi/lib/protocol/report';
 import type { ScriptEnvironment } from '../facts/effect.ts';
 import type { Level } from '../facts/record.ts';
-import { isCleaningUp } from './leftover.ts';
 import type { PriorityOrder } from './priority-order.ts';
 import type { Service } from './service.ts';
 import { BEFORE_DEMOTE, type Step } from './transition.ts';
@@ -214,8 +213,6 @@ export function reasonToInterrupt(
       return uncovered ? 'no lease covers what is promoted' : undefined;
     case 'demote':
     case 'stop':
-      return isCleaningUp(service) && service.wanted === 'promoted'
-        ? 'this host is master'
-        : undefined;
+      return undefined;
   }
 }

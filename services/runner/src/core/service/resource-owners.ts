@@ -59,6 +59,11 @@ function evidenceOf(name: string, { inSync, values, proven, homes }: Bulletin): 
   );
 }
 
+/** The directory of a service's group. */
+function folderOf({ path }: Claimant): string {
+  return path.slice(0, path.lastIndexOf('/'));
+}
+
 type Outcome = 'wins' | 'loses' | 'shared' | 'contested' | 'pending';
 
 /** Returns how a clash ends for the first of two services. */
@@ -73,7 +78,9 @@ function outcomeOf(one: Claimant, rival: Claimant, clash: Clash): Outcome {
     evidenceOf(rival.name, rival.bulletin),
   ];
   if (known !== rivals) return known > rivals ? 'wins' : 'loses';
-  return known > EVIDENCE.home && isShareable(clash) ? 'shared' : 'contested';
+  // Earlier releases have run such pairs, such as two equal workers. In one group they cannot have two masters.
+  const isSafe = known > EVIDENCE.home || folderOf(one) === folderOf(rival);
+  return isSafe && isShareable(clash) ? 'shared' : 'contested';
 }
 
 /** A service that runs is not taken down for a change of its settings. Each has its name as a resource. */

@@ -7,7 +7,13 @@ import type { RunnerRecord } from '../facts/record.ts';
 import type { DataRound } from './data-round.ts';
 import type { FailedDatabase } from './failed-database.ts';
 import { LeavingStandby } from './leaving-standby.ts';
-import { cleanupStep, isCleaningUp, isSecondTry, SECOND_TRY_MAX } from './leftover.ts';
+import {
+  cleanupStep,
+  isCleaningUp,
+  isSecondTry,
+  reasonToInterruptCleanup,
+  SECOND_TRY_MAX,
+} from './leftover.ts';
 import {
   isPreparing,
   isWaitingPrimary,
@@ -189,6 +195,7 @@ export class ScriptScheduler {
       if (direction !== 'down') return false;
       const reason =
         reasonToInterrupt(service, others, orders, this.goingDown) ??
+        reasonToInterruptCleanup(service, orders) ??
         this.#replicas.cut(service) ??
         reasonToInterruptProxy(service, orders);
       if (reason !== undefined) this.#cutShort(service, reason);
