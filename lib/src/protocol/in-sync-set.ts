@@ -11,6 +11,22 @@ export interface DataPoint {
   readonly host: string;
 }
 
+/** D15: the form of a text that identifies a server's process. */
+export const INCARNATION_PATTERN = /^[A-Za-z0-9.-]{1,128}$/;
+
+export interface UnprovenStandby {
+  readonly host: string;
+  /** Its server's process before the maintenance. Undefined: unknown. */
+  readonly incarnation: string | undefined;
+}
+
+/** D15: the standbys whose data somebody may have replaced during maintenance. */
+export interface Unproven {
+  /** The master at the start of the maintenance. It has every commit that they may have lost. */
+  readonly primary: string;
+  readonly standbys: readonly UnprovenStandby[];
+}
+
 export interface InSyncSet {
   readonly service: string;
   /** Rises with each change. */
@@ -27,6 +43,8 @@ export interface InSyncSet {
   readonly needed: DataPoint | undefined;
   /** D5: the last record of a primary that has shut down in order. It counts for the next election alone. */
   readonly end: DataPoint | undefined;
+  /** D15: the members that have not been seen to catch up since maintenance. Absent: there are none. */
+  readonly unproven?: Unproven | undefined;
 }
 
 /** D10: what a read replica does. Only one that is `serving` gets readers from load balancers. */
@@ -54,6 +72,8 @@ export interface ReplicationReport {
   readonly durable?: string | undefined;
   /** D9: the epoch of that master. */
   readonly durableEpoch?: number | undefined;
+  /** D15: identifies the server's process at the last status. It changes with each start of the server. */
+  readonly incarnation?: string | undefined;
   /** D7: its settings accept that this host becomes master without commits that only others have. */
   readonly acceptsLoss: boolean;
   /** D10: its settings make this host a read replica. Absent: they do not. */

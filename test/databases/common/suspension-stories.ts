@@ -147,6 +147,27 @@ export function testSuspensions(database: Database): DatabaseCluster {
     t.is(sessions, 2);
   });
 
+  test("a boot that keeps the network removes the suspension's rule, and no other", async (t) => {
+    const { network, koi } = cluster;
+    const { master } = await cluster.untilSettled();
+    const others = koi.others(master);
+    for (const host of others) network.dropBetween(master, host);
+    t.teardown(() => network.passAll());
+    await untilSuspended(cluster, master);
+    const rules = () => network.run(master, 'ip', '-4', 'rule');
+    const port = /sport (\d+)/.exec(rules())?.[1];
+    const foreign = `priority 2 iif lo to 192.0.2.1 ipproto tcp sport ${port} blackhole`.split(' ');
+    network.run(master, 'ip', 'rule', 'add', ...foreign);
+    cluster.cutPower(master);
+    network.passAll();
+    await cluster.untilReplaced(master);
+    t.regex(rules(), /^1:/m);
+    cluster.boot(master);
+    await cluster.untilSettled();
+    network.run(master, 'ip', 'rule', 'del', ...foreign);
+    t.false(isSilenced(cluster, master));
+  });
+
   test('without koi-runner, a suspended primary is killed after timing.suspendFor', async (t) => {
     const { koi, servers } = cluster;
     await withClient(t, cluster, async (master) => {

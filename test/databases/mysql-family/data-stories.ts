@@ -88,7 +88,7 @@ export function testData(kind: ServerKind): void {
     }
   });
 
-  test('a server that has run without koi is refused, but only if it has written', async (t) => {
+  test('a server that has run without koi is refused until somebody vouches for its data', async (t) => {
     const { trial, a, b } = await settledTrial(t, kind);
     const runByHand = async (statement: string) => {
       trial.run(b, 'stop');
@@ -98,7 +98,9 @@ export function testData(kind: ServerKind): void {
       return trial.run(b, 'start');
     };
     const files = trial.filesOf(b);
-    t.like(await runByHand('select * from shop.deed'), { code: 0 });
+    const afterReading = await runByHand('select * from shop.deed');
+    t.not(afterReading.code, 0);
+    rmSync(/rm (\S+);/.exec(afterReading.said)?.[1] ?? '');
     await trial.untilSettled();
     t.is(trial.filesOf(b), files);
     const { code, said } = await runByHand("insert into shop.deed values ('only here')");

@@ -112,6 +112,17 @@ test('a standby that has written in the same timeline does not seal, and is copi
   t.is(trial.rows(b), 'confirmed');
 });
 
+test('a standby that was started by hand seals only after a comparison', async (t) => {
+  const { trial, b } = await settledTrial(t);
+  trial.forgetOutput(b);
+  control(trial, b, 'restart');
+  control(trial, b, 'stop');
+  await startInDoubt(t, trial, b);
+  await trial.untilCheck(b, 'own-history', 'passed');
+  await trial.untilSettled();
+  t.notRegex(trial.said(b), REPAIRS);
+});
+
 test('a standby that was restored by hand seals only after it has caught up', async (t) => {
   const { trial, a, b } = await settledTrial(t);
   trial.forgetOutput(b);

@@ -77,6 +77,7 @@ export function reportOf(
   const replication = {
     ...(position !== undefined && { position }),
     ...(durable !== undefined && { durable }),
+    ...(reports.incarnation && { incarnation: reports.incarnation }),
     ...(readReplica && { readReplica }),
     ...(reports.acceptsLoss && { acceptsLoss: true }),
     ...(replicas && { commits: replicas.commits, replicas: replicas.hosts }),

@@ -115,6 +115,7 @@ export class SimDatabase implements ServiceAgent {
         observe: (invocation) =>
           atOnce(() => ({
             ...factsOf(),
+            incarnation: `${server.starts}`,
             isStartedByKoi: server.isStartedByKoi,
             isConfigured: server.isConfigured,
             hasPromotionBegun: server.hasPromotionBegun,

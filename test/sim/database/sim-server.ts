@@ -108,6 +108,8 @@ export class SimServer {
   mark: Mark = { state: 'none' };
   /** The agent's notes under /run. */
   isStartedByKoi = false;
+  /** Counts its starts, and so identifies its process (D15). */
+  starts = 0;
   isConfigured = false;
   readonly troubles: HostTroubles = {};
   symptoms: ProcessTroubles = {};
@@ -328,6 +330,7 @@ export class SimServer {
       Math.max(1, tree.depthOf(last) - this.random.whole(0, REPLAYS_AGAIN)),
     );
     this.#answersAt = now + this.random.between(0, STARTS);
+    this.starts += 1;
     this.configuration.load();
   }
 

@@ -6,6 +6,8 @@ const sealed = editorOf('services/elector/src/core/choice/sealed-data.ts');
 const keeper = editorOf('services/elector/src/core/mastership/in-sync-keeper.ts');
 const eligibility = editorOf('services/elector/src/core/choice/eligibility.ts');
 const replicas = editorOf('services/elector/src/core/choice/read-replicas.ts');
+const unproven = editorOf('services/elector/src/core/choice/unproven-standbys.ts');
+const runnerReplicas = editorOf('services/runner/src/core/service/replicas.ts');
 const conversation = editorOf('services/elector/src/core/conversation.ts');
 const sets = editorOf('lib/src/protocol/in-sync-set.ts');
 const snapshot = editorOf('test/sim/database/server-snapshot.ts');
@@ -196,6 +198,30 @@ export const DATA_MUTANTS: readonly Mutant[] = [
       ),
     ],
     story: 'a-standby-is-set-back',
+    promise,
+  },
+  {
+    name: 'a standby that was restarted in maintenance counts as sealed',
+    rule: 'D15',
+    edits: [
+      unproven(
+        'sealed.includes(standby.host) && !hasKeptRunning(standby)',
+        '!hasKeptRunning(standby) && sealed.length === 0',
+      ),
+    ],
+    story: 'a-standby-is-set-back-in-maintenance',
+    promise,
+  },
+  {
+    name: 'a standby is proven by its position from before the maintenance',
+    rule: 'D15',
+    edits: [
+      runnerReplicas(
+        'this.#reports.set(name, rest);',
+        'this.#reports.set(name, { ...report, ...rest });',
+      ),
+    ],
+    story: 'the-primary-dies-just-after-maintenance',
     promise,
   },
   {

@@ -131,6 +131,9 @@ export const DATABASE_COMMANDS: readonly CommandForm[] = [
     demand(server, 'stopped');
     servers.setBack(server, Number(count), () => false);
   }),
+  about('has no clients for (\\d+) s', (_server, servers, seconds) => {
+    servers.pauseClients(servers.now + Number(seconds) * 1_000);
+  }),
   about('loses its database', (server) => {
     demand(server, 'stopped');
     server.loseData();

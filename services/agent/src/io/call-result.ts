@@ -61,6 +61,7 @@ function reportOf(
     keep: reports.keep,
     data: reports.data ?? '',
     durable: reports.durable ?? '',
+    incarnation: reports.incarnation ?? '',
     position: reports.position ?? '',
     replicas: replicas && {
       commits: commitPolicy.toWire(replicas.commits),

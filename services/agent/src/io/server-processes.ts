@@ -3,6 +3,7 @@ import type { ChildProcess } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { hasCode } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
+import { readBootId } from '@koi/lib/loop/uptime';
 import { isSameFile } from './owned-files.ts';
 import { becomesTrue } from './waiting.ts';
 
@@ -19,6 +20,17 @@ export function processText(id: number, file: string): string {
   } catch {
     return '';
   }
+}
+
+/**
+ * Returns a text that no other process of this host has had or will have: the boot, the process's id, and the clock
+ * tick of its start. Undefined if the process is gone.
+ */
+export function incarnationOf(id: number | undefined): string | undefined {
+  const stat = id === undefined ? '' : processText(id, 'stat');
+  // The 22nd field. The second one is the name in parentheses, which may contain anything.
+  const startedAt = stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19];
+  return startedAt && `${readBootId()}.${id}.${startedAt}`;
 }
 
 /** Returns the ids of all processes whose command name is one of `names`. */

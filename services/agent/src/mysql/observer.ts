@@ -19,6 +19,7 @@ import { hasUnprovedCopy } from '../io/copy-count.ts';
 import { isHalfPlaced, whyUnmounted } from '../io/data-directory.ts';
 import type { Chore } from '../io/database.ts';
 import { Refusal } from '../io/repeated-probe.ts';
+import { incarnationOf } from '../io/server-processes.ts';
 import { awaitFirstResults } from '../io/takeover-probes.ts';
 import { NoAnswer, now, within } from '../io/waiting.ts';
 import { BacklogWatch } from './backlog-watch.ts';
@@ -35,7 +36,7 @@ import { staysPrimary } from './core/write-access.ts';
 import { ImportWatch } from './import-watch.ts';
 import type { PrimaryFacts } from './primary-chores.ts';
 import { MysqlProbes } from './probes.ts';
-import { identityOfFiles, userDatabases, wasReplica } from './server/data-facts.ts';
+import { userDatabases, wasReplica } from './server/data-facts.ts';
 import type { MysqlInstance } from './server/instance.ts';
 import { LocalWrites } from './server/local-writes.ts';
 import { filtersOf, replicationOf, type ServerStatus, variableOf } from './server/questions.ts';
@@ -137,6 +138,7 @@ export class MysqlObserver {
     return {
       data: await this.#dataOf(view),
       server: view.server,
+      incarnation: incarnationOf(instance.process),
       // A start that was interrupted begins anew.
       isStartedByKoi:
         flags.get('isStarted') && !(flags.get('isUnprepared') && view.serverStatus !== undefined),
@@ -363,8 +365,6 @@ export class MysqlObserver {
     const { channel } = serverStatus;
     const { executed, received } = instance.progressOf(serverStatus);
     const position = instance.positionOf(received);
-    const [files, before] = [identityOfFiles(instance), instance.flags.get('files')];
-    instance.flags.update(flagsAfter({ kind: 'files', files, before }));
     if (!instance.flags.get('isUnprepared')) {
       instance.flags.update(
         flagsAfter({ kind: 'standby', received: position.offset, receivedBefore: this.#received }),

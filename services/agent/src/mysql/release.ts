@@ -90,14 +90,14 @@ export class MysqlRelease implements ReleasedServer {
     const { record, role } = this.#request;
     const run = new BootFiles(`${record}.agent`);
     if (!run.has('places')) throw notFound(this.#request);
-    const { data, socket, binaryLog } = placesIn(run.read('places'));
+    const { data, socket, binaryLog, keptLog } = placesIn(run.read('places'));
     const { configuration, port } = this.#settings;
     const usual = await optionFiles({ ...this.#settings, configuration: '' }, 'my_print_defaults');
     const main = configuration || usual.findLast((file) => existsSync(file));
     if (main === undefined) throw refused('the server has no configuration: create /etc/my.cnf');
     this.#places = { data, socket, main };
     this.#files.announce(optionFileOf(main));
-    const log = logOptions(binaryLog);
+    const log = keptLog ? { 'log-bin': keptLog } : logOptions(binaryLog);
     if (role === 'parked') return { places: this.#places, settings: log };
     const { id, bind } = await (await this.#open('koi')).use((session) =>
       session.row('select @@server_id id, @@bind_address bind', Identity),

@@ -10,6 +10,7 @@ import type { Chore } from '../io/database.ts';
 import { namesIn, writtenAt } from '../io/owned-files.ts';
 import { runProgram } from '../io/programs.ts';
 import { Refusal } from '../io/repeated-probe.ts';
+import { incarnationOf } from '../io/server-processes.ts';
 import { awaitFirstResults } from '../io/takeover-probes.ts';
 import { NoAnswer, now } from '../io/waiting.ts';
 import { type FailoverSlots, lacksFailoverSlots, postgresChecks } from './core/checks.ts';
@@ -21,6 +22,7 @@ import type { PostgresProbes } from './probes.ts';
 import { RecoveryWatch } from './recovery-watch.ts';
 import { ReplayWatch } from './replay-watch.ts';
 import { AUTO_FILE } from './server/auto-settings.ts';
+import { noteRunning } from './server/foreign-start.ts';
 import type { Instance } from './server/instance.ts';
 import { readRolePassword } from './server/passfile.ts';
 import { PID_FILE, type Postmaster } from './server/postmaster.ts';
@@ -109,8 +111,11 @@ export class PostgresObserver {
   async observe(timeout: Duration, isThorough: boolean): Promise<Observation> {
     const instance = this.#instance;
     const { run } = instance;
-    const view = await this.#viewOf(instance.postmaster, timeout, isThorough);
+    const { postmaster } = instance;
+    const view = await this.#viewOf(postmaster, timeout, isThorough);
     const { server, serverStatus } = view;
+    if (server.kind === 'standby' || (server.kind === 'silent' && server.standby))
+      noteRunning(instance);
     const isRecoveryDead = this.#recovery.isDeadAfter(view.recovering);
     const facts = { serverStatus, details: this.#details };
     this.#hasAnswered = serverStatus !== undefined;
@@ -134,6 +139,7 @@ export class PostgresObserver {
     const snapshot = {
       data,
       server: isRecoveryDead ? { ...server, isRecoveryDead } : server,
+      incarnation: incarnationOf(postmaster?.id),
       isStartedByKoi: run.has('up') && readsOwnFile,
       isConfigured: run.has('postgresql.conf'),
       hasPromotionBegun: hasPromotionBegun(instance),

@@ -11,10 +11,10 @@ import type { PostgresStandby } from './core/situation.ts';
 import type { PostgresProbes } from './probes.ts';
 import { findAbandonedTimeline } from './server/abandoned-timeline.ts';
 import { readControl } from './server/control-data.ts';
+import { isInDoubt } from './server/foreign-start.ts';
 import type { Instance } from './server/instance.ts';
 import type { ServerFacts, ServerStatus } from './server/questions.ts';
 import { USES_ARCHIVE } from './server/run-files.ts';
-import { isInDoubt, signalledAt } from './server/standby-signal.ts';
 import { hadTimelineAtStart } from './server/wal-end.ts';
 import { wantedConninfo } from './steps/configure.ts';
 import { ownSlot } from './steps/slots.ts';
@@ -168,7 +168,7 @@ export async function standbyOf(
     replayed,
     isReceiving: serverStatus.receiver?.isStreaming === true,
     connection: serverStatus.receiver?.isStreaming ? serverStatus.receiver.id : undefined,
-    lineage: `${serverStatus.startedAt} ${serverStatus.timeline} ${signalledAt(instance)}`,
+    lineage: `${serverStatus.startedAt} ${serverStatus.timeline}`,
     isInDoubt: isInDoubt(instance),
     hadTimelineAtStart:
       instance.invocation.isSealing && hadTimelineAtStart(instance, serverStatus.timeline),

@@ -9,6 +9,7 @@ import { now, within } from '../io/waiting.ts';
 import type { PostgresSilent, Sessionless } from './core/situation.ts';
 import { SEGMENT_NAME, segmentName } from './core/wal-names.ts';
 import { type Control, readControl } from './server/control-data.ts';
+import { isInDoubt } from './server/foreign-start.ts';
 import type { Instance } from './server/instance.ts';
 import {
   awaitsQuery,
@@ -16,7 +17,6 @@ import {
   connectionsOf,
   openSegmentOf,
 } from './server/server-processes.ts';
-import { isInDoubt } from './server/standby-signal.ts';
 import { durableEndOf, hadTimelineAtStart } from './server/wal-end.ts';
 import { reachedIn } from './server/wal-files.ts';
 import { archiveUseOf, settingNeedingRestart } from './server-view.ts';

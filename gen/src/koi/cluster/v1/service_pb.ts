@@ -14,7 +14,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/service.proto.
  */
 export const file_koi_cluster_v1_service: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSLqBQoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAkSJQoGY2hlY2tzGAsgAygLMhUua29pLmNsdXN0ZXIudjEuQ2hlY2sSIQoEbGFncxgMIAMoCzITLmtvaS5jbHVzdGVyLnYxLkxhZxIqCghwcm9ncmVzcxgNIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlByb2dyZXNzEi0KCnN0YXR1c19hZ2UYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMb25fcHJvYmF0aW9uGA8gASgIEhAKCGRpc2FibGVkGBAgASgIEhQKB2RpZ2VzdHMYESABKAlIAYgBARIPCgdyZW1vdmVkGBIgASgIEg0KBXByb3h5GBMgASgIEioKCHRha2VvdmVyGBQgASgLMhgua29pLmNsdXN0ZXIudjEuVGFrZW92ZXISKQoFcnVsZXMYFSADKAsyGi5rb2kuY2x1c3Rlci52MS5TY3JpcHRSdWxlEhEKCXN1c3BlbmRlZBgWIAEoCBIRCgljb250YWluZWQYFyABKAgSEAoIcmVzdGFydHMYGCABKAQSFQoNcmVzdGFydF9vcmRlchgZIAEoBBISCgpyZXN0YXJ0aW5nGBogASgIEhUKDW5vX3N1c3BlbnNpb24YGyABKAlCCwoJX3ByaW9yaXR5QgoKCF9kaWdlc3RzInIKCFRha2VvdmVyEioKB2JhY2tsb2cYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLAoJcHJvbW90aW9uGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEgwKBHRleHQYAyABKAkiKgoKU2NyaXB0UnVsZRIOCgZhY3Rpb24YASABKAkSDAoEcnVsZRgCIAEoCSK1AQoFQ2hlY2sSDAoEbmFtZRgBIAEoCRIrCgZyZXN1bHQYAiABKA4yGy5rb2kuY2x1c3Rlci52MS5DaGVja1Jlc3VsdBIMCgR0ZXh0GAMgASgJEiYKA2FnZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgd1bnRyaWVkGAUgASgIEioKCHByZXZlbnRzGAYgASgOMhgua29pLmNsdXN0ZXIudjEuUHJldmVudHMieAoDTGFnEgwKBGhvc3QYASABKAkSDQoFYnl0ZXMYAiABKAQSGQoMcmVwbGF5X2J5dGVzGAMgASgESACIAQESKAoFZGVsYXkYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb25CDwoNX3JlcGxheV9ieXRlcyJqCghQcm9ncmVzcxIMCgR0ZXh0GAEgASgJEhcKCmRvbmVfYnl0ZXMYAiABKARIAIgBARIYCgt0b3RhbF9ieXRlcxgDIAEoBEgBiAEBQg0KC19kb25lX2J5dGVzQg4KDF90b3RhbF9ieXRlcyKHAgoLUmVwbGljYXRpb24SDgoGc2VhbGVkGAEgASgEEhAKCGluX2ZvcmNlGAIgASgEEi0KB2NvbW1pdHMYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5Db21taXRQb2xpY3kSEAoIcmVwbGljYXMYBCADKAkSDQoFZW5kZWQYBSABKAQSEAoIcG9zaXRpb24YBiABKAkSFAoMYWNjZXB0c19sb3NzGAcgASgIEg8KB2R1cmFibGUYCCABKAkSFQoNZHVyYWJsZV9lcG9jaBgJIAEoBBI2CgxyZWFkX3JlcGxpY2EYCiABKA4yIC5rb2kuY2x1c3Rlci52MS5SZWFkUmVwbGljYVN0YXRlIicKCURhdGFQb2ludBIMCgRkYXRhGAEgASgJEgwKBGhvc3QYAiABKAkizQEKCUluU3luY1NldBIPCgdzZXJ2aWNlGAEgASgJEg4KBm51bWJlchgCIAEoBBIPCgdtZW1iZXJzGAMgAygJEgwKBG5leHQYBCADKAkSLQoHY29tbWl0cxgFIAEoDjIcLmtvaS5jbHVzdGVyLnYxLkNvbW1pdFBvbGljeRIpCgZuZWVkZWQYBiABKAsyGS5rb2kuY2x1c3Rlci52MS5EYXRhUG9pbnQSJgoDZW5kGAcgASgLMhkua29pLmNsdXN0ZXIudjEuRGF0YVBvaW50IioKCUtlcHRWYWx1ZRIPCgdzZXJ2aWNlGAEgASgJEgwKBHRleHQYAiABKAkqpQIKDFNlcnZpY2VTdGF0ZRIdChlTRVJWSUNFX1NUQVRFX1VOU1BFQ0lGSUVEEAASGAoUU0VSVklDRV9TVEFURV9GQUlMRUQQARIZChVTRVJWSUNFX1NUQVRFX0ZBSUxJTkcQAhIZChVTRVJWSUNFX1NUQVRFX1NUT1BQRUQQAxIaChZTRVJWSUNFX1NUQVRFX1NUT1BQSU5HEAQSGgoWU0VSVklDRV9TVEFURV9TVEFSVElORxAFEhkKFVNFUlZJQ0VfU1RBVEVfU1RBUlRFRBAGEhoKFlNFUlZJQ0VfU1RBVEVfREVNT1RJTkcQBxIbChdTRVJWSUNFX1NUQVRFX1BST01PVElORxAIEhoKFlNFUlZJQ0VfU1RBVEVfUFJPTU9URUQQCSp3CgtDaGVja1Jlc3VsdBIcChhDSEVDS19SRVNVTFRfVU5TUEVDSUZJRUQQABIXChNDSEVDS19SRVNVTFRfUEFTU0VEEAESGAoUQ0hFQ0tfUkVTVUxUX1dBUk5JTkcQAhIXChNDSEVDS19SRVNVTFRfRkFJTEVEEAMqpgEKCFByZXZlbnRzEhgKFFBSRVZFTlRTX1VOU1BFQ0lGSUVEEAASFAoQUFJFVkVOVFNfU0VSVklORxABEhkKFVBSRVZFTlRTX1NPTUVfQ0xJRU5UUxACEhEKDVBSRVZFTlRTX01PVkUQAxIUChBQUkVWRU5UU19SRVNUQVJUEAQSFAoQUFJFVkVOVFNfUkVTVE9SRRAFEhAKDFBSRVZFTlRTX1VTRRAGKnsKDENvbW1pdFBvbGljeRIdChlDT01NSVRfUE9MSUNZX1VOU1BFQ0lGSUVEEAASGwoXQ09NTUlUX1BPTElDWV9BVkFJTEFCTEUQARIYChRDT01NSVRfUE9MSUNZX1NUUklDVBACEhUKEUNPTU1JVF9QT0xJQ1lfT0ZGEAMqtQEKEFJlYWRSZXBsaWNhU3RhdGUSIgoeUkVBRF9SRVBMSUNBX1NUQVRFX1VOU1BFQ0lGSUVEEAASHgoaUkVBRF9SRVBMSUNBX1NUQVRFX1VOUkVBRFkQARIeChpSRUFEX1JFUExJQ0FfU1RBVEVfU0VSVklORxACEh4KGlJFQURfUkVQTElDQV9TVEFURV9ERUxBWUVEEAMSHQoZUkVBRF9SRVBMSUNBX1NUQVRFX1BBVVNFRBAEYgZwcm90bzM", [file_google_protobuf_duration]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9zZXJ2aWNlLnByb3RvEg5rb2kuY2x1c3Rlci52MSLqBQoHU2VydmljZRIMCgRuYW1lGAEgASgJEhUKCHByaW9yaXR5GAIgASgNSACIAQESKwoFc3RhdGUYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5TZXJ2aWNlU3RhdGUSEgoKcHJvbW90YWJsZRgEIAEoCBIOCgZhY3Rpb24YBSABKAkSEgoKcHJvY2Vzc19pZBgGIAEoDRIPCgdmYWlsdXJlGAcgASgJEgwKBGRhdGEYCCABKAkSMAoLcmVwbGljYXRpb24YCSABKAsyGy5rb2kuY2x1c3Rlci52MS5SZXBsaWNhdGlvbhIXCg9wZW5kaW5nX3Jlc3RhcnQYCiABKAkSJQoGY2hlY2tzGAsgAygLMhUua29pLmNsdXN0ZXIudjEuQ2hlY2sSIQoEbGFncxgMIAMoCzITLmtvaS5jbHVzdGVyLnYxLkxhZxIqCghwcm9ncmVzcxgNIAEoCzIYLmtvaS5jbHVzdGVyLnYxLlByb2dyZXNzEi0KCnN0YXR1c19hZ2UYDiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMb25fcHJvYmF0aW9uGA8gASgIEhAKCGRpc2FibGVkGBAgASgIEhQKB2RpZ2VzdHMYESABKAlIAYgBARIPCgdyZW1vdmVkGBIgASgIEg0KBXByb3h5GBMgASgIEioKCHRha2VvdmVyGBQgASgLMhgua29pLmNsdXN0ZXIudjEuVGFrZW92ZXISKQoFcnVsZXMYFSADKAsyGi5rb2kuY2x1c3Rlci52MS5TY3JpcHRSdWxlEhEKCXN1c3BlbmRlZBgWIAEoCBIRCgljb250YWluZWQYFyABKAgSEAoIcmVzdGFydHMYGCABKAQSFQoNcmVzdGFydF9vcmRlchgZIAEoBBISCgpyZXN0YXJ0aW5nGBogASgIEhUKDW5vX3N1c3BlbnNpb24YGyABKAlCCwoJX3ByaW9yaXR5QgoKCF9kaWdlc3RzInIKCFRha2VvdmVyEioKB2JhY2tsb2cYASABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLAoJcHJvbW90aW9uGAIgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEgwKBHRleHQYAyABKAkiKgoKU2NyaXB0UnVsZRIOCgZhY3Rpb24YASABKAkSDAoEcnVsZRgCIAEoCSK1AQoFQ2hlY2sSDAoEbmFtZRgBIAEoCRIrCgZyZXN1bHQYAiABKA4yGy5rb2kuY2x1c3Rlci52MS5DaGVja1Jlc3VsdBIMCgR0ZXh0GAMgASgJEiYKA2FnZRgEIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIPCgd1bnRyaWVkGAUgASgIEioKCHByZXZlbnRzGAYgASgOMhgua29pLmNsdXN0ZXIudjEuUHJldmVudHMieAoDTGFnEgwKBGhvc3QYASABKAkSDQoFYnl0ZXMYAiABKAQSGQoMcmVwbGF5X2J5dGVzGAMgASgESACIAQESKAoFZGVsYXkYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb25CDwoNX3JlcGxheV9ieXRlcyJqCghQcm9ncmVzcxIMCgR0ZXh0GAEgASgJEhcKCmRvbmVfYnl0ZXMYAiABKARIAIgBARIYCgt0b3RhbF9ieXRlcxgDIAEoBEgBiAEBQg0KC19kb25lX2J5dGVzQg4KDF90b3RhbF9ieXRlcyKcAgoLUmVwbGljYXRpb24SDgoGc2VhbGVkGAEgASgEEhAKCGluX2ZvcmNlGAIgASgEEi0KB2NvbW1pdHMYAyABKA4yHC5rb2kuY2x1c3Rlci52MS5Db21taXRQb2xpY3kSEAoIcmVwbGljYXMYBCADKAkSDQoFZW5kZWQYBSABKAQSEAoIcG9zaXRpb24YBiABKAkSFAoMYWNjZXB0c19sb3NzGAcgASgIEg8KB2R1cmFibGUYCCABKAkSFQoNZHVyYWJsZV9lcG9jaBgJIAEoBBI2CgxyZWFkX3JlcGxpY2EYCiABKA4yIC5rb2kuY2x1c3Rlci52MS5SZWFkUmVwbGljYVN0YXRlEhMKC2luY2FybmF0aW9uGA8gASgJIicKCURhdGFQb2ludBIMCgRkYXRhGAEgASgJEgwKBGhvc3QYAiABKAki+QEKCUluU3luY1NldBIPCgdzZXJ2aWNlGAEgASgJEg4KBm51bWJlchgCIAEoBBIPCgdtZW1iZXJzGAMgAygJEgwKBG5leHQYBCADKAkSLQoHY29tbWl0cxgFIAEoDjIcLmtvaS5jbHVzdGVyLnYxLkNvbW1pdFBvbGljeRIpCgZuZWVkZWQYBiABKAsyGS5rb2kuY2x1c3Rlci52MS5EYXRhUG9pbnQSJgoDZW5kGAcgASgLMhkua29pLmNsdXN0ZXIudjEuRGF0YVBvaW50EioKCHVucHJvdmVuGAwgASgLMhgua29pLmNsdXN0ZXIudjEuVW5wcm92ZW4iTgoIVW5wcm92ZW4SDwoHcHJpbWFyeRgBIAEoCRIxCghzdGFuZGJ5cxgCIAMoCzIfLmtvaS5jbHVzdGVyLnYxLlVucHJvdmVuU3RhbmRieSI0Cg9VbnByb3ZlblN0YW5kYnkSDAoEaG9zdBgBIAEoCRITCgtpbmNhcm5hdGlvbhgCIAEoCSIqCglLZXB0VmFsdWUSDwoHc2VydmljZRgBIAEoCRIMCgR0ZXh0GAIgASgJKqUCCgxTZXJ2aWNlU3RhdGUSHQoZU0VSVklDRV9TVEFURV9VTlNQRUNJRklFRBAAEhgKFFNFUlZJQ0VfU1RBVEVfRkFJTEVEEAESGQoVU0VSVklDRV9TVEFURV9GQUlMSU5HEAISGQoVU0VSVklDRV9TVEFURV9TVE9QUEVEEAMSGgoWU0VSVklDRV9TVEFURV9TVE9QUElORxAEEhoKFlNFUlZJQ0VfU1RBVEVfU1RBUlRJTkcQBRIZChVTRVJWSUNFX1NUQVRFX1NUQVJURUQQBhIaChZTRVJWSUNFX1NUQVRFX0RFTU9USU5HEAcSGwoXU0VSVklDRV9TVEFURV9QUk9NT1RJTkcQCBIaChZTRVJWSUNFX1NUQVRFX1BST01PVEVEEAkqdwoLQ2hlY2tSZXN1bHQSHAoYQ0hFQ0tfUkVTVUxUX1VOU1BFQ0lGSUVEEAASFwoTQ0hFQ0tfUkVTVUxUX1BBU1NFRBABEhgKFENIRUNLX1JFU1VMVF9XQVJOSU5HEAISFwoTQ0hFQ0tfUkVTVUxUX0ZBSUxFRBADKqYBCghQcmV2ZW50cxIYChRQUkVWRU5UU19VTlNQRUNJRklFRBAAEhQKEFBSRVZFTlRTX1NFUlZJTkcQARIZChVQUkVWRU5UU19TT01FX0NMSUVOVFMQAhIRCg1QUkVWRU5UU19NT1ZFEAMSFAoQUFJFVkVOVFNfUkVTVEFSVBAEEhQKEFBSRVZFTlRTX1JFU1RPUkUQBRIQCgxQUkVWRU5UU19VU0UQBip7CgxDb21taXRQb2xpY3kSHQoZQ09NTUlUX1BPTElDWV9VTlNQRUNJRklFRBAAEhsKF0NPTU1JVF9QT0xJQ1lfQVZBSUxBQkxFEAESGAoUQ09NTUlUX1BPTElDWV9TVFJJQ1QQAhIVChFDT01NSVRfUE9MSUNZX09GRhADKrUBChBSZWFkUmVwbGljYVN0YXRlEiIKHlJFQURfUkVQTElDQV9TVEFURV9VTlNQRUNJRklFRBAAEh4KGlJFQURfUkVQTElDQV9TVEFURV9VTlJFQURZEAESHgoaUkVBRF9SRVBMSUNBX1NUQVRFX1NFUlZJTkcQAhIeChpSRUFEX1JFUExJQ0FfU1RBVEVfREVMQVlFRBADEh0KGVJFQURfUkVQTElDQV9TVEFURV9QQVVTRUQQBGIGcHJvdG8z", [file_google_protobuf_duration]);
 
 /**
  * One service of one runner. The runner reports it, and electors add its latest readings (koi.runner.v1.Readings).
@@ -500,6 +500,14 @@ export type Replication = Message<"koi.cluster.v1.Replication"> & {
    * @generated from field: koi.cluster.v1.ReadReplicaState read_replica = 10;
    */
   readReplica: ReadReplicaState;
+
+  /**
+   * Identifies the server's process at its last status, and changes with each start of the server (rule D15). After
+   * maintenance, the first one stays until the service follows the master. Empty: not reported.
+   *
+   * @generated from field: string incarnation = 15;
+   */
+  incarnation: string;
 };
 
 /**
@@ -591,6 +599,13 @@ export type InSyncSet = Message<"koi.cluster.v1.InSyncSet"> & {
    * @generated from field: koi.cluster.v1.DataPoint end = 7;
    */
   end?: DataPoint | undefined;
+
+  /**
+   * The members that have not been seen to catch up since maintenance (rule D15). Absent: there are none.
+   *
+   * @generated from field: koi.cluster.v1.Unproven unproven = 12;
+   */
+  unproven?: Unproven | undefined;
 };
 
 /**
@@ -599,6 +614,62 @@ export type InSyncSet = Message<"koi.cluster.v1.InSyncSet"> & {
  */
 export const InSyncSetSchema: GenMessage<InSyncSet> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_service, 8);
+
+/**
+ * Standbys whose data somebody may have replaced during maintenance.
+ *
+ * @generated from message koi.cluster.v1.Unproven
+ */
+export type Unproven = Message<"koi.cluster.v1.Unproven"> & {
+  /**
+   * The host that was master when the maintenance began. It has every commit that these standbys may have lost.
+   *
+   * @generated from field: string primary = 1;
+   */
+  primary: string;
+
+  /**
+   * The standbys.
+   *
+   * @generated from field: repeated koi.cluster.v1.UnprovenStandby standbys = 2;
+   */
+  standbys: UnprovenStandby[];
+};
+
+/**
+ * Describes the message koi.cluster.v1.Unproven.
+ * Use `create(UnprovenSchema)` to create a new message.
+ */
+export const UnprovenSchema: GenMessage<Unproven> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_service, 9);
+
+/**
+ * A standby that has not been seen to catch up since maintenance.
+ *
+ * @generated from message koi.cluster.v1.UnprovenStandby
+ */
+export type UnprovenStandby = Message<"koi.cluster.v1.UnprovenStandby"> & {
+  /**
+   * The host's name.
+   *
+   * @generated from field: string host = 1;
+   */
+  host: string;
+
+  /**
+   * Its Replication.incarnation before the maintenance. Empty: unknown.
+   *
+   * @generated from field: string incarnation = 2;
+   */
+  incarnation: string;
+};
+
+/**
+ * Describes the message koi.cluster.v1.UnprovenStandby.
+ * Use `create(UnprovenStandbySchema)` to create a new message.
+ */
+export const UnprovenStandbySchema: GenMessage<UnprovenStandby> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_service, 10);
 
 /**
  * A small text that a service on the master stores in the cluster, for the same service on all hosts.
@@ -626,7 +697,7 @@ export type KeptValue = Message<"koi.cluster.v1.KeptValue"> & {
  * Use `create(KeptValueSchema)` to create a new message.
  */
 export const KeptValueSchema: GenMessage<KeptValue> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_service, 9);
+  messageDesc(file_koi_cluster_v1_service, 11);
 
 /**
  * The state of a service, as its runner last knew it.

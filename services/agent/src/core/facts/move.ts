@@ -43,6 +43,7 @@ export interface Takeover {
 export interface Reports {
   readonly data?: string;
   readonly durable?: string;
+  readonly incarnation?: string;
   readonly position?: string;
   readonly replicas?: { readonly commits: CommitPolicy; readonly hosts: readonly string[] };
   readonly isSetInForce?: boolean;

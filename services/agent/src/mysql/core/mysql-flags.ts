@@ -18,8 +18,6 @@ export interface Flags {
     | undefined;
   /** The standby has every commit that it has confirmed. A power cut may lose some, and also clears this flag. */
   readonly isRelayLogComplete: boolean;
-  /** Identifies the files with which the standby was last seen. A restored backup has others. */
-  readonly files: string | undefined;
   /** The transactions in the relay log, while the server itself does not report them. */
   readonly received: string | undefined;
   /** The position at which the standby has failed to execute its relay log, and has fetched that again. */
@@ -75,7 +73,6 @@ export const FLAG_FILES: { readonly [Name in keyof Flags]: FlagFile<Flags[Name]>
     textOf: (source) => source && `${source.host} ${source.address} ${source.epoch ?? ''}`,
   },
   isRelayLogComplete: existence('whole'),
-  files: plainText('files'),
   received: plainText('received'),
   refetchedAt: plainText('refetched'),
   isChangingSource: existence('changing'),

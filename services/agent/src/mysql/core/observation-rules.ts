@@ -9,7 +9,6 @@ import { markOf, type Role } from './role-text.ts';
 export type Finding =
   | { readonly kind: 'stopped' | 'answers' }
   | { readonly kind: 'primary'; readonly isReadOnly: boolean; readonly invocation: Invocation }
-  | { readonly kind: 'files'; readonly files: string; readonly before: string | undefined }
   /** The number of transactions that a standby has received, now and at the previous observation. */
   | { readonly kind: 'standby'; readonly received: bigint; readonly receivedBefore: bigint };
 
@@ -25,11 +24,6 @@ export function flagsAfter(finding: Finding): Partial<Flags> {
       return isMaster(finding) && !finding.isReadOnly
         ? { writableIn: finding.invocation.epoch }
         : {};
-    case 'files': {
-      const { files, before = files } = finding;
-      // Restored data may lack commits that this host has confirmed in maintenance, when it reports no position (D9).
-      return { ...(files !== before && { isRelayLogComplete: false }), files };
-    }
     case 'standby':
       // Somebody has deleted its relay log, perhaps while the server did not run.
       return finding.received < finding.receivedBefore ? { isRelayLogComplete: false } : {};

@@ -64,6 +64,12 @@ export function turnsLogOff(options: readonly ServerOption[]): boolean {
   return last !== undefined && last.name !== 'log-bin';
 }
 
+/** Whether the options turn the binary log on without naming it, so that the server names it after the host. */
+export function leavesLogUnnamed(options: readonly ServerOption[]): boolean {
+  const isNamed = Boolean(optionNamed(options, 'log-basename')?.value);
+  return !isNamed && !turnsLogOff(options) && optionNamed(options, 'log-bin')?.value === '';
+}
+
 const EXPIRIES = ['binlog-expire-logs-seconds', 'expire-logs-days'];
 
 /**

@@ -135,10 +135,3 @@ export function wasReplica(instance: Pick<MysqlInstance, 'data' | 'places' | 'di
 export function logDirectoryOf({ data, places }: MysqlInstance): string {
   return places.binaryLog.includes('/') ? dirname(resolve(data, places.binaryLog)) : data;
 }
-
-/** Returns a text that changes when other files replace the data. */
-export function identityOfFiles({ data }: Pick<MysqlInstance, 'data'>): string {
-  const { ino, birthtimeMs } =
-    statSync(resolve('/', data, 'mysql'), { throwIfNoEntry: false }) ?? {};
-  return `${ino} ${birthtimeMs}`;
-}

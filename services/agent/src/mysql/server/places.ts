@@ -8,12 +8,14 @@ import { mayAccess, namesIn, textOf } from '../../io/owned-files.ts';
 import { runProgram } from '../../io/programs.ts';
 import {
   indexNamed,
+  leavesLogUnnamed,
   optionNamed,
   optionsIn,
   type ServerOption,
   turnsLogOff,
 } from '../core/server-options.ts';
 import type { Dialect } from './dialect.ts';
+import { earlierLogNames } from './kept-log-name.ts';
 import type { Settings } from './settings.ts';
 
 /**
@@ -42,6 +44,8 @@ export interface MysqlPlaces {
   /** The files in which MariaDB keeps its source, and its place in the relay log. */
   readonly sourceFile: string;
   readonly relayPlaceFile: string;
+  /** The name that the binary log has from an earlier host name. It is `binaryLog` too. Absent: it has none. */
+  readonly keptLog?: string;
 }
 
 /** Parses the text from `askPlaces` into the server's paths (data directory, socket, logs), and fills in defaults. */
@@ -61,6 +65,7 @@ export function placesIn(text: string): MysqlPlaces {
     relayIndex = '',
     sourceFile = '',
     relayPlaceFile = '',
+    keptLog = '',
   ] = values;
   const data = directory.replace(/\/+$/, '');
   const log = resolve('/', data, name || 'error.log');
@@ -69,13 +74,14 @@ export function placesIn(text: string): MysqlPlaces {
     socket,
     log: basename(log).includes('.') ? log : `${log}.err`,
     bind,
-    binaryLog,
+    binaryLog: keptLog || binaryLog,
     relayLog,
     initFile,
     binaryIndex: binaryIndex && indexNamed(binaryIndex),
     relayIndex: relayIndex && indexNamed(relayIndex),
     sourceFile: sourceFile || 'master.info',
     relayPlaceFile: relayPlaceFile || 'relay-log.info',
+    ...(keptLog !== '' && { keptLog }),
   };
 }
 
@@ -144,7 +150,9 @@ export async function askPlaces(settings: Settings, dialect: Dialect): Promise<s
   // With --help, MySQL ignores the configured log.
   if (values[2] === 'stderr') values[2] = configured('log-error');
   if (turnsLogOff(options)) values[PLACE_OPTIONS.indexOf('log-bin')] = '';
-  return `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
+  const text = `${[...values, ...CONFIGURED.map(configured)].join('\n')}\n`;
+  const earlier = leavesLogUnnamed(options) ? earlierLogNames(placesIn(text)) : [];
+  return earlier.length === 1 ? `${text}${earlier[0]}\n` : text;
 }
 
 /** Returns the unreadable paths among `path` and the option files and directories that it includes. */

@@ -15,14 +15,16 @@ import { copyAdvice, copyCommands } from '../core/copy-advice.ts';
 import { redactLogLine } from '../core/server-errors.ts';
 import {
   defaultOptions,
+  leavesLogUnnamed,
   logWarning,
   optionNamed,
   type ServerOption,
 } from '../core/server-options.ts';
 import { type MysqlInstance, OWN_OPTION } from '../server/instance.ts';
+import { earlierLogNames } from '../server/kept-log-name.ts';
 import { defaultsFileArguments, optionsOf } from '../server/places.ts';
 import { textOfStatement } from '../server/session.ts';
-import { isChangedWithoutKoi, removeTrace, START_TRACE } from '../server/start-trace.ts';
+import { hasRunWithoutKoi, removeTrace, START_TRACE } from '../server/start-trace.ts';
 import {
   accountStatementsAtStart,
   areAccountsAsSet,
@@ -68,6 +70,7 @@ function commandLineOf(server: MysqlServer, rollsBackUnconfirmed: boolean): read
     `--skip-${dialect.replica}-start`,
     `--log-${dialect.replica}-updates=1`,
     ...(places.binaryLog === '' ? ['--log-bin=koi-bin'] : []),
+    ...(places.keptLog ? [`--log-bin=${places.keptLog}`] : []),
     ...server.options(rollsBackUnconfirmed),
     `--${dialect.semiSync}_enabled=0`,
     ...Object.entries(wantedVariables(server, false)).map(([name, value]) => `--${name}=${value}`),
@@ -145,12 +148,21 @@ function refuseUnloggedWrites(instance: MysqlInstance, configured: readonly Serv
   const hasGtids =
     dialect.name === 'MariaDB' || /^on$/i.test(optionNamed(configured, 'gtid-mode')?.value ?? '');
   if (role?.cluster !== invocation.value || (hasGtids && places.binaryLog !== '')) return;
-  if (!isChangedWithoutKoi(instance)) return;
+  if (!hasRunWithoutKoi(instance)) return;
   throw new Error(
     `a server has run in ${data} without koi, and may have changes that no other host has. ` +
-      `Dump what you need, and order a copy: ${copyCommands(instance)}. ` +
-      `To use these data as they are: rm ${instance.inData(START_TRACE)}; koi-admin recover ${invocation.host}. ` +
-      'If they have changes, then promote this host, and give all others a copy',
+      `If nothing was changed there: rm ${instance.inData(START_TRACE)}; koi-admin recover ${invocation.host}. ` +
+      `Otherwise dump what you need, and order a copy: ${copyCommands(instance)}`,
+  );
+}
+
+/** Throws if the host has a new name, and koi cannot tell which of several binary logs is the server's. */
+function refuseUnclearLog({ places }: MysqlInstance, configured: readonly ServerOption[]): void {
+  const names = leavesLogUnnamed(configured) ? earlierLogNames(places) : [];
+  if (names.length < 2) return;
+  throw new Error(
+    `${places.data} has binary logs from several earlier host names: ${names.join(', ')}. ` +
+      "Set log_bin in the server's configuration to the name that it has used last",
   );
 }
 
@@ -179,6 +191,7 @@ export async function launchServer(
   const warning = logWarning(configured, hasLog);
   if (warning !== undefined && instance.role === undefined) task.say(`warning: ${warning}`);
   refuseUnloggedWrites(instance, configured);
+  refuseUnclearLog(instance, configured);
   await server.beforeStart(options, task);
   await writeInitFile(instance);
   await removeTrace(instance);

@@ -48,15 +48,14 @@ const Flags = v.object({
   hostSettings: v.record(v.string(), v.string()),
   /** Why the last copy has failed. */
   copyError: v.optional(v.string()),
-  /** The data that were last compared with the master: standby-signal.ts. */
-  compared: v.optional(
+  /** The data that were last compared with the master: foreign-start.ts. */
+  watched: v.optional(
     v.object({
       data: v.string(),
       version: v.number(),
-      signalledAt: v.number(),
-      owed: v.optional(
-        v.object({ signalledAt: v.number(), offset: v.pipe(v.string(), v.digits()) }),
-      ),
+      stage: v.picklist(['compared', 'starting', 'doubted']),
+      /** The offset that data in doubt have to reach. */
+      owed: v.optional(v.pipe(v.string(), v.digits())),
     }),
   ),
   /** The slot that this standby used before koi. */

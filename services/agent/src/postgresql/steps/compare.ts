@@ -10,6 +10,7 @@ import { now, pause, unlessAborted } from '../../io/waiting.ts';
 import { placesOfRedo } from '../core/checkpoint-record.ts';
 import { endOfTimeline, forksIn, otherFork, segmentName } from '../core/wal-names.ts';
 import { readControl } from '../server/control-data.ts';
+import { hasStayedStandby, noteComparison } from '../server/foreign-start.ts';
 import type { Instance } from '../server/instance.ts';
 import {
   numberFrom,
@@ -18,7 +19,6 @@ import {
   type ServerStatus,
   textsFrom,
 } from '../server/questions.ts';
-import { hasStayedStandby, noteComparison } from '../server/standby-signal.ts';
 import { forkOf } from '../server/wal-end.ts';
 import { follow } from './configure.ts';
 import { tidyWalOfStandby } from './tidy-wal.ts';

@@ -32,12 +32,12 @@ import { spareHistories } from '../core/spare-files.ts';
 import { unarchivedFiles } from '../server/archive-marks.ts';
 import { autoSetting, editAutoSetting } from '../server/auto-settings.ts';
 import { readControl } from '../server/control-data.ts';
+import { noteOwnStart } from '../server/foreign-start.ts';
 import { type Instance, OUTPUT_MODE } from '../server/instance.ts';
 import { askSetting, type Places } from '../server/places.ts';
 import { USES_ARCHIVE } from '../server/run-files.ts';
 import { conninfoPrefix, serverVariables } from '../server/server-variables.ts';
 import { socketOf } from '../server/settings.ts';
-import { forgetComparison } from '../server/standby-signal.ts';
 import { admitPeers } from './admit.ts';
 import { keepUnarchivedWal } from './archive.ts';
 import { follow, writeConfiguration } from './configure.ts';
@@ -250,6 +250,7 @@ export async function launch(
   await takeFromSystemd(instance, task);
   await killServer(instance, task);
   await removeLeftovers(instance);
+  await noteOwnStart(instance);
   task.signal.throwIfAborted();
   run.write('settings', [...settings].map(([name, value]) => `${name}=${value}\n`).join(''));
   const names = autoSetting(data, STANDBY_NAMES_SETTING);
@@ -300,11 +301,7 @@ export async function startStandby(
   keepUnarchivedWal(instance, unarchivedFiles(instance).length > 0);
   await follow(instance, undefined, source, task);
   const signal = instance.inData('standby.signal');
-  if (!existsSync(signal)) {
-    // A backup that somebody has restored stays in doubt.
-    if (!existsSync(instance.inData('backup_label'))) forgetComparison(instance);
-    await writeFile(signal, '');
-  }
+  if (!existsSync(signal)) await writeFile(signal, '');
   // A restored backup has this file, which would take effect again after a promotion.
   await rm(instance.inData('recovery.signal'), { force: true });
   await launch(

@@ -1,7 +1,11 @@
 // D10: read replicas follow the master, but are chosen only if the loss of all other hosts' data was accepted.
 import { isReadReplica, type Report, readReplicaStates } from '@koi/lib/protocol/report';
 import type { Charter } from '../facts/charter.ts';
+import { failedChecks } from './failed-checks.ts';
 import type { RuleInput } from './rule-input.ts';
+
+/** The check of koi's SQL agents that fails if a server has run without koi. */
+const OWN_HISTORY_CHECK = 'own-history';
 
 /** Whether the charter has in-sync sets, and the runner is the only member of each. */
 export function isOnlyMember(runner: string, { inSync }: Charter): boolean {
@@ -21,15 +25,16 @@ export function isRejectedAsReplica(
 }
 
 /**
- * Whether a read replica is preparing to become master after an accepted loss (D7). It becomes a standby only when it
- * has learned of the decision, and has replayed what it has received.
+ * Whether a read replica, or a host that doubts its own data (D15), is preparing to become master after an accepted
+ * loss (D7). It becomes a standby only when it has learned of the decision, and has replayed what it has received.
  */
 export function isCatchingUp(runner: string, { roster, charter, now }: RuleInput): boolean {
   const entry = roster.get(runner);
   if (!roster.heard(entry, now) || entry.report.state !== 'live') return false;
   const states = readReplicaStates(entry.report);
   const replays = states.every((state) => state === 'serving' || state === 'delayed');
-  return states.length > 0 && replays && isOnlyMember(runner, charter);
+  const isInDoubt = failedChecks(entry.report).some(({ name }) => name === OWN_HISTORY_CHECK);
+  return (states.length > 0 || isInDoubt) && replays && isOnlyMember(runner, charter);
 }
 
 /** Returns a phrase such as "a read replica that is not ready", or undefined if the host is not a read replica. */

@@ -2,9 +2,11 @@
 // which follows the charter. Each order gets one answer: when it is committed, when it is refused, or when the
 // leadership ends first (C1).
 import { unreachable } from '@koi/lib/base/assert';
+import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Instant } from '@koi/lib/base/time';
 import { withAuthor } from '../choice/choice-text.ts';
 import { placeRestart, type ServiceRestart } from '../choice/service-restart.ts';
+import { setsInMaintenance } from '../choice/unproven-standbys.ts';
 import type { Charter } from '../facts/charter.ts';
 import type { CommandRefusal, Outputs } from '../facts/effect.ts';
 import type { Command, Input } from '../facts/input.ts';
@@ -34,6 +36,15 @@ function judge(
   if (command.kind === 'restart' || command.kind === 'cancel-restart')
     return judgeRestart(command, group, leaderState.restart, now);
   return judgeCommand(command, mastership.selection.ruleInput(now));
+}
+
+/** D15: proposes that the standbys of all groups are unproven. Call this just before maintenance is proposed. */
+function listUnproven({ all }: LeaderState, now: Instant): void {
+  for (const { selection, timeline } of all) {
+    const input = selection.ruleInput(now);
+    const inSync = setsInMaintenance(input);
+    if (!deepEqual(inSync, input.charter.inSync)) timeline.propose({ inSync }, undefined, now);
+  }
 }
 
 /** Carries out administrators' orders, and tracks each until it is answered. */
@@ -124,6 +135,7 @@ export class PendingOrders {
       return;
     }
     this.#uncommitted.add(id);
+    if (command.kind === 'maintenance' && command.on && !held) listUnproven(leaderState, now);
     // Versions are committed in order, so the last commit includes all others.
     accepted.forEach(({ mastership, verdict }, index) => {
       const onCommit = index === accepted.length - 1 ? answer : () => {};

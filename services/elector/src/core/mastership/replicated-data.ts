@@ -4,6 +4,7 @@ import { SealRequest } from '../choice/seal-request.ts';
 import { isReplicating } from '../choice/sealed-data.ts';
 import { UnchangedData } from '../choice/unchanged-data.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
+import { CatchUpWatch } from './catch-up-watch.ts';
 import { InSyncKeeper } from './in-sync-keeper.ts';
 
 /** How long services may take to seal without holding up a failover. */
@@ -14,12 +15,14 @@ export class ReplicatedData {
   readonly unchanged = new UnchangedData();
   readonly #dependencies: MastershipDependencies;
   readonly #keeper: InSyncKeeper;
+  readonly #catchUp: CatchUpWatch;
   #isReplicating = false;
 
   constructor(dependencies: MastershipDependencies) {
     this.#dependencies = dependencies;
     this.seal = new SealRequest(dependencies.replication.term);
     this.#keeper = new InSyncKeeper(dependencies);
+    this.#catchUp = new CatchUpWatch(dependencies);
   }
 
   /** Opens or ends the request to seal, and tracks the hosts' data. Call this before choosing a master. */
@@ -45,6 +48,7 @@ export class ReplicatedData {
   /** Changes the sets by what the master has reported. */
   review(now: Instant): void {
     this.#keeper.review(now);
+    this.#catchUp.review(now);
   }
 
   deadlines(): readonly Instant[] {

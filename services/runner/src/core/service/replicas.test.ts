@@ -85,6 +85,36 @@ test('the durable position is that of the last status, whatever the leader has a
   t.is(replicas.reportOf(DATABASE)?.durable, undefined);
 });
 
+test('D15: after maintenance, only a status that begins later reports a durable position', (t) => {
+  const replicas = new Replicas();
+  const service = { name: 'database', promoted: true, status: { due: false } };
+  const begin = () => replicas.begins(service, 'status', { inSync: [], environment: { epoch: 4 } });
+  const told = { durable: '4.7', incarnation: 'first' };
+  runs(replicas, 'status', told);
+  begin();
+  replicas.withdrawDurable([service]);
+  t.like(replicas.reportOf(DATABASE), { durable: undefined, incarnation: 'first' });
+  t.true(service.status.due);
+  replicas.ended('database', told);
+  t.is(replicas.reportOf(DATABASE)?.durable, undefined);
+  begin();
+  replicas.ended('database', told);
+  t.like(replicas.reportOf(DATABASE), { durable: '4.7', durableEpoch: 4 });
+});
+
+test('D15: the process that was found after maintenance is reported until the service follows', (t) => {
+  const after = (...statuses: Parameters<Replicas['ended']>[1][]) => {
+    const replicas = new Replicas();
+    replicas.withdrawDurable([{ name: 'database', status: { due: false } }]);
+    for (const status of statuses) runs(replicas, 'status', status);
+    return replicas.reportOf(DATABASE)?.incarnation;
+  };
+  const [first, second] = [{ incarnation: 'first' }, { incarnation: 'second' }];
+  t.is(after(first, undefined, second), 'first');
+  t.is(after(first, { ...second, durable: '4.7' }), 'second');
+  t.is(after(undefined, first, second), 'second');
+});
+
 test('D10: a read replica that says nothing stays one, until its status says something else', (t) => {
   const replicas = new Replicas();
   const states = [{ readReplica: 'serving' } as const, undefined, { durable: '4.9' }].map(

@@ -15,6 +15,8 @@ interface ScriptContext {
   readonly epoch: number;
   /** The epoch of the master that the service should follow or be; 0: there was none. */
   readonly masterEpoch: number;
+  /** D15: maintenance has ended since the script began. */
+  readonly isOutdated?: boolean;
 }
 
 const NOTHING: ReplicationReport = {
@@ -36,6 +38,12 @@ export class Replicas {
   readonly #answered = new Map<string, number>();
   /** The newest set for which each service was asked for its status, and whether it was promoted then. */
   readonly #notifiedSets = new Map<string, string>();
+
+  /**
+   * D15: the incarnation that each service's first status after maintenance has found. Undefined until that status.
+   * It stays in the reports until the service follows the master, even if koi restarts the server meanwhile.
+   */
+  readonly #foundAfterMaintenance = new Map<string, string | undefined>();
 
   /** Whether services must stop following the last master, since a new one is about to be chosen. */
   get sealing(): boolean {
@@ -98,6 +106,23 @@ export class Replicas {
     }
   }
 
+  /**
+   * D15: withdraws the durable positions at the end of maintenance, since somebody may have replaced the data. Only a
+   * status that begins from now on reports them again.
+   */
+  withdrawDurable(services: Iterable<{ name: string; status: { due: boolean } }>): void {
+    for (const { name, status } of services) {
+      this.#foundAfterMaintenance.set(name, undefined);
+      const context = this.#scriptContexts.get(name);
+      if (context !== undefined) this.#scriptContexts.set(name, { ...context, isOutdated: true });
+      const report = this.#reports.get(name);
+      if (report === undefined) continue;
+      const { durable: _position, durableEpoch: _epoch, ...rest } = report;
+      this.#reports.set(name, rest);
+      status.due = true;
+    }
+  }
+
   /** Records the start of a script. Returns the request to seal and the in-sync set for its environment. */
   begins(
     { name, promoted }: Pick<Service, 'name' | 'promoted'>,
@@ -144,6 +169,16 @@ export class Replicas {
     return this.reportOf({ name, data }) !== undefined;
   }
 
+  /** D15: returns the incarnation to report after a status. */
+  #incarnationOf(service: string, reported: ScriptReplicationReport | undefined) {
+    const kept = this.#foundAfterMaintenance;
+    if (reported?.durable !== undefined) kept.delete(service);
+    const incarnation = kept.get(service) ?? reported?.incarnation;
+    if (incarnation === undefined) kept.delete(service);
+    else if (kept.has(service)) kept.set(service, incarnation);
+    return incarnation;
+  }
+
   /**
    * Stores the replication report of a script that has ended. A status replaces the last report even if it reports
    * nothing, so nothing that an earlier status accepted still holds.
@@ -159,6 +194,10 @@ export class Replicas {
     // D3: if the request has ended meanwhile, this report answers none.
     const sealed = seal === this.#seal ? seal : 0;
     if (action === 'status') this.#answered.set(service, sealed);
+    const found =
+      action === 'status' && !occasion.isOutdated
+        ? this.#incarnationOf(service, reported)
+        : undefined;
     const isReplaced = action === 'status' && this.#reports.has(service);
     if (reported === undefined && !isReplaced) return;
     const {
@@ -170,8 +209,10 @@ export class Replicas {
     } = reported ?? {};
     const before = this.#reports.get(service) ?? NOTHING;
     const durable = action === 'status' ? reported?.durable : before.durable;
+    const incarnation = action === 'status' ? found : before.incarnation;
     const durableEpoch = action === 'status' ? masterEpoch : before.durableEpoch;
-    const onDisk = durable && { durable, ...(durableEpoch ? { durableEpoch } : {}) };
+    const onDisk = durable &&
+      !occasion.isOutdated && { durable, ...(durableEpoch ? { durableEpoch } : {}) };
     // A stopped service, or a status that was cut short, says nothing. The host is a read replica all the same.
     const isSilent = reported === undefined && !isPromotable;
     const readReplica =
@@ -182,6 +223,7 @@ export class Replicas {
       replicas,
       acceptsLoss,
       ...onDisk,
+      ...(incarnation && { incarnation }),
       ...(readReplica && { readReplica }),
     };
     if (action === 'demote' && position !== '') {

@@ -5,7 +5,11 @@ import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import type { Duration } from '@koi/lib/base/time';
 import { VALUE_BYTES_MAX } from '@koi/lib/protocol/bulletin';
 import { withInferredFields } from '@koi/lib/protocol/earlier-sentences';
-import { COMMIT_POLICIES, READ_REPLICA_STATES } from '@koi/lib/protocol/in-sync-set';
+import {
+  COMMIT_POLICIES,
+  INCARNATION_PATTERN,
+  READ_REPLICA_STATES,
+} from '@koi/lib/protocol/in-sync-set';
 import { isServiceData } from '@koi/lib/protocol/service-data';
 import {
   CHECK_NAME_PATTERN,
@@ -43,6 +47,7 @@ export type ReportEntry =
       readonly text: string;
     }
   | { readonly kind: 'rest' | 'in-force'; readonly number: number }
+  | { readonly kind: 'incarnation'; readonly text: string }
   | { readonly kind: 'accept-loss' }
   | { readonly kind: 'read-replica'; readonly state: string }
   | { readonly kind: 'replicas'; readonly commits: string; readonly hosts: readonly string[] }
@@ -150,6 +155,10 @@ function partOf(entry: ReportEntry): Part {
       return { replication: { position: positionOf(entry) } };
     case 'durable':
       return { replication: { durable: positionOf(entry) } };
+    case 'incarnation':
+      return {
+        replication: { incarnation: nameOf(entry.text, INCARNATION_PATTERN, 'an incarnation') },
+      };
     case 'in-force':
       return { replication: { inForce: countOf(entry.number, 'the confirmation of a set') } };
     case 'accept-loss':

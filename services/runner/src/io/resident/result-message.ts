@@ -81,7 +81,7 @@ function* healthIn(report: Report): Iterable<ReportEntry> {
 function* replicationIn(report: Report, setNumber: bigint | undefined): Iterable<ReportEntry> {
   const { keep, replicas } = report;
   if (keep !== undefined) yield { kind: 'value', text: keep };
-  for (const kind of ['data', 'durable', 'position'] as const)
+  for (const kind of ['data', 'durable', 'position', 'incarnation'] as const)
     if (report[kind] !== '') yield { kind, text: report[kind] };
   if (replicas !== undefined) {
     const commits = commitPolicy.find(replicas.commits) ?? '';

@@ -108,7 +108,7 @@ export interface Standby extends Answering {
   readonly connection?: number | undefined;
   /** Identifies the server's process and the writers of its log. A comparison holds until it changes. */
   readonly lineage?: string | undefined;
-  /** It may have been restored, or run as a primary, without koi, and has not caught up with a master since. */
+  /** A server has run with these data without koi, and this one has not caught up with a master since. */
   readonly isInDoubt?: boolean;
   /** It follows nobody, and `position` is final. */
   readonly isSealed: boolean;
@@ -155,6 +155,8 @@ export type Server = Primary | Standby | Silent | Stopped;
 export interface CommonSnapshot {
   readonly data: Data;
   readonly server: Server;
+  /** D15: identifies the server's main process, across boots too. Absent: none runs. */
+  readonly incarnation?: string | undefined;
   /** Whether koi has started the server, and has not stopped it since. */
   readonly isStartedByKoi: boolean;
   /** Whether koi has ever configured it since the host's boot. */

@@ -32,6 +32,7 @@ function identityOf(situation: Situation<Primary>): ClusterIdentity | undefined 
 
 function reportsOf(situation: Situation<Primary>): Reports {
   const { position, followers, pending, complete } = situation.server;
+  const { incarnation } = situation;
   const lags = followers.map((follower) => {
     const { unflushed, unreplayed } = lagOf(situation.server, follower);
     return { host: follower.host, unflushed: unflushed.count, unreplayed: unreplayed.count };
@@ -39,6 +40,7 @@ function reportsOf(situation: Situation<Primary>): Reports {
   return {
     data: positionText(position),
     durable: positionText({ ...position, offset: complete }),
+    ...(incarnation && { incarnation }),
     pending,
     lags,
     replicas: { commits: situation.invocation.commits, hosts: workingStandbys(situation) },
@@ -62,9 +64,12 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     about: 'A primary on a host that is not master reports that it is promoted.',
     move: (situation) => {
       if (isMaster(situation)) return undefined;
-      const { server, data } = situation;
+      const { server, data, incarnation } = situation;
       const position = data.mark.role === 'by-hand' ? data.fork : server.position;
-      return end('promoted', undefined, position && { data: positionText(position) });
+      return end('promoted', undefined, {
+        ...(position && { data: positionText(position) }),
+        ...(incarnation && { incarnation }),
+      });
     },
   },
   {

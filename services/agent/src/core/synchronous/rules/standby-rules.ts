@@ -91,7 +91,7 @@ function whyLost(situation: Situation<Standby>): string | undefined {
  * settings that need a restart, and when the next status is due.
  */
 export function reportsOf(situation: Situation<Standby>): Reports {
-  const { server, invocation, data } = situation;
+  const { server, invocation, data, incarnation } = situation;
   const trusted = trustedPosition(situation);
   const isSealed = invocation.isSealing && server.isSealed;
   const follows =
@@ -99,6 +99,7 @@ export function reportsOf(situation: Situation<Standby>): Reports {
   const isSteady = follows && !invocation.isSealing && data.mark.state === 'good';
   return {
     data: positionText(trusted ?? data.fork ?? server.position),
+    ...(incarnation && { incarnation }),
     pending: server.pending,
     acceptsLoss: acceptsLoss(situation) && !isReadReplica(invocation),
     ...(isSealed && trusted && { position: positionText(trusted) }),

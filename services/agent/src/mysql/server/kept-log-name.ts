@@ -1,0 +1,28 @@
+// If the configuration has `log_bin` without a name, the server names its binary log after the host. Under a new host
+// name it would not find its log, and so could neither recover from a crash nor serve its standbys. So koi keeps the
+// name that the log has in the data directory.
+import { basename, resolve } from 'node:path';
+import { namesIn, textOf } from '../../io/owned-files.ts';
+import { logsInIndex } from '../core/old-data.ts';
+import type { MysqlPlaces } from './places.ts';
+
+/**
+ * Returns the names of the binary logs in the data directory, unless one of them has the name that the server would
+ * choose now. There are several only if the host was renamed before, while the name was not kept.
+ */
+export function earlierLogNames({
+  data,
+  binaryLog,
+  binaryIndex,
+}: Pick<MysqlPlaces, 'data' | 'binaryLog' | 'binaryIndex'>): readonly string[] {
+  if (data === '') return [];
+  const indexes =
+    binaryIndex === ''
+      ? namesIn(data).filter((name) => /(?<!-relay)-bin\.index$/.test(name))
+      : [binaryIndex];
+  const names = indexes.flatMap((index) => {
+    const last = logsInIndex(textOf(resolve(data, index)) ?? '')?.at(-1);
+    return last === undefined ? [] : basename(last).replace(/\.\d+$/, '');
+  });
+  return names.includes(basename(binaryLog)) ? [] : names.toSorted();
+}
