@@ -159,8 +159,8 @@ export const AGENT_MUTANTS: readonly Mutant[] = [
     rule: 'D3',
     edits: [
       agent('mysql/core/rules.ts')(
-        'const host = server.mayLackFrom;',
-        'const host = situation.now < 0 ? server.mayLackFrom : undefined;',
+        'const host = awaitedSource(situation);',
+        'const host = situation.now < 0 ? awaitedSource(situation) : undefined;',
       ),
     ],
     story: 'a-power-cut-takes-the-relay-log',

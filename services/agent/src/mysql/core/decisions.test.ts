@@ -135,6 +135,12 @@ const STANDBY: readonly Row[] = [
     ends('live', { position: undefined, data: '3.5000', asksStatus: true }),
     { outcomes: [{}] },
   ],
+  [
+    'seals with what it has after an accepted loss',
+    sealed({ mayLackFrom: 'a', synchronousStandbys: { needed: 0, hosts: [] } }),
+    { ...SEALING, inSync: { commits: 'available', members: ['b'], next: [] } },
+    ends('standby', { position: '3.5000' }),
+  ],
   ['seals when it is whole', sealed(), SEALING, ends('standby', { position: '3.5000' })],
   [
     'seals with history 0 if commits wait for nobody',

@@ -5,6 +5,7 @@ import { positionText } from '../../core/facts/position.ts';
 import { end, once } from '../../core/rules/rule-moves.ts';
 import type { Rule } from '../../core/rules/rule-table.ts';
 import {
+  awaitedSource,
   isChangedByHand,
   resumesChange,
   type Situation,
@@ -50,9 +51,9 @@ export const FETCH_WHAT_A_POWER_CUT_TOOK: MysqlRule<Standby> = {
   about:
     'If a boot may have cost it confirmed commits, it seals only after it has fetched them from its source.',
   move: (situation) => {
-    const { server, invocation, inSync } = situation;
-    const host = server.mayLackFrom;
-    if (!invocation.isSealing || host === undefined || inSync.commits === 'off') return undefined;
+    const { server } = situation;
+    const host = awaitedSource(situation);
+    if (host === undefined) return undefined;
     const step = { kind: 'catch-up', host } as const;
     const { detail = 'it has them' } = outcomeOf(situation, step) ?? {};
     const why = `may have lost commits that it has confirmed, and waits for ${host}: ${detail}`;

@@ -5,6 +5,9 @@ import type { Check, Prevented } from '@koi/lib/protocol/service-health';
 
 export type FailedCheck = Check & { readonly service: string };
 
+/** The check of koi's SQL agents that fails if a server may lack commits, or have its own. */
+export const OWN_HISTORY_CHECK = 'own-history';
+
 export function hasFailedCheck({ services }: Report): boolean {
   return services.some(({ checks }) => checks?.some(({ result }) => result === 'failed'));
 }
@@ -40,7 +43,9 @@ export function explainingCheck({ services }: Report): FailedCheck | undefined {
   const needed = services.filter(({ contained }) => !contained);
   const unready = needed.filter(({ promotable }) => !promotable);
   const causes = unready.length > 0 ? unready : needed.filter(({ replication }) => replication);
-  return failedChecks({ services: causes })[0];
+  const failed = failedChecks({ services: causes });
+  // If the primary is lost, other checks fail too, but this one has the cause and the remedy.
+  return failed.find(({ name }) => name === OWN_HISTORY_CHECK) ?? failed[0];
 }
 
 /**

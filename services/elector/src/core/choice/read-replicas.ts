@@ -1,11 +1,8 @@
 // D10: read replicas follow the master, but are chosen only if the loss of all other hosts' data was accepted.
 import { isReadReplica, type Report, readReplicaStates } from '@koi/lib/protocol/report';
 import type { Charter } from '../facts/charter.ts';
-import { failedChecks } from './failed-checks.ts';
+import { failedChecks, OWN_HISTORY_CHECK } from './failed-checks.ts';
 import type { RuleInput } from './rule-input.ts';
-
-/** The check of koi's SQL agents that fails if a server has run without koi. */
-const OWN_HISTORY_CHECK = 'own-history';
 
 /** Whether the charter has in-sync sets, and the runner is the only member of each. */
 export function isOnlyMember(runner: string, { inSync }: Charter): boolean {

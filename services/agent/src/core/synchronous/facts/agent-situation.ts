@@ -61,6 +61,19 @@ export function awaitsComparison(situation: Situation): boolean {
   return inSync.members.some((member) => member !== invocation.host);
 }
 
+/** D7: whether an administrator has accepted that this host continues alone, with the data that it has. */
+function continuesAfterLoss({ inSync, invocation }: Situation): boolean {
+  return inSync.members.join() === invocation.host && invocation.needed === undefined;
+}
+
+/** Returns the host from which a standby has to fetch commits before it seals, since it may have lost them. */
+export function awaitedSource(situation: Situation): string | undefined {
+  const { server, invocation, inSync } = situation;
+  if (server.kind !== 'standby' || !invocation.isSealing || inSync.commits === 'off')
+    return undefined;
+  return continuesAfterLoss(situation) ? undefined : server.mayLackFrom;
+}
+
 /**
  * Whether the data are due for a rewind: somebody other than koi has made them writable, and another host is master.
  */

@@ -13,6 +13,7 @@ import {
 } from '../../rules/check-table.ts';
 import { isReadReplica } from '../../rules/read-replica.ts';
 import {
+  awaitedSource,
   awaitsComparison,
   isChangedByHand,
   lastOutcome,
@@ -175,6 +176,12 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
         return (
           'this server may have got other data without koi, and counts when it has caught up with a master. ' +
           'If the last one is lost, choose the data to keep: koi-admin promote HOST --accept-loss'
+        );
+      const source = awaitedSource(situation);
+      if (source !== undefined)
+        return (
+          `this server may have lost commits that it has confirmed, and waits for ${source}. ` +
+          'If that host is lost, continue without them: koi-admin promote --accept-loss'
         );
       const text =
         'this server was promoted or restored without koi. koi removes its changes as soon as another host is ' +

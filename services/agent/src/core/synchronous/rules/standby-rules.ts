@@ -63,8 +63,9 @@ function lostMaster(situation: Situation<Standby>): Master | undefined {
 function trustedPosition(situation: Situation<Standby>): Position | undefined {
   const { server, data, clusterIdentity, inSync, invocation } = situation;
   if (awaitsComparison(situation)) return undefined;
-  // Only with `off` does such a server seal. History 0 tells koi that others may have much more.
-  if (invocation.isSealing && server.mayLackFrom !== undefined && !isChangedByHand(situation))
+  // With `off`, a server seals although it may have lost commits. History 0 tells koi that others may have much more.
+  const mayLack = inSync.commits === 'off' && server.mayLackFrom !== undefined;
+  if (invocation.isSealing && mayLack && !isChangedByHand(situation))
     return { ...server.position, history: 0 };
   if (!isChangedByHand(situation)) return server.position;
   // After an accepted loss koi waits for this host alone. Without one, D9 notices that it has less than before.
