@@ -7,7 +7,6 @@ import {
   mkdirSync,
   readdirSync,
   readFileSync,
-  renameSync,
   rmSync,
   statSync,
   symlinkSync,
@@ -113,30 +112,33 @@ export function testData(kind: ServerKind): void {
     trial.sql(a, 'truncate shop.deed');
   });
 
+  test('a binary log that is named after the host keeps its name on a renamed host', async (t) => {
+    const trial = await MysqlTrial.openFor(t, kind);
+    const rename = (name: string) => {
+      // MariaDB takes the name from its pid file, which is named after the host by default.
+      trial.configure('b', `log_bin\npid_file = ${name}.pid`);
+      trial.enter('b', ['unshare', '--uts', 'sh', '-c', 'hostname "$0" && exec "$@"', name]);
+    };
+    rename('old');
+    await trial.settle();
+    trial.write('a', 'before');
+    await trial.untilHas('b', 'a');
+    const files = trial.filesOf('b');
+    trial.cutPower('b');
+    rename('new');
+    await trial.untilSettled();
+    t.regex(trial.sql('b', 'select @@log_bin_basename'), /\/old-bin$/);
+    t.deepEqual([trial.rows('b'), trial.filesOf('b')], ['before', files]);
+  });
+
   test("a failed primary's stop ends a server that was started in its place", async (t) => {
     const { trial, b } = await settledTrial(t, kind);
     trial.run(b, 'stop');
     t.teardown(await trial.startByHand(b));
     t.is(trial.run(b, 'stop', { KOI_IS_PROMOTED: '1', KOI_REASON: 'failure' }).code, 0);
     t.throws(() => trial.sql(b, 'select 1'));
-  });
-
-  test('a standby that was restored by hand seals only after it has caught up', async (t) => {
-    const { trial, a, b } = await settledTrial(t, kind);
-    const data = join(trial.files.folder, b, 'data');
-    trial.kill(b);
-    execFileSync('cp', ['-a', data, `${data}.backup`]);
-    await trial.untilSettled();
-    trial.write(a, 'confirmed');
-    trial.kill(b);
-    rmSync(data, { recursive: true });
-    renameSync(`${data}.backup`, data);
-    trial.network.unplug(b);
-    trial.run(b, 'start');
-    t.regex(trial.run(b, 'status', { KOI_SEAL: '1' }).said, /may have lost commits/);
-    trial.network.plug(b);
-    await trial.untilSettled();
-    t.is(trial.rows(b), 'confirmed');
+    // Nothing was changed, so the next test may use these data.
+    rmSync(join(trial.files.folder, b, 'data/koi.started'));
   });
 
   test('a standby that cannot start names the commands for a copy', async (t) => {

@@ -4,7 +4,6 @@
 import { basename, resolve } from 'node:path';
 import { namesIn, textOf } from '../../io/owned-files.ts';
 import { logsInIndex } from '../core/old-data.ts';
-import type { MysqlPlaces } from './places.ts';
 
 /**
  * Returns the names of the binary logs in the data directory, unless one of them has the name that the server would
@@ -14,7 +13,7 @@ export function earlierLogNames({
   data,
   binaryLog,
   binaryIndex,
-}: Pick<MysqlPlaces, 'data' | 'binaryLog' | 'binaryIndex'>): readonly string[] {
+}: Readonly<Record<'data' | 'binaryLog' | 'binaryIndex', string>>): readonly string[] {
   if (data === '') return [];
   const indexes =
     binaryIndex === ''
