@@ -32,6 +32,7 @@ const replication = fc.record({
   position: fc.constantFrom('', '3.16777216'),
   durable: fc.constantFrom(undefined, '3.16777000'),
   durableEpoch: fc.constantFrom(undefined, 4),
+  incarnation: fc.constantFrom(undefined, '9d6e-41.812.3301'),
   acceptsLoss: fc.boolean(),
   readReplica: fc.constantFrom(undefined, 'unready', 'serving', 'delayed', 'paused'),
 });
@@ -48,6 +49,13 @@ export const anyInSyncSet: fc.Arbitrary<InSyncSet> = fc.record({
   commits: fc.constantFrom('available', 'strict', 'off'),
   needed: dataPoint,
   end: dataPoint,
+  unproven: fc.constantFrom(undefined, {
+    primary: 'a',
+    standbys: [
+      { host: 'b', incarnation: '9d6e-41.812.3301' },
+      { host: 'c', incarnation: undefined },
+    ],
+  }),
 });
 
 const check = fc.record({

@@ -123,7 +123,7 @@ export class InputRouter {
   #onAssignment(elector: string, assignment: Assignment, now: Instant): void {
     const { ownLease, reporting, subscriber, supervision, recovery, say } = this.#parts;
     const wasInMaintenance = this.#parts.maintenance;
-    const { told } = ownLease.record;
+    const { told, maintenance } = ownLease.record;
     const sentAt = reporting.sentAt(assignment.number);
     // This comes first: if the assignment also starts maintenance, the lease would not end any more.
     if (ownLease.isOvertakenBy(assignment, now)) this.#parts.lostLease.onOvertaken(now);
@@ -146,6 +146,9 @@ export class InputRouter {
     replicas.ask(assignment.seal ?? 0, services);
     data.ask(assignment.dataRound ?? 0, services);
     if (wasInMaintenance && !this.#parts.maintenance) supervision.requireProof();
+    // A runner that was cut off may hear only of the end of a maintenance.
+    if (ownLease.record.maintenance.change !== maintenance.change && !this.#parts.maintenance)
+      replicas.withdrawDurable(services);
     containment.hear(assignment.restartOrders ?? []);
     if (recovery.hear(assignment.recovery)) {
       say('info', 'told to forget failures');

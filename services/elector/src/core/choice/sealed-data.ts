@@ -16,6 +16,7 @@ import type { Roster, RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
 import type { SealRequest } from './seal-request.ts';
 import { foreignServices } from './service-homes.ts';
+import { doubtedAmong, unprovenHosts, withUnproven } from './unproven-standbys.ts';
 import { adviceInUpgrade } from './upgrade-hold.ts';
 
 interface SealInput extends RuleInput {
@@ -117,9 +118,14 @@ function awaitedCommonMember(input: SealInput): Waiting | undefined {
 /** Why the last commits may be missing on the hosts that have sealed. */
 function describeMissing(set: InSyncSet, awaited: readonly string[], input: SealInput): string {
   const { service } = set;
-  const setBacks = answersOf(set, input).flatMap((point) => setBackOf(set, point, input) ?? []);
-  const causes = setBacks.map((one) => `${describeSetBack(service, one)}. `).join('');
-  const others = awaited.filter((name) => !setBacks.some(({ host }) => host === name));
+  const answers = answersOf(set, input);
+  const setBacks = answers.flatMap((point) => setBackOf(set, point, input) ?? []);
+  const isSetBack = (name: string) => setBacks.some(({ host }) => host === name);
+  const doubted = doubtedAmong(hostsIn(answers), set, input).filter((name) => !isSetBack(name));
+  const sentences = setBacks.map((one) => describeSetBack(service, one));
+  if (doubted.length > 0) sentences.push(describeDoubted(service, doubted));
+  const causes = sentences.map((sentence) => `${sentence}. `).join('');
+  const others = awaited.filter((name) => !isSetBack(name) && !doubted.includes(name));
   const last = `the last ${describeLosable(set)}`;
   if (others.length === 0) return `${causes}No member in sync has ${last}`;
   const missing = others.join(' and ');
@@ -127,6 +133,11 @@ function describeMissing(set: InSyncSet, awaited: readonly string[], input: Seal
   return isGone
     ? `${causes}${service}: ${last} may have been only on ${missing}, where the data are gone`
     : `${causes}${service} waits for ${missing}: ${last} may exist only there`;
+}
+
+function describeDoubted(service: string, hosts: readonly string[]): string {
+  const restarted = `${service} on ${hosts.join(' and ')} was restarted during or just after maintenance`;
+  return `${restarted}, so it may have older data, and koi has not seen it catch up since`;
 }
 
 function describeSetBack(service: string, { host, data, reported }: SetBack): string {
@@ -172,9 +183,13 @@ export function dataBlockingFailover(input: RuleInput): readonly string[] {
         return [];
       return setBackOf(set, { host, data }, input) ?? [];
     });
-    if (others.length - missing.length - setBacks.length >= sealsNeeded(set)) return [];
+    const unproven = unprovenHosts(set).filter((host) => others.includes(host));
+    const unfit = new Set([...missing, ...hostsIn(setBacks), ...unproven]);
+    if (others.length - unfit.size >= sealsNeeded(set)) return [];
     if (setBacks.length > 0) return setBacks.map((one) => describeSetBack(set.service, one));
     if (missing.length > 0) return `${set.service} would wait for ${missing.join(' and ')}`;
+    if (unproven.length > 0)
+      return `${set.service} on ${unproven.join(' and ')} has not caught up since the maintenance`;
     return `${set.service}: no standby has all ${describeLosable(set)}`;
   });
 }
@@ -257,7 +272,15 @@ export function setsAfterLoss(
     const end = set.commits === 'off' ? { data: '0', host: runner } : undefined;
     // D9: it may have less than it has reported.
     const needed = { data: NO_DATA, host: runner };
-    return { ...set, ...NOTHING, needed, end, number: nextSetNumber(charter), members: [runner] };
+    const proven = withUnproven(set, runner, []);
+    return {
+      ...proven,
+      ...NOTHING,
+      needed,
+      end,
+      number: nextSetNumber(charter),
+      members: [runner],
+    };
   });
 }
 
@@ -360,10 +383,13 @@ function hostsOf(service: string, { runners }: Charter, roster: Roster, now: num
 
 /**
  * What the members that have sealed have on disk. D9: one with less than it has reported has not sealed, unless all
- * have answered and one of them has everything that was reported: then waiting would bring nothing more.
+ * have answered and one of them has everything that was reported: then waiting would bring nothing more. D15:
+ * nor has one that may have got other data during maintenance.
  */
 function sealedOf(set: InSyncSet, input: SealInput): readonly DataPoint[] {
-  const answers = answersOf(set, input);
+  const all = answersOf(set, input);
+  const doubted = doubtedAmong(hostsIn(all), set, input);
+  const answers = all.filter(({ host }) => !doubted.includes(host));
   const intact = answers.filter((point) => setBackOf(set, point, input) === undefined);
   if (intact.length === answers.length) return answers;
   const data = highestPoint(answers)?.data ?? NO_DATA;
@@ -422,6 +448,10 @@ function replicating(entry: RosterEntry | undefined): readonly ServiceReport[] {
 
 function serviceOf(entry: RosterEntry | undefined, service: string): ServiceReport | undefined {
   return entry?.report?.services.find(({ name }) => name === service);
+}
+
+function hostsIn(points: readonly DataPoint[]): readonly string[] {
+  return points.map(({ host }) => host);
 }
 
 /** Returns the point with the highest position, or undefined if there is none. */

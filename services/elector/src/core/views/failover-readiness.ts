@@ -13,6 +13,7 @@ import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
 import { lastMasterOf, missedServices, unreadyServices } from '../choice/service-differences.ts';
 import { slownessOf, takeoverTime } from '../choice/successor-time.ts';
+import { unprovenHosts } from '../choice/unproven-standbys.ts';
 import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
 import { majority } from '../leadership/peers.ts';
@@ -220,7 +221,11 @@ function lackOfSync(input: RuleInput): MainReason {
   const { inSync, master } = input.charter;
   const standbys = inSync.flatMap(({ members }) => members).filter((name) => name !== master);
   const cause = mainReasonAmong(standbys.flatMap((name) => unelectable(name, input) ?? []));
-  return cause ?? unplanned('no standby is known to have all data');
+  if (cause !== undefined) return cause;
+  const [unproven] = inSync.flatMap(unprovenHosts);
+  return unproven === undefined
+    ? unplanned('no standby is known to have all data')
+    : planned(`${unproven} has not caught up since the maintenance`);
 }
 
 function lackFinding(name: string, input: RuleInput): Finding | undefined {

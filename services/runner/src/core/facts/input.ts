@@ -26,6 +26,8 @@ export interface ScriptReplicationReport {
   readonly position?: string;
   /** The service follows the present master or is it, and has all data up to here on disk. */
   readonly durable?: string;
+  /** D15: identifies the server's process. */
+  readonly incarnation?: string;
   /** On a master: whether commits wait for replicas, which hosts keep up, and the number of the set in force. */
   readonly commits?: CommitPolicy;
   readonly replicas?: readonly string[];

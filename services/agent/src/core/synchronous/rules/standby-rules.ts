@@ -63,8 +63,9 @@ function lostMaster(situation: Situation<Standby>): Master | undefined {
 function trustedPosition(situation: Situation<Standby>): Position | undefined {
   const { server, data, clusterIdentity, inSync, invocation } = situation;
   if (awaitsComparison(situation)) return undefined;
-  // Only with `off` does such a server seal. History 0 tells koi that others may have much more.
-  if (invocation.isSealing && server.mayLackFrom !== undefined && !isChangedByHand(situation))
+  // With `off`, a server seals although it may have lost commits. History 0 tells koi that others may have much more.
+  const mayLack = inSync.commits === 'off' && server.mayLackFrom !== undefined;
+  if (invocation.isSealing && mayLack && !isChangedByHand(situation))
     return { ...server.position, history: 0 };
   if (!isChangedByHand(situation)) return server.position;
   // After an accepted loss koi waits for this host alone. Without one, D9 notices that it has less than before.
@@ -91,7 +92,7 @@ function whyLost(situation: Situation<Standby>): string | undefined {
  * settings that need a restart, and when the next status is due.
  */
 export function reportsOf(situation: Situation<Standby>): Reports {
-  const { server, invocation, data } = situation;
+  const { server, invocation, data, incarnation } = situation;
   const trusted = trustedPosition(situation);
   const isSealed = invocation.isSealing && server.isSealed;
   const follows =
@@ -99,6 +100,7 @@ export function reportsOf(situation: Situation<Standby>): Reports {
   const isSteady = follows && !invocation.isSealing && data.mark.state === 'good';
   return {
     data: positionText(trusted ?? data.fork ?? server.position),
+    ...(incarnation && { incarnation }),
     pending: server.pending,
     acceptsLoss: acceptsLoss(situation) && !isReadReplica(invocation),
     ...(isSealed && trusted && { position: positionText(trusted) }),
