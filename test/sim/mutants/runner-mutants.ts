@@ -161,7 +161,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
   {
     name: 'after maintenance a service counts as running before its status',
     rule: 'M8',
-    edits: [priorityOrder('const up = lower.up && proven;', 'const { up } = lower;')],
+    edits: [priorityOrder('const up = lower.up && proven &&', 'const up = lower.up &&')],
     story: 'a-start-times-out-in-maintenance',
     promise: { mustHold: 'r-d runs start once' },
   },

@@ -113,8 +113,8 @@ test('L1: the next koi-runner knows that a service may still be active', (t) => 
   failAll(trial);
   trial.restart(10, true, { hasFence: true });
   askForRole(trial);
-  t.true(trial.runner.promoted);
-  t.is(trial.report?.released, 0);
+  t.like(trial.report, { promoted: true, released: 0, leaseEnded: false });
+  t.not(trial.runner.state, 'failed');
 });
 
 test('L1: a removed service is supervised until its stop has succeeded', (t) => {

@@ -27,8 +27,6 @@ export class FailedStops {
   /** When this host stops waiting for its reset. */
   deadline: Instant = NEVER;
   readonly #parts: FailedStopsDependencies;
-  /** The failed demotions whose consequences wait for the result of their stop scripts. */
-  #held: readonly ServiceFailure[] = [];
   /** Whether this master has demoted all other services in vain. */
   #wasStuck = false;
 
@@ -76,34 +74,25 @@ export class FailedStops {
     if (service === undefined || failure.action !== 'demote' || !service.promoted) return false;
     const isDatabase = service.hasData && !hasUserScripts(service);
     if (isDatabase || service.complaint !== '' || !this.#isPlanned(now, service)) return false;
-    service.isDemotionHeld = true;
-    this.#held = [...this.#held, failure];
+    service.heldDemotion = failure;
     return true;
   }
 
   /** Removes and returns the deferred failures that take effect now. A master that stays restarts those services. */
   release(now: Instant): readonly ServiceFailure[] {
-    if (this.#held.length === 0) return [];
     const { ownLease, supervision, say } = this.#parts;
-    const stays = ownLease.mayBeMaster(now);
-    const isOver = !stays && !this.#isPlanned(now);
-    const due: ServiceFailure[] = [];
-    this.#held = this.#held.filter((failure) => {
-      const service = supervision.services.find(({ name }) => name === failure.service);
-      if (service === undefined) return false;
-      const { state, killing, leftover } = service;
-      const isBusy = state === 'failing' || killing;
-      const waits = isBusy || (stays ? this.awaitsEpoch(now) : leftover !== undefined);
-      if (waits && !isOver) return true;
-      service.isDemotionHeld = false;
-      if (!stays) due.push(failure);
-      else {
-        supervision.containment.restartAtOnce(service, now);
-        say('warn', `${service.name} is restarted in place, because this host stays master`);
-      }
-      return false;
+    return supervision.services.flatMap((service) => {
+      const { name, heldDemotion, state, killing, leftover } = service;
+      if (heldDemotion === undefined) return [];
+      const stays = ownLease.mayBeMaster(now);
+      const isOpen = stays ? this.awaitsEpoch(now) : leftover !== undefined;
+      if ((state === 'failing' || killing || isOpen) && (stays || this.#isPlanned(now))) return [];
+      service.heldDemotion = undefined;
+      if (!stays) return heldDemotion;
+      supervision.containment.restartAtOnce(service, now);
+      say('warn', `${name} is restarted in place, because this host stays master`);
+      return [];
     });
-    return due;
   }
 
   /** Takes the next step for the services that may still be active. */

@@ -30,7 +30,7 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
   const ownCause = stopCauseOf(parts);
   const mayStay = ownLease.holding(now) && ownCause === undefined && !declined;
   // L3: a failed demotion stops all services in their order, even while this host may yet stay master.
-  const isHeld = !rises && supervision.services.some((one) => one.isDemotionHeld);
+  const isHeld = !rises && supervision.services.some((one) => one.heldDemotion !== undefined);
   const stopCause = ownCause ?? (isHeld ? 'failure' : undefined);
   return {
     level: stopCause !== undefined ? 'stopped' : rises ? 'promoted' : 'started',

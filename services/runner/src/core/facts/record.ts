@@ -128,6 +128,8 @@ export interface ServiceRecord {
   readonly mayRunByHand?: boolean;
   /** Absent: no stop has failed, or a later script has succeeded. */
   readonly leftover?: Leftover | undefined;
+  /** L3: the failure of its planned demotion, while that has no consequences yet. */
+  readonly heldDemotion?: Omit<FailureReport, 'at'> | undefined;
   /** Set while the state of the service is unknown. */
   readonly doubt?: InDoubtStep | undefined;
   /** The last master that was passed to the service's scripts. Absent: none. */

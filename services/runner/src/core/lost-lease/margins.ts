@@ -50,7 +50,7 @@ export class Margins {
       epoch === this.#overtakenEpoch ? withoutMargin(down) : withMargin(down, demoteGrace);
     const { margin, late, clause } = left.length > 0 ? withLeftovers(left) : timed;
     const frozen = services.suspended.map((name) => `; ${name} was only suspended`).join('');
-    const names = (this.#late ?? []).filter((name) => !left.includes(name));
+    const names = left.length > 0 ? [] : (this.#late ?? []);
     const isPartlyLate = late && names.length > 0 && names.length < services.services.length;
     const culprits = isPartlyLate ? `; late: ${names.join(', ')}` : '';
     const summary = `${clause}${culprits}${frozen}${describeUnseen(services.unseen)}`;

@@ -35,10 +35,10 @@ export class Containment {
     this.#options = options;
     this.#say = say;
     // The record of the previous process lacks the time of the next attempt.
-    for (const { state, failure, failsHost, restarts } of list.all) {
+    for (const { state, failure, failsHost, restarts, heldDemotion } of list.all) {
       // One that may have been started by hand goes the same way without a failure.
       const isDown = failure !== '' || state === 'failing' || state === 'failed';
-      if (isDown && !failsHost) restarts.dueAt = LONG_AGO;
+      if (isDown && !failsHost && heldDemotion === undefined) restarts.dueAt = LONG_AGO;
     }
   }
 

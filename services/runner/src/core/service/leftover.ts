@@ -108,8 +108,8 @@ export function cleanupStep(
   const { leftover, promoted, killing, state, removed, isCleanupDue } = service;
   if (leftover === undefined || !isCleanupDue || promoted || killing) return undefined;
   if (orders.scripts !== 'all' || orders.leaving || !CLEANUP_STATES.has(state)) return undefined;
-  if (orders.level === 'promoted' && !removed) return undefined;
-  // A standby keeps running.
+  // A standby keeps running, and a service that is about to start as one is demoted after that.
+  if (!removed && orders.level !== (state === 'started' ? 'started' : 'stopped')) return undefined;
   const action = state === 'started' || lacks(service, 'stop') ? 'demote' : 'stop';
   if (!order.mayAct(action, service)) return undefined;
   return { action, during: state, reason: 'it may still be active' };

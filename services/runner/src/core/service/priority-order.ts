@@ -61,7 +61,8 @@ export class PriorityOrder {
 /** Whether `lower` delays the start or promotion of services with a higher priority. */
 function isBelowAndNotUp(action: Action, lower: Service): boolean {
   const { aim, proven, state, wanted } = lower;
-  const up = lower.up && proven;
+  // L3: after a failed stop, a master's service may be up only in part until it is promoted again.
+  const up = lower.up && proven && (lower.leftover === undefined || wanted !== 'promoted');
   // A service may have to go down before it rises again, as after an interrupted promote. It does not count as up.
   if (action === 'start') return wanted !== 'stopped' && !(up && aim !== 'stopped');
   if (action === 'promote') {

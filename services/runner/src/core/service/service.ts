@@ -41,8 +41,8 @@ export class Service {
   /** L1: set while it may still be active because its stop has failed. See leftover.ts. */
   leftover: Leftover | undefined;
   isCleanupDue = false;
-  /** L3: whether its planned demotion has failed, and its host may yet stay master. */
-  isDemotionHeld = false;
+  /** L3: the failure of its planned demotion, while its host may yet stay master. */
+  heldDemotion: ServiceRecord['heldDemotion'];
   /** L3: whether its next promotion waits until it is promotable, since no election has checked that. */
   awaitsReadiness = false;
   promotable = false;
@@ -154,6 +154,7 @@ export class Service {
       running: running && { run: running.run, action: running.action, since: running.since },
       ...(this.mayRunByHand && { mayRunByHand: true }),
       ...(this.leftover && { leftover: this.leftover }),
+      ...(this.heldDemotion && { heldDemotion: this.heldDemotion }),
       ...(this.doubt && { doubt: this.doubt }),
       ...(this.knownMaster && { knownMaster: this.knownMaster }),
       ...(this.probation && { probation: this.probation.record }),
@@ -232,7 +233,7 @@ export class Service {
 
   /** Whether its host stays master although this service may be down. */
   get isContained(): boolean {
-    if (this.heldDecline !== undefined || this.isDemotionHeld) return true;
+    if (this.heldDecline !== undefined || this.heldDemotion !== undefined) return true;
     return this.isOptional || this.restarts.stage !== 'none' || this.isFailureHeld;
   }
 
@@ -246,7 +247,7 @@ export class Service {
   /** Whether it has a failure that takes all services of its host down. */
   get failsHost(): boolean {
     if (this.failure === '' || this.probation !== undefined) return false;
-    return this.restarts.stage === 'none' && !this.isFailureHeld && !this.isDemotionHeld;
+    return this.restarts.stage === 'none' && !this.isFailureHeld && this.heldDemotion === undefined;
   }
 
   /** F4: whether the service has failed as master, and cannot prove a repair because its host is no longer master. */
