@@ -67,7 +67,7 @@ test('if stop fails, the service is killed and its failed script runs, but not a
   t.is(trial.stateOf('web'), 'failed');
 });
 
-test('a failed service whose stop fails too is killed, and counts as promoted until its next stop has succeeded', (t) => {
+test('a failed service whose stop fails too is killed, and counts as promoted until a stop succeeds', (t) => {
   const trial = Trial.master(WEB);
   trial.folder(WEB);
   trial.end('web', 1);
