@@ -217,6 +217,21 @@ for (const hasFence of [true, false]) {
   });
 }
 
+test('L3: an application starts again only after the disk below it is promoted again', (t) => {
+  const trial = master(true);
+  trial.folder(DISK, definition('app', 20));
+  trial.finish();
+  askForRole(trial, { switchover: SWITCHOVER });
+  trial.end('app');
+  trial.end('disk', 1);
+  trial.end('app');
+  t.deepEqual(failAll(trial), ['stop', 'stop']);
+  t.deepEqual(begun(trial.promote(1)), ['disk status', 'app status']);
+  trial.end('app', 92);
+  t.deepEqual(begun(trial.end('disk', 90)), ['disk promote']);
+  t.deepEqual(begun(trial.end('disk')), ['app start']);
+});
+
 test('L3: a switchover goes on if the stop succeeds, and the host fails for its demote', (t) => {
   const trial = master(true);
   askForRole(trial, { switchover: SWITCHOVER });
