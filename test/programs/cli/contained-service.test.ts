@@ -119,6 +119,14 @@ for (const [what, part, expected] of [
   });
 }
 
+test('F7: restart-service fails if the service is back after a failure that it has not seen', async (t) => {
+  const fake = await startFake(t, { cluster: seen(groupWith(SHOP)) });
+  fake.views.write(seen(groupWith({ ...SHOP, restartOrder: 7n, restarts: 1 })));
+  const { exit, err } = await koiAdmin(['restart-service', 'shop', '--elector', fake.address]);
+  t.is(exit, 1);
+  t.regex(err, /shop on a runs, but a script of its restart has failed/);
+});
+
 test('F7: an empty host does not mean the master', async (t) => {
   t.like(await ask(t, groupWith(SHOP), 'restart-service', 'shop', '--host', ''), { exit: 2 });
 });

@@ -38,6 +38,8 @@ export const run: Run<{ host?: string; wait?: boolean }> = async (
 function restartServiceChange(name: string, named: string): ClusterChange {
   let order = { runner: named, restartOrder: 0n };
   let isConfirmed = false;
+  // Each failure raises this count, also one that is over before koi-admin sees it.
+  let restarts: bigint | undefined;
   const goal = (now: Cluster, before: Cluster) => {
     const host = runnerOf(now, order.runner);
     const service = host?.services.find((one) => one.name === name);
@@ -50,8 +52,13 @@ function restartServiceChange(name: string, named: string): ClusterChange {
     if (host?.stopped) throw refused(`another command has stopped ${host.name}`);
     if (host === undefined || service === undefined) return undefined;
     isConfirmed ||= service.restartOrder >= order.restartOrder;
-    if (!isConfirmed) return undefined;
-    if (before.master !== host.name || now.master === host.name) return resultOf(service, host);
+    if (!isConfirmed) {
+      restarts = service.restarts;
+      return undefined;
+    }
+    restarts ??= runnerOf(before, host.name)?.services.find((one) => one.name === name)?.restarts;
+    if (before.master !== host.name || now.master === host.name)
+      return resultOf(service, host, service.restarts > (restarts ?? service.restarts));
     throw refused(`${host.name} is no longer master`, '`koi-admin events` shows why');
   };
   return {
@@ -73,15 +80,21 @@ function restartServiceChange(name: string, named: string): ClusterChange {
  * Returns a sentence on the result of the restart, or undefined if it has not ended. Throws if it has ended with a
  * failure.
  */
-function resultOf(service: Service, host: Runner): string | undefined {
+function resultOf(service: Service, host: Runner, hasFailed: boolean): string | undefined {
   if (service.restarting) return undefined;
   const subject = `${service.name} on ${host.name}`;
   const outage = outageOf(service);
   const isMaster = host.state === RunnerState.MASTER;
   if (!isMaster && service.state === ServiceState.STARTED)
     return `${subject} stands by again${outage ? `, but ${outage}` : ''}`;
-  if (isMaster && service.state === ServiceState.PROMOTED)
+  if (isMaster && service.state === ServiceState.PROMOTED) {
+    if (hasFailed)
+      throw refused(
+        `${subject} runs, but a script of its restart has failed`,
+        '`koi-admin events` shows why',
+      );
     return `${subject} runs again${outage ? ', and counts as down until it has run for a while' : ''}`;
+  }
   const cause = service.failure || outage;
   if (cause) throw failed(subject, cause, host);
   return undefined;

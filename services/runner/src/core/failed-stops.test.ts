@@ -137,6 +137,58 @@ test('L1: a service that comes back during its removal starts again after its se
   t.is(trial.stateOf('disk'), 'promoted');
 });
 
+test('L1: `recover` makes koi forget a removed service, but no other one', (t) => {
+  const trial = master(false);
+  breakDisk(trial);
+  failAll(trial);
+  trial.assign({ release: 1, recovery: 1 });
+  failAll(trial);
+  t.is(downCheck(trial), `stop exited with code 32: ${BUSY}`);
+  trial.folder();
+  failAll(trial);
+  t.regex(downCheck(trial) ?? '', /busy\. It has been removed, so `koi-admin recover`/);
+  trial.assign({ release: 1, recovery: 2 });
+  t.deepEqual(trial.runner.services, []);
+});
+
+test('L1: a service that has never come up leaves nothing behind', (t) => {
+  const trial = new Trial({ hasFence: true });
+  trial.pass(0);
+  trial.folder({ ...DISK, onFailure: { failover: false } });
+  trial.assign();
+  trial.finish(92, ['start']);
+  trial.promote(1);
+  trial.end('disk', 6);
+  failAll(trial);
+  askForRole(trial, { switchover: SWITCHOVER });
+  t.deepEqual(failAll(trial), ['demote', 'stop']);
+  t.like(trial.report, { released: 1, leaseEnded: false, declinedSwitchover: undefined });
+});
+
+test('L2: a standby does not fail again because its status finds what is left', (t) => {
+  const trial = master(false);
+  breakDisk(trial);
+  failAll(trial);
+  trial.pass(10_000);
+  t.deepEqual(begun(trial.assign({ release: 1, master: 'b' })), []);
+  t.deepEqual(
+    [...trial.running.values()].map(({ action }) => action),
+    ['status'],
+  );
+  trial.end('disk', 90);
+  failAll(trial);
+  t.is(trial.runner.state, 'standby');
+  t.not(downCheck(trial), undefined);
+});
+
+test('L3: a service that cannot be stopped for a restart on request is promoted again', (t) => {
+  const trial = master(true);
+  trial.promote(1, 1_600, { restartOrders: [{ service: 'disk', number: 1 }] });
+  t.deepEqual(failAll(trial), ['demote', 'stop', 'stop']);
+  t.like(trial.report, { state: 'master', leaseEnded: false });
+  t.like(trial.report?.services[0], { state: 'promoted', restarts: 1 });
+});
+
 test('L2: a failed master with a fence gives up its lease, and never its epoch', (t) => {
   const trial = master(true);
   breakDisk(trial);

@@ -80,9 +80,9 @@ export class FailedStops {
 
   /** Removes and returns the deferred failures that take effect now. A master that stays restarts those services. */
   release(now: Instant): readonly ServiceFailure[] {
-    const { ownLease, supervision, say } = this.#parts;
+    const { ownLease, supervision } = this.#parts;
     return supervision.services.flatMap((service) => {
-      const { name, heldDemotion, state, killing, leftover } = service;
+      const { heldDemotion, state, killing, leftover } = service;
       if (heldDemotion === undefined) return [];
       const stays = ownLease.mayBeMaster(now);
       const isOpen = stays ? this.awaitsEpoch(now) : leftover !== undefined;
@@ -90,7 +90,6 @@ export class FailedStops {
       service.heldDemotion = undefined;
       if (!stays) return heldDemotion;
       supervision.containment.restartAtOnce(service, now);
-      say('warn', `${name} is restarted in place, because this host stays master`);
       return [];
     });
   }

@@ -63,9 +63,16 @@ export class Containment {
       service.probation = undefined;
     // F1: a restart that hangs until its timeout does not count as time without failures.
     if (service.restarts.stage === 'failed') service.restarts.failedAt = now;
+    const isOnRequest = service.restarts.stage === 'stopping' && service.wanted === 'promoted';
     service.restarts.stage = 'none';
     const text = withLastLine(failure.text, failure.output);
     if (service.probation) return this.#retryLater(service, service.probation, text, now);
+    if (isOnRequest && failure.action === 'demote' && service.complaint === '') {
+      // L3: an administrator's restart is planned work, so a busy mount does not get its host reset.
+      service.restarts.fail(text, true, this.#options.recovery.reset, now);
+      this.restartAtOnce(service, now);
+      return 'contained';
+    }
     const isLate = isLeaseLost && (failure.action === 'demote' || service.killing);
     if (!isLate || service.hasData || !this.#list.all.some(maySuspend))
       return this.#applyPolicy(service, text, now);
@@ -137,6 +144,7 @@ export class Containment {
     // Its status comes first: a start may fail for the same reason as its stop.
     service.requireProof();
     this.#restartAfter(service, 0, now);
+    this.#say('warn', `${service.name} is restarted in place, because this host stays master`);
   }
 
   #restartAfter({ restarts }: Service, pause: Duration, now: Instant): void {

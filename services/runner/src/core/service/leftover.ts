@@ -22,10 +22,12 @@ function lacks({ definition }: Service, action: Action): boolean {
 
 /**
  * Whether only a script can show that a service is down. One without a demote script does the same on every host, and
- * one whose state is unknown counts as promoted anyway (M6).
+ * one whose state is unknown counts as promoted anyway (M6). If one has never come up, a typo in its settings is what
+ * lets its scripts fail, and that must not reset a host.
  */
 function needsProof(service: Service): boolean {
-  return service.promoted && !service.inDoubt && !lacks(service, 'demote');
+  const { promoted, inDoubt, isOnlyAssumed } = service;
+  return promoted && !inDoubt && !isOnlyAssumed && !lacks(service, 'demote');
 }
 
 /** Whether a missing stop script has just counted as a success, although nothing has ended the promotion. */
@@ -73,18 +75,27 @@ export function endsLeftover(service: Service, action: Action, outcome: Outcome)
   return action === 'promote' || (isTakedown(action) && !lacks(service, action));
 }
 
-const PROMOTE_AGAIN: Transition = {
+const FOUND_AGAIN: Transition = {
   next: 'started',
   promotable: true,
   begun: true,
-  reason: 'its status may show only what its stop has left, so it is promoted again',
+  reason: 'its status may show only what its stop has left',
 };
 
-/** L3: returns the special transition of a master's service whose stop has failed, or undefined if none applies. */
+/**
+ * Returns the special transition of a service whose stop has failed, or undefined if none applies. It is no news that
+ * its status finds it promoted. A master promotes it again (L3), and a standby goes on with its cleanups (L2).
+ */
 export function transitionOfLeftover(service: Service, outcome: Outcome): Transition | undefined {
   const { leftover, wanted, promoted } = service;
-  const isDue = leftover !== undefined && wanted === 'promoted' && !promoted;
-  return isDue && outcome === 'found-promoted' ? PROMOTE_AGAIN : undefined;
+  const isKnown = leftover !== undefined && wanted !== 'stopped' && !promoted;
+  return isKnown && outcome === 'found-promoted' ? FOUND_AGAIN : undefined;
+}
+
+/** Returns the text of the check of a service that may still be active. Nobody can repair a removed one's scripts. */
+export function describeFailedStop(failure: string, isRemoved: boolean): string {
+  const remedy = 'It has been removed, so `koi-admin recover` makes koi forget it';
+  return isRemoved ? `${failure.replace(/\.$/, '')}. ${remedy}` : failure;
 }
 
 function isTakedown(action: Action | undefined): boolean {

@@ -47,6 +47,7 @@ export function beginScript(
   }
   if (action === 'promote') {
     service.promoted = true;
+    service.isOnlyAssumed = false;
     service.awaitsReadiness = false;
     service.suspension = undefined;
     service.epoch = epoch;
@@ -151,6 +152,7 @@ export function endScript(
   const doubt = row.doubt ?? (settled ? 'none' : service.doubt);
   service.doubt = doubt === 'none' ? undefined : doubt;
   if (outcome === 'found-promoted') service.epoch = before === 'promoted' ? service.epoch : 0;
+  if (outcome === 'found-promoted') service.isOnlyAssumed = false;
   if (outcome === 'found-promoted' && before !== 'promoted') service.check.onStartByHand();
   const failed = row.next === 'failing';
   if (failed) service.fail(failure, row.remaining ?? []);

@@ -6,6 +6,7 @@ import { PROBATION_CHECK, RUNNING_CHECK, type ServiceReport } from '@koi/lib/pro
 import { CHECKS_MAX, type Check, describeCheck } from '@koi/lib/protocol/service-health';
 import type { Say } from '../facts/effect.ts';
 import { type CheckChange, worstFirst } from './last-health.ts';
+import { describeFailedStop } from './leftover.ts';
 import type { ScriptResult } from './script-outcome.ts';
 import type { Service } from './service.ts';
 import { hasFiles } from './user-services.ts';
@@ -77,9 +78,13 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
   const { probation, complaint, hasData } = service;
   const { remark, onFailure, status } = service.definition;
   const checks: Check[] = [];
-  const { leftover, wanted } = service;
+  const { leftover, wanted, removed } = service;
   if (leftover !== undefined && leftover.stage !== 'new' && wanted !== 'promoted')
-    checks.push({ name: DOWN_CHECK, result: 'failed', text: leftover.failure });
+    checks.push({
+      name: DOWN_CHECK,
+      result: 'failed',
+      text: describeFailedStop(leftover.failure, removed),
+    });
   const cause = probation && !probation.hasStoodBy ? complaint || probation.failure : '';
   if (cause !== '') {
     const text = `it has never worked on this host, whose other services continue: ${cause}`;

@@ -38,6 +38,8 @@ export class Service {
   promoted = false;
   /** F3: whether it is down on the master, and may be started by hand unseen. See start-by-hand.ts. */
   mayRunByHand = false;
+  /** Whether it counts as promoted only for that reason: koi has never promoted it here, nor found it promoted. */
+  isOnlyAssumed = false;
   /** L1: set while it may still be active because its stop has failed. See leftover.ts. */
   leftover: Leftover | undefined;
   isCleanupDue = false;
@@ -262,6 +264,7 @@ export class Service {
    */
   assumeRepaired(): void {
     this.retry();
+    if (this.removed && !this.promoted) this.leftover = undefined;
     this.check.pastFailure = '';
     this.check.dueAt = LONG_AGO;
     if (this.wanted === 'promoted') return;
@@ -435,6 +438,8 @@ export class Service {
     if (this.state !== 'failed') return;
     this.failure = '';
     this.status.due = true;
+    // L1: what its stop has left may still run, and must not be started again.
+    if (this.leftover !== undefined) this.requireProof();
     // A service that could not be killed counts as promoted, so that it is demoted first.
     this.state = this.promoted ? 'promoted' : 'stopped';
     this.ceiling = this.promoted ? 'started' : 'promoted';

@@ -38,6 +38,7 @@ export function assumeStartByHand(service: Service): void {
   service.remaining = owesFailed ? ['demote', 'stop', 'failed'] : ['demote', 'stop'];
   service.state = 'failing';
   service.promoted = true;
+  service.isOnlyAssumed = service.epoch === 0 && service.leftover === undefined;
   service.promotable = false;
   service.begun = true;
   service.ceiling = 'stopped';
