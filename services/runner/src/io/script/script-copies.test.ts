@@ -1,6 +1,6 @@
 // Tests with a complete koi-runner that a service whose own scripts are removed is taken down by their copies.
 import { execFileSync } from 'node:child_process';
-import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'ava';
@@ -93,4 +93,18 @@ test('a copy outlasts a late refresh, and needs only the one argument of koi-dea
   const ofGroup = new ScriptPlans({ ...host, group: 'renamed' }, places);
   ofGroup.place(entries);
   t.is(ofGroup.removalOf('web', undefined)?.demote.directory, join(directory, 'copies/web'));
+});
+
+test('a copy outlasts a listing that was made while its directory was moved away', async (t) => {
+  const root = mkdtempSync(join(tmpdir(), 'koi-copies-'));
+  t.teardown(() => rmSync(root, { recursive: true }));
+  const directory = join(root, 'web');
+  mkdirSync(directory);
+  writeFileSync(join(directory, 'demote'), '#!/bin/sh\n', { mode: 0o755 });
+  const entry = { ...definition('web'), place: { kind: 'directory', directory } } as const;
+  const copies = new ScriptCopies(join(root, 'copies'), { warn: (text) => t.fail(text) });
+  await copies.refresh([entry]);
+  renameSync(directory, join(root, 'elsewhere'));
+  await copies.refresh([{ ...entry, missing: ['demote', 'stop'] }]);
+  t.truthy(copies.copyOf('web', join(directory, 'demote')));
 });

@@ -174,9 +174,14 @@ async function ownFiles({ place, missing = [] }: FolderEntry): Promise<readonly 
   if (place.kind === 'executable')
     return await smallFiles(dirname(place.file), [basename(place.file)], place.file);
   const elsewhere = [...missing, ...(place.settings?.shared ?? [])];
-  if (elsewhere.includes('demote') && elsewhere.includes('stop')) return [];
   const { directory } = place;
-  return await smallFiles(directory, (await readdir(directory)).toSorted(), directory);
+  const isNeeded = !elsewhere.includes('demote') || !elsewhere.includes('stop');
+  // Scripts also seem to be missing while their directory is moved away. Then this throws, and the last copy stays.
+  return await smallFiles(
+    directory,
+    isNeeded ? (await readdir(directory)).toSorted() : [],
+    directory,
+  );
 }
 
 async function agentFiles(agent: string): Promise<readonly CopiedFile[]> {
