@@ -43,6 +43,7 @@ export function invocationIn(wire: WireInvocation, values: SettingValues): Invoc
   return {
     action: action === 'dry-run' ? 'status' : action,
     host,
+    ...(wire.group !== '' && { group: wire.group }),
     members: wire.members.map(memberIn),
     state: runnerState.fromWire(wire.state, 'state'),
     isPromoted: wire.promoted,

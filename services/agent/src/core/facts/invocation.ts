@@ -1,4 +1,5 @@
 // What koi asks of the agent in one call: the action, and the environment of koi-service(7).
+import { groupOption } from '@koi/lib/base/group-name';
 import type { Action } from '@koi/lib/base/service-action';
 import type { Duration } from '@koi/lib/base/time';
 import type { CommitPolicy } from '@koi/lib/protocol/in-sync-set';
@@ -36,6 +37,8 @@ export interface Needed {
 export interface Invocation {
   readonly action: Action;
   readonly host: string;
+  /** Absent: the service is in no group. */
+  readonly group?: string;
   readonly members: readonly Member[];
   /** The state of the host, such as `master` or `stopped`. */
   readonly state: string;
@@ -66,6 +69,11 @@ export interface Invocation {
   readonly readReplicas: readonly string[];
   /** The setting `delay` if this host is in `delayed-replicas`, otherwise 0. */
   readonly delay: Duration;
+}
+
+/** Returns a command for an administrator. Without `--group` it would act on another group's database. */
+export function adminCommand({ group = '' }: Invocation, words: string): string {
+  return `koi-admin ${words}${groupOption(group)}`;
 }
 
 /** Whether koi counts on this host's server as the primary. */

@@ -2,7 +2,7 @@
 import type { Duration } from '@koi/lib/base/time';
 import { listedHosts } from '../../core/earlier/earlier-redis.ts';
 import { lastOutcome, outcomeOf } from '../../core/facts/call-memory.ts';
-import type { Master } from '../../core/facts/invocation.ts';
+import { adminCommand, type Master } from '../../core/facts/invocation.ts';
 import type { End } from '../../core/facts/move.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
 import { end, once } from '../../core/rules/rule-moves.ts';
@@ -109,7 +109,7 @@ export function whyKeepsData(
   const { host } = invocation;
   return (
     `has data of its own, which the data of ${master.name} would replace. To continue with them instead: ` +
-    `koi-admin demote, then koi-admin promote ${host} --accept-loss. ` +
+    `${adminCommand(invocation, 'demote')}, then ${adminCommand(invocation, `promote ${host} --accept-loss`)}. ` +
     `To lose them, write into the service's file on ${host}: accept-loss: ${clusterValue.epoch}`
   );
 }

@@ -2,7 +2,7 @@
 // the hosts in sync, but a host that fell behind an hour ago has more than a dump from two hours ago.
 import type { Duration } from '@koi/lib/base/time';
 import { lastOutcome } from '../../core/facts/call-memory.ts';
-import type { Member } from '../../core/facts/invocation.ts';
+import { adminCommand, type Member } from '../../core/facts/invocation.ts';
 import { once } from '../../core/rules/rule-moves.ts';
 import { hasReached } from './disk-data.ts';
 import type { RedisMemory, RedisMove, RedisSituation } from './situation.ts';
@@ -176,7 +176,7 @@ export function askDataHolders(situation: RedisSituation<Answering>): RedisMove 
  */
 export function whyOutdated(situation: RedisSituation<Answering>): string | undefined {
   if (lastOutcome(situation, 'ask-peers') === undefined) return undefined;
-  const command = 'koi-admin promote --accept-loss';
+  const command = adminCommand(situation.invocation, 'promote --accept-loss');
   // The command needs a vacant role.
   const isElected = situation.invocation.action === 'promote';
   const [fuller] = dataHoldersThatAre(situation, 'more');

@@ -52,6 +52,17 @@ test('a shutdown in order is reported until the service says something else', (t
   t.like(replicas.reportOf(DATABASE), { ended: 4, position: '4.9' });
 });
 
+test('a former primary that has followed a later master answers a request to seal like any standby', (t) => {
+  const replicas = new Replicas();
+  runs(replicas, 'demote', { position: '4.9' });
+  const orders = { inSync: [], environment: { epoch: 4, masterEpoch: 5 } };
+  replicas.begins({ name: 'database', promoted: false }, 'status', orders);
+  replicas.ended('database', { durable: '5.12' });
+  replicas.ask(7, []);
+  runs(replicas, 'status', {});
+  t.like(replicas.reportOf(DATABASE), { sealed: 7, ended: 0, position: '' });
+});
+
 test("S6: a promotion outdates a primary's report, but not a seal", (t) => {
   const commitsAfter = (position: string) => {
     const replicas = new Replicas();

@@ -233,9 +233,10 @@ export class Replicas {
     } else if (commits !== undefined) {
       this.#reports.set(service, { ...told, inForce });
     } else {
-      // The leader may not have received the report of the shutdown yet.
+      // The leader may not have received the report of the shutdown yet, unless the service follows a later master.
       const { ended, position: end } = before;
-      const last = ended === 0 ? { sealed } : { ended, position: end };
+      const isPast = ended === 0 || (reported?.durable !== undefined && masterEpoch > ended);
+      const last = isPast ? { sealed } : { ended, position: end };
       this.#reports.set(service, { ...told, ...last });
     }
   }

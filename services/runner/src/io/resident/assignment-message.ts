@@ -52,6 +52,7 @@ export async function assignmentOf(
     cluster: text('KOI_CLUSTER'),
     host: text('KOI_NODE'),
     service: text('KOI_SERVICE'),
+    group: text('KOI_GROUP'),
     settings: settingMessages(settings, variables),
     password,
     state: runnerState.fromWord(text('KOI_STATE'), 'KOI_STATE'),

@@ -2,7 +2,7 @@
 // and what helps.
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { type Check, checkOf } from '../../facts/check.ts';
-import { isMaster } from '../../facts/invocation.ts';
+import { adminCommand, isMaster } from '../../facts/invocation.ts';
 import {
   type CheckRule,
   clientResult,
@@ -172,20 +172,21 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     prevents: 'serving',
     applies: ({ server }) => server.kind !== 'stopped',
     failure: (situation) => {
+      const { invocation } = situation;
       if (awaitsComparison(situation))
         return (
           'this server may have got other data without koi, and counts when it has caught up with a master. ' +
-          'If the last one is lost, choose the data to keep: koi-admin promote HOST --accept-loss'
+          `If the last one is lost, choose the data to keep: ${adminCommand(invocation, 'promote HOST --accept-loss')}`
         );
       const source = awaitedSource(situation);
       if (source !== undefined)
         return (
           `this server may have lost commits that it has confirmed, and waits for ${source}. ` +
-          'If that host is lost, continue without them: koi-admin promote --accept-loss'
+          `If that host is lost, continue without them: ${adminCommand(invocation, 'promote --accept-loss')}`
         );
       const text =
         'this server was promoted or restored without koi. koi removes its changes as soon as another host is ' +
-        `master. To keep them instead: koi-admin promote ${situation.invocation.host} --accept-loss`;
+        `master. To keep them instead: ${adminCommand(invocation, `promote ${invocation.host} --accept-loss`)}`;
       return isChangedByHand(situation) ? text : undefined;
     },
   },

@@ -116,6 +116,8 @@ test('D3: a standby that may have written counts only after a comparison or an a
   const check = checks?.find(({ name }) => name === 'own-history');
   t.regex(check?.text ?? '', /promote HOST --accept-loss/);
   t.is(check?.prevents, 'serving', 'a switchover to it is refused');
+  const inGroup = JSON.stringify(moveAfter(doubted, { ...SEALING, group: 'wiki' }));
+  t.regex(inGroup, /promote HOST --accept-loss --group wiki/);
   t.like(moveAfter(doubted, { ...ON_B, action: 'promote', epoch: 8 }), ends('declined'));
   for (const [offset, isLast] of [
     [6_000n, false],
