@@ -153,7 +153,7 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a service is restarted although it cannot be promoted',
     rule: 'F1',
-    edits: [containment(" && service.complaint === ''", '')],
+    edits: [containment("allowed && service.complaint === ''", 'allowed')],
     story: 'a-service-with-a-wrong-file-crashes',
     promise: HAS_MOVED,
   },

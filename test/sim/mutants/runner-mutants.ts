@@ -156,7 +156,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
       ),
     ],
     story: 'a-failure-outlasts-its-kill',
-    promise: { mustHold: 'r-e runs promote once' },
+    promise: { mustHold: 'r-e runs failed once' },
   },
   {
     name: 'after maintenance a service counts as running before its status',
