@@ -48,9 +48,19 @@ export const TAKEDOWN_MUTANTS: readonly Mutant[] = [
   {
     name: 'the next koi-runner forgets a start by hand',
     rule: 'F3',
-    edits: [byHand('if (service.mayRunByHand) return true;', '')],
+    edits: [
+      byHand('if (service.mayRunByHand) return true;', ''),
+      byHand(" || restarts.failure !== ''", ''),
+    ],
     story: 'a-start-by-hand-outlasts-koi-runner',
     promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a start by hand is expected only in the pause after a failure',
+    rule: 'F3',
+    edits: [byHand(" || restarts.failure !== ''", '')],
+    story: 'a-start-by-hand-before-the-next-promotion',
+    promise: 'priorities are honoured',
   },
   {
     name: 'a service stays down after a start by hand',

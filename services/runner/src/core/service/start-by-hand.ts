@@ -23,7 +23,9 @@ function isDownOnMaster(service: Service): boolean {
   if (promoted || hasData || !BETWEEN_PROMOTIONS.has(state)) return false;
   // A new koi-runner and a restart on request change the stage, but end no start by hand.
   if (service.mayRunByHand) return true;
-  return restarts.stage === 'failed' || Boolean(probation?.failure) || isFailureHeld;
+  // The stage also ends if the host is briefly told to stop, but the failure lasts until the service is back.
+  const hasFailed = restarts.stage === 'failed' || restarts.failure !== '';
+  return hasFailed || Boolean(probation?.failure) || isFailureHeld;
 }
 
 /**
