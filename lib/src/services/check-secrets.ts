@@ -67,7 +67,7 @@ function secretsOfUrl(url: URL): CheckSecrets {
 
 function secretsOfCommand(command: readonly string[]): CheckSecrets {
   const line = command.join(' ');
-  const words = command.slice(1).filter((word) => !word.startsWith('/'));
+  const words = command.slice(1).filter((word) => !/^\.{0,2}\//.test(word));
   const urls = (line.match(/\b\w+:\/\/[^\s"']+/g) ?? []).flatMap((one) => URL.parse(one) ?? []);
   const ofUrls = urls.map(secretsOfUrl);
   const named = NAMED_VALUES.flatMap((pattern) => [...line.matchAll(pattern)])

@@ -19,7 +19,7 @@ test('K2, K3: a broken standby is BLOCKED, a bad deployment is DOWN, and the mas
   const addServices = (_host: string, services: string) => {
     const directory = join(services, '30-shop');
     mkdirSync(directory, { recursive: true });
-    const text = `status: { master: "${url}", standby: [cat, settings] }\nfailed: { failover: false }`;
+    const text = `status: { master: "${url}", standby: [cat, ./settings] }\nfailed: { failover: false }`;
     writeFileSync(join(directory, 'koi-service.yaml'), text);
     writeFileSync(join(directory, 'settings'), '');
     writeExecutable(join(directory, 'promote'), '#!/bin/sh\n');
@@ -41,7 +41,7 @@ test('K2, K3: a broken standby is BLOCKED, a bad deployment is DOWN, and the mas
     until(async () => text.test(await admin('get-cluster', '--check')), { every: 500 });
 
   rmSync(join(cluster.servicesOf(standby), '30-shop/settings'));
-  await shows(/^BLOCKED: .*status-standby: cat exited with code 1: cat: settings: No such/);
+  await shows(/^BLOCKED: .*status-standby: cat exited with code 1: cat: \.\/settings: No such/);
   t.regex(await admin('promote', standby), /--force/);
   t.notRegex(await admin('why', '-o', 'wide'), /awaits the check/);
   code = 500;
