@@ -146,7 +146,7 @@ test('L1: `recover` makes koi forget a removed service, but no other one', (t) =
   t.is(downCheck(trial), `stop exited with code 32: ${BUSY}`);
   trial.folder();
   failAll(trial);
-  t.regex(downCheck(trial) ?? '', /busy\. It has been removed, so `koi-admin recover`/);
+  t.regex(downCheck(trial) ?? '', /busy\. It has been removed: if nothing of it is left/);
   trial.assign({ release: 1, recovery: 2 });
   t.deepEqual(trial.runner.services, []);
 });

@@ -94,7 +94,7 @@ export function transitionOfLeftover(service: Service, outcome: Outcome): Transi
 
 /** Returns the text of the check of a service that may still be active. Nobody can repair a removed one's scripts. */
 export function describeFailedStop(failure: string, isRemoved: boolean): string {
-  const remedy = 'It has been removed, so `koi-admin recover` makes koi forget it';
+  const remedy = 'It has been removed: if nothing of it is left, run `koi-admin recover`';
   return isRemoved ? `${failure.replace(/\.$/, '')}. ${remedy}` : failure;
 }
 
