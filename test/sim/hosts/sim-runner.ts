@@ -182,7 +182,11 @@ export class SimRunner {
     const { epoch, released } = record.lease;
     const watched = record.services
       .filter((one) => (mayBeActive(one) || one.mayRunByHand) && epoch > released)
-      .map(({ definition, suspendFor }) => ({ ...definition, suspendFor }))
+      .map(({ definition, suspendFor, isOnlyAssumed }) => ({
+        ...definition,
+        suspendFor,
+        isOnlyAssumed,
+      }))
       .sort((one, other) => (other.priority ?? 100) - (one.priority ?? 100));
     // As in production, the deadman is informed only of changes.
     const text = JSON.stringify([epoch, watched]);

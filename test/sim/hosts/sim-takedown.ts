@@ -11,6 +11,8 @@ export interface Watched {
   readonly priority: number | undefined;
   /** S1: for how long its demotion may suspend it. */
   readonly suspendFor?: number | undefined;
+  /** L1: whether it has never been promoted here. */
+  readonly isOnlyAssumed?: boolean | undefined;
 }
 
 export interface TakedownOptions {
@@ -92,7 +94,8 @@ export class Takedown {
     const left = this.#left;
     let waiting = left.length;
     const ended = (name: string, isStopped: boolean) => {
-      this.#outcomes.set(name, isStopped ? 'killed' : 'stop-failed');
+      const isDown = isStopped || left.some((one) => one.name === name && one.isOnlyAssumed);
+      this.#outcomes.set(name, isDown ? 'killed' : 'stop-failed');
       waiting -= 1;
       if (waiting === 0) this.#done();
     };

@@ -151,7 +151,8 @@ test('L1: `recover` makes koi forget a removed service, but no other one', (t) =
   t.deepEqual(trial.runner.services, []);
 });
 
-test('L1: a service that has never come up leaves nothing behind', (t) => {
+/** Returns a master with a fence, whose service has failed at each start. */
+function masterWithTypo(): Trial {
   const trial = new Trial({ hasFence: true });
   trial.pass(0);
   trial.folder({ ...DISK, onFailure: { failover: false } });
@@ -160,6 +161,20 @@ test('L1: a service that has never come up leaves nothing behind', (t) => {
   trial.promote(1);
   trial.end('disk', 6);
   failAll(trial);
+  return trial;
+}
+
+test('L1: the next koi-runner knows that a service has never come up', (t) => {
+  const trial = masterWithTypo();
+  askForRole(trial, { switchover: SWITCHOVER });
+  trial.restart(10, true, { hasFence: true });
+  askForRole(trial, { switchover: SWITCHOVER });
+  failAll(trial);
+  t.like(trial.report, { released: 1, leaseEnded: false, declinedSwitchover: undefined });
+});
+
+test('L1: a service that has never come up leaves nothing behind', (t) => {
+  const trial = masterWithTypo();
   askForRole(trial, { switchover: SWITCHOVER });
   t.deepEqual(failAll(trial), ['demote', 'stop']);
   t.like(trial.report, { released: 1, leaseEnded: false, declinedSwitchover: undefined });

@@ -126,6 +126,8 @@ export interface ServiceRecord {
   readonly running: RunRecord | undefined;
   /** F3: whether a lost lease demotes it although it is not `promoted`. */
   readonly mayRunByHand?: boolean;
+  /** L1: whether it has never been promoted here, so that a failed stop leaves nothing behind. */
+  readonly isOnlyAssumed?: boolean;
   /** Absent: no stop has failed, or a later script has succeeded. */
   readonly leftover?: Leftover | undefined;
   /** L3: the failure of its planned demotion, while that has no consequences yet. */

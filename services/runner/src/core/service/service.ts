@@ -155,6 +155,7 @@ export class Service {
       epoch: this.epoch,
       running: running && { run: running.run, action: running.action, since: running.since },
       ...(this.mayRunByHand && { mayRunByHand: true }),
+      ...(this.isOnlyAssumed && { isOnlyAssumed: true }),
       ...(this.leftover && { leftover: this.leftover }),
       ...(this.heldDemotion && { heldDemotion: this.heldDemotion }),
       ...(this.doubt && { doubt: this.doubt }),

@@ -16,6 +16,12 @@ const BETWEEN_PROMOTIONS: ReadonlySet<ServiceState> = new Set([
 export function watchStartByHand(service: Service): void {
   if (service.wanted === 'promoted') service.mayRunByHand = isDownOnMaster(service);
   else assumeStartByHand(service);
+  // koi-deadman watches such a service, and needs to know that too.
+  if (service.mayRunByHand) service.isOnlyAssumed = hasNeverComeUp(service);
+}
+
+function hasNeverComeUp({ epoch, leftover }: Service): boolean {
+  return epoch === 0 && leftover === undefined;
 }
 
 function isDownOnMaster(service: Service): boolean {
@@ -40,7 +46,7 @@ export function assumeStartByHand(service: Service): void {
   service.remaining = owesFailed ? ['demote', 'stop', 'failed'] : ['demote', 'stop'];
   service.state = 'failing';
   service.promoted = true;
-  service.isOnlyAssumed = service.epoch === 0 && service.leftover === undefined;
+  service.isOnlyAssumed = hasNeverComeUp(service);
   service.promotable = false;
   service.begun = true;
   service.ceiling = 'stopped';

@@ -95,8 +95,9 @@ export class DeadmanLink {
     const plans = new Map<string, KeptPlan>();
     let hasChanged = promoted.length !== this.#plans?.size;
     for (const service of promoted) {
-      const { definition, held, removed, suspendFor, skipsOrder, hasOnlyProcesses } = service;
-      const source = { epoch, definition, held, removed, suspendFor, skipsOrder, hasOnlyProcesses };
+      const { definition, held, removed, suspendFor, skipsOrder } = service;
+      const proof = proofOf(service);
+      const source = { epoch, definition, held, removed, suspendFor, skipsOrder, proof };
       const before = this.#plans?.get(definition.name);
       const isSame = before !== undefined && deepEqual(source, before.source);
       const watched = isSame ? before.watched : this.#demotionPlanOf(service, epoch);
@@ -116,7 +117,7 @@ export class DeadmanLink {
 
   /** Returns koi-deadman's entry for a service as a list of one, or an empty list if its scripts are unknown. */
   #demotionPlanOf(service: ServiceRecord, epoch: number): readonly WatchedService[] {
-    const { definition, held, suspendFor, skipsOrder, hasOnlyProcesses = false } = service;
+    const { definition, held, suspendFor, skipsOrder } = service;
     const { name } = definition;
     // F6: a freeze waits for no other service.
     const priority = suspendFor === undefined && !skipsOrder ? definition.priority : undefined;
@@ -139,7 +140,7 @@ export class DeadmanLink {
     }
     const tree = state.trees.treeOf(name);
     const named = state.reportFiles.cgroupsOf(name);
-    const reach = { tree, named, hasOnlyProcesses };
+    const reach = { tree, named, ...proofOf(service) };
     return [{ name, priority, demote, stop, ...reach, removal: plans.removalOf(name, held) }];
   }
 
@@ -169,6 +170,11 @@ export class DeadmanLink {
       }),
     });
   }
+}
+
+/** L1: returns the reasons for which a kill is proof enough that a service is down. */
+function proofOf({ hasOnlyProcesses = false, isOnlyAssumed = false }: ServiceRecord) {
+  return { hasOnlyProcesses, isOnlyAssumed };
 }
 
 function treesOf(services: readonly WatchedService[]): readonly ServiceTree[] {

@@ -38,6 +38,8 @@ export interface WatchedService {
   readonly named?: string;
   /** Whether a kill of its cgroups ends all that it does as master. */
   readonly hasOnlyProcesses?: boolean;
+  /** L1: whether it has never been promoted here, so that a failed stop leaves nothing behind. */
+  readonly isOnlyAssumed?: boolean;
 }
 
 /** The arrays that koi-deadman reads, with a word for each service. */
@@ -49,6 +51,7 @@ const COLUMNS: Readonly<Record<string, (service: WatchedService) => string>> = {
   cgroup: ({ tree }) => (tree.kind === 'cgroup' ? tree.directory : ''),
   named: ({ named }) => named ?? '',
   only_processes: ({ hasOnlyProcesses }) => (hasOnlyProcesses ? '1' : ''),
+  only_assumed: ({ isOnlyAssumed }) => (isOnlyAssumed ? '1' : ''),
   service_entry: ({ removal }) => removal?.entry ?? '',
   groups: ({ tree }) => (tree.kind === 'groups' ? tree.file : ''),
 };

@@ -318,3 +318,20 @@ test('F3: koi-deadman demotes a service that pauses after its failure', async (t
   const afterLease = notes.filter(({ at }) => at >= 0).map(({ text }) => text);
   t.deepEqual(afterLease, ['web demote lost-lease'], log);
 });
+
+test('L1: koi-deadman calls no hook for a service that has never come up', async (t) => {
+  const mistyped = 'note "$KOI_REASON"; exit 6';
+  const loss = {
+    services: {
+      disk: { promote: 'note end', demote: ':' },
+      web: { start: 'exit 6', stop: mistyped, demote: mistyped },
+    },
+    settings: 'failed: { failover: false }',
+    until: 'disk promote end',
+    demoteGrace: 1_000,
+  };
+  const { notes, log, isDown } = await loseLease(t, loss, 'koi-deadman');
+  const afterLease = notes.map(({ text }) => text).filter((text) => /lost-lease|hook/.test(text));
+  t.deepEqual(afterLease, ['web demote lost-lease', 'web stop lost-lease'], log);
+  t.true(isDown, log);
+});
