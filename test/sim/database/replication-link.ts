@@ -8,7 +8,10 @@ const TIMEOUT = 2_000;
 /** How many records a standby receives at once. */
 const BATCH_MAX = 8;
 
-/** A standby streams from the moment when it lacks no more than so many records. */
+/**
+ * A standby streams from the moment when it lacks no more than so many of the records that the sender had when it sent.
+ * What is written while the answer travels does not count, as in the real servers.
+ */
 const STREAMS_WITHIN = 3;
 
 /** What a connection needs of its two servers. */
@@ -84,11 +87,12 @@ export class ReplicationLink<Server extends End> {
     const batch = this.#around.hangs(standby) ? 0 : random.whole(1, BATCH_MAX);
     const has = Math.max(tree.depthOf(standby.memory), this.#useless);
     const end = tree.at(sender.served, has + batch);
+    const sendersEnd = tree.depthOf(sender.served);
     this.#around.travel(sender, standby, () => {
       if (!this.isOpen || standby.life !== this.#lives[1]) return;
       this.#receive(end);
       if (batch === 0) this.#heardAt = this.#around.now;
-      else this.#report();
+      else this.#report(sendersEnd);
     });
   }
 
@@ -99,7 +103,7 @@ export class ReplicationLink<Server extends End> {
     else if (!tree.has(standby.memory, end)) this.#useless = tree.depthOf(end);
   }
 
-  #report(): void {
+  #report(sendersEnd: number): void {
     const { tree } = this.#around;
     const [sender, standby] = [this.#sender, this.#standby];
     const flushed = Math.max(tree.depthOf(standby.data.last), this.#useless);
@@ -109,8 +113,7 @@ export class ReplicationLink<Server extends End> {
       this.#heardAt = this.#around.now;
       this.flushed = Math.max(this.flushed, flushed);
       this.replayed = Math.max(this.replayed, replayed);
-      this.isStreaming ||=
-        standby.isConfirming && flushed >= tree.depthOf(sender.served) - STREAMS_WITHIN;
+      this.isStreaming ||= standby.isConfirming && flushed >= sendersEnd - STREAMS_WITHIN;
       sender.confirm();
     });
   }
