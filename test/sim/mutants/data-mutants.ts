@@ -280,6 +280,13 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     promise: 'no confirmed commit is lost',
   },
   {
+    name: 'a host that has declined is elected again before it has sealed',
+    rule: 'D4',
+    edits: [sealed('report?.sinceDeclined === undefined ||', 'report !== undefined ||')],
+    story: 'two-hosts-decline-in-turn',
+    promise: { mustHold: 'somebody is master at the end' },
+  },
+  {
     name: 'a rolling restart does not wait for a replica of Redis',
     rule: 'D6',
     edits: [

@@ -11,7 +11,7 @@ import { isCatchingUp } from './read-replicas.ts';
 import type { RuleInput } from './rule-input.ts';
 import type { Choice } from './rules.ts';
 import type { SealRequest } from './seal-request.ts';
-import { mayReplicate } from './sealed-data.ts';
+import { mayReplicate, owesSealAfterDecline } from './sealed-data.ts';
 import { describeArrival } from './service-homes.ts';
 
 export interface ObstacleInput extends RuleInput {
@@ -81,6 +81,11 @@ function awaitedData(input: ObstacleInput): Waiting | undefined {
   if (unsure !== undefined) {
     const text = `${unsure.name} has not reported yet whether it replicates its data`;
     return { rule: 'data-awaited', text, until: charter.epoch > 0 ? seal.answersDueAt : NEVER };
+  }
+  const late = electable.find((entry) => owesSealAfterDecline(entry, input));
+  if (late !== undefined) {
+    const text = `${late.name} has not reported yet what is on disk`;
+    return { rule: 'data-awaited', text, until: seal.answersDueAt };
   }
   if (charter.target !== undefined || question.number === 0) return undefined;
   return question.awaited(electable, now);

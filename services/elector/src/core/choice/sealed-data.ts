@@ -169,6 +169,19 @@ export function mayReplicate({ report }: RosterEntry, { charter, seal, now }: Se
 }
 
 /**
+ * D4: whether an election waits for this host's seal, although enough others have sealed. It has declined lately, maybe
+ * because it was elected before its seal and has a later history than those. That could happen again each time.
+ */
+export function owesSealAfterDecline({ report }: RosterEntry, input: SealInput): boolean {
+  const { charter, seal, now } = input;
+  if (report?.sinceDeclined === undefined || now >= seal.answersDueAt) return false;
+  const awaited = charter.inSync.filter(({ commits, end }) => commits !== 'off' && !end);
+  const isOpen = ({ name, replication }: ServiceReport) =>
+    awaited.some(({ service }) => service === name) && replication?.sealed !== seal.number;
+  return seal.number !== undefined && report.services.some(isOpen);
+}
+
+/**
  * Returns why missing data would block a failover if the master died now, as sentences such as "db would wait for b".
  * Empty if it would not.
  */
