@@ -13,8 +13,8 @@ const RELEASE = process.env['KOI_TEST_RELEASE'] || LAST_RELEASE;
 
 export const here = skipIfMissing(test.serial, missingForUpgrades(), missingRelease(RELEASE));
 
-/** The version of the last two releases. */
-export const LAST_VERSION = '0.1.0';
+/** The version that the release's package gets. Its own is also that of the checkout, until the next release. */
+export const LAST_VERSION = '0.1.9';
 
 /** What a host needs to send notifications to itself, by name and by mail. */
 export const RECEIVER_PACKAGES = ['ca-certificates', 'curl', 'dnsmasq-base'];
@@ -32,7 +32,7 @@ test.before('boot, and install PostgreSQL', async (t) => {
   cluster = await GuestCluster.open(presentPackage, [...guestNames, 'd']);
   database = new UpgradeCluster(cluster);
   [lastPackage] = await Promise.all([
-    packRelease(RELEASE, join(cluster.shared, 'last'), '--deb'),
+    packRelease(RELEASE, join(cluster.shared, 'last'), '--deb', '--version', LAST_VERSION),
     database.installServers(...RECEIVER_PACKAGES),
   ]);
   await database.addVersion(NEWEST_HOME);
