@@ -50,7 +50,7 @@ export const TAKEDOWN_MUTANTS: readonly Mutant[] = [
     rule: 'F3',
     edits: [
       byHand('if (service.mayRunByHand) return true;', ''),
-      byHand(" || restarts.failure !== ''", ''),
+      byHand("service.isOptional && restarts.failure !== ''", 'false'),
     ],
     story: 'a-start-by-hand-outlasts-koi-runner',
     promise: 'at most one promoted runner',
@@ -58,8 +58,15 @@ export const TAKEDOWN_MUTANTS: readonly Mutant[] = [
   {
     name: 'a start by hand is expected only in the pause after a failure',
     rule: 'F3',
-    edits: [byHand(" || restarts.failure !== ''", '')],
+    edits: [byHand("service.isOptional && restarts.failure !== ''", 'false')],
     story: 'a-start-by-hand-before-the-next-promotion',
+    promise: 'priorities are honoured',
+  },
+  {
+    name: 'a service that is back as a standby still counts as started by hand',
+    rule: 'F3',
+    edits: [byHand('service.isOptional && ', '')],
+    story: 'a-restarted-standby-is-master-for-a-moment',
     promise: 'priorities are honoured',
   },
   {

@@ -29,8 +29,9 @@ function isDownOnMaster(service: Service): boolean {
   if (promoted || hasData || !BETWEEN_PROMOTIONS.has(state)) return false;
   // A new koi-runner and a restart on request change the stage, but end no start by hand.
   if (service.mayRunByHand) return true;
-  // The stage also ends if the host is briefly told to stop, but the failure lasts until the service is back.
-  const hasFailed = restarts.stage === 'failed' || restarts.failure !== '';
+  // The stage also ends if the host leaves its role. A service without failover may still be down after that, while
+  // any other one has come back as a standby.
+  const hasFailed = restarts.stage === 'failed' || (service.isOptional && restarts.failure !== '');
   return hasFailed || Boolean(probation?.failure) || isFailureHeld;
 }
 
