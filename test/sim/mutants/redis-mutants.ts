@@ -151,6 +151,13 @@ export const REDIS_MUTANTS: readonly Mutant[] = [
     promise: { mustHold: 'at most 3 epochs' },
   },
   {
+    name: 'handovers in vain also count for a host that was not in sync then',
+    rule: 'F9',
+    edits: [declines('this.#handovers.get(host) ?? 0', 'Math.max(0, ...this.#handovers.values())')],
+    story: 'the-host-with-redis-data-joins-last',
+    promise: { mustHold: 'r-b is master at the end' },
+  },
+  {
     name: 'a Redis without its data keeps the other database down',
     rule: 'F9',
     edits: [declines('inSync.length < 2', 'true')],

@@ -11,7 +11,7 @@ import type { Service } from './service.ts';
 /** The pause before the next attempt. Only an attempt shows that the cause has passed. */
 const RETRY_AFTER: Duration = 6_000;
 
-/** If the role has come back after so many handovers in a row, no other host can use it. */
+/** If the role has come back after so many handovers in a row, the standbys of that time cannot use it. */
 const HANDOVERS_MAX = 2;
 
 interface Supervised {
@@ -23,7 +23,8 @@ export class HeldDeclines {
   readonly #supervised: Supervised;
   readonly #say: Say;
   #epoch: number | undefined;
-  #handovers = 0;
+  /** For each standby, the number of handovers in a row in which it could have been elected. */
+  readonly #handovers = new Map<string, number>();
 
   constructor(supervised: Supervised, say: Say) {
     this.#supervised = supervised;
@@ -37,7 +38,7 @@ export class HeldDeclines {
   hold(service: Service, reason: string, role: Role, isRepeated: boolean, now: Instant): boolean {
     if (service.heldDecline === undefined) {
       if (!this.#isWorthHolding(service, role)) return false;
-      if (!isRepeated) this.#handovers = 0;
+      if (!isRepeated) this.#handovers.clear();
       if (!isRepeated && standbysOf(role).length > 0) return false;
       this.#epoch = role.epoch;
       this.#say('warn', `this host stays master without ${service.name}, for its other data`);
@@ -54,7 +55,7 @@ export class HeldDeclines {
       if (role.epoch !== this.#epoch || service.state === 'promoted' || service.failure !== '') {
         service.heldDecline = undefined;
       } else if (!service.promoted && this.#hasSuccessor(role)) {
-        this.#handovers += 1;
+        for (const host of standbysOf(role)) this.#handovers.set(host, this.#handoversTo(host) + 1);
         service.heldDecline = undefined;
         return `${service.name}: ${held.reason}`;
       } else if (now >= (held.retryAt ?? now)) {
@@ -72,9 +73,14 @@ export class HeldDeclines {
   }
 
   #hasSuccessor(role: Role): boolean {
-    if (this.#handovers >= HANDOVERS_MAX) return false;
     const databases = this.#willingDatabases(role);
-    return standbysOf(role).some((host) => followsAll(host, databases, this.#supervised.replicas));
+    return standbysOf(role)
+      .filter((host) => this.#handoversTo(host) < HANDOVERS_MAX)
+      .some((host) => followsAll(host, databases, this.#supervised.replicas));
+  }
+
+  #handoversTo(host: string): number {
+    return this.#handovers.get(host) ?? 0;
   }
 
   #willingDatabases({ inSync }: Role): readonly Service[] {
