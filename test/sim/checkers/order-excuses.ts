@@ -69,8 +69,8 @@ function isInHaste(runner: SimRunner, service: string, action: 'demote' | 'stop'
   if (action === 'demote')
     return isLeaseLost && (inSuspension === 'demoted' || inSuspension === 'needless');
   const hasDatabaseFailed = core.services.some(
-    ({ name, failure, data }) =>
-      failure !== '' && (data !== undefined || runner.scripts.hasAgent(name)),
+    ({ name, failure }) =>
+      failure !== '' && (runner.hasReportedData(name) || runner.scripts.hasAgent(name)),
   );
   return reportOf(runner, service)?.state === 'failing' && (isLeaseLost || hasDatabaseFailed);
 }

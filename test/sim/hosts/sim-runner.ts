@@ -176,6 +176,12 @@ export class SimRunner {
     });
   }
 
+  /** Whether a service has reported data in this boot. A new koi-runner knows that before the service's next status. */
+  hasReportedData(service: string): boolean {
+    const { services = [] } = this.#record ?? {};
+    return services.some(({ definition, hasData }) => definition.name === service && hasData);
+  }
+
   #keep(record: RunnerRecord, feed: (input: Input) => void): void {
     this.#record = record;
     this.host.services.note(this.group, record);
