@@ -6,6 +6,9 @@ export const DIRECTORIES_MAX = 32;
 /** This name at the top of a directory is not copied. It has unfinished files, and displaced ones. */
 export const WORK_DIRECTORY = '.koi-files';
 
+/** In `aside`, this follows the time of the files that a master has written in its last moments. */
+export const LAST_WRITES = '-last';
+
 const STATE_ROOT = '/var/lib/koi-files';
 
 const OF_THE_HOST = "belongs to each host: name the application's own directory";

@@ -3,7 +3,7 @@ import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { ROOT } from '../../../packaging/bundles.ts';
 import { TESTER } from '../cluster/cluster-pki.ts';
-import { DIRECTORY, FilesCluster, missingForFiles } from './files-cluster.ts';
+import { DIRECTORY, FilesCluster, missingForFiles, serviceOn } from './files-cluster.ts';
 
 const here = skipIfMissing(test.serial, missingForFiles());
 let files: FilesCluster;
@@ -78,6 +78,20 @@ here('what somebody changes on the standby is set aside, and copied again', asyn
   t.deepEqual(files.takeAside('b'), ['same:mine', 'stray:mine']);
 });
 
+here('locks and empty files on the standby raise no warning', async (t) => {
+  files.type('b', 'touch .certbot.lock stamp; echo 4711 >worker.pid');
+  await files.untilEqual();
+  t.deepEqual(files.takeAside('b'), []);
+  t.is(files.type('b', `cat ${files.stateOf('b')}/kept/*/"$D"/{stamp,worker.pid}`), '4711\n');
+});
+
+here('a sparse file stays sparse', async (t) => {
+  files.type('a', 'echo start >sparse; truncate -s 50M sparse');
+  await files.untilEqual();
+  t.true(Number(files.type('b', 'stat -c %b sparse')) < 1_000);
+  files.type('a', 'rm sparse');
+});
+
 here("changes arrive although the kernel's queue of events has overflowed", async (t) => {
   const [agent = Number.NaN] = files.processesOf('a', /koi-agent/);
   const events = '$(</proc/sys/fs/inotify/max_queued_events)';
@@ -126,9 +140,18 @@ here('the master answers only runners of its group, and only in its epoch', asyn
   t.regex(answerTo(TESTER, epoch), /needs the role runner/);
 });
 
-here('SQLite is warned of', async (t) => {
-  files.type('a', 'echo picture >Thumbs.db; echo SQLite format 3 >app.db');
-  await t.notThrowsAsync(files.untilCheck('a', 'plain-files', /app\.db.* inconsistent/));
+here('each database, repository and maildir is warned of', async (t) => {
+  files.type('a', 'echo picture >Thumbs.db; echo SQLite format 3 | tee app.db state; : >state-wal');
+  files.type('a', 'git init -q --bare bare; git init -q work; mkdir -p box/{,.Sent/}{cur,new,tmp}');
+  const view = await files.untilCheck(
+    'a',
+    'plain-files',
+    /copies of ("[^"]+",? ){5}can be inconsistent/,
+  );
+  const { text = '' } =
+    serviceOn('a', view)?.checks.find(({ name }) => name === 'plain-files') ?? {};
+  const names = [...text.matchAll(/loads\/([^"]+)"/g)].map(([, name]) => name);
+  t.deepEqual(names.sort(), ['app.db', 'bare', 'box', 'state', 'work/.git']);
 });
 
 here("a further directory is adopted, unless it has a database's files", async (t) => {

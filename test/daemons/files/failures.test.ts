@@ -1,4 +1,5 @@
 // Tests which host's files count after switchovers, failures and administrators' accidents.
+import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
 import { FilesCluster, missingForFiles, serviceOn } from './files-cluster.ts';
@@ -72,8 +73,9 @@ here('a lagging standby gets no switchover, but a failover. The rest is set asid
   open();
   files.cluster.host('a').start();
   await files.untilEqual();
+  t.is(files.type('a', `cat ${files.stateOf('a')}/aside/*-last/"$D"/lost`), 'only a\n');
   t.deepEqual(files.takeAside('a'), ['4:only a', 'lost:only a']);
-  t.is(files.type('a', `cat ${files.stateOf('a')}/superseded/*/"$D"/[56]`), '5\n6\n');
+  t.is(files.type('a', `cat ${files.stateOf('a')}/kept/*/"$D"/[56]`), '5\n6\n');
 });
 
 here('a master without its mount is no source, and gets no copy until it is mounted', async (t) => {
@@ -96,11 +98,13 @@ here('an emptied master empties no standby, until an administrator accepts that'
     'a',
     'sample=$(ls -U | head -1); for n in *; do rm $n; sleep 0.3; done; echo 1 | tee new $sample',
   );
-  await files.untilCheck('b', 'follows', /on a, .* was emptied/);
+  await files.untilCheck('a', 'has-all-files', /was emptied/);
+  await sleep(3_000);
   t.is(files.listingOf('b'), before);
   files.type('a', `touch ${files.stateOf('a')}/accept`);
   await files.untilEqual();
-  t.true(files.takeAside('b').includes('12:12'));
+  t.deepEqual(files.takeAside('b'), []);
+  t.is(files.type('b', `cat ${files.stateOf('b')}/kept/*/"$D"/12`), '12\n');
 });
 
 here('an emptied standby becomes master only by an accepted loss', async (t) => {

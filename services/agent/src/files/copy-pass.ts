@@ -1,62 +1,224 @@
-// Brings one directory of a standby up to date with one answer of the master.
-import { mkdirSync } from 'node:fs';
+// Brings the directories of a standby up to date with one answer of the master. No file goes from any of them before
+// all new names have arrived, since it may have moved.
+import { mkdirSync, type Stats, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { bytesOf } from '@koi/lib/base/raw-path';
-import type { Duration, WallTime } from '@koi/lib/base/time';
+import type { Duration } from '@koi/lib/base/time';
 import { readBootId } from '@koi/lib/loop/uptime';
 import { roomAt } from '@koi/lib/services/spare-room';
 import { syncPath } from '../io/owned-files.ts';
 import type { Changes } from './core/change-log.ts';
-import { parentOf, type RawPath } from './core/paths.ts';
-import { optionsForWork, prepareWork, type Sorting, sortDisplaced } from './displaced-files.ts';
+import type { Shared } from './core/fate.ts';
+import { MANY_FILES } from './core/mark.ts';
+import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
+import { type Earlier, type Sorting, sortDisplaced } from './displaced-files.ts';
 import type { LocalDirectory } from './local-directory.ts';
-import { type OpenDirectory, openDirectory, shown } from './open-directory.ts';
+import { giveWay, openDirectory, shown, statusOf } from './open-directory.ts';
 import { receiveFiles, type Transfer } from './rsync.ts';
-import { syncFileSystem } from './shelves.ts';
+import { clearKept, syncFileSystem } from './shelves.ts';
+import { optionsForWork, prepareWork } from './work-directory.ts';
 
 const CHECKS_ROOM_EVERY: Duration = 50;
 
-/** A renamed file arrives before its old name goes. */
-const RECURSIVE = ['--recursive', '--delete-delay'];
+/** On a full disk, larger files are still replaced by versions up to this size, as when a log was truncated. */
+const SMALL_BYTES = 2 ** 20;
 
-/** In this order. A changed file may have its old size and date. */
-const RUNS = [
-  ['entries', ['--checksum', '--ignore-missing-args']],
-  ['trees', [...RECURSIVE, '--checksum', '--ignore-missing-args']],
-  ['removed', ['--delete-missing-args']],
-] as const;
+/** A changed file may have its old size and date. */
+const LISTED = ['--checksum', '--ignore-missing-args'];
 
 export class NoRoom extends Error {}
 
-export interface Pass extends Omit<Sorting, 'directory'>, Pick<Transfer, 'connect'> {
+export interface Pass extends Omit<Sorting, 'directory' | 'earlier'>, Pick<Transfer, 'connect'> {
   readonly local: LocalDirectory;
   /** That of the cluster's files. */
   readonly token: string;
   readonly changes: Changes;
-  /** Whether it then compares all files, by their sizes and dates. */
+  /** Whether it also compares all files, by their sizes and dates. */
   readonly comparesAll: boolean;
-  /** R5: the master has had whatever was written here up to this time. */
-  readonly shared: WallTime;
+  readonly shared: Shared;
   /** Gets each path that the pass changes. */
   onWritten(path: RawPath): void;
 }
 
-/** R4: when this resolves, the files are on the disk. */
-export async function copyDirectory(pass: Pass): Promise<void> {
-  const { local, signal } = pass;
-  await provideDirectory(local);
-  using top = local.open();
-  const isFirst = local.facts.token !== pass.token;
-  local.isBeingWritten = true;
-  const sort = () => sortDisplaced({ ...pass, directory: local.raw });
-  try {
-    await (isFirst ? copyFirst(pass, top) : copyChanges(pass, top));
-  } catch (error) {
-    signal.throwIfAborted();
-    await sort();
-    throw error;
+/** R4: the files are on the disk when this returns no errors. A failure of one directory holds up no other one's new files. */
+export async function copyDirectories(passes: readonly Pass[]): Promise<readonly unknown[]> {
+  const errors: unknown[] = [];
+  const forEach = async (copies: readonly Copy[], work: (copy: Copy) => Promise<void>) => {
+    const done: Copy[] = [];
+    for (const copy of copies)
+      await work(copy).then(
+        () => done.push(copy),
+        (error) => errors.push(error),
+      );
+    return done;
+  };
+  const begun = await forEach(
+    passes.map((pass) => new Copy(pass)),
+    (copy) => copy.begin(),
+  );
+  await forEach(begun, (copy) => copy.fetch());
+  // Only removals make room.
+  const isFull = errors.some((error) => error instanceof NoRoom);
+  if (errors.length === 0 || isFull) await forEach(begun, (copy) => copy.remove(isFull));
+  const isWhole = errors.length === 0;
+  await forEach(begun, (copy) => copy.end(isWhole, isFull));
+  return errors;
+}
+
+/** The pass of one directory. */
+class Copy {
+  readonly #pass: Pass;
+  #isFirst = false;
+  /** The options and paths of the runs that compare a tree. */
+  #trees: readonly (readonly [options: readonly string[], paths?: readonly RawPath[]])[] = [];
+  /** What the comparisons have found to remove, and to overwrite. */
+  readonly #removed = new Set<RawPath>();
+  readonly #overwritten: RawPath[] = [];
+  readonly #earlier = {
+    changedAt: new Map<RawPath, number>(),
+    directories: new Map<RawPath, Stats>(),
+    isAllGone: false as boolean,
+  } satisfies Earlier;
+  readonly #parents = new Set<RawPath>();
+
+  constructor(pass: Pass) {
+    this.#pass = pass;
   }
-  await sort();
+
+  /** Finds out what has to go. Whatever has moved before that is under its new name when `fetch` looks. */
+  async begin(): Promise<void> {
+    const { local, token, changes, comparesAll, signal } = this.#pass;
+    signal.throwIfAborted();
+    await provideDirectory(local);
+    using top = local.open();
+    this.#isFirst = local.facts.token !== token;
+    local.isBeingWritten = true;
+    if (this.#isFirst) {
+      // A first copy syncs only at its end, which is much quicker. So after a power cut, sizes and dates prove nothing.
+      const unsyncedIn = local.mark?.unsyncedIn || readBootId();
+      await local.markAs(top, { token: '', unsyncedIn });
+      this.#trees = [[unsyncedIn === readBootId() ? [] : ['--checksum']]];
+    } else {
+      this.#trees = [[LISTED, changes.trees], ...(comparesAll ? [[[]] as const] : [])];
+    }
+    for (const [, paths] of this.#trees)
+      await this.#run(
+        ['--dry-run', '--recursive', '--delete', '--existing', '--ignore-missing-args'],
+        paths,
+        signal,
+        (path, isRemoved) => (isRemoved ? this.#removed.add(path) : this.#overwritten.push(path)),
+      );
+    await this.#noteEarlier();
+  }
+
+  async fetch(): Promise<void> {
+    const { local, changes, signal } = this.#pass;
+    using top = local.open();
+    const full = new AbortController();
+    const guarded = AbortSignal.any([signal, full.signal]);
+    // R6: the copy ends before it has filled the disk.
+    const check = () => {
+      try {
+        if (roomAt(top.path) <= 0)
+          throw new NoRoom(`the disk of ${local.facts.path} is nearly full: make room`);
+      } catch (error) {
+        full.abort(error);
+      }
+    };
+    check();
+    using _ = setInterval(check, CHECKS_ROOM_EVERY);
+    if (!this.#isFirst) await this.#change(LISTED, changes.entries, guarded);
+    for (const [options, paths] of this.#trees)
+      await this.#change([...options, '--recursive'], paths, guarded);
+  }
+
+  async remove(isFull: boolean): Promise<void> {
+    const { changes, signal } = this.#pass;
+    const removed = new Set([...changes.removed, ...this.#removed]);
+    const paths = [...removed].filter((path) => !hasAncestor(path, (one) => removed.has(one)));
+    const large = isFull
+      ? [...changes.entries, ...this.#overwritten].filter(
+          (path) => (statusOf(path)?.size ?? 0) > SMALL_BYTES,
+        )
+      : [];
+    const limit = isFull ? [`--max-size=${SMALL_BYTES}`] : [];
+    await this.#change(['--delete-missing-args', ...limit], [...paths, ...large], signal);
+  }
+
+  /** Syncs the copies, and only then sorts what they have displaced. `isWhole`: the pass has had no error. */
+  async end(isWhole: boolean, isFull: boolean): Promise<void> {
+    const { local, token, stateDirectory, signal } = this.#pass;
+    signal.throwIfAborted();
+    using top = local.open();
+    if (this.#isFirst) await syncFileSystem(top.path, signal);
+    for (const parent of this.#parents) {
+      signal.throwIfAborted();
+      using open = openDirectory(parent);
+      if (open !== undefined) await syncPath(open.path);
+    }
+    if (this.#isFirst && isWhole) {
+      // The master refuses this if it has lost its files meanwhile.
+      await this.#run(['--dry-run'], undefined, signal);
+      await local.markAs(top, { token, unsyncedIn: '' });
+    }
+    await sortDisplaced({ ...this.#pass, directory: local.raw, earlier: this.#earlier });
+    if (isFull && statSync(top.path).dev === statusOf(stateDirectory)?.dev)
+      await clearKept(stateDirectory, () => true);
+  }
+
+  /** R5: looks at the files that will be displaced, since that renews their ctime, which no program can set. */
+  async #noteEarlier(): Promise<void> {
+    const { local, changes } = this.#pass;
+    const earlier = this.#earlier;
+    for (const path of [...this.#removed, ...this.#overwritten, ...changes.entries]) {
+      await giveWay();
+      const status = statusOf(path);
+      if (status?.isDirectory() === false) earlier.changedAt.set(path, status.ctimeMs);
+      else if (status && this.#removed.has(path)) earlier.directories.set(path, status);
+    }
+    earlier.isAllGone =
+      this.#removed.size >= MANY_FILES &&
+      !(await local.hasFile((path) => !this.#removed.has(path)));
+  }
+
+  async #change(
+    options: readonly string[],
+    paths: readonly RawPath[] | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { local, shared, onWritten } = this.#pass;
+    if (paths?.length === 0) return;
+    using top = local.open();
+    using work = prepareWork(local.raw, top);
+    const all = [...options, ...optionsForWork(work, shared)];
+    if (this.#isFirst) return await this.#run(all, paths, signal);
+    await this.#run([...all, '--fsync'], paths, signal, (path) => {
+      onWritten(path);
+      this.#parents.add(parentOf(path));
+    });
+  }
+
+  /** Without `paths`, rsync works on the whole directory. */
+  async #run(
+    own: readonly string[],
+    paths: readonly RawPath[] | undefined,
+    signal: AbortSignal,
+    onPath?: (path: RawPath, isRemoved: boolean) => void,
+  ): Promise<void> {
+    const { local, connect } = this.#pass;
+    if (paths?.length === 0) return;
+    using directory = local.open();
+    const options = [
+      ...own,
+      '--force',
+      ...local.patterns.map((pattern) => `--filter=- ${pattern}`),
+    ];
+    const onChanged: Transfer['onChanged'] =
+      onPath && ((name, isRemoved) => name === '.' || onPath(`${local.raw}/${name}`, isRemoved));
+    // Without the dot, rsync would take a name with # for a comment.
+    const list = paths?.map((path) => `.${path.slice(local.raw.length)}`);
+    await receiveFiles({ directory, options, paths: list, connect, onChanged }, signal);
+  }
 }
 
 async function provideDirectory(local: LocalDirectory): Promise<void> {
@@ -71,77 +233,4 @@ async function provideDirectory(local: LocalDirectory): Promise<void> {
     );
   mkdirSync(bytesOf(`${parent.path}/${basename(local.raw)}`), 0o700);
   await local.inspect();
-}
-
-/** It syncs only at its end, which is much quicker. So after a power cut, sizes and dates prove nothing. */
-async function copyFirst(pass: Pass, top: OpenDirectory): Promise<void> {
-  const { local, token, signal } = pass;
-  const unsyncedIn = local.mark?.unsyncedIn || readBootId();
-  await local.markAs(top, { token: '', unsyncedIn });
-  const options = unsyncedIn === readBootId() ? RECURSIVE : [...RECURSIVE, '--checksum'];
-  await whileThereIsRoom(pass, top, (guarded) =>
-    run({ ...pass, shared: 0, signal: guarded }, top, options),
-  );
-  await syncFileSystem(top.path, signal);
-  // The master refuses this if it has lost its files meanwhile.
-  await pass.confirm([]);
-  await local.markAs(top, { token, unsyncedIn: '' });
-}
-
-async function copyChanges(pass: Pass, top: OpenDirectory): Promise<void> {
-  const { local, changes } = pass;
-  const parents = new Set<RawPath>();
-  const onChanged = (name: RawPath) => {
-    if (name === '.') return;
-    pass.onWritten(`${local.raw}/${name}`);
-    parents.add(parentOf(`${local.raw}/${name}`));
-  };
-  await whileThereIsRoom(pass, top, async (signal) => {
-    const copy = (options: readonly string[], paths?: readonly RawPath[]) =>
-      run({ ...pass, signal }, top, [...options, '--fsync'], { paths, onChanged });
-
-    for (const [kind, options] of RUNS) {
-      // Without the dot, rsync would take a name with # for a comment.
-      const paths = changes[kind].map((path) => `.${path.slice(local.raw.length)}`);
-      if (paths.length > 0) await copy(options, paths);
-    }
-    if (pass.comparesAll) await copy(RECURSIVE);
-  });
-  for (const parent of parents) {
-    pass.signal.throwIfAborted();
-    using open = openDirectory(parent);
-    if (open !== undefined) await syncPath(open.path);
-  }
-}
-
-async function run(
-  { local, shared, connect, signal }: Pass,
-  directory: OpenDirectory,
-  own: readonly string[],
-  { paths, onChanged }: Partial<Transfer> = {},
-): Promise<void> {
-  const filters = local.patterns.map((pattern) => `--filter=- ${pattern}`);
-  using work = prepareWork(local.raw, directory);
-  const options = [...own, '--force', ...filters, ...optionsForWork(work, shared)];
-  await receiveFiles({ directory, options, paths, connect, onChanged }, signal);
-}
-
-/** R6: ends the work before it has filled the disk. */
-async function whileThereIsRoom(
-  { local, signal }: Pass,
-  top: OpenDirectory,
-  work: (signal: AbortSignal) => Promise<void>,
-): Promise<void> {
-  const full = new AbortController();
-  const check = () => {
-    try {
-      if (roomAt(top.path) <= 0)
-        throw new NoRoom(`the disk of ${local.facts.path} is nearly full: make room`);
-    } catch (error) {
-      full.abort(error);
-    }
-  };
-  check();
-  using _ = setInterval(check, CHECKS_ROOM_EVERY);
-  await work(AbortSignal.any([signal, full.signal]));
 }

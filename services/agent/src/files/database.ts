@@ -8,6 +8,7 @@ import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import {
   filesStateOf,
+  LAST_WRITES,
   objectionToDirectory,
   objectionToExclude,
   tidyPath,
@@ -16,8 +17,10 @@ import type { Invocation, Master } from '../core/facts/invocation.ts';
 import { FILES_SETTINGS, type FilesSettings } from '../io/agent-settings.ts';
 import { type CallSettings, settingsOf } from '../io/call-settings.ts';
 import type { Agent, Database, Task } from '../io/database.ts';
+import { namesIn } from '../io/owned-files.ts';
 import { now, unlessAborted, waitAtMost } from '../io/waiting.ts';
-import { promotedMark } from './core/mark.ts';
+import type { ForeignChanges } from './core/foreign-changes.ts';
+import { markAfterLoss, promotedMark } from './core/mark.ts';
 import { ASIDE_MAX, describePlan } from './core/reports.ts';
 import type { FilesSnapshot, FilesStep } from './core/snapshot.ts';
 import { sortDisplaced } from './displaced-files.ts';
@@ -28,6 +31,7 @@ import { MasterFiles } from './master-files.ts';
 import { filesBelow } from './open-directory.ts';
 import { unknownAmong } from './owners.ts';
 import { rsyncVersion } from './rsync.ts';
+import { clearKept } from './shelves.ts';
 import { StandbyFiles } from './standby-files.ts';
 import { Transport } from './transport.ts';
 import type { WatchListener } from './tree-watch.ts';
@@ -69,12 +73,16 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   #settings!: FilesSettings;
   #master: MasterFiles | undefined;
   #standby: StandbyFiles | undefined;
+  /** Those of the last time as a standby. They are collected until the promotion. */
+  #foreignChanges: ForeignChanges | undefined;
+  /** The unfit data that the log has named. */
+  #named = new Set<string>();
   /** The work that changes files. There is one at a time. */
   #job = { end: new AbortController(), ended: Promise.resolve() };
   #rsync: string | undefined;
   #fault: string | undefined;
   #checkedAt: Instant = LONG_AGO;
-  #filesAside = 0;
+  #filesAside = { last: 0, other: 0 };
   #looking: Promise<void> | undefined;
 
   constructor(agent: Agent, directory: string) {
@@ -100,7 +108,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     await this.#endJob();
     this.#settings = settings;
     this.#checkedAt = LONG_AGO;
-    const listening = () => this.#master ?? this.#standby?.foreignChanges;
+    const listening = () => this.#master ?? this.#foreignChanges;
     const listener: WatchListener = {
       onChange: (change) => listening()?.onChange(change),
       onUnseen: (doubt) => listening()?.onUnseen(doubt),
@@ -195,7 +203,8 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     try {
       await this.#inspect();
       const isDue = this.#fault !== undefined || now() > this.#checkedAt + CHECKS_HOST_EVERY;
-      if (isDue || this.#filesAside < 10 || !existsSync(this.#aside)) await this.#countAside();
+      const { last, other } = this.#filesAside;
+      if (isDue || last + other < 10 || !existsSync(this.#aside)) await this.#countAside();
       if (isDue) await this.#checkHost();
       this.#fault = undefined;
       // A large tree may still be being read.
@@ -207,18 +216,27 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   }
 
   async #countAside(): Promise<void> {
-    let count = 0;
-    if (existsSync(this.#aside))
-      for await (const _ of filesBelow(rawOf(this.#aside))) if (++count === ASIDE_MAX) break;
-    this.#filesAside = count;
+    const counts = { last: 0, other: 0 };
+    for (const time of namesIn(this.#aside)) {
+      const kind = time.endsWith(LAST_WRITES) ? 'last' : 'other';
+      if (counts[kind] === ASIDE_MAX) continue;
+      for await (const _ of filesBelow(rawOf(`${this.#aside}/${time}`)))
+        if (++counts[kind] === ASIDE_MAX) break;
+    }
+    this.#filesAside = counts;
   }
 
   async #checkHost(): Promise<void> {
     this.#checkedAt = now();
+    await clearKept(this.stateDirectory);
     await this.#transport.listen(this.#settings.port);
     await this.#checkRsync();
     // A standby looks for its missing owners before each pass.
     if (this.#master) {
+      const fragile = new Set(this.directories.flatMap(({ facts }) => facts.fragile));
+      for (const one of [...fragile].filter((name) => !this.#named.has(name)))
+        this.agent.log(`the copy of ${one} can be inconsistent after a power cut`);
+      this.#named = fragile;
       const before = this.marks.mark.unknownOwners;
       const unknownOwners = await unknownAmong(before);
       if (unknownOwners.length < before.length) await this.marks.store({ unknownOwners });
@@ -265,6 +283,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   #follow(master: Master, value: string): void {
     const standby = new StandbyFiles(this, master, value);
     [this.#master, this.#standby] = [undefined, standby];
+    this.#foreignChanges = standby.foreignChanges;
     this.#startJob((signal) =>
       standby.follow(() => this.#transport.dial(master, this.#settings.port, signal), signal),
     );
@@ -273,7 +292,9 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   async #serve(): Promise<void> {
     const { epoch } = this.invocation;
     await this.#endJob();
-    const storing = this.marks.store(promotedMark(this.marks.mark, epoch));
+    const { mark } = this.marks;
+    const isIntact = mark.inherited !== undefined || this.#foreignChanges?.areSuspected === false;
+    const storing = this.marks.store(promotedMark(mark, epoch, isIntact));
     this.#master ??= new MasterFiles(this);
     this.#master.serve(epoch);
     // Nobody can confirm what an interrupted pass has displaced.
@@ -293,7 +314,9 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   async #adopt(path: string, token: string): Promise<void> {
     const directory = this.directories.find(({ facts }) => facts.path === path);
     using open = directory?.open();
-    this.marks.mark = { ...this.marks.mark, adoptedAt: Date.now() };
-    if (open !== undefined) await directory?.markAs(open, { token, unsyncedIn: '' });
+    if (directory === undefined || open === undefined) return;
+    if (this.invocation.action === 'promote') this.marks.mark = markAfterLoss(this.marks.mark);
+    else if (directory.mark !== undefined) this.#master?.accepted.add(directory.raw);
+    await directory.markAs(open, { token, unsyncedIn: '' });
   }
 }

@@ -1,83 +1,52 @@
-// R5: rsync destroys nothing, but moves what it removes or overwrites into a work directory. This file decides which of
-// those files are deleted, and moves the others away.
-import { createHash, randomUUID } from 'node:crypto';
+// R5: empties the work directory. It deletes the displaced files that are spare, and moves the others to a shelf.
+import { createHash } from 'node:crypto';
 import {
+  chmodSync,
+  chownSync,
   constants,
   lstatSync,
   mkdirSync,
   readlinkSync,
-  renameSync,
   type Stats,
-  statSync,
 } from 'node:fs';
-import { mkdir, open, rename, rm, rmdir, unlink } from 'node:fs/promises';
+import { open, rename, rm, rmdir, unlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { bytesOf } from '@koi/lib/base/raw-path';
-import type { Duration, WallTime } from '@koi/lib/base/time';
-import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
+import { NEVER, type WallTime } from '@koi/lib/base/time';
+import { LAST_WRITES, WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 import { namesIn } from '../io/owned-files.ts';
-import { fateOf } from './core/mark.ts';
-import { parentOf, type RawPath } from './core/paths.ts';
-import {
-  filesBelow,
-  type OpenDirectory,
-  openDirectory,
-  shown,
-  statusOf,
-} from './open-directory.ts';
-import { clearShelf, removeIfEmpty, shelve } from './shelves.ts';
-
-/**
- * The directory for rsync's temporary files. By the path of the open directory, a copy would take twice as long. No
- * link leads them astray: rsync does not create this directory, and no other place of root has one of this name.
- */
-const UNFINISHED = 'koi-unfinished';
-
-const KEEPS_SUPERSEDED_FOR: Duration = 7 * 86_400_000;
+import { type Displaced, type Fate, fateOf, isLock, type Shared } from './core/fate.ts';
+import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
+import { filesBelow, openDirectory, shown, statusOf } from './open-directory.ts';
+import { clearKept, removeIfEmpty, shelve } from './shelves.ts';
+import { openWork, sharedIn, UNFINISHED } from './work-directory.ts';
 
 /** So many paths of the greatest length fit into one message. */
 const PATHS_PER_QUESTION = 200;
 
-/**
- * Opens the work directory, if there is one. Nobody else can enter it, so the paths below it can be trusted. If
- * `chown -R` or the like has changed that, it gets another name, and then counts as anybody's files.
- */
-function openWork(directory: RawPath, top: OpenDirectory): OpenDirectory | undefined {
-  const path = `${top.path}/${WORK_DIRECTORY}`;
-  if (statusOf(path) === undefined) return undefined;
-  const work = openDirectory(`${directory}/${WORK_DIRECTORY}`);
-  const status = work && statSync(work.path);
-  if (status && status.uid === process.geteuid?.() && (status.mode & 0o077) === 0) return work;
-  work?.[Symbol.dispose]();
-  renameSync(path, `${path}.${randomUUID()}`);
-  return undefined;
-}
-
-/** Creates and opens the work directory. */
-export function prepareWork(directory: RawPath, top: OpenDirectory): OpenDirectory {
-  mkdirSync(`${top.path}/${WORK_DIRECTORY}`, { recursive: true, mode: 0o700 });
-  const work = openWork(directory, top);
-  if (work !== undefined) return work;
-  throw new Error(`somebody has changed ${WORK_DIRECTORY} in ${shown(directory)}`);
-}
-
-/**
- * Returns the options for one run of rsync. The backup is in the open directory, which the application's user can
- * rename. Its name keeps `shared`, the time for `fateOf`, through a power cut.
- */
-export function optionsForWork({ path }: OpenDirectory, shared: WallTime): readonly string[] {
-  mkdirSync(`${path}/${UNFINISHED}`, { recursive: true });
-  const backup = `${path}/old.${Math.floor(shared)}.${randomUUID()}`;
-  return [`--temp-dir=${WORK_DIRECTORY}/${UNFINISHED}`, '--backup', `--backup-dir=${backup}`];
+/** What a pass has seen just before it displaced the files. */
+export interface Earlier {
+  /** The ctime of each file. */
+  readonly changedAt: ReadonlyMap<RawPath, WallTime>;
+  /** The directories that the master lacks. rsync's backup has only those with a file. */
+  readonly directories: ReadonlyMap<RawPath, Stats>;
+  /** The master has none of the files. It may have been emptied while koi did not look. */
+  readonly isAllGone: boolean;
 }
 
 export interface Sorting {
   readonly directory: RawPath;
-  /** It has the shelves `aside` and `superseded`. */
+  /** It has the shelves `aside` and `kept`. */
   readonly stateDirectory: string;
-  /** When the pass began that has displaced the files. Absent: it is unknown. */
+  /** These and the next ones are absent if the pass was interrupted. */
+  readonly shared?: Shared;
+  readonly earlier?: Earlier;
+  /** When the pass began, and when this host began to follow the present master. */
   readonly begunAt?: WallTime;
-  /** Returns for each path whether only the master has seen it change. */
+  readonly followsSince?: WallTime;
+  /** Whether koi has seen a program of this host change a path. */
+  isForeign?(path: RawPath): boolean;
+  /** Returns for each path whether the master has seen it change. */
   confirm(paths: readonly RawPath[]): Promise<readonly boolean[]>;
   log(text: string): void;
   readonly signal: AbortSignal;
@@ -85,71 +54,140 @@ export interface Sorting {
 
 /** Empties and removes the work directory. rsync must have ended. */
 export async function sortDisplaced(sorting: Sorting): Promise<void> {
-  const { directory, stateDirectory, signal } = sorting;
-  await clearShelf(`${stateDirectory}/superseded`, KEEPS_SUPERSEDED_FOR);
+  const { directory } = sorting;
   using top = openDirectory(directory);
   using work = top && openWork(directory, top);
   if (top === undefined || work === undefined) return;
   await rm(`${work.path}/${UNFINISHED}`, { recursive: true, force: true });
   for (const name of namesIn(work.path)) {
-    const shared = /^old\.(\d+)\.[\w-]+$/.exec(name)?.[1];
-    if (shared !== undefined) await sortBackup(`${work.path}/${name}`, Number(shared), sorting);
+    const named = sharedIn(name);
+    const isOfPass = named?.until === Math.floor(sorting.shared?.until ?? -1);
+    if (named)
+      await sortBackup(`${work.path}/${name}`, (isOfPass && sorting.shared) || named, sorting);
   }
-  for (const name of namesIn(work.path).filter((one) => one.endsWith('.superseded'))) {
-    const files = `${work.path}/${name}`;
-    if (!(await shelve(files, directory, `${stateDirectory}/superseded`, signal)))
-      await rm(files, { recursive: true });
+  for (const name of namesIn(work.path)) {
+    // koi 0.2.0 has said `superseded`.
+    const fate = /^old\..*\.(aside|last|kept|superseded)$/.exec(name)?.[1];
+    if (fate !== undefined) await moveToShelf(`${work.path}/${name}`, fate, sorting);
   }
   if (namesIn(work.path).length === 0) await rmdir(`${top.path}/${WORK_DIRECTORY}`);
 }
 
-async function sortBackup(backup: string, shared: WallTime, sorting: Sorting): Promise<void> {
-  const { directory, stateDirectory, signal } = sorting;
+/** Splits a backup into trees whose names end with a fate. The likeliest fate with a warning gets rsync's own directories. */
+async function sortBackup(backup: string, shared: Shared, sorting: Sorting): Promise<void> {
+  const { directory, signal } = sorting;
+  const usual: Fate = shared.source === 'this-host' ? 'last' : 'aside';
   async function sort(names: readonly RawPath[]): Promise<void> {
     const changed = await sorting.confirm(names.map((name) => `${directory}${name}`));
     for (const [index, name] of names.entries()) {
       signal.throwIfAborted();
-      const [file, superseded] = [`${backup}${name}`, `${backup}.superseded${name}`];
-      const fate = await judge(file, `${directory}${name}`, changed[index] === true);
-      if (fate === 'spare') await unlink(bytesOf(file));
-      if (fate !== 'superseded') continue;
-      await mkdir(bytesOf(parentOf(superseded)), { recursive: true });
-      await rename(bytesOf(file), bytesOf(superseded));
+      const [file, place] = [`${backup}${name}`, `${directory}${name}`];
+      const status = lstatSync(bytesOf(file));
+      const fate = fateOf(
+        {
+          isLater: isLater(place, status, shared, sorting),
+          writer: writerOf(place, status, shared, sorting),
+          isChangedOnMaster: changed[index] === true,
+        },
+        shared,
+      );
+      // A socket or a pipe has no content.
+      const hasContent = status.isFile() || status.isSymbolicLink();
+      if (fate === 'spare' || !hasContent || (await areEqual(file, place, signal)))
+        await unlink(bytesOf(file));
+      else if (isLock(place, status.size)) await moveTo('kept', name);
+      else if (fate !== usual) await moveTo(fate, name);
     }
   }
-  async function judge(file: RawPath, place: RawPath, isConfirmed: boolean) {
-    const status = lstatSync(bytesOf(file));
-    // A socket or a pipe has no content.
-    if (!status.isFile() && !status.isSymbolicLink()) return 'spare';
-    const writtenAt = Math.max(status.mtimeMs, status.birthtimeMs);
-    const next = statusOf(place)?.mtimeMs;
-    const order = status.mtimeMs > (next ?? 0) ? 'earlier' : 'later';
-    const successor = next === undefined ? 'none' : order;
-    const isChangedOnMaster = isConfirmed && !isWrittenHere(status, sorting);
-    const fate = fateOf({ writtenAt, successor, isChangedOnMaster }, shared);
-    return fate === 'spare' || (await areEqual(file, place, signal)) ? 'spare' : fate;
+  async function moveTo(fate: Fate, name: RawPath): Promise<void> {
+    provide(`${backup}.${fate}`, parentOf(name));
+    await rename(bytesOf(`${backup}${name}`), bytesOf(`${backup}.${fate}${name}`));
+  }
+  function provide(tree: string, name: RawPath): void {
+    if (statusOf(`${tree}${name}`) !== undefined) return;
+    if (name !== '') provide(tree, parentOf(name));
+    makeLike(`${tree}${name}`, lstatSync(bytesOf(`${backup}${name}`)));
   }
   const names: RawPath[] = [];
   for await (const file of filesBelow(backup))
     if (names.push(file.slice(backup.length)) === PATHS_PER_QUESTION) await sort(names.splice(0));
   if (names.length > 0) await sort(names);
-  if (await removeIfEmpty(backup)) return;
-  const place = await shelve(backup, directory, `${stateDirectory}/aside`, signal);
+  if (!(await removeIfEmpty(backup))) await rename(backup, `${backup}.${usual}`);
+}
+
+function isLater(
+  path: RawPath,
+  { mtimeMs, birthtimeMs }: Stats,
+  { until }: Shared,
+  { earlier }: Sorting,
+): Displaced['isLater'] {
+  const changedAt = earlier?.changedAt.get(path);
+  if (until === 0 || (changedAt ?? Math.max(mtimeMs, birthtimeMs)) > until) return 'yes';
+  if (hasAncestor(path, (one) => (earlier?.directories.get(one)?.ctimeMs ?? 0) > until))
+    return 'with-directory';
+  return changedAt === undefined || earlier?.isAllGone ? 'maybe' : 'no';
+}
+
+function writerOf(
+  path: RawPath,
+  { mtimeMs, birthtimeMs }: Stats,
+  { source }: Shared,
+  sorting: Sorting,
+): Displaced['writer'] {
+  const { earlier, isForeign, begunAt = NEVER, followsSince = NEVER } = sorting;
+  // During the pass, the events of a program look like rsync's.
+  if (isForeign?.(path) || Math.floor(earlier?.changedAt.get(path) ?? 0) > begunAt)
+    return 'foreign';
+  // A copy has the master's date, which is from before its creation here.
+  if (mtimeMs >= birthtimeMs)
+    return mtimeMs >= begunAt && Math.floor(mtimeMs) <= Date.now() ? 'foreign' : 'unknown';
+  return source === 'same-master' || birthtimeMs >= followsSince ? 'copy' : 'earlier-copy';
+}
+
+function makeLike(path: RawPath, { uid, gid, mode }: Stats): void {
+  mkdirSync(bytesOf(path));
+  chownSync(bytesOf(path), uid, gid);
+  chmodSync(bytesOf(path), mode);
+}
+
+/** Adds the empty directories that lay next to the files of a tree. A maildir or a repository needs them. */
+function addEmptyDirectories(tree: string, { directory, earlier, shared }: Sorting): void {
+  const lacksDirectory = (name: RawPath) => statusOf(`${tree}${name}`)?.isDirectory() !== true;
+  const outermostFirst = [...(earlier?.directories ?? [])].sort(
+    ([one], [other]) => one.length - other.length,
+  );
+  for (const [path, status] of outermostFirst) {
+    const name = path.slice(directory.length);
+    const belongs =
+      earlier?.directories.has(parentOf(path)) || status.ctimeMs > (shared?.until ?? 0);
+    if (belongs && !hasAncestor(name, lacksDirectory) && !statusOf(`${tree}${name}`))
+      makeLike(`${tree}${name}`, status);
+  }
+}
+
+/** Nobody waits for empty files, unless they belong to others. */
+async function hasBytes(tree: string): Promise<boolean> {
+  for await (const file of filesBelow(tree)) if (statusOf(file)?.size) return true;
+  return false;
+}
+
+async function moveToShelf(tree: string, fate: string, sorting: Sorting): Promise<void> {
+  const { directory, stateDirectory, signal } = sorting;
+  if ((fate !== 'aside' && fate !== 'last') || !(await hasBytes(tree))) {
+    if (!(await shelve(tree, directory, `${stateDirectory}/kept`, signal)))
+      await rm(tree, { recursive: true });
+    return;
+  }
+  addEmptyDirectories(tree, sorting);
+  const setAside = () =>
+    shelve(tree, directory, `${stateDirectory}/aside`, signal, fate === 'last' ? LAST_WRITES : '');
+  const place = (await setAside()) ?? (await clearKept(stateDirectory, () => true).then(setAside));
   const work = shown(`${directory}/${WORK_DIRECTORY}`);
   if (place === undefined)
     throw new Error(
       `${stateDirectory} has no room for the files in ${work}: free some, or move them`,
     );
   sorting.log(`files that the master lacks are set aside in ${place}`);
-}
-
-/**
- * Whether a program of this host has written a file during the pass, when its events look like rsync's. A copy has the
- * master's date, which is from before its creation here.
- */
-function isWrittenHere({ mtimeMs, birthtimeMs }: Stats, { begunAt }: Sorting): boolean {
-  if (begunAt === undefined) return false;
-  return mtimeMs >= Math.max(begunAt, birthtimeMs) && Math.floor(mtimeMs) <= Date.now();
 }
 
 /** Whether the file that has taken the place has the same content, as when only their dates differ. */

@@ -3,10 +3,11 @@ import { createHash } from 'node:crypto';
 import { chmodSync, statSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { rawOf } from '@koi/lib/base/raw-path';
-import { type Duration, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
+import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { now } from '../io/waiting.ts';
-import { type DirectoryMark, type Lack, lackOf, SAMPLES } from './core/mark.ts';
+import { type DirectoryMark, type Lack, lackOf, MANY_FILES } from './core/mark.ts';
 import { copiedIn, patternsFor, type RawPath } from './core/paths.ts';
+import { Removals } from './core/removals.ts';
 import type { Directory } from './core/snapshot.ts';
 import type { MarkStore } from './mark-store.ts';
 import {
@@ -19,8 +20,8 @@ import {
 import { TreeWatch, type WatchListener } from './tree-watch.ts';
 import {
   databaseAbove,
+  fragileAt,
   isDatabaseFile,
-  isFragile,
   mountOf,
   objectionToPlace,
   readMounts,
@@ -48,6 +49,7 @@ export class LocalDirectory {
   readonly isCopied: (path: RawPath) => boolean;
   /** While rsync works here, missing files prove nothing. */
   isBeingWritten = false;
+  readonly removals = new Removals();
   readonly #settings: DirectorySettings;
   readonly #marks: MarkStore;
   readonly #listener: WatchListener;
@@ -57,16 +59,26 @@ export class LocalDirectory {
   #mountsReadAt: Instant = LONG_AGO;
   #objection: string | undefined;
   #database: RawPath | undefined;
-  #fragile: RawPath | undefined;
+  readonly #fragile = new Set<RawPath>();
   #inspection: Promise<void> | undefined;
-  #sampleMissedAt: Instant = NEVER;
-  #hasNewFiles = true;
+  /** Whether files may have come or gone since they were counted. */
+  #hasChanged = true;
   #isClosed = false;
 
   constructor(settings: DirectorySettings, marks: MarkStore, listener: WatchListener) {
     this.#settings = settings;
     this.#marks = marks;
-    this.#listener = listener;
+    this.#listener = {
+      onChange: (change) => {
+        this.#hasChanged = true;
+        this.removals.note(change, now());
+        listener.onChange(change);
+      },
+      onUnseen: (doubt) => {
+        this.#hasChanged = true;
+        listener.onUnseen(doubt);
+      },
+    };
     this.raw = rawOf(settings.path);
     this.key = createHash('sha256').update(settings.path).digest('hex').slice(0, 8);
     this.patterns = patternsFor(settings.path, settings.exclude);
@@ -80,7 +92,6 @@ export class LocalDirectory {
   /** What the last `inspect` has found. */
   get facts(): Directory {
     const lack = this.#lack;
-    const fragile = this.#database ?? this.#fragile;
     return {
       path: this.#settings.path,
       key: this.key,
@@ -89,7 +100,7 @@ export class LocalDirectory {
       refusal: this.#refusal,
       files: this.#watch?.files,
       exists: this.#identity !== undefined,
-      fragile: fragile && shown(fragile),
+      fragile: [this.#database ?? [], ...this.#fragile].flat().map(shown),
       unwatched: this.#watch?.failure,
     };
   }
@@ -130,28 +141,30 @@ export class LocalDirectory {
     // On an overlay, the first change gives a directory another identity.
     chmodSync(open.path, statSync(open.path).mode);
     const place = { identity: identityOf(open), mount: mountOf(this.raw, readMounts()) };
-    const storing = this.#marks.storeDirectory(this.raw, {
-      ...state,
-      ...place,
-      ...(await this.#sample()),
-    });
+    const files = await this.#count();
+    const storing = this.#marks.storeDirectory(this.raw, { ...state, ...place, files });
+    this.removals.settle(now());
     await Promise.all([storing, this.inspect()]);
   }
 
-  /** Chooses new samples if there are too few, or if one has been missing for `patience`. */
-  async renewSamples(patience: Duration): Promise<void> {
+  /** R2: takes the present files as those that this directory should have. */
+  async settle(): Promise<void> {
     const { mark } = this;
+    this.removals.settle(now());
+    this.#hasChanged = false;
     if (mark === undefined || this.#lack !== undefined) return;
-    const isWhole = () => mark.samples.every(statusOf);
-    this.#sampleMissedAt = isWhole() ? NEVER : Math.min(this.#sampleMissedAt, now());
-    const isOverdue = now() >= this.#sampleMissedAt + patience;
-    if (!isOverdue && (mark.samples.length === SAMPLES || !this.#hasNewFiles)) return;
-    this.#hasNewFiles = false;
-    const fresh = await this.#sample();
-    const hasGrown = fresh.samples.length > mark.samples.length && isWhole();
-    if (this.mark !== mark || !(isOverdue || hasGrown)) return;
-    this.#sampleMissedAt = NEVER;
-    await this.#marks.storeDirectory(this.raw, { ...mark, ...fresh });
+    const files = await this.#count();
+    // The count is void if it has seen the start of the next series of removals.
+    if (files < mark.files) await this.#watch?.catchUp();
+    if (this.removals.haveBegun || this.mark !== mark || files === mark.files) return;
+    await this.#marks.storeDirectory(this.raw, { ...mark, files });
+  }
+
+  /** Whether it has a file that `counts`. Names at the top that begin with a dot do not, since `rm -r *` leaves them. */
+  async hasFile(counts: (path: RawPath) => boolean): Promise<boolean> {
+    const isVisible = (path: RawPath) => this.isCopied(path) && !path.startsWith(`${this.raw}/.`);
+    for await (const path of filesBelow(this.raw, isVisible)) if (counts(path)) return true;
+    return false;
   }
 
   close(): void {
@@ -188,13 +201,16 @@ export class LocalDirectory {
       this.#mountsReadAt = now();
       this.#objection = objectionToPlace(this.raw, this.isCopied, this.#mounts);
     }
-    if (this.#fragile && !statusOf(this.#fragile)) this.#fragile = undefined;
+    for (const path of this.#fragile) if (!statusOf(path)) this.#fragile.delete(path);
     this.#renewWatch(isOther || (this.#database !== undefined && !statusOf(this.#database)));
     const { mark } = this;
-    if (mark === undefined || this.#lack !== undefined || this.isBeingWritten) return;
-    // This lasts: a directory that is being filled again is not complete either.
-    if ((await this.#isEmptied(mark)) && this.mark === mark)
-      await this.#marks.storeDirectory(this.raw, { ...mark, token: '' });
+    if (mark === undefined || this.#lack !== undefined || this.isBeingWritten || !this.#hasChanged)
+      return;
+    const wasOver = this.removals.areOver(now());
+    if (await this.#isEmptied(mark)) {
+      // This lasts: a directory that is being filled again is not complete either.
+      if (this.mark === mark) await this.#marks.storeDirectory(this.raw, { ...mark, token: '' });
+    } else if (wasOver && this.removals.areOver(now()) && !this.isBeingWritten) await this.settle();
   }
 
   #renewWatch(isOutdated: boolean): void {
@@ -209,33 +225,25 @@ export class LocalDirectory {
     this.#database = databaseAbove(this.raw);
     this.#listener.onUnseen('certain');
     this.#watch = new TreeWatch(this.raw, this.isCopied, this.#listener, (path) => {
-      this.#hasNewFiles = true;
       if (isDatabaseFile(path)) this.#database ??= path;
-      if (this.#fragile === undefined && isFragile(path)) this.#fragile = path;
+      const fragile = fragileAt(path);
+      if (fragile !== undefined) this.#fragile.add(fragile);
     });
   }
 
-  /** Whether all files that were here at the time of the samples have gone. The application may have added new ones. */
-  async #isEmptied({ samples, sampledAt, identity }: DirectoryMark): Promise<boolean> {
+  /** Whether no file is left from before the last series of removals. The application may have added new ones. */
+  async #isEmptied({ files, identity }: DirectoryMark): Promise<boolean> {
     const wasMaster = this.#marks.mark.inherited !== undefined;
-    if (samples.length < (wasMaster ? SAMPLES : 1)) return false;
-    // The application may have made its log or its index again.
-    if (samples.filter(statusOf).length > samples.length / 2) return false;
-    for await (const path of this.#visibleFiles())
-      if ((statusOf(path)?.birthtimeMs ?? NEVER) <= sampledAt) return false;
+    if (files < (wasMaster ? MANY_FILES : 1)) return false;
+    if (await this.hasFile((path) => !this.removals.isNew(path))) return false;
     // It may have been unmounted meanwhile.
     using open = openDirectory(this.raw);
     return open !== undefined && identityOf(open) === identity;
   }
 
-  async #sample(): Promise<Pick<DirectoryMark, 'samples' | 'sampledAt'>> {
-    const [samples, sampledAt] = [[] as RawPath[], Date.now()];
-    for await (const path of this.#visibleFiles()) if (samples.push(path) === SAMPLES) break;
-    return { samples, sampledAt };
-  }
-
-  /** `rm -r *` leaves the names at the top that begin with a dot. */
-  #visibleFiles(): AsyncIterable<RawPath> {
-    return filesBelow(this.raw, (path) => this.isCopied(path) && !path.startsWith(`${this.raw}/.`));
+  async #count(): Promise<number> {
+    let files = 0;
+    await this.hasFile(() => ++files === MANY_FILES);
+    return files;
   }
 }

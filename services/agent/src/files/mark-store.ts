@@ -8,14 +8,19 @@ import { type DirectoryMark, type Mark, NO_MARK } from './core/mark.ts';
 import type { RawPath } from './core/paths.ts';
 
 const ORIGIN = { epoch: v.number(), until: v.number() };
-const DIRECTORY = v.object({
-  token: v.string(),
-  identity: v.string(),
-  mount: v.string(),
-  samples: v.array(v.string()),
-  sampledAt: v.number(),
-  unsyncedIn: v.string(),
-});
+
+// koi 0.2.0 has some files as samples instead of their number.
+const DIRECTORY = v.pipe(
+  v.object({
+    token: v.string(),
+    identity: v.string(),
+    mount: v.string(),
+    files: v.optional(v.number()),
+    samples: v.array(v.string()),
+    unsyncedIn: v.string(),
+  }),
+  v.transform(({ samples, files = samples.length, ...rest }) => ({ ...rest, files })),
+);
 const STORED_MARK = v.pipe(
   v.string(),
   v.parseJson(),
@@ -23,12 +28,21 @@ const STORED_MARK = v.pipe(
     ...ORIGIN,
     number: v.number(),
     copiedAt: v.number(),
-    adoptedAt: v.number(),
+    lineage: v.optional(v.array(v.object({ ...ORIGIN, isProven: v.boolean() })), []),
     unknownOwners: v.array(v.string()),
     inherited: v.optional(v.object(ORIGIN)),
     directories: v.record(v.string(), DIRECTORY),
   }),
 );
+
+/** Adds the fields without which koi 0.2.0 would take the mark for damaged after a downgrade. */
+function textFor(mark: Mark): string {
+  const directories = Object.entries(mark.directories).map(([path, one]) => [
+    path,
+    { ...one, samples: [], sampledAt: 0 },
+  ]);
+  return JSON.stringify({ ...mark, adoptedAt: 0, directories: Object.fromEntries(directories) });
+}
 
 export class MarkStore {
   /** It holds even if the disk does not take it (R6). */
@@ -53,7 +67,7 @@ export class MarkStore {
     this.#writing = this.#writing.then(async () => {
       try {
         mkdirSync(dirname(this.#file), { recursive: true, mode: 0o700 });
-        await replaceLines(this.#file, `${JSON.stringify(this.mark)}\n`);
+        await replaceLines(this.#file, `${textFor(this.mark)}\n`);
         this.failure = undefined;
       } catch (error) {
         this.failure = `koi cannot write ${this.#file}: ${messageOf(error)}`;

@@ -2,15 +2,18 @@
 import { randomUUID } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import type { ListChangesRequest } from '@koi/gen/koi/files/v1/files_service_pb';
+import { messageOf } from '@koi/lib/base/caught-error';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, Instant } from '@koi/lib/base/time';
+import { isWithin } from '@koi/lib/services/file-directories';
 import { ServerError, Status } from 'nice-grpc';
 import { now } from '../io/waiting.ts';
-import { type Change, ChangeLog, REMOVAL } from './core/change-log.ts';
+import { type Change, ChangeLog } from './core/change-log.ts';
 import { ALL } from './core/mark.ts';
 import type { RawPath } from './core/paths.ts';
 import type { Serving, Standby } from './core/snapshot.ts';
-import { tokensIn, whyIncomplete } from './core/value.ts';
+import { tokensIn, whyNotOffered } from './core/value.ts';
+import { syncChanges, syncPaths } from './file-sync.ts';
 import type { HostFiles } from './host-files.ts';
 import { shown } from './open-directory.ts';
 import { ownersNotedIn } from './owners.ts';
@@ -36,14 +39,16 @@ export function refusal(text: string): ServerError {
   return new ServerError(Status.FAILED_PRECONDITION, text);
 }
 
-/** Numbers begin with the time, so that those of the next process are higher. */
+/** Numbers begin with the time, so that those of the next process are higher. Changes up to `synced` are on the disk. */
 function newLog() {
-  return { id: randomUUID(), changes: new ChangeLog(Date.now() * 1_000, now()) };
+  return { id: randomUUID(), changes: new ChangeLog(Date.now() * 1_000, now()), synced: 0 };
 }
 
 export class MasterFiles implements WatchListener {
   /** Undefined after a demotion. The changes are still collected, since this host may be elected again. */
   epoch: number | undefined;
+  /** The directories of which an administrator has said that they are right, although they were emptied or replaced. */
+  readonly accepted = new Set<RawPath>();
   readonly #host: HostFiles;
   readonly #callers = new Map<string, Caller>();
   readonly #news = new EventEmitter();
@@ -52,7 +57,9 @@ export class MasterFiles implements WatchListener {
   /** The list has the writes up to then. */
   #seenUntil: Instant = 0;
   #flushed: number | undefined;
+  #withheld: readonly RawPath[] = [];
   #refreshing: Promise<void> | undefined;
+  #syncing: Promise<unknown> = Promise.resolve();
 
   constructor(host: HostFiles) {
     this.#host = host;
@@ -94,7 +101,7 @@ export class MasterFiles implements WatchListener {
   async flush(): Promise<void> {
     this.#flushed = ALL;
     await this.#catchUp();
-    const hasFiles = this.#obstacle === undefined && this.#host.invocation.value !== '';
+    const hasFiles = this.#withheld.length < tokensIn(this.#host.invocation.value).size;
     this.#flushed = hasFiles ? this.#log.changes.releaseAll(now()) : undefined;
     this.#news.emit('news');
   }
@@ -102,7 +109,13 @@ export class MasterFiles implements WatchListener {
   async listChanges(standby: string, request: ListChangesRequest) {
     const caller = this.#noteCall(standby, request);
     this.#admit(Number(request.epoch));
-    if (request.busy) return {};
+    if (request.busy) {
+      // A long pass also finds the files that are written meanwhile.
+      this.refresh()
+        .then(() => this.#sync())
+        .catch((error) => this.#host.agent.log(messageOf(error)));
+      return {};
+    }
     const hasNews = () => this.#numberOf(request) < this.#log.changes.head;
     while (!hasNews() && now() < caller.calledAt + LISTENS_FOR) {
       const left = caller.calledAt + LISTENS_FOR - now();
@@ -119,10 +132,14 @@ export class MasterFiles implements WatchListener {
 
   async *copy(epoch: number, path: RawPath, input: Chunks): Chunks {
     const directory = this.#host.directories.find(({ raw }) => raw === path);
-    await directory?.inspect();
+    if (directory === undefined) throw refusal(`the master does not offer ${shown(path)}`);
+    await this.#sync();
+    await directory.catchUp();
     this.#admit(epoch);
-    if (directory === undefined || !tokensIn(this.#host.invocation.value).has(directory.key))
-      throw refusal(`the master does not offer ${shown(path)}`);
+    this.#noteWithheld();
+    const { host, value } = this.#host.invocation;
+    const obstacle = whyNotOffered(directory.facts, value);
+    if (obstacle !== undefined) throw refusal(`on ${host}, ${obstacle}`);
     using open = directory.open();
     yield* sendFiles(open, this.#host.owners, input);
   }
@@ -130,42 +147,63 @@ export class MasterFiles implements WatchListener {
   async confirmChanges(epoch: number, paths: readonly RawPath[]): Promise<boolean[]> {
     await this.#catchUp();
     this.#admit(epoch);
-    return paths.map((path) => this.#log.changes.hasChanged(path));
+    const isAccepted = (path: RawPath) => [...this.accepted].some((one) => isWithin(path, one));
+    const changed = paths.map((path) => this.#log.changes.hasChanged(path) || isAccepted(path));
+    // R4: the standby may delete its own versions now.
+    await syncPaths(paths.filter((_, index) => changed[index]));
+    return changed;
+  }
+
+  /** R4: resolves when the changes that standbys have been told of are on this host's disk. */
+  #sync(): Promise<void> {
+    const sync = async () => {
+      const log = this.#log;
+      const { head } = log.changes;
+      if (log.synced < head)
+        await syncChanges(log.changes.since(log.synced), this.#host.directories);
+      log.synced = head;
+    };
+    const syncing = this.#syncing.then(sync, sync);
+    this.#syncing = syncing;
+    return syncing;
   }
 
   async #catchUp(): Promise<void> {
     const begunAt = now();
     for (const directory of this.#host.directories) await directory.catchUp();
-    this.#seenUntil = begunAt;
-    // R2: the removals that have emptied a directory never count as the application's.
-    if (this.#obstacle !== undefined) this.#log = newLog();
+    this.#noteWithheld();
+    if (this.#withheld.length === 0) this.#seenUntil = begunAt;
+  }
+
+  /** R2: leaves out the directories that this host has lost. When one is back, a new list makes all standbys compare. */
+  #noteWithheld(): void {
+    const { directories, invocation } = this.#host;
+    const before = this.#withheld;
+    this.#withheld = directories
+      .filter(
+        ({ key, facts }) =>
+          tokensIn(invocation.value).has(key) && whyNotOffered(facts, invocation.value),
+      )
+      .map(({ raw }) => raw);
+    if (before.some((one) => !this.#withheld.includes(one))) this.#log = newLog();
+    for (const directory of this.#withheld) this.#log.changes.forget(directory);
   }
 
   async #refresh(): Promise<void> {
     await this.#catchUp();
     const { changes } = this.#log;
     const before = changes.head;
-    changes.release(now());
+    const shrinking = this.#host.directories.filter(({ removals }) => removals.areUnderWay(now()));
+    changes.release(
+      now(),
+      shrinking.map(({ raw }) => raw),
+    );
     if (changes.head > before) this.#news.emit('news');
-    // The samples wait as long as the removals, so they show a directory that is being emptied.
-    const patience = changes.isRemoving(now()) ? REMOVAL.longest : REMOVAL.quiet;
-    for (const directory of this.#host.directories) await directory.renewSamples(patience);
-  }
-
-  get #obstacle(): string | undefined {
-    const { value } = this.#host.invocation;
-    const tokens = tokensIn(value);
-    const adopted = this.#host.directories
-      .filter(({ key }) => tokens.has(key))
-      .map(({ facts }) => facts);
-    return whyIncomplete(adopted, value) ?? adopted.find((one) => one.refusal)?.refusal;
   }
 
   #admit(epoch: number): void {
     const { host } = this.#host.invocation;
     if (epoch !== this.epoch) throw refusal(`${host} is not master in epoch ${epoch}`);
-    const obstacle = this.#obstacle;
-    if (obstacle !== undefined) throw refusal(`on ${host}, ${obstacle}`);
   }
 
   /** How far a standby is in the present list. 0: it has none of it. */
@@ -192,7 +230,8 @@ export class MasterFiles implements WatchListener {
     const { id, changes } = this.#log;
     const paths = changes.since(this.#numberOf(caller.request));
     const pendingFor = changes.pendingFor(now());
-    const { epoch = 0, until = 0 } = this.#host.marks.mark.inherited ?? {};
+    const { inherited, lineage } = this.#host.marks.mark;
+    const { epoch = 0, until = 0 } = inherited ?? {};
     caller.offer = { number: changes.head, until: now() - pendingFor };
     return {
       log: id,
@@ -204,7 +243,12 @@ export class MasterFiles implements WatchListener {
       completeUntil: BigInt(
         Math.floor(Date.now() - now() + changes.completeUntil(this.#seenUntil, now())),
       ),
-      adoptedAt: BigInt(this.#host.marks.mark.adoptedAt),
+      withheld: this.#withheld.map(bytesOf),
+      lineage: lineage.map((one) => ({
+        epoch: BigInt(one.epoch),
+        until: BigInt(Math.floor(one.until)),
+        proven: one.isProven,
+      })),
       exclude: [...this.#host.exclude],
       inheritedEpoch: BigInt(epoch),
       inheritedUntil: BigInt(until),

@@ -24,12 +24,16 @@ export function shown(path: RawPath): string {
   return quoted(bytesOf(path).toString(), 200);
 }
 
+export function isGone(error: unknown): boolean {
+  return ['ENOENT', 'ENOTDIR', 'ELOOP'].some((code) => hasCode(error, code));
+}
+
 /** Returns the result of `look`, or undefined if its path does not exist. */
 export function unlessGone<Result>(look: () => Result): Result | undefined {
   try {
     return look();
   } catch (error) {
-    if (['ENOENT', 'ENOTDIR', 'ELOOP'].some((code) => hasCode(error, code))) return undefined;
+    if (isGone(error)) return undefined;
     throw error;
   }
 }

@@ -21,7 +21,7 @@ const ERRORS_MAX = 4_000;
 
 /** R8. Devices, sockets and pipes stay on their host. Times are compared to the nanosecond. */
 const PRESERVING =
-  '--links --hard-links --perms --owner --group --acls --xattrs --times --modify-window=-1'.split(
+  '--sparse --links --hard-links --perms --owner --group --acls --xattrs --times --modify-window=-1'.split(
     ' ',
   );
 
@@ -81,7 +81,7 @@ export interface Transfer {
   /** Passes bytes to the master's `sendFiles`, and returns its answers. */
   connect(input: Chunks, signal: AbortSignal): Chunks;
   /** Gets the relative path of all that rsync changes here. */
-  readonly onChanged: ((path: RawPath) => void) | undefined;
+  readonly onChanged: ((path: RawPath, isRemoved: boolean) => void) | undefined;
 }
 
 /** Copies from the master. When this ends, for whatever reason, none of rsync's processes is left. */
@@ -107,7 +107,7 @@ export async function receiveFiles(transfer: Transfer, signal: AbortSignal): Pro
   streamOf(child, 0).end(bytesOf(paths?.map((path) => `${path}\0`).join('') ?? ''));
   createInterface(streamOf(child, 1).setEncoding('latin1')).on('line', (line) => {
     const path = /^.{11} \/(.*?)\/?$/s.exec(line)?.[1];
-    if (path !== undefined) onChanged?.(unescaped(path));
+    if (path !== undefined) onChanged?.(unescaped(path), line.startsWith('*deleting'));
   });
   streamOf(child, 2).on('data', (text) => {
     errors = `${errors}${text}`.slice(0, ERRORS_MAX);

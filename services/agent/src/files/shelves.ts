@@ -10,6 +10,11 @@ import { outputOf } from '../io/programs.ts';
 import type { RawPath } from './core/paths.ts';
 import { entriesOf, filesBelow, statusOf } from './open-directory.ts';
 
+const KEEPS_FOR: Duration = 7 * 86_400_000;
+
+/** Each delivery to a shelf has a time of its own. */
+let lastTime: WallTime = 0;
+
 /** Removes the directories without any file below them. Returns whether that includes this one. */
 export async function removeIfEmpty(directory: RawPath): Promise<boolean> {
   let isEmpty = true;
@@ -33,8 +38,10 @@ export async function shelve(
   directory: RawPath,
   shelf: string,
   signal: AbortSignal,
+  suffix = '',
 ): Promise<string | undefined> {
-  const top = `${shelf}/${nameOf(Date.now())}`;
+  lastTime = Math.max(Date.now(), lastTime + 1);
+  const top = `${shelf}/${nameOf(lastTime)}${suffix}`;
   const target = `${top}${bytesOf(directory)}`;
   const move = async (from: string) => {
     await mkdir(dirname(target), { recursive: true, mode: 0o700 });
@@ -60,11 +67,20 @@ export async function shelve(
   return target;
 }
 
-/** Deletes what koi has put on a shelf more than `age` ago. */
-export async function clearShelf(shelf: string, age: Duration): Promise<void> {
-  for (const name of namesIn(shelf))
-    if (/^[\d-]+T[\d.]+Z$/.test(name) && name < nameOf(Date.now() - age))
-      await rm(`${shelf}/${name}`, { recursive: true });
+/**
+ * Deletes what koi has kept for a week, and the oldest of the rest for as long as `needsRoom`. Other names than times
+ * stay. koi 0.2.0 has kept such files in `superseded`.
+ */
+export async function clearKept(
+  stateDirectory: string,
+  needsRoom = () => roomAt(stateDirectory) <= 0,
+): Promise<void> {
+  for (const shelf of [`${stateDirectory}/superseded`, `${stateDirectory}/kept`])
+    for (const name of namesIn(shelf)
+      .filter((one) => /^[\d-]+T[\d.]+Z$/.test(one))
+      .toSorted())
+      if (name < nameOf(Date.now() - KEEPS_FOR) || needsRoom())
+        await rm(`${shelf}/${name}`, { recursive: true, force: true });
 }
 
 export async function syncFileSystem(path: string, signal: AbortSignal): Promise<void> {

@@ -3,13 +3,14 @@ import { FilesService, type ListChangesResponse } from '@koi/gen/koi/files/v1/fi
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
-import { type Duration, type Instant, NEVER, type WallTime } from '@koi/lib/base/time';
+import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Connection, RpcClient } from '@koi/lib/rpc/client-connection';
 import type { Master } from '../core/facts/invocation.ts';
 import { now, pause, unlessAborted, within } from '../io/waiting.ts';
-import { copyDirectory, NoRoom, type Pass } from './copy-pass.ts';
+import { copyDirectories, NoRoom, type Pass } from './copy-pass.ts';
+import { ALL_SHARED, NOTHING_SHARED, type Shared, sharedWith } from './core/fate.ts';
 import { ForeignChanges } from './core/foreign-changes.ts';
-import { ALL, sharedUntil } from './core/mark.ts';
+import type { Ancestor } from './core/mark.ts';
 import type { Following } from './core/snapshot.ts';
 import { tokensIn, whyIncomplete } from './core/value.ts';
 import type { HostFiles } from './host-files.ts';
@@ -35,6 +36,18 @@ interface Link {
   readonly signal: AbortSignal;
 }
 
+/** koi 0.2.0 names only one epoch, and does not know whether its files were intact. */
+function lineageIn(answer: ListChangesResponse): readonly Ancestor[] {
+  const inherited = { epoch: answer.inheritedEpoch, until: answer.inheritedUntil, proven: false };
+  return (answer.lineage.length > 0 ? answer.lineage : [inherited]).map(
+    ({ epoch, until, proven }) => ({
+      epoch: Number(epoch),
+      until: Number(until),
+      isProven: proven,
+    }),
+  );
+}
+
 export class StandbyFiles {
   readonly foreignChanges = new ForeignChanges();
   readonly #host: HostFiles;
@@ -42,6 +55,7 @@ export class StandbyFiles {
   readonly #value: string;
   /** The last answer whose changes are on the disk. */
   #copied = { log: '', number: 0n };
+  readonly #followsSince = Date.now();
   #caughtUpAt: Instant;
   #trouble: string | undefined;
   #failedPasses = 0;
@@ -128,8 +142,11 @@ export class StandbyFiles {
       epoch: this.#master.epoch,
       until: Number(completeUntil),
       inherited: undefined,
+      lineage: lineageIn(answer),
     };
-    marks.mark = { ...marks.mark, ...origin, number: Number(number), copiedAt: Date.now() };
+    // R5: what somebody else has written during the pass must count as later than it.
+    const copiedAt = this.foreignChanges.areSuspected ? marks.mark.copiedAt : Date.now();
+    marks.mark = { ...marks.mark, ...origin, number: Number(number), copiedAt };
     if (number !== this.#copied.number) await marks.store();
     if (!wasComplete || this.#copied.log !== log) agent.askStatus();
     this.#copied = { log, number };
@@ -144,20 +161,19 @@ export class StandbyFiles {
       if (!directories.some(({ raw }) => raw === path)) await marks.storeDirectory(path, undefined);
   }
 
-  /** A failure of one directory does not hold up the others. */
   async #copyAll(answer: ListChangesResponse, link: Link): Promise<void> {
     const { foreignChanges } = this;
     const tokens = tokensIn(this.#value);
-    const adopted = this.#host.directories.filter(({ key }) => tokens.has(key));
+    const adopted = this.#host.directories.filter(
+      ({ key, raw }) => tokens.has(key) && !answer.withheld.map(rawOf).includes(raw),
+    );
     for (const local of adopted) await unlessAborted(local.catchUp(), link.signal);
     const begunAt = Date.now();
     const isSuspect = foreignChanges.beginPass() || answer.log !== this.#copied.log;
     // The master's list may be what rsync fails on.
     const isStuck = this.#failedPasses > FAILED_PASSES_MAX;
     const comparesAll = isSuspect || isStuck || answer.everything;
-    const shared = isSuspect ? this.#sharedUntil(answer) : ALL;
-    const errors: unknown[] = [];
-    for (const local of adopted) {
+    const passes = adopted.flatMap((local): Pass | [] => {
       const own = (paths: readonly Uint8Array[]) =>
         isStuck ? [] : paths.map(rawOf).filter(local.isCopied);
       const changes = {
@@ -166,30 +182,42 @@ export class StandbyFiles {
         removed: own(answer.removed),
       };
       const token = tokens.get(local.key) ?? '';
-      if (!comparesAll && local.facts.token === token && Object.values(changes).flat().length === 0)
-        continue;
-      const pass = { ...this.#meansFor(local, link), token, shared, changes, comparesAll, begunAt };
-      await copyDirectory(pass).catch((error) => errors.push(error));
-    }
+      const isComplete = local.facts.token === token;
+      if (!comparesAll && isComplete && Object.values(changes).flat().length === 0) return [];
+      const isBlind = comparesAll && local.facts.unwatched !== undefined;
+      const shared =
+        isComplete && !isSuspect && !isBlind
+          ? ALL_SHARED
+          : this.#sharedOf(local, isComplete, answer);
+      return { ...this.#meansFor(local, link), token, shared, changes, comparesAll, begunAt };
+    });
+    const errors = await copyDirectories(passes);
     await this.#endPass(adopted.filter(({ isBeingWritten }) => isBeingWritten));
     if (errors.length === 0) return;
     foreignChanges.areSuspected ||= isSuspect;
-    throw errors[0];
+    throw errors.find((error) => error instanceof NoRoom) ?? errors[0];
   }
 
-  #sharedUntil({ log, inheritedEpoch, inheritedUntil, adoptedAt }: ListChangesResponse): WallTime {
-    if (log === this.#copied.log) return this.#host.marks.mark.copiedAt;
-    const inherited = { epoch: Number(inheritedEpoch), until: Number(inheritedUntil) };
-    return sharedUntil(this.#host.marks.mark, this.#master.epoch, inherited, Number(adoptedAt));
+  #sharedOf(local: LocalDirectory, isComplete: boolean, answer: ListChangesResponse): Shared {
+    const { mark } = this.#host.marks;
+    if (local.mark === undefined || mark.until < answer.adoptedAt) return NOTHING_SHARED;
+    const shared = sharedWith(mark, this.#master.epoch, lineageIn(answer));
+    if (!isComplete)
+      return {
+        ...shared,
+        until: 0,
+        isProven: false,
+        ...(shared.source === 'last-master' && NOTHING_SHARED),
+      };
+    return { ...shared, isProven: shared.isProven && local.facts.unwatched === undefined };
   }
 
-  /** R2: samples that koi itself has removed are no sign of an emptied directory. */
+  /** R2: what koi itself has removed is no sign of an emptied directory. */
   async #endPass(written: readonly LocalDirectory[]): Promise<void> {
     try {
       for (const local of written) await local.catchUp();
       this.foreignChanges.endPass();
-      const patience = this.foreignChanges.areSuspected ? NEVER : 0;
-      for (const local of written) await local.renewSamples(patience);
+      if (!this.foreignChanges.areSuspected) for (const local of written) await local.settle();
     } finally {
       this.#bytes = 0;
       for (const local of written) local.isBeingWritten = false;
@@ -207,14 +235,13 @@ export class StandbyFiles {
       signal,
       stateDirectory: this.#host.stateDirectory,
       log: (text) => this.#host.agent.log(text),
+      followsSince: this.#followsSince,
+      isForeign: (path) => this.foreignChanges.has(path),
       onWritten: (path) => this.foreignChanges.onWritten(path),
       connect: (input, ended) => this.#connect(local, input, { ...link, signal: ended }),
       confirm: async (paths) => {
         const request = { epoch, paths: paths.map(bytesOf) };
-        const { changed } = await client.confirmChanges(request, { signal });
-        return paths.map(
-          (path, index) => changed[index] === true && !this.foreignChanges.has(path),
-        );
+        return (await client.confirmChanges(request, { signal })).changed;
       },
     };
   }

@@ -65,10 +65,30 @@ export function databaseAbove(path: RawPath): RawPath | undefined {
   return [`${parent}/PG_VERSION`, `${parent}/ibdata1`].find(statusOf) ?? databaseAbove(parent);
 }
 
-/** Whether this is a Git repository or an SQLite database, whose files only fit together at the same moment. */
-export function isFragile(path: RawPath): boolean {
-  if (path.endsWith('.git')) return statusOf(path)?.isDirectory() === true;
-  if (!/\.(db3?|sqlite3?)$/.test(path) || !statusOf(path)?.isFile()) return false;
+/** Directories whose files only fit together at the same moment, by the names that they have. */
+const SIGNATURES = [
+  ['HEAD', 'objects', 'refs'],
+  ['cur', 'new', 'tmp'],
+];
+
+/** Returns the SQLite database, Git repository or maildir that a path is or belongs to, if its name suggests one. */
+export function fragileAt(path: RawPath): RawPath | undefined {
+  const [parent, name] = [parentOf(path), basename(path)];
+  const signature = SIGNATURES.find((names) => names.includes(name));
+  const hasSignature = (directory: RawPath) =>
+    signature?.every((one) => statusOf(`${directory}/${one}`));
+  // The folders of a maildir are maildirs too.
+  if (signature)
+    return hasSignature(parent) && !hasSignature(parentOf(parent)) ? parent : undefined;
+  const database = /^(.*)-(?:wal|shm|journal)$|^(.*\.(?:db3?|sqlite3?|s3db|sqlitedb))$/is
+    .exec(path)
+    ?.slice(1)
+    .find(Boolean);
+  return database !== undefined && isSqlite(database) ? database : undefined;
+}
+
+function isSqlite(path: RawPath): boolean {
+  if (!statusOf(path)?.isFile()) return false;
   using parent = openDirectory(parentOf(path));
   const flags = constants.O_NOFOLLOW | constants.O_NONBLOCK;
   const file =

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file koi/files/v1/files_service.proto.
  */
 export const file_koi_files_v1_files_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvZmlsZXMvdjEvZmlsZXNfc2VydmljZS5wcm90bxIMa29pLmZpbGVzLnYxInEKEkxpc3RDaGFuZ2VzUmVxdWVzdBINCgVlcG9jaBgBIAEoBBILCgNsb2cYAiABKAkSDgoGbnVtYmVyGAMgASgEEhAKCGNvbXBsZXRlGAQgASgIEgwKBGJ1c3kYBSABKAgSDwoHdHJvdWJsZRgGIAEoCSL2AQoTTGlzdENoYW5nZXNSZXNwb25zZRILCgNsb2cYASABKAkSDgoGbnVtYmVyGAIgASgEEhIKCmV2ZXJ5dGhpbmcYAyABKAgSDwoHZW50cmllcxgEIAMoDBINCgV0cmVlcxgFIAMoDBIPCgdyZW1vdmVkGAYgAygMEhYKDmNvbXBsZXRlX3VudGlsGAcgASgEEhcKD2luaGVyaXRlZF9lcG9jaBgIIAEoBBIXCg9pbmhlcml0ZWRfdW50aWwYCSABKAQSDgoGb3duZXJzGAogAygJEhIKCmFkb3B0ZWRfYXQYCyABKAQSDwoHZXhjbHVkZRgMIAMoCSI9CgtDb3B5UmVxdWVzdBINCgVlcG9jaBgBIAEoBBIRCglkaXJlY3RvcnkYAiABKAwSDAoEZGF0YRgDIAEoDCIcCgxDb3B5UmVzcG9uc2USDAoEZGF0YRgBIAEoDCI1ChVDb25maXJtQ2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSDQoFcGF0aHMYAiADKAwiKQoWQ29uZmlybUNoYW5nZXNSZXNwb25zZRIPCgdjaGFuZ2VkGAEgAygIMoICCgxGaWxlc1NlcnZpY2USUgoLTGlzdENoYW5nZXMSIC5rb2kuZmlsZXMudjEuTGlzdENoYW5nZXNSZXF1ZXN0GiEua29pLmZpbGVzLnYxLkxpc3RDaGFuZ2VzUmVzcG9uc2USQQoEQ29weRIZLmtvaS5maWxlcy52MS5Db3B5UmVxdWVzdBoaLmtvaS5maWxlcy52MS5Db3B5UmVzcG9uc2UoATABElsKDkNvbmZpcm1DaGFuZ2VzEiMua29pLmZpbGVzLnYxLkNvbmZpcm1DaGFuZ2VzUmVxdWVzdBokLmtvaS5maWxlcy52MS5Db25maXJtQ2hhbmdlc1Jlc3BvbnNlYgZwcm90bzM");
+  fileDesc("CiBrb2kvZmlsZXMvdjEvZmlsZXNfc2VydmljZS5wcm90bxIMa29pLmZpbGVzLnYxInEKEkxpc3RDaGFuZ2VzUmVxdWVzdBINCgVlcG9jaBgBIAEoBBILCgNsb2cYAiABKAkSDgoGbnVtYmVyGAMgASgEEhAKCGNvbXBsZXRlGAQgASgIEgwKBGJ1c3kYBSABKAgSDwoHdHJvdWJsZRgGIAEoCSKxAgoTTGlzdENoYW5nZXNSZXNwb25zZRILCgNsb2cYASABKAkSDgoGbnVtYmVyGAIgASgEEhIKCmV2ZXJ5dGhpbmcYAyABKAgSDwoHZW50cmllcxgEIAMoDBINCgV0cmVlcxgFIAMoDBIPCgdyZW1vdmVkGAYgAygMEhYKDmNvbXBsZXRlX3VudGlsGAcgASgEEhcKD2luaGVyaXRlZF9lcG9jaBgIIAEoBBIXCg9pbmhlcml0ZWRfdW50aWwYCSABKAQSDgoGb3duZXJzGAogAygJEhIKCmFkb3B0ZWRfYXQYCyABKAQSDwoHZXhjbHVkZRgMIAMoCRIQCgh3aXRoaGVsZBgNIAMoDBInCgdsaW5lYWdlGA4gAygLMhYua29pLmZpbGVzLnYxLkFuY2VzdG9yIjgKCEFuY2VzdG9yEg0KBWVwb2NoGAEgASgEEg0KBXVudGlsGAIgASgEEg4KBnByb3ZlbhgDIAEoCCI9CgtDb3B5UmVxdWVzdBINCgVlcG9jaBgBIAEoBBIRCglkaXJlY3RvcnkYAiABKAwSDAoEZGF0YRgDIAEoDCIcCgxDb3B5UmVzcG9uc2USDAoEZGF0YRgBIAEoDCI1ChVDb25maXJtQ2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSDQoFcGF0aHMYAiADKAwiKQoWQ29uZmlybUNoYW5nZXNSZXNwb25zZRIPCgdjaGFuZ2VkGAEgAygIMoICCgxGaWxlc1NlcnZpY2USUgoLTGlzdENoYW5nZXMSIC5rb2kuZmlsZXMudjEuTGlzdENoYW5nZXNSZXF1ZXN0GiEua29pLmZpbGVzLnYxLkxpc3RDaGFuZ2VzUmVzcG9uc2USQQoEQ29weRIZLmtvaS5maWxlcy52MS5Db3B5UmVxdWVzdBoaLmtvaS5maWxlcy52MS5Db3B5UmVzcG9uc2UoATABElsKDkNvbmZpcm1DaGFuZ2VzEiMua29pLmZpbGVzLnYxLkNvbmZpcm1DaGFuZ2VzUmVxdWVzdBokLmtvaS5maWxlcy52MS5Db25maXJtQ2hhbmdlc1Jlc3BvbnNlYgZwcm90bzM");
 
 /**
  * The state of a standby.
@@ -147,7 +147,7 @@ export type ListChangesResponse = Message<"koi.files.v1.ListChangesResponse"> & 
   owners: string[];
 
   /**
-   * When the master last declared a directory complete, by its clock. It may lack any file of an older copy.
+   * Only from koi 0.2.0: when the master last declared a directory complete, by its clock. It may lack any file of an older copy.
    *
    * @generated from field: uint64 adopted_at = 11;
    */
@@ -159,6 +159,20 @@ export type ListChangesResponse = Message<"koi.files.v1.ListChangesResponse"> & 
    * @generated from field: repeated string exclude = 12;
    */
   exclude: string[];
+
+  /**
+   * The directories that the master has lost, or refuses. The standby leaves its own copies of them as they are.
+   *
+   * @generated from field: repeated bytes withheld = 13;
+   */
+  withheld: Uint8Array[];
+
+  /**
+   * The epochs from which the master's files descend, the latest first. Empty: the master has koi 0.2.0.
+   *
+   * @generated from field: repeated koi.files.v1.Ancestor lineage = 14;
+   */
+  lineage: Ancestor[];
 };
 
 /**
@@ -167,6 +181,41 @@ export type ListChangesResponse = Message<"koi.files.v1.ListChangesResponse"> & 
  */
 export const ListChangesResponseSchema: GenMessage<ListChangesResponse> = /*@__PURE__*/
   messageDesc(file_koi_files_v1_files_service, 1);
+
+/**
+ * An earlier epoch from which the master's files descend.
+ *
+ * @generated from message koi.files.v1.Ancestor
+ */
+export type Ancestor = Message<"koi.files.v1.Ancestor"> & {
+  /**
+   * That epoch.
+   *
+   * @generated from field: uint64 epoch = 1;
+   */
+  epoch: bigint;
+
+  /**
+   * The `complete_until` of the files that its successor had.
+   *
+   * @generated from field: uint64 until = 2;
+   */
+  until: bigint;
+
+  /**
+   * Whether each master since then was known to have all of those at its promotion.
+   *
+   * @generated from field: bool proven = 3;
+   */
+  proven: boolean;
+};
+
+/**
+ * Describes the message koi.files.v1.Ancestor.
+ * Use `create(AncestorSchema)` to create a new message.
+ */
+export const AncestorSchema: GenMessage<Ancestor> = /*@__PURE__*/
+  messageDesc(file_koi_files_v1_files_service, 2);
 
 /**
  * A message of the standby's rsync.
@@ -201,7 +250,7 @@ export type CopyRequest = Message<"koi.files.v1.CopyRequest"> & {
  * Use `create(CopyRequestSchema)` to create a new message.
  */
 export const CopyRequestSchema: GenMessage<CopyRequest> = /*@__PURE__*/
-  messageDesc(file_koi_files_v1_files_service, 2);
+  messageDesc(file_koi_files_v1_files_service, 3);
 
 /**
  * A message of the master's rsync.
@@ -222,7 +271,7 @@ export type CopyResponse = Message<"koi.files.v1.CopyResponse"> & {
  * Use `create(CopyResponseSchema)` to create a new message.
  */
 export const CopyResponseSchema: GenMessage<CopyResponse> = /*@__PURE__*/
-  messageDesc(file_koi_files_v1_files_service, 3);
+  messageDesc(file_koi_files_v1_files_service, 4);
 
 /**
  * Files that a copy has displaced on the standby.
@@ -250,7 +299,7 @@ export type ConfirmChangesRequest = Message<"koi.files.v1.ConfirmChangesRequest"
  * Use `create(ConfirmChangesRequestSchema)` to create a new message.
  */
 export const ConfirmChangesRequestSchema: GenMessage<ConfirmChangesRequest> = /*@__PURE__*/
-  messageDesc(file_koi_files_v1_files_service, 4);
+  messageDesc(file_koi_files_v1_files_service, 5);
 
 /**
  * The master's knowledge of those files.
@@ -271,10 +320,10 @@ export type ConfirmChangesResponse = Message<"koi.files.v1.ConfirmChangesRespons
  * Use `create(ConfirmChangesResponseSchema)` to create a new message.
  */
 export const ConfirmChangesResponseSchema: GenMessage<ConfirmChangesResponse> = /*@__PURE__*/
-  messageDesc(file_koi_files_v1_files_service, 5);
+  messageDesc(file_koi_files_v1_files_service, 6);
 
 /**
- * The master answers only the cluster's runners, only in its present epoch, and only while its own copy is complete.
+ * The master answers only the cluster's runners, and only in its present epoch. It lets them copy only its complete directories.
  * Otherwise a call fails with PERMISSION_DENIED or FAILED_PRECONDITION. No call changes a file of the master.
  *
  * @generated from service koi.files.v1.FilesService
@@ -291,7 +340,7 @@ export const FilesService: GenService<{
     output: typeof ListChangesResponseSchema;
   },
   /**
-   * Connects the standby's rsync to an rsync daemon that can read one directory.
+   * Connects the standby's rsync to an rsync daemon that can read one directory. The master first syncs the changes that it has listed.
    *
    * @generated from rpc koi.files.v1.FilesService.Copy
    */
@@ -301,7 +350,7 @@ export const FilesService: GenService<{
     output: typeof CopyResponseSchema;
   },
   /**
-   * Asks which files the master has seen being changed or removed. A standby deletes no others.
+   * Asks which files the master has seen being changed or removed. Those changes are then on its disk, and a standby deletes no other files at once.
    *
    * @generated from rpc koi.files.v1.FilesService.ConfirmChanges
    */

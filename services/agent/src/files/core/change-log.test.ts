@@ -15,8 +15,8 @@ function logOf(...changes: readonly Change[]): ChangeLog {
   return log;
 }
 
-function offeredAt(log: ChangeLog, now: number) {
-  log.release(now);
+function offeredAt(log: ChangeLog, now: number, shrinking: readonly string[] = []) {
+  log.release(now, shrinking);
   return log.since(FIRST);
 }
 
@@ -51,12 +51,44 @@ test('an answer claims no write that is pending or unseen', (t) => {
   t.is(log.completeUntil(20_000, 20_000), 7_200);
 });
 
-test('steady renames hold no removal back', (t) => {
-  const log = logOf(removed('/d/deleted'));
-  log.note(removed('/d/unread'), 1_000);
-  log.note({ ...written('/d/read'), isNew: true }, 1_000);
-  t.deepEqual(offeredAt(log, 1_500)?.removed, ['/d/deleted']);
-  t.is(log.pendingFor(1_500), 500);
+/** Returns the seconds in which a file is offered that is written each second, with the sizes that `sizeAt` gives. */
+function secondsOfCopies(sizeAt: (second: number) => number, isNew = false): readonly number[] {
+  const log = logOf();
+  return Array.from({ length: 25 }, (_, second) => second).filter((second) => {
+    const before = log.head;
+    log.note({ ...written('/d/log'), bytes: sizeAt(second), isNew }, second * 1_000);
+    log.release(second * 1_000 + 600);
+    return log.head > before;
+  });
+}
+
+test('a growing or large file that is changed in place is offered once in 10 s', (t) => {
+  t.deepEqual(
+    secondsOfCopies((second) => second),
+    [0, 10, 20],
+  );
+  t.deepEqual(
+    secondsOfCopies(() => 50e6),
+    [0, 10, 20],
+  );
+  t.is(secondsOfCopies(() => 7).length, 25);
+  t.is(secondsOfCopies((second) => second, true).length, 25);
+});
+
+test('the end of an upload that has stalled does not wait', (t) => {
+  const log = logOf({ ...written('/d/a'), isNew: true });
+  log.release(500);
+  const before = log.head;
+  log.note({ ...written('/d/a'), bytes: 50e6 }, 1_000);
+  log.release(1_500);
+  t.deepEqual(log.since(before)?.entries, ['/d/a']);
+});
+
+test('the changes of an emptied directory are forgotten, and those of others stay', (t) => {
+  const log = logOf(removed('/d/a'), written('/data/a'));
+  log.forget('/d');
+  t.deepEqual(offeredAt(log, 2_000), { ...NONE, entries: ['/data/a'] });
+  t.false(log.hasChanged('/d/a'));
 });
 
 test('a lock file that comes and goes causes no growing lag', (t) => {
@@ -69,12 +101,14 @@ test('a lock file that comes and goes causes no growing lag', (t) => {
   }
 });
 
-test('removals and comparisons wait while files go, and new files do not', (t) => {
-  const log = logOf(removed('/d/first'), written('/d/new'));
-  log.note(removed('/d/next'), 4_000);
-  log.note({ ...removed('/d/temporary'), isTransient: true }, 5_000);
+test('removals in a shrinking directory and comparisons wait, and other changes do not', (t) => {
+  const log = logOf(removed('/d/first'), written('/d/new'), removed('/e/other'));
   log.noteUnseen('certain', 4_000);
-  t.deepEqual(offeredAt(log, 5_000), { ...NONE, entries: ['/d/new'] });
+  t.deepEqual(offeredAt(log, 5_000, ['/d']), {
+    ...NONE,
+    entries: ['/d/new'],
+    removed: ['/e/other'],
+  });
   t.is(offeredAt(log, 5_500), undefined);
 });
 

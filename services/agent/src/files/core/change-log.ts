@@ -1,5 +1,6 @@
 // The master's list of changed paths. A change is pending at first, and gets a number when standbys should copy it.
-import { type Duration, earliest, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
+import { type Duration, earliest, type Instant, NEVER } from '@koi/lib/base/time';
+import { isWithin } from '@koi/lib/services/file-directories';
 import { hasAncestor, type RawPath } from './paths.ts';
 
 export interface Change {
@@ -27,15 +28,19 @@ interface Pending extends Change {
   readonly goneAt: Instant;
 }
 
+interface Numbered extends Change {
+  readonly number: number;
+  readonly at: Instant;
+}
+
 /** A file is copied when nobody has written it for a moment, and one that is written all the time now and then. */
 const WRITE = { quiet: 500, longest: 10_000 };
 
 /** R2: removals wait while more follow, so that an emptied directory is noticed before standbys follow it. */
 export const REMOVAL = { quiet: 1_500, longest: 60_000 };
 
-/** In ordinary use, names also come. That ends the wait, however many have gone before. */
-const REMOVALS_PER_NEW_NAME = 2;
-const SHRINKING_MAX = 100;
+/** From this size on, a file costs as much as a log if it is changed again and again. */
+const LARGE_BYTES = 2 ** 20;
 
 /** The time between a write and its entry here, even on a busy host. */
 const NOTICED_WITHIN: Duration = 2_000;
@@ -62,22 +67,25 @@ function quietSince(change: Pending): Instant {
   return change.kind === 'nothing' && !change.wasDirectory ? change.goneAt : change.lastAt;
 }
 
+/** Whether a file that grows, or is large, is changed in place once more. Each copy of it writes all of it again. */
+function isCostlyEdit(change: Pending, last: Numbered): boolean {
+  if ([change, last].some(({ kind, isNew }) => kind !== 'file' || isNew)) return false;
+  return change.bytes > last.bytes || change.bytes >= LARGE_BYTES;
+}
+
 export class ChangeLog {
   /** The number of the last change. */
   head: number;
   /** A standby with a lower number has to compare all files. */
   #floor: number;
   #floorAt: Instant;
-  /** The recent removals that no new names outweigh. */
-  #shrinking = 0;
-  /** When a file was last removed, and when there was last a pause in the removals. */
-  #removedAt: Instant = LONG_AGO;
+  /** When there was last a pause in the removals. */
   #calmAt: Instant;
   #doubt: 'none' | 'slight' | 'certain' = 'none';
   #doubtedSince: Instant = NEVER;
   readonly #pending = new Map<RawPath, Pending>();
   /** In the order of the numbers. */
-  readonly #numbered = new Map<RawPath, Change & { readonly number: number }>();
+  readonly #numbered = new Map<RawPath, Numbered>();
 
   constructor(first: number, now: Instant) {
     this.head = first;
@@ -95,16 +103,10 @@ export class ChangeLog {
     const wasDirectory = change.wasDirectory || before?.wasDirectory === true;
     const firstAt = before?.firstAt ?? now;
     const isMoved = change.isMoved === true || before?.isMoved === true;
-    const isTemporary = change.isTransient || (before?.kind === 'file' && !isMoved);
-    if (change.wasDirectory || (removes(change) && !isTemporary)) {
-      this.#shrinking = Math.min(SHRINKING_MAX, (this.isRemoving(now) ? this.#shrinking : 0) + 1);
-      this.#removedAt = now;
-    } else if (change.isNew) {
-      this.#shrinking = Math.max(0, this.#shrinking - REMOVALS_PER_NEW_NAME);
-    }
+    const isNew = change.isNew === true || before?.isNew === true;
     const goneAt = earliest(before?.goneAt ?? NEVER, removes(change) ? now : NEVER);
     const times = { firstAt, lastAt: now, goneAt };
-    this.#pending.set(change.path, { ...change, wasDirectory, isMoved, ...times });
+    this.#pending.set(change.path, { ...change, wasDirectory, isMoved, isNew, ...times });
     if (dropOldest(this.#pending).length > 0) this.noteUnseen('certain', now);
   }
 
@@ -114,18 +116,23 @@ export class ChangeLog {
     if (this.#doubt !== 'certain') this.#doubt = doubt;
   }
 
-  /** Whether files have been going until a moment ago, and few have come. */
-  isRemoving(now: Instant): boolean {
-    return this.#shrinking > 0 && now < this.#removedAt + REMOVAL.quiet;
+  /** R2: forgets the changes in a directory, so that the removals that have emptied it never count as the application's. */
+  forget(directory: RawPath): void {
+    for (const changes of [this.#pending, this.#numbered])
+      for (const path of changes.keys()) if (isWithin(path, directory)) changes.delete(path);
   }
 
-  /** Numbers the changes that have waited long enough. */
-  release(now: Instant): void {
-    const isRemoving = this.isRemoving(now);
+  /** Numbers the changes that have waited long enough. `shrinking`: the directories that may be being emptied. */
+  release(now: Instant, shrinking: readonly RawPath[] = []): void {
+    const isRemoving = shrinking.length > 0;
     for (const change of this.#pending.values()) {
       const { quiet, longest } = removes(change) ? REMOVAL : WRITE;
-      const isQuiet = now >= quietSince(change) + quiet && !(removes(change) && isRemoving);
-      if (isQuiet || now >= change.firstAt + longest) this.#number(change);
+      const last = this.#numbered.get(change.path);
+      const isHeld = removes(change)
+        ? shrinking.some((directory) => isWithin(change.path, directory))
+        : last !== undefined && isCostlyEdit(change, last) && now < last.at + longest;
+      const isQuiet = now >= quietSince(change) + quiet && !isHeld;
+      if (isQuiet || now >= change.firstAt + longest) this.#number(change, now);
     }
     const pause = { none: COMPARES.every, slight: COMPARES.inDoubt, certain: 0 }[this.#doubt];
     if (!isRemoving) this.#calmAt = now;
@@ -136,7 +143,7 @@ export class ChangeLog {
 
   /** R3: numbers all changes. Returns a new number: a standby that reports it has copied after this call. */
   releaseAll(now: Instant): number {
-    for (const change of this.#pending.values()) this.#number(change);
+    for (const change of this.#pending.values()) this.#number(change, now);
     if (this.#doubt !== 'none') this.#demandComparison(now);
     this.head += 1;
     return this.head;
@@ -196,13 +203,13 @@ export class ChangeLog {
     return [...this.#numbered.values()].filter((change) => change.number > number);
   }
 
-  #number({ path, kind, bytes, ...change }: Change): void {
+  #number({ path, kind, bytes, isNew = false, ...change }: Change, at: Instant): void {
     // A standby may not have heard yet that the directory has gone.
     const wasDirectory = change.wasDirectory || this.#numbered.get(path)?.wasDirectory === true;
     this.head += 1;
     this.#pending.delete(path);
     this.#numbered.delete(path);
-    this.#numbered.set(path, { path, kind, bytes, wasDirectory, number: this.head });
+    this.#numbered.set(path, { path, kind, bytes, wasDirectory, isNew, number: this.head, at });
     this.#floor = Math.max(this.#floor, dropOldest(this.#numbered).at(-1)?.number ?? 0);
   }
 

@@ -16,7 +16,7 @@ const DIRECTORY: Directory = {
   refusal: undefined,
   files: 9,
   exists: true,
-  fragile: undefined,
+  fragile: [],
   unwatched: undefined,
 };
 const IDLE: FilesSnapshot = {
@@ -28,7 +28,7 @@ const IDLE: FilesSnapshot = {
   outdatedRsync: undefined,
   service: 'files',
   stateDirectory: '/state',
-  filesAside: 0,
+  filesAside: { last: 0, other: 0 },
   isAccepted: false,
   successor: '',
   needed: undefined,

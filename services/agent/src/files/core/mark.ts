@@ -1,5 +1,4 @@
-// What a host records about its files, and what follows from that: whether a copy is complete (R2), and which displaced
-// files are spare (R5).
+// What a host records about its files: whether each directory is a complete copy (R2), and where they come from (R5).
 import type { WallTime } from '@koi/lib/base/time';
 import type { RawPath } from './paths.ts';
 
@@ -9,6 +8,12 @@ export interface Origin {
   readonly until: WallTime;
 }
 
+/** An earlier epoch from which these files descend. */
+export interface Ancestor extends Origin {
+  /** Whether each master since then was known to have all of them at its promotion. */
+  readonly isProven: boolean;
+}
+
 export interface DirectoryMark {
   /** Names the cluster's files, of which this is a complete copy. Empty: it is none. */
   readonly token: string;
@@ -16,9 +21,8 @@ export interface DirectoryMark {
   readonly identity: string;
   /** Where its file system is mounted. */
   readonly mount: RawPath;
-  /** Some files that it had at `sampledAt`. */
-  readonly samples: readonly RawPath[];
-  readonly sampledAt: WallTime;
+  /** How many files it had when it was last at rest, counted up to `MANY_FILES`. */
+  readonly files: number;
   /** The boot in which a first copy has written files without syncing them. Empty: all are on disk. */
   readonly unsyncedIn: string;
 }
@@ -26,12 +30,12 @@ export interface DirectoryMark {
 export interface Mark extends Origin {
   /** The number of the last change that this host has of that epoch. */
   readonly number: number;
-  /** When the last pass ended here, or the last time as master, by this host's clock. */
+  /** When the last pass ended that left no doubt, or the last time as master, by this host's clock. */
   readonly copiedAt: WallTime;
   /** Only if this host was the master of that epoch: what it had at its promotion. */
   readonly inherited?: Origin | undefined;
-  /** When this host last declared a directory complete. */
-  readonly adoptedAt: WallTime;
+  /** The latest epoch comes first. */
+  readonly lineage: readonly Ancestor[];
   /** The owners of the master's files that this host lacks, such as "passwd:www-data". */
   readonly unknownOwners: readonly string[];
   readonly directories: Readonly<Record<RawPath, DirectoryMark>>;
@@ -42,23 +46,34 @@ export const NO_MARK: Mark = {
   until: 0,
   number: 0,
   copiedAt: 0,
-  adoptedAt: 0,
+  lineage: [],
   unknownOwners: [],
   directories: {},
 };
 
 /** With fewer files than this, the removal of all of them on the master is an ordinary deletion. */
-export const SAMPLES = 5;
+export const MANY_FILES = 5;
+
+const ANCESTORS_MAX = 50;
 
 /** Stands for all changes, or all times. */
 export const ALL = Number.MAX_SAFE_INTEGER;
 
-/** Returns the mark of a host that becomes master. */
-export function promotedMark(mark: Mark, epoch: number): Mark {
+/** Returns the mark of a host that becomes master. `isIntact`: nobody else has changed its files since its last pass. */
+export function promotedMark(mark: Mark, epoch: number, isIntact = true): Mark {
   if (isMasterIn(mark, epoch)) return mark;
   // A master that has lost power may have lost files too. Its `copiedAt` is then from before its epoch.
   const inherited = { epoch: mark.epoch, until: mark.inherited ? mark.copiedAt : mark.until };
-  return { ...mark, epoch, number: ALL, inherited };
+  const lineage = [{ ...inherited, isProven: true }, ...mark.lineage]
+    .slice(0, ANCESTORS_MAX)
+    .map((one) => ({ ...one, isProven: one.isProven && isIntact }));
+  return { ...mark, epoch, number: ALL, inherited, lineage };
+}
+
+/** Returns the mark of a host that may lack any file, but has to become master. */
+export function markAfterLoss(mark: Mark): Mark {
+  const lineage = mark.lineage.map((one) => ({ ...one, until: 0 }));
+  return { ...mark, until: 0, copiedAt: 0, lineage };
 }
 
 export function isMasterIn(mark: Mark, epoch: number): boolean {
@@ -78,43 +93,4 @@ export function lackOf(
   if (mark.identity !== identity) return mounts.includes(mark.mount) ? 'replaced' : 'unmounted';
   if (mark.token !== '') return undefined;
   return mark.unsyncedIn === '' ? 'emptied' : 'never-copied';
-}
-
-/** R5: returns the time up to which the present master has had whatever was written on this host. */
-export function sharedUntil(
-  mark: Mark,
-  epoch: number,
-  inherited: Origin,
-  adoptedAt: WallTime,
-): WallTime {
-  if (mark.until < adoptedAt) return 0;
-  if (mark.epoch === epoch) return mark.copiedAt;
-  if (mark.epoch !== inherited.epoch) return 0;
-  return mark.inherited ? inherited.until : Math.min(mark.copiedAt, inherited.until);
-}
-
-/** A file that a copy has removed or overwritten. */
-export interface Displaced {
-  /** The later of its creation and its last write. */
-  readonly writtenAt: WallTime;
-  /** The master has seen its path being changed or removed, and this host has not. */
-  readonly isChangedOnMaster: boolean;
-  /** The file that has taken its place, by its date. */
-  readonly successor: 'none' | 'earlier' | 'later';
-}
-
-/**
- * R5: what becomes of a displaced file. That the master lacks it proves nothing.
- * - spare: this host has followed without a break, so the application has replaced or removed this very version.
- * - superseded: only dates say so, and programs can set those. It is kept for a while, without a warning.
- * - aside: the master may never have had it.
- */
-export function fateOf(file: Displaced, shared: WallTime): 'spare' | 'superseded' | 'aside' {
-  // A master that has gone confirms nothing, but its later version has arrived.
-  if (!file.isChangedOnMaster)
-    return shared === ALL && file.successor === 'later' ? 'superseded' : 'aside';
-  if (shared === ALL) return 'spare';
-  return shared > 0 && file.writtenAt <= shared && file.successor !== 'earlier'
-    ? 'superseded'
-    : 'aside';
 }

@@ -18,6 +18,9 @@ const TROUBLE_SHOWS_AFTER: Duration = 5_000;
 /** Files that are set aside are counted no further. */
 export const ASIDE_MAX = 1_000;
 
+/** The text of a check takes no further path after so many characters. */
+const NAMES_LENGTH = 330;
+
 /** Returns how recent this host's files are, in koi's form. It is "0" unless they are complete. */
 export function positionOf({ directories, invocation, mark }: FilesSituation): string {
   const isComplete = whyIncomplete(directories, invocation.value) === undefined;
@@ -43,13 +46,17 @@ function acceptance({ stateDirectory }: FilesSituation): string {
 }
 
 function describeAside({ filesAside, stateDirectory, service }: FilesSituation) {
-  if (filesAside === 0) return undefined;
+  const { last, other } = filesAside;
+  const count = last + other;
+  if (count === 0) return undefined;
   const files =
-    filesAside === 1
-      ? '1 file is'
-      : `${filesAside}${filesAside < ASIDE_MAX ? '' : ' or more'} files are`;
-  const remedy = `Type koi-setup restore-files ${quotePath(service)} (--dry-run lists them), or remove that directory`;
-  return `${files} set aside in ${stateDirectory}/aside. The master has another version, or none. ${remedy}`;
+    count === 1 ? '1 file is' : `${count}${count < ASIDE_MAX ? '' : ' or more'} files are`;
+  const command = `koi-setup restore-files ${quotePath(service)}`;
+  const advice =
+    last > 0
+      ? `To bring back the last writes of a failed master, type ${command}`
+      : `Such files were usually written on a standby, or before it joined. ${command} --all --dry-run lists them, and --dismiss ends this warning`;
+  return `${files} set aside in ${stateDirectory}/aside. The master has another version, or none. ${advice}`;
 }
 
 function describeOwners({ mark, invocation }: FilesSituation): string | undefined {
@@ -61,9 +68,14 @@ function describeOwners({ mark, invocation }: FilesSituation): string | undefine
   return `this host has no ${names.join(' and no ')}, so some files belong to bare numbers: ${remedy}`;
 }
 
-function describeRisk({ fragile }: Directory): string | undefined {
-  const remedy = 'Such data need DRBD or shared storage';
-  return fragile && `the copy of ${fragile} can be inconsistent after a power cut. ${remedy}`;
+function describeRisk(fragile: readonly string[]): string | undefined {
+  if (fragile.length === 0) return undefined;
+  const fits = (_: string, index: number) => fragile.slice(0, index).join().length < NAMES_LENGTH;
+  const named = fragile.slice(0, NAMES_LENGTH).filter(fits);
+  const more = fragile.length - named.length;
+  const names = `${named.join(', ')}${more > 0 ? ` and ${more} more, which koi-runner's log names,` : ''}`;
+  const copies = fragile.length === 1 ? 'copy' : 'copies';
+  return `the ${copies} of ${names} can be inconsistent after a power cut. Such data need DRBD or shared storage`;
 }
 
 /** Returns the lines of a dry run about one directory. */
@@ -78,8 +90,7 @@ export function describePlan(directory: Directory, invocation: Invocation): read
     source === host
       ? `the other hosts get it as it is here${tokensIn(value).has(key) ? ', if it is complete' : ''}`
       : `it becomes a copy of that on ${source}, and files that differ are set aside`;
-  const risk = describeRisk(directory);
-  return [`${here}: ${plan}`, ...(risk === undefined ? [] : [`warning: ${risk}`])];
+  return [`${here}: ${plan}`, ...directory.fragile.map((one) => `warning: ${describeRisk([one])}`)];
 }
 
 /** The checks of every role. `missing`: a directory that the master cannot adopt. */
@@ -110,7 +121,7 @@ function masterChecks(situation: FilesSituation): readonly Check[] {
   const lack = whyIncomplete(directories, value);
   const loss =
     lack &&
-    `${lack}, so the standbys keep their files. Switch over to one by koi-admin promote HOST. ` +
+    `${lack}, so the standbys keep their files there. Switch over to one by koi-admin promote HOST. ` +
       `If this is intended, type on ${invocation.host}: ${acceptance(situation)}`;
   const missing = firstOf(situation, ({ path, exists }) =>
     exists || lack ? undefined : `there is no directory ${path}: create it, or correct the setting`,
@@ -120,7 +131,12 @@ function masterChecks(situation: FilesSituation): readonly Check[] {
   return [
     checkOf('has-all-files', 'failed', loss, now, 'serving'),
     ...commonChecks(situation, missing),
-    checkOf('plain-files', 'warning', firstOf(situation, describeRisk), now),
+    checkOf(
+      'plain-files',
+      'warning',
+      describeRisk(directories.flatMap(({ fragile }) => fragile)),
+      now,
+    ),
     checkOf('sees-changes', 'warning', delay, now),
   ];
 }

@@ -18,8 +18,8 @@ export interface Directory {
   /** The files that it had when it was read. Undefined: it is being read, or does not exist. */
   readonly files: number | undefined;
   readonly exists: boolean;
-  /** R9: a database or a repository inside, whose copy can be inconsistent. */
-  readonly fragile: string | undefined;
+  /** R9: the databases, repositories and mailboxes inside, whose copies can be inconsistent. */
+  readonly fragile: readonly string[];
   /** Why some changes are not noticed at once. */
   readonly unwatched: string | undefined;
 }
@@ -67,7 +67,8 @@ export interface FilesSnapshot {
   readonly service: string;
   /** Where the mark is. */
   readonly stateDirectory: string;
-  readonly filesAside: number;
+  /** The number of files that are set aside: the last writes of this or another master, and all others. */
+  readonly filesAside: Readonly<Record<'last' | 'other', number>>;
   /** An administrator has created the file `accept` there. */
   readonly isAccepted: boolean;
   readonly successor: string;

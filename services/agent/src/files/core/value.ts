@@ -31,6 +31,11 @@ const LACKS = {
   emptied: 'was emptied',
 };
 
+/** R2: returns why a master lets nobody copy a directory, or undefined if it does. */
+export function whyNotOffered({ path, key, token, lack, refusal }: Directory, value: string) {
+  return tokensIn(value).get(key) === token ? refusal : `${path} ${LACKS[lack ?? 'never-copied']}`;
+}
+
 /** R2: returns why this host does not have all of the cluster's directories, or undefined if it has. */
 export function whyIncomplete(directories: readonly Directory[], value: string) {
   const [first] = incompleteOf(directories, value);
