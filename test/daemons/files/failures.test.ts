@@ -75,7 +75,7 @@ here('a lagging standby gets no switchover, but a failover. The rest is set asid
   await files.untilEqual();
   t.is(files.type('a', `cat ${files.stateOf('a')}/aside/*-last/"$D"/lost`), 'only a\n');
   t.deepEqual(files.takeAside('a'), ['4:only a', 'lost:only a']);
-  t.is(files.type('a', `cat ${files.stateOf('a')}/kept/*/"$D"/[56]`), '5\n6\n');
+  t.is(files.type('a', `cat ${files.stateOf('a')}/kept/*/"$D"/[56] | sort`), '5\n6\n');
 });
 
 here('a master without its mount is no source, and gets no copy until it is mounted', async (t) => {

@@ -1,6 +1,7 @@
 // Tests that deleting and moving files is ordinary work, in a service with two directories.
 import { existsSync, readdirSync } from 'node:fs';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { until } from '@koi/lib/base/until.fixture';
 import test from 'ava';
 import { DIRECTORY, FilesCluster, missingForFiles } from './files-cluster.ts';
 
@@ -35,6 +36,7 @@ here('a retention job removes the oldest files', async (t) => {
   const disk = `mkdir /srv/disk; mount -t tmpfs -o size=40m disk /srv/disk; mkdir ${OTHER}`;
   const prepare = { a: `${disk}; ${fill('monday', 10)}; ${fill(OTHER, 10)}`, b: disk };
   files = await FilesCluster.start({ prepare, addsLater: true });
+  await files.cluster.untilSettled();
   files.configure(`status: { every: 1s }\ndirectory: [${DIRECTORY}, ${OTHER}]`);
   for (const host of files.holders) files.cluster.host(host).signal('runner', 'SIGHUP');
   await untilFollows('a');
@@ -59,6 +61,24 @@ here('a folder that moves to the other directory is never missing on the standby
   files.type('a', `rm -r ${OTHER}/year`);
 });
 
+here('uploads arrive while the standby is busy with removals', async (t) => {
+  files.type('a', fill('many', 20_000));
+  await untilFollows('a');
+  files.type('a', 'mv many /srv');
+  const removers = () => files.processesOf('b', /^rsync.*--delete-missing-args/s);
+  await until(() => removers().length > 0, { every: 10, what: 'b removes the files' });
+  const stopped = removers();
+  for (const id of stopped) process.kill(id, 'SIGSTOP');
+  files.type('a', 'echo 1 >meanwhile');
+  await files.cluster.untilTrue('b has the upload', () =>
+    files.type('b', 'ls').includes('meanwhile'),
+  );
+  t.true(countOn('b', `${DIRECTORY}/many`) > 0);
+  for (const id of stopped) process.kill(id, 'SIGCONT');
+  await untilFollows('a');
+  t.is(allAside(), '');
+});
+
 here(
   'a cleanup that the master has forgotten sets nothing aside, also after two more epochs',
   async (t) => {
@@ -66,10 +86,6 @@ here(
     await untilFollows('a');
     files.cluster.host('b').kill();
     files.type('a', 'rm -r cache; echo changed >upload');
-    await files.cluster.until(
-      'a is alone in sync',
-      ({ replicated }) => replicated[0]?.inSync.length === 1,
-    );
     for (const _ of [1, 2]) {
       const { epoch } = await files.cluster.untilSettled('a');
       await files.cluster.host('a').stop('runner');

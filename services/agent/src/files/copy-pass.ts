@@ -16,7 +16,7 @@ import type { LocalDirectory } from './local-directory.ts';
 import { giveWay, openDirectory, shown, statusOf } from './open-directory.ts';
 import { receiveFiles, type Transfer } from './rsync.ts';
 import { clearKept, syncFileSystem } from './shelves.ts';
-import { optionsForWork, prepareWork } from './work-directory.ts';
+import { backupIn, closeWork, prepareWork } from './work-directory.ts';
 
 const CHECKS_ROOM_EVERY: Duration = 50;
 
@@ -40,8 +40,14 @@ export interface Pass extends Omit<Sorting, 'directory' | 'earlier'>, Pick<Trans
   onWritten(path: RawPath): void;
 }
 
-/** R4: the files are on the disk when this returns no errors. A failure of one directory holds up no other one's new files. */
-export async function copyDirectories(passes: readonly Pass[]): Promise<readonly unknown[]> {
+/**
+ * R4: the files are on the disk when this returns no errors. A failure of one directory holds up no other one's new
+ * files. `meanwhile` runs next to the removals, which can take minutes, and has to end soon after its signal.
+ */
+export async function copyDirectories(
+  passes: readonly Pass[],
+  meanwhile: (ended: AbortSignal) => Promise<void>,
+): Promise<readonly unknown[]> {
   const errors: unknown[] = [];
   const forEach = async (copies: readonly Copy[], work: (copy: Copy) => Promise<void>) => {
     const done: Copy[] = [];
@@ -59,10 +65,24 @@ export async function copyDirectories(passes: readonly Pass[]): Promise<readonly
   await forEach(begun, (copy) => copy.fetch());
   // Only removals make room.
   const isFull = errors.some((error) => error instanceof NoRoom);
+  const ended = new AbortController();
+  const fetching =
+    errors.length === 0 && meanwhile(ended.signal).catch((error) => errors.push(error));
   if (errors.length === 0 || isFull) await forEach(begun, (copy) => copy.remove(isFull));
   const isWhole = errors.length === 0;
   await forEach(begun, (copy) => copy.end(isWhole, isFull));
+  ended.abort();
+  await fetching;
+  for (const { local } of passes) await closeWork(local.raw).catch((error) => errors.push(error));
   return errors;
+}
+
+/** Only fetches the listed files. The next whole pass lists them again, and sorts what they have displaced. */
+export async function fetchEntries(passes: readonly Pass[]): Promise<void> {
+  for (const pass of passes) {
+    pass.local.isBeingWritten = true;
+    await new Copy(pass).fetch();
+  }
 }
 
 /** The pass of one directory. */
@@ -190,7 +210,8 @@ class Copy {
     if (paths?.length === 0) return;
     using top = local.open();
     using work = prepareWork(local.raw, top);
-    const all = [...options, ...optionsForWork(work, shared)];
+    using backup = backupIn(work, shared);
+    const all = [...options, ...backup.options];
     if (this.#isFirst) return await this.#run(all, paths, signal);
     await this.#run([...all, '--fsync'], paths, signal, (path) => {
       onWritten(path);

@@ -35,6 +35,7 @@ import { clearKept } from './shelves.ts';
 import { StandbyFiles } from './standby-files.ts';
 import { Transport } from './transport.ts';
 import type { WatchListener } from './tree-watch.ts';
+import { closeWork } from './work-directory.ts';
 
 /** R6: no call waits longer for a slow disk. The work goes on in the background. */
 const WAITS_FOR: Duration = 1_000;
@@ -305,8 +306,10 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
         confirm: async () => [],
         log: (text: string) => this.agent.log(text),
       };
-      for (const { raw, facts } of this.directories)
-        if (facts.refusal === undefined) await sortDisplaced({ ...means, directory: raw });
+      for (const { raw } of this.directories.filter(({ facts }) => facts.refusal === undefined)) {
+        await sortDisplaced({ ...means, directory: raw });
+        await closeWork(raw);
+      }
     });
     await this.#briefly(storing);
   }

@@ -47,7 +47,7 @@ function stage(
       signal,
     };
     await sortDisplaced({ ...usual, ...given });
-    t.false(readdirSync(served).includes(WORK_DIRECTORY));
+    t.deepEqual(readdirSync(`${served}/${WORK_DIRECTORY}`), []);
     const paths = readdirSync(place, { recursive: true, encoding: 'utf8' }).filter((one) =>
       one.includes(`${served}/`),
     );

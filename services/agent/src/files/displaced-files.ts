@@ -9,7 +9,7 @@ import {
   readlinkSync,
   type Stats,
 } from 'node:fs';
-import { open, rename, rm, rmdir, unlink } from 'node:fs/promises';
+import { open, rename, rm, unlink } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import { NEVER, type WallTime } from '@koi/lib/base/time';
@@ -19,7 +19,7 @@ import { type Displaced, type Fate, fateOf, isLock, type Shared } from './core/f
 import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
 import { filesBelow, openDirectory, shown, statusOf } from './open-directory.ts';
 import { clearKept, removeIfEmpty, shelve } from './shelves.ts';
-import { openWork, sharedIn, UNFINISHED } from './work-directory.ts';
+import { openWork, sharedIn } from './work-directory.ts';
 
 /** So many paths of the greatest length fit into one message. */
 const PATHS_PER_QUESTION = 200;
@@ -52,13 +52,12 @@ export interface Sorting {
   readonly signal: AbortSignal;
 }
 
-/** Empties and removes the work directory. rsync must have ended. */
+/** Takes the finished backups out of the work directory. */
 export async function sortDisplaced(sorting: Sorting): Promise<void> {
   const { directory } = sorting;
   using top = openDirectory(directory);
   using work = top && openWork(directory, top);
-  if (top === undefined || work === undefined) return;
-  await rm(`${work.path}/${UNFINISHED}`, { recursive: true, force: true });
+  if (work === undefined) return;
   for (const name of namesIn(work.path)) {
     const named = sharedIn(name);
     const isOfPass = named?.until === Math.floor(sorting.shared?.until ?? -1);
@@ -70,7 +69,6 @@ export async function sortDisplaced(sorting: Sorting): Promise<void> {
     const fate = /^old\..*\.(aside|last|kept|superseded)$/.exec(name)?.[1];
     if (fate !== undefined) await moveToShelf(`${work.path}/${name}`, fate, sorting);
   }
-  if (namesIn(work.path).length === 0) await rmdir(`${top.path}/${WORK_DIRECTORY}`);
 }
 
 /** Splits a backup into trees whose names end with a fate. The likeliest fate with a warning gets rsync's own directories. */

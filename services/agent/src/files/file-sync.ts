@@ -1,13 +1,13 @@
 // R4: puts single files of the master on its disk. A sync of the whole file system would hold up a database that shares it.
-import { constants } from 'node:fs';
-import { open } from 'node:fs/promises';
+import { closeSync, constants, fsync, openSync } from 'node:fs';
 import { basename } from 'node:path';
+import { promisify } from 'node:util';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration } from '@koi/lib/base/time';
 import type { Changes } from './core/change-log.ts';
 import { parentOf, type RawPath } from './core/paths.ts';
 import type { LocalDirectory } from './local-directory.ts';
-import { filesBelow, isGone, openDirectory, statusOf } from './open-directory.ts';
+import { filesBelow, openDirectory, statusOf, unlessGone } from './open-directory.ts';
 
 /** Linux begins to write a file back after half a minute by itself. */
 const WRITTEN_BACK_WITHIN: Duration = 120_000;
@@ -17,9 +17,27 @@ const AT_ONCE = 32;
 
 /** Syncs these files and directories, and the directories that have their names, or have had them. */
 export async function syncPaths(paths: readonly RawPath[]): Promise<void> {
-  const all = [...new Set([...paths, ...paths.map(parentOf)])];
-  for (let start = 0; start < all.length; start += AT_ONCE)
-    await Promise.all(all.slice(start, start + AT_ONCE).map(syncOne));
+  const byParent = Map.groupBy(new Set([...paths, ...paths.map(parentOf)]), parentOf);
+  const descriptors: number[] = [];
+  async function syncOpened(): Promise<void> {
+    const syncs = descriptors
+      .splice(0)
+      .map((one) => promisify(fsync)(one).finally(() => closeSync(one)));
+    await Promise.all(syncs);
+  }
+  try {
+    for (const [parent, children] of byParent) {
+      using open = openDirectory(parent || '/');
+      if (open === undefined) continue;
+      for (const path of children) {
+        const descriptor = openForSync(`${open.path}/${basename(path)}`);
+        if (descriptor !== undefined && descriptors.push(descriptor) === AT_ONCE)
+          await syncOpened();
+      }
+    }
+  } finally {
+    await syncOpened();
+  }
 }
 
 /** Syncs the paths of a list of changes. Without a list, it looks for the recent changes in all directories. */
@@ -40,15 +58,9 @@ export async function syncChanges(
   await syncPaths(paths);
 }
 
-async function syncOne(path: RawPath): Promise<void> {
-  using parent = openDirectory(parentOf(path) || '/');
-  const place = parent && `${parent.path}/${basename(path)}`;
-  const status = place && statusOf(place);
-  if (!status || !(status.isFile() || status.isDirectory())) return;
-  try {
-    await using file = await open(bytesOf(place), constants.O_NOFOLLOW | constants.O_NONBLOCK);
-    await file.sync();
-  } catch (error) {
-    if (!isGone(error)) throw error;
-  }
+/** Returns undefined for anything but a file or a directory. */
+function openForSync(path: RawPath): number | undefined {
+  const status = statusOf(path);
+  if (!status?.isFile() && !status?.isDirectory()) return undefined;
+  return unlessGone(() => openSync(bytesOf(path), constants.O_NOFOLLOW | constants.O_NONBLOCK));
 }

@@ -109,13 +109,7 @@ export class MasterFiles implements WatchListener {
   async listChanges(standby: string, request: ListChangesRequest) {
     const caller = this.#noteCall(standby, request);
     this.#admit(Number(request.epoch));
-    if (request.busy) {
-      // A long pass also finds the files that are written meanwhile.
-      this.refresh()
-        .then(() => this.#sync())
-        .catch((error) => this.#host.agent.log(messageOf(error)));
-      return {};
-    }
+    if (request.busy) return await this.#answerBusy(Number(request.fetched));
     const hasNews = () => this.#numberOf(request) < this.#log.changes.head;
     while (!hasNews() && now() < caller.calledAt + LISTENS_FOR) {
       const left = caller.calledAt + LISTENS_FOR - now();
@@ -152,6 +146,15 @@ export class MasterFiles implements WatchListener {
     // R4: the standby may delete its own versions now.
     await syncPaths(paths.filter((_, index) => changed[index]));
     return changed;
+  }
+
+  async #answerBusy(fetched: number) {
+    // R4: a long comparison also copies the files that are written meanwhile.
+    const refreshing = this.refresh();
+    refreshing.then(() => this.#sync()).catch((error) => this.#host.agent.log(messageOf(error)));
+    if (fetched === 0) return {};
+    await refreshing;
+    return this.#changesSince(fetched);
   }
 
   /** R4: resolves when the changes that standbys have been told of are on this host's disk. */
@@ -226,13 +229,9 @@ export class MasterFiles implements WatchListener {
     return caller;
   }
 
-  #offerTo(caller: Caller) {
+  #changesSince(number: number) {
     const { id, changes } = this.#log;
-    const paths = changes.since(this.#numberOf(caller.request));
-    const pendingFor = changes.pendingFor(now());
-    const { inherited, lineage } = this.#host.marks.mark;
-    const { epoch = 0, until = 0 } = inherited ?? {};
-    caller.offer = { number: changes.head, until: now() - pendingFor };
+    const paths = changes.since(number);
     return {
       log: id,
       number: BigInt(changes.head),
@@ -240,6 +239,16 @@ export class MasterFiles implements WatchListener {
       entries: paths?.entries.map(bytesOf) ?? [],
       trees: paths?.trees.map(bytesOf) ?? [],
       removed: paths?.removed.map(bytesOf) ?? [],
+    };
+  }
+
+  #offerTo(caller: Caller) {
+    const { changes } = this.#log;
+    const { inherited, lineage } = this.#host.marks.mark;
+    const { epoch = 0, until = 0 } = inherited ?? {};
+    caller.offer = { number: changes.head, until: now() - changes.pendingFor(now()) };
+    return {
+      ...this.#changesSince(this.#numberOf(caller.request)),
       completeUntil: BigInt(
         Math.floor(Date.now() - now() + changes.completeUntil(this.#seenUntil, now())),
       ),

@@ -24,16 +24,12 @@ export function shown(path: RawPath): string {
   return quoted(bytesOf(path).toString(), 200);
 }
 
-export function isGone(error: unknown): boolean {
-  return ['ENOENT', 'ENOTDIR', 'ELOOP'].some((code) => hasCode(error, code));
-}
-
 /** Returns the result of `look`, or undefined if its path does not exist. */
 export function unlessGone<Result>(look: () => Result): Result | undefined {
   try {
     return look();
   } catch (error) {
-    if (isGone(error)) return undefined;
+    if (['ENOENT', 'ENOTDIR', 'ELOOP'].some((code) => hasCode(error, code))) return undefined;
     throw error;
   }
 }

@@ -1,4 +1,5 @@
 // A standby's side: asks the master for its changes, and copies them, until it is told to end (R1).
+import { setTimeout as sleep } from 'node:timers/promises';
 import { FilesService, type ListChangesResponse } from '@koi/gen/koi/files/v1/files_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
@@ -7,7 +8,7 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { Connection, RpcClient } from '@koi/lib/rpc/client-connection';
 import type { Master } from '../core/facts/invocation.ts';
 import { now, pause, unlessAborted, within } from '../io/waiting.ts';
-import { copyDirectories, NoRoom, type Pass } from './copy-pass.ts';
+import { copyDirectories, fetchEntries, NoRoom, type Pass } from './copy-pass.ts';
 import { ALL_SHARED, NOTHING_SHARED, type Shared, sharedWith } from './core/fate.ts';
 import { ForeignChanges } from './core/foreign-changes.ts';
 import type { Ancestor } from './core/mark.ts';
@@ -23,11 +24,18 @@ const ANSWERS_WITHIN: Duration = 10_000;
 /** During a long pass the standby shows that it lives, and hears whether the master still counts. */
 const CALLS_EVERY: Duration = 2_000;
 
+/** While it removes files, it asks this often for new ones. */
+const FETCHES_EVERY: Duration = 500;
+
 /** The pause after a failure doubles up to a limit. A failed pass has cost much more than a failed call. */
 const PAUSE = { first: 100, afterCall: 1_000, afterPass: 4_000, withoutRoom: 15_000 };
 
 /** A pass can fail because files move on the master. After so many in a row, the cause is a lasting one. */
 const FAILED_PASSES_MAX = 4;
+
+type Lists = Pick<ListChangesResponse, 'entries' | 'trees' | 'removed'>;
+
+const NO_LISTS: Lists = { entries: [], trees: [], removed: [] };
 
 /** One connection to the master. */
 interface Link {
@@ -115,9 +123,9 @@ export class StandbyFiles {
     );
   }
 
-  #ask({ client, epoch, signal }: Link, busy: boolean): Promise<ListChangesResponse> {
+  #ask({ client, epoch, signal }: Link, busy: boolean, fetched = 0n): Promise<ListChangesResponse> {
     const trouble = this.#failedPasses >= FAILED_PASSES_MAX ? (this.#trouble ?? '') : '';
-    const request = { ...this.#copied, epoch, busy, trouble, complete: this.#isComplete };
+    const request = { ...this.#copied, epoch, busy, fetched, trouble, complete: this.#isComplete };
     return within(ANSWERS_WITHIN, client.listChanges(request, { signal }));
   }
 
@@ -150,7 +158,7 @@ export class StandbyFiles {
     if (number !== this.#copied.number) await marks.store();
     if (!wasComplete || this.#copied.log !== log) agent.askStatus();
     this.#copied = { log, number };
-    this.#caughtUpAt = answeredAt;
+    this.#caughtUpAt = Math.max(this.#caughtUpAt, answeredAt);
     [this.#trouble, this.#failedPasses, this.#pause] = [undefined, 0, PAUSE.first];
   }
 
@@ -172,30 +180,54 @@ export class StandbyFiles {
     const isSuspect = foreignChanges.beginPass() || answer.log !== this.#copied.log;
     // The master's list may be what rsync fails on.
     const isStuck = this.#failedPasses > FAILED_PASSES_MAX;
-    const comparesAll = isSuspect || isStuck || answer.everything;
-    const passes = adopted.flatMap((local): Pass | [] => {
-      const own = (paths: readonly Uint8Array[]) =>
-        isStuck ? [] : paths.map(rawOf).filter(local.isCopied);
-      const changes = {
-        entries: own(answer.entries),
-        trees: own(answer.trees),
-        removed: own(answer.removed),
-      };
-      const token = tokens.get(local.key) ?? '';
-      const isComplete = local.facts.token === token;
-      if (!comparesAll && isComplete && Object.values(changes).flat().length === 0) return [];
-      const isBlind = comparesAll && local.facts.unwatched !== undefined;
-      const shared =
-        isComplete && !isSuspect && !isBlind
-          ? ALL_SHARED
-          : this.#sharedOf(local, isComplete, answer);
-      return { ...this.#meansFor(local, link), token, shared, changes, comparesAll, begunAt };
-    });
-    const errors = await copyDirectories(passes);
+    const passesFor = (lists: Lists, comparesAll: boolean) =>
+      adopted.flatMap((local): Pass | [] => {
+        const own = (paths: readonly Uint8Array[]) => paths.map(rawOf).filter(local.isCopied);
+        const changes = {
+          entries: own(lists.entries),
+          trees: own(lists.trees),
+          removed: own(lists.removed),
+        };
+        const token = tokens.get(local.key) ?? '';
+        const isComplete = local.facts.token === token;
+        if (!comparesAll && isComplete && Object.values(changes).flat().length === 0) return [];
+        const isBlind = comparesAll && local.facts.unwatched !== undefined;
+        const shared =
+          isComplete && !isSuspect && !isBlind
+            ? ALL_SHARED
+            : this.#sharedOf(local, isComplete, answer);
+        return { ...this.#meansFor(local, link), token, shared, changes, comparesAll, begunAt };
+      });
+    const errors = await copyDirectories(
+      passesFor(isStuck ? NO_LISTS : answer, isSuspect || isStuck || answer.everything),
+      (ended) =>
+        this.#fetchMeanwhile(answer, link, ended, (entries) =>
+          passesFor({ ...NO_LISTS, entries }, false),
+        ),
+    );
     await this.#endPass(adopted.filter(({ isBeingWritten }) => isBeingWritten));
     if (errors.length === 0) return;
     foreignChanges.areSuspected ||= isSuspect;
     throw errors.find((error) => error instanceof NoRoom) ?? errors[0];
+  }
+
+  /** Keeps fetching new files, so that a large cleanup causes no lag. It ends when the master cannot list them. */
+  async #fetchMeanwhile(
+    { log, number }: ListChangesResponse,
+    link: Link,
+    ended: AbortSignal,
+    passesFor: (entries: Uint8Array[]) => readonly Pass[],
+  ): Promise<void> {
+    for (
+      let fetched = number;
+      await sleep(FETCHES_EVERY, true, { signal: ended }).catch(() => false);
+    ) {
+      const askedAt = now();
+      const news = await this.#ask(link, true, fetched);
+      if (news.log !== log || news.everything || news.trees.length > 0) return;
+      await fetchEntries(passesFor(news.entries));
+      [fetched, this.#caughtUpAt] = [news.number, askedAt];
+    }
   }
 
   #sharedOf(local: LocalDirectory, isComplete: boolean, answer: ListChangesResponse): Shared {

@@ -1,7 +1,9 @@
 // R5: rsync destroys nothing, but moves what it removes or overwrites into a backup in the work directory.
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, renameSync, statSync } from 'node:fs';
+import { rm, rmdir } from 'node:fs/promises';
 import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
+import { namesIn } from '../io/owned-files.ts';
 import { type Shared, SOURCES } from './core/fate.ts';
 import type { RawPath } from './core/paths.ts';
 import { type OpenDirectory, openDirectory, shown, statusOf } from './open-directory.ts';
@@ -10,7 +12,10 @@ import { type OpenDirectory, openDirectory, shown, statusOf } from './open-direc
  * The directory for rsync's temporary files. By the path of the open directory, a copy would take twice as long. No
  * link leads them astray: rsync does not create this directory, and no other place of root has one of this name.
  */
-export const UNFINISHED = 'koi-unfinished';
+const UNFINISHED = 'koi-unfinished';
+
+/** The names of the backups that an rsync is writing. */
+const inUse = new Set<string>();
 
 /**
  * Opens the work directory, if there is one. Nobody else can enter it, so the paths below it can be trusted. If
@@ -39,18 +44,32 @@ export function prepareWork(directory: RawPath, top: OpenDirectory): OpenDirecto
  * Returns the options for one run of rsync. The backup is in the open directory, which the application's user can
  * rename. Its name keeps `shared` through a power cut.
  */
-export function optionsForWork(
-  { path }: OpenDirectory,
-  { until, source }: Shared,
-): readonly string[] {
+export function backupIn({ path }: OpenDirectory, { until, source }: Shared) {
   mkdirSync(`${path}/${UNFINISHED}`, { recursive: true });
-  const backup = `${path}/old.${Math.floor(until)}.${source}-${randomUUID()}`;
-  return [`--temp-dir=${WORK_DIRECTORY}/${UNFINISHED}`, '--backup', `--backup-dir=${backup}`];
+  const name = `old.${Math.floor(until)}.${source}-${randomUUID()}`;
+  inUse.add(name);
+  const options = [
+    `--temp-dir=${WORK_DIRECTORY}/${UNFINISHED}`,
+    '--backup',
+    `--backup-dir=${path}/${name}`,
+  ];
+  return { options, [Symbol.dispose]: () => void inUse.delete(name) };
 }
 
-/** Returns what the name of a backup says, or undefined if it is none. */
+/** Returns what the name of a finished backup says, or undefined if it is none. */
 export function sharedIn(name: string): Shared | undefined {
   const [, until, rest = ''] = /^old\.(\d+)\.([\w-]+)$/.exec(name) ?? [];
   const source = SOURCES.find((one) => rest.startsWith(one)) ?? 'unknown';
-  return until === undefined ? undefined : { source, until: Number(until), isProven: false };
+  return until === undefined || inUse.has(name)
+    ? undefined
+    : { source, until: Number(until), isProven: false };
+}
+
+/** Deletes rsync's temporary files, and the work directory if nothing else is in it. No rsync may run. */
+export async function closeWork(directory: RawPath): Promise<void> {
+  using top = openDirectory(directory);
+  using work = top && openWork(directory, top);
+  if (top === undefined || work === undefined) return;
+  await rm(`${work.path}/${UNFINISHED}`, { recursive: true, force: true });
+  if (namesIn(work.path).length === 0) await rmdir(`${top.path}/${WORK_DIRECTORY}`);
 }

@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file koi/files/v1/files_service.proto.
  */
 export const file_koi_files_v1_files_service: GenFile = /*@__PURE__*/
-  fileDesc("CiBrb2kvZmlsZXMvdjEvZmlsZXNfc2VydmljZS5wcm90bxIMa29pLmZpbGVzLnYxInEKEkxpc3RDaGFuZ2VzUmVxdWVzdBINCgVlcG9jaBgBIAEoBBILCgNsb2cYAiABKAkSDgoGbnVtYmVyGAMgASgEEhAKCGNvbXBsZXRlGAQgASgIEgwKBGJ1c3kYBSABKAgSDwoHdHJvdWJsZRgGIAEoCSKxAgoTTGlzdENoYW5nZXNSZXNwb25zZRILCgNsb2cYASABKAkSDgoGbnVtYmVyGAIgASgEEhIKCmV2ZXJ5dGhpbmcYAyABKAgSDwoHZW50cmllcxgEIAMoDBINCgV0cmVlcxgFIAMoDBIPCgdyZW1vdmVkGAYgAygMEhYKDmNvbXBsZXRlX3VudGlsGAcgASgEEhcKD2luaGVyaXRlZF9lcG9jaBgIIAEoBBIXCg9pbmhlcml0ZWRfdW50aWwYCSABKAQSDgoGb3duZXJzGAogAygJEhIKCmFkb3B0ZWRfYXQYCyABKAQSDwoHZXhjbHVkZRgMIAMoCRIQCgh3aXRoaGVsZBgNIAMoDBInCgdsaW5lYWdlGA4gAygLMhYua29pLmZpbGVzLnYxLkFuY2VzdG9yIjgKCEFuY2VzdG9yEg0KBWVwb2NoGAEgASgEEg0KBXVudGlsGAIgASgEEg4KBnByb3ZlbhgDIAEoCCI9CgtDb3B5UmVxdWVzdBINCgVlcG9jaBgBIAEoBBIRCglkaXJlY3RvcnkYAiABKAwSDAoEZGF0YRgDIAEoDCIcCgxDb3B5UmVzcG9uc2USDAoEZGF0YRgBIAEoDCI1ChVDb25maXJtQ2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSDQoFcGF0aHMYAiADKAwiKQoWQ29uZmlybUNoYW5nZXNSZXNwb25zZRIPCgdjaGFuZ2VkGAEgAygIMoICCgxGaWxlc1NlcnZpY2USUgoLTGlzdENoYW5nZXMSIC5rb2kuZmlsZXMudjEuTGlzdENoYW5nZXNSZXF1ZXN0GiEua29pLmZpbGVzLnYxLkxpc3RDaGFuZ2VzUmVzcG9uc2USQQoEQ29weRIZLmtvaS5maWxlcy52MS5Db3B5UmVxdWVzdBoaLmtvaS5maWxlcy52MS5Db3B5UmVzcG9uc2UoATABElsKDkNvbmZpcm1DaGFuZ2VzEiMua29pLmZpbGVzLnYxLkNvbmZpcm1DaGFuZ2VzUmVxdWVzdBokLmtvaS5maWxlcy52MS5Db25maXJtQ2hhbmdlc1Jlc3BvbnNlYgZwcm90bzM");
+  fileDesc("CiBrb2kvZmlsZXMvdjEvZmlsZXNfc2VydmljZS5wcm90bxIMa29pLmZpbGVzLnYxIoIBChJMaXN0Q2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSCwoDbG9nGAIgASgJEg4KBm51bWJlchgDIAEoBBIQCghjb21wbGV0ZRgEIAEoCBIMCgRidXN5GAUgASgIEg8KB3Ryb3VibGUYBiABKAkSDwoHZmV0Y2hlZBgHIAEoBCKxAgoTTGlzdENoYW5nZXNSZXNwb25zZRILCgNsb2cYASABKAkSDgoGbnVtYmVyGAIgASgEEhIKCmV2ZXJ5dGhpbmcYAyABKAgSDwoHZW50cmllcxgEIAMoDBINCgV0cmVlcxgFIAMoDBIPCgdyZW1vdmVkGAYgAygMEhYKDmNvbXBsZXRlX3VudGlsGAcgASgEEhcKD2luaGVyaXRlZF9lcG9jaBgIIAEoBBIXCg9pbmhlcml0ZWRfdW50aWwYCSABKAQSDgoGb3duZXJzGAogAygJEhIKCmFkb3B0ZWRfYXQYCyABKAQSDwoHZXhjbHVkZRgMIAMoCRIQCgh3aXRoaGVsZBgNIAMoDBInCgdsaW5lYWdlGA4gAygLMhYua29pLmZpbGVzLnYxLkFuY2VzdG9yIjgKCEFuY2VzdG9yEg0KBWVwb2NoGAEgASgEEg0KBXVudGlsGAIgASgEEg4KBnByb3ZlbhgDIAEoCCI9CgtDb3B5UmVxdWVzdBINCgVlcG9jaBgBIAEoBBIRCglkaXJlY3RvcnkYAiABKAwSDAoEZGF0YRgDIAEoDCIcCgxDb3B5UmVzcG9uc2USDAoEZGF0YRgBIAEoDCI1ChVDb25maXJtQ2hhbmdlc1JlcXVlc3QSDQoFZXBvY2gYASABKAQSDQoFcGF0aHMYAiADKAwiKQoWQ29uZmlybUNoYW5nZXNSZXNwb25zZRIPCgdjaGFuZ2VkGAEgAygIMoICCgxGaWxlc1NlcnZpY2USUgoLTGlzdENoYW5nZXMSIC5rb2kuZmlsZXMudjEuTGlzdENoYW5nZXNSZXF1ZXN0GiEua29pLmZpbGVzLnYxLkxpc3RDaGFuZ2VzUmVzcG9uc2USQQoEQ29weRIZLmtvaS5maWxlcy52MS5Db3B5UmVxdWVzdBoaLmtvaS5maWxlcy52MS5Db3B5UmVzcG9uc2UoATABElsKDkNvbmZpcm1DaGFuZ2VzEiMua29pLmZpbGVzLnYxLkNvbmZpcm1DaGFuZ2VzUmVxdWVzdBokLmtvaS5maWxlcy52MS5Db25maXJtQ2hhbmdlc1Jlc3BvbnNlYgZwcm90bzM");
 
 /**
  * The state of a standby.
@@ -49,7 +49,7 @@ export type ListChangesRequest = Message<"koi.files.v1.ListChangesRequest"> & {
   complete: boolean;
 
   /**
-   * Whether it is still copying. The master then answers at once, with an empty message.
+   * Whether it is still copying. The master then answers at once, with an empty message unless `fetched` is set.
    *
    * @generated from field: bool busy = 5;
    */
@@ -61,6 +61,14 @@ export type ListChangesRequest = Message<"koi.files.v1.ListChangesRequest"> & {
    * @generated from field: string trouble = 6;
    */
   trouble: string;
+
+  /**
+   * While it is busy with removals: the number up to which it has the new files of the master's present list. The answer then
+   * has the later changes. koi 0.2.0 ignores this.
+   *
+   * @generated from field: uint64 fetched = 7;
+   */
+  fetched: bigint;
 };
 
 /**
