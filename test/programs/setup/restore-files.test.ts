@@ -1,5 +1,6 @@
 // Tests `restore-files` on real files. The master is a, and both hosts' state directories lie in one folder.
 import { execFileSync } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { mkdtempSync, rmSync, truncateSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -14,9 +15,10 @@ import { asideRisks, asideWarnings } from '../../../services/setup/src/hosts/fil
 import type { Request } from '../../../services/setup/src/hosts/host-request.ts';
 import { REAL_CLOCK } from '../../../services/setup/src/hosts/setup-steps.ts';
 import { restoreFilesOn } from '../../../services/setup/src/restoring/restore-files.ts';
+import type { RestoreOptions } from '../../../services/setup/src/restoring/restore-plan.ts';
 import { RestoreRequest } from '../../../services/setup/src/restoring/restore-request.ts';
 import { takeStep } from '../../../services/setup/src/restoring/restore-step.ts';
-import { basicsOn, memberFacts, printed } from './memory/executor-basics.ts';
+import { basicsOn, failed, memberFacts, printed } from './memory/executor-basics.ts';
 import { quietSession } from './memory/interruptions.ts';
 
 const test = skipIfMissing(
@@ -24,10 +26,15 @@ const test = skipIfMissing(
   missingRoot(),
   missingProgram('setfacl', 'acl'),
   missingProgram('setfattr', 'attr'),
+  missingProgram('git', 'git'),
 );
 
 /** In memory, so that the syncs do not wait for other tests' writes. */
 const MEMORY = '/dev/shm';
+
+const EARLIER_STEPS = ['list', 'tidy', 'pack', 'receive', 'place', 'discard'];
+
+const REPLACE = { replace: true, yes: true };
 
 function clusterOf(master: string, result: CheckResult = CheckResult.PASSED) {
   const checks = [
@@ -42,6 +49,8 @@ function clusterOf(master: string, result: CheckResult = CheckResult.PASSED) {
 class Site {
   cluster = clusterOf('a');
   afterStep: (step: string) => unknown = () => {};
+  /** The host that has an earlier release. */
+  earlier = '';
   readonly folder: string;
   readonly #directory: string;
 
@@ -58,7 +67,7 @@ class Site {
     const env = {
       ...process.env,
       D: this.#directory,
-      B: `${this.folder}/b/aside/T1${this.#directory}`,
+      B: `${this.folder}/b/aside/T1-last${this.#directory}`,
     };
     const put = 'put() { mkdir -p "$(dirname "$1")"; echo "$2" >"$1"; touch -d "@$3" "$1"; }';
     return execFileSync('bash', ['--norc', '-ec', `${put}\n${script}`], { env, cwd: this.folder })
@@ -71,15 +80,49 @@ class Site {
     const written = { agent: 'files', directory: `${this.#directory}/` };
     if (command[0] === 'add-service-step')
       return printed({ agents: [], services: [{ name: 'files', group: '', text: '', written }] });
-    const request = { ...v.parse(RestoreRequest, body), state: `${this.folder}/${host.name}` };
-    await using pipe = await open(`${this.folder}/pipe`, request.step === 'receive' ? 'r' : 'w');
-    const answer = takeStep(request, pipe.fd, pipe.fd);
-    this.afterStep(request.step);
-    return printed(answer);
+    const { step } = v.parse(RestoreRequest, body);
+    if (host.name === this.earlier && !EARLIER_STEPS.includes(step))
+      return failed('the request is not valid: step: Invalid type', 1);
+    return printed(await this.step(host.name, body));
   }
 
-  async restore(dryRun = false): Promise<string> {
+  async step(host: string, body: unknown) {
+    const request = { ...v.parse(RestoreRequest, body), state: `${this.folder}/${host}` };
+    const reads = request.step === 'receive' || request.step === 'drop';
+    await using pipe = await open(`${this.folder}/pipe`, reads ? 'r' : 'w');
+    const answer = takeStep(request, pipe.fd, pipe.fd);
+    this.afterStep(request.step);
+    return answer;
+  }
+
+  /** Sends the requests that the koi-setup of an earlier release sends for b's files. */
+  async restoreAsEarlier(): Promise<void> {
+    const state = '/state';
+    const { parcels = [] } = await this.step('b', {
+      step: 'list',
+      state,
+      directories: [this.#directory],
+    });
+    for (const { shelf: _, ...parcel } of parcels) {
+      const id = `2027-01-04-from-b-${randomUUID()}`;
+      for (const [step, host] of Object.entries({
+        pack: 'b',
+        receive: 'a',
+        place: 'a',
+        discard: 'b',
+      }))
+        await this.step(host, { step, state, parcel, id });
+    }
+  }
+
+  /** `answer` plays a person at a terminal, who has seen this output. */
+  async restore(
+    options: Partial<RestoreOptions> = {},
+    answer?: (shown: string) => string,
+  ): Promise<string> {
     const lines: string[] = [];
+    const quiet = quietSession(lines);
+    const ask = answer && (async () => answer(lines.join('\n')));
     await restoreFilesOn({
       ...basicsOn(REAL_CLOCK),
       facts: async ({ name }) => memberFacts(name, ['a', 'b'], '{}'),
@@ -87,7 +130,7 @@ class Site {
       order: async () => printed(),
       request: (request) => this.#answer(request),
       pipe: (from, to) => this.#answer(from).then(() => this.#answer(to)),
-    })(quietSession(lines), [], { via: 'a', dryRun });
+    })({ ...quiet, terminal: { ...quiet.terminal, ask } }, [], { via: 'a', ...options });
     return lines.join('\n');
   }
 }
@@ -95,43 +138,226 @@ class Site {
 const VERSIONS = `put "$B/1" added 5; put "$B/2" newer 5; put "$D/2" older 4; put "$B/3" stale 5; put "$D/3" live 6
   put "$B/4" same 5; put "$D/4" same 6; put "$B/5" tie 5; put "$D/5" own 5`;
 
-function assertRestored(t: ExecutionContext, site: Site): void {
-  t.is(site.sh('cd "$D"; ls -A; cat *'), '1 2 3 4 5 added newer live same own');
-  t.is(site.sh('grep -rh . a/kept | sort -u; ls -A b/aside'), 'older stale tie');
+const KEPT_ENTRY = /^\d{4}-\d\d-\d\dT\d{6}\.\d{3}Z$/;
+
+function assertReplaced(t: ExecutionContext, site: Site): void {
+  t.is(site.sh('cd "$D"; ls -A; cat *'), '1 2 3 4 5 added newer stale same tie');
+  t.is(site.sh('cat a/kept/*"$D"/*; ls -A b/aside'), 'older live own');
+  t.regex(site.sh('ls a/kept'), KEPT_ENTRY);
 }
 
-test('R5: the newest version is served, and all others are kept, also on another disk', async (t) => {
-  const site = new Site(t, VERSIONS, tmpdir());
+test('R5: by default, missing files are added, and those that differ stay aside', async (t) => {
+  const site = new Site(t, `${VERSIONS}; mkdir -p "$B"/box/{new,cur} "$B/old/empty" "$D/old"`);
   const before = site.sh('find b "$D" -ls');
-  t.regex(await site.restore(true), /aside: 5 files\n.*# copies 5 files/s);
+  t.regex(await site.restore({ dryRun: true }), /aside: 5 files\n.*# copies 5 files/s);
   t.is(site.sh('find b "$D" -ls'), before);
-  const said = await site.restore();
   t.regex(
-    said,
-    /added: 1 file\n.*older version: 1 file\n.*kind: 2 files\n.*kept in \S+\/a\/kept\//s,
+    await site.restore(),
+    /added: 1 file\n.*another version: 3 files\n.*stay in `aside`.*files --replace`.*files --dismiss`/s,
   );
-  assertRestored(t, site);
+  t.is(
+    site.sh('cd "$D"; ls -A; cat ?; echo */*'),
+    '1 2 3 4 5 box old added older live same own box/cur box/new old/empty',
+  );
+  t.is(site.sh('ls "$B"; find . -name kept'), '2 3 5');
+});
+
+test('what is not from a failed master is only added with --all', async (t) => {
+  const site = new Site(
+    t,
+    'put "$B/last" 1 5; put "b/aside/T2$D/joined" 2 5; put "b/aside/T2$D/settings" package 9; put "$D/settings" live 1',
+  );
+  t.regex(await site.restore(REPLACE), /not known to be the last.*2 files.*files --all`/s);
+  t.is(site.sh('ls "$D" b/aside/ | grep -v :'), 'last settings  T2');
+  t.regex(await site.restore({ all: true }), /files --all --replace`/);
+  t.is(site.sh('cat "$D"/*; grep -rh . b'), '2 1 live package');
+});
+
+test('R5: --replace asks, ignores dates, and keeps the live versions, also on another disk', async (t) => {
+  const site = new Site(t, VERSIONS, tmpdir());
+  const before = site.sh('find b "$D" -type f -ls; ls -A "$D"');
+  await t.throwsAsync(site.restore({ replace: true }), { message: /--replace needs --yes/ });
+  await t.throwsAsync(
+    site.restore({ replace: true }, () => 'no'),
+    { message: /not confirmed/ },
+  );
+  t.is(site.sh('find b "$D" -type f -ls; ls -A "$D"'), before);
+  const said = await site.restore({ replace: true }, (shown) => {
+    t.regex(
+      shown,
+      /\/3": the live version \(5 \w+, modified 1970-01-01 00:00:06 UTC\).*\(6 \w+, .*:05 UTC\)/,
+    );
+    return 'replace';
+  });
+  t.regex(said, /replaced: 3 files\n.*\/a\/kept\/.* after a week/s);
+  assertReplaced(t, site);
   t.regex(await site.restore(), /b has set no files/);
 });
 
-for (const last of ['receive', 'place', 'discard'])
+test('R5: --replace only replaces the versions that it has shown', async (t) => {
+  const site = new Site(t, `${VERSIONS}; put "b/aside/T0-last$D/5" earlier 9`);
+  await site.restore({ replace: true }, (shown) => {
+    t.notRegex(shown, /from T0-last/);
+    site.sh('for name in 1 2 4; do echo written >"$D/$name"; done');
+    return 'replace';
+  });
+  t.is(site.sh('cat "$D"/*'), 'written written stale written tie');
+  t.is(site.sh('grep -rh . b | sort'), 'added earlier newer same');
+});
+
+for (const last of ['receive', 'compare', 'merge', 'receipt', 'drop'])
   test(`restore-files continues after the step ${last}`, async (t) => {
     const site = new Site(t, VERSIONS);
+    let isInterrupted = false;
     site.afterStep = (step) => {
-      if (step === last) throw new Error('interrupted');
+      isInterrupted ||= step === last;
+      if (isInterrupted) throw new Error('interrupted');
     };
-    await t.throwsAsync(site.restore(), { message: 'interrupted' });
+    await t.throwsAsync(site.restore(REPLACE), { message: 'interrupted' });
     site.afterStep = () => {};
-    await site.restore();
-    assertRestored(t, site);
+    await site.restore(REPLACE);
+    assertReplaced(t, site);
   });
+
+test('a receipt that is cut off removes no file whose name it has only begun', async (t) => {
+  const site = new Site(t, 'put "$B/ab" new 5; put "$B/a" aside 5; put "$D/a" live 5');
+  site.afterStep = (step) =>
+    step === 'receipt' && site.sh(`truncate -s $(($(head -zn1 pipe | wc -c) - 2)) pipe`);
+  await site.restore();
+  t.is(site.sh('ls "$B"'), 'a ab');
+});
+
+const SQLITE = String.raw`db() { printf 'SQLite format 3\0%s' "$2" >"$1"; }`;
+
+test('no part of a live SQLite database is added or replaced, but a missing one is added whole', async (t) => {
+  const site = new Site(
+    t,
+    `${SQLITE}; db "$D/one" live; db "$B/one" aside; db "$D/two" same; db "$B/two" same; put "$B/two-wal" log 5
+    db "$D/three" live; put "$B/three-journal" log 5; db "$B/four" aside; put "$D/four-wal" live 5
+    put "$B/orphan-wal" log 5; db "$D/five" live; : >"$B/five"
+    db "$B/whole" aside; put "$B/whole-wal" log 5; put "$B/travel-journal" text 5`,
+  );
+  t.regex(await site.restore(REPLACE), /SQLite database: 7 files.*with sqlite3/s);
+  t.is(site.sh('ls "$D"'), 'five four-wal one three travel-journal two whole whole-wal');
+  t.is(
+    site.sh('ls "$B"; grep -c live "$D/one"'),
+    'five four one orphan-wal three-journal two two-wal 1',
+  );
+});
+
+test('no part of a live Git repository is added or replaced, but a missing one is added whole', async (t) => {
+  const site = new Site(
+    t,
+    `for one in "$D/bare" "$B/whole"; do git init -q --bare "$one"; done; git init -q "$D/tree"
+    put "$B/bare/refs/heads/main.lock" 1 5; put "$B/bare/HEAD" 2 5; put "$B/tree/.git/index.lock" 3 5
+    put "$B/tree/upload" 4 5; git init -q --bare "$D/same"; cp -a "$D/same" "$B"
+    put "$D/half.git/HEAD" live 5; put "$B/half.git/HEAD" aside 5`,
+  );
+  const before = site.sh('find "$D/bare" "$D/tree/.git" -ls');
+  t.regex(await site.restore(REPLACE), /Git repository: 4 files.*push them again/s);
+  t.is(site.sh('find "$D/bare" "$D/tree/.git" -ls'), before);
+  t.is(
+    site.sh('git -C "$D/whole" rev-parse --is-bare-repository; cat "$D/tree/upload"; ls "$B"'),
+    'true 4 bare half.git tree',
+  );
+});
+
+test('a live mailbox gets the mails that it lacks, but no index and no second copy of a mail', async (t) => {
+  const site = new Site(
+    t,
+    `mkdir -p "$D"/box/{new,cur,tmp}; put "$D/box/cur/read:2,S" read 5; put "$D/box/dovecot-uidlist" live 1
+    put "$D/cyrus/cyrus.index" live 1; put "$D/cyrus/7." live 1; cd "$B"
+    put box/new/read read 5; put box/new/lost lost 5; put whole/dovecot.index aside 5
+    for name in box/{dovecot-uidlist,dovecot.index.log,courierimapuiddb} cyrus/{cyrus.index,7.,8.}; do
+      put $name aside 5
+    done`,
+  );
+  t.regex(await site.restore(REPLACE), /damage a mailbox: 6 files.*doveadm import/s);
+  t.is(
+    site.sh('cd "$D"; grep -r . * | sort'),
+    'box/cur/read:2,S:read box/dovecot-uidlist:live box/new/lost:lost ' +
+      'cyrus/7.:live cyrus/cyrus.index:live whole/dovecot.index:aside',
+  );
+  t.is(site.sh('find "$B" -name new'), '');
+});
+
+test('--dismiss asks, and moves only what it has shown to where it expires', async (t) => {
+  const site = new Site(t, 'put "$B/f" last 5; put b/aside/T0/gone/g stray 5');
+  await t.throwsAsync(site.restore({ dismiss: true }), { message: /--dismiss needs --yes/ });
+  await site.restore({ dismiss: true, dryRun: true });
+  const said = await site.restore({ dismiss: true }, (shown) => {
+    t.regex(shown, /T1-last.*\/f".*gone\/g"/s);
+    site.sh('put "b/aside/T2$D/late" late 5');
+    return 'dismiss';
+  });
+  t.regex(said, /after a week at the latest/);
+  t.is(site.sh('ls -A "$D"; ls b/aside; cat b/kept/*/gone/g b/kept/*"$D/f"'), 'T2 stray last');
+  for (const name of site.sh('ls b/kept').split(' ')) t.regex(name, KEPT_ENTRY);
+});
+
+test('--from restores from each place that this release or an earlier one keeps', async (t) => {
+  const [time, id] = ['2027-01-04T190254.123Z', '2027-01-04-from-a-0a1b2c3d'];
+  const shelves = [
+    'kept',
+    'superseded',
+    `kept/${id}/replaced`,
+    `kept/${id}/not-restored`,
+    'kept/other-directories-Ab12Cd',
+  ];
+  const site = new Site(
+    t,
+    shelves.map((shelf, at) => `put "b/${shelf}/${time}$D/${at}" ${at} 5`).join('\n'),
+  );
+  const places = (await site.restore({ dryRun: true })).match(/\S+(?=: 1 file$)/gm) ?? [];
+  t.is(places.length, shelves.length);
+  await site.restore({ all: true });
+  for (const [at, directory] of places.entries()) {
+    t.is(site.sh('ls "$D" | wc -l'), `${at}`);
+    await site.restore({ from: { host: 'b', directory } });
+  }
+  t.is(site.sh('cat "$D"/*; rm "$D"/*; grep -rh . b | sort'), '0 1 2 3 4 0 1 2 3 4');
+  await site.restore({ from: { host: 'b', directory: `${site.folder}/b/kept/` } });
+  t.is(site.sh('cat "$D"/*'), '0 2 3 4');
+  for (const from of [
+    { host: 'b', directory: site.sh('echo "$D"') },
+    { host: 'x', directory: site.folder },
+  ])
+    await t.throwsAsync(site.restore({ from }), { message: /has no files of files in/ });
+});
+
+test('a host with an earlier release is refused before anything changes', async (t) => {
+  const site = new Site(t, VERSIONS);
+  for (const host of ['a', 'b']) {
+    site.earlier = host;
+    await t.throwsAsync(site.restore(REPLACE), {
+      message: new RegExp(`^${host} has an earlier release`),
+    });
+  }
+  t.is(site.sh('cat "$D"/*'), 'older live same own');
+});
+
+test('the requests of an earlier koi-setup only add, and lose nothing', async (t) => {
+  const site = new Site(t, VERSIONS);
+  await t.throwsAsync(site.restoreAsEarlier(), { message: /still set aside/ });
+  t.is(site.sh('cat "$D"/*; ls "$B"; rm "$B"/[235]'), 'added older live same own 1 2 3 4 5');
+  await site.restoreAsEarlier();
+  t.is(site.sh('ls b/aside; put "$D/.koi-files/kept.2027-01-04-from-b-00/replaced/T/f" old 5'), '');
+  await site.restore();
+  t.is(site.sh('ls a/kept'), '2027-01-04-from-b-00');
+});
+
+test('a sparse file stays sparse, also the version that is kept on another disk', async (t) => {
+  const site = new Site(t, 'truncate -s 64M "$B/f"; truncate -s 65M "$D/f"', tmpdir());
+  await site.restore(REPLACE);
+  t.is(site.sh('find "$D" a/kept -type f -printf "%s %b\\n"'), `${2 ** 26} 0 ${65 * 2 ** 20} 0`);
+});
 
 test('R5: nothing is removed after a cut archive, or without the same complete master', async (t) => {
   const site = new Site(t, VERSIONS);
   site.afterStep = (step) => step === 'pack' && truncateSync(`${site.folder}/pipe`, 7 * 512);
   await t.throwsAsync(site.restore(), { message: /other files have arrived/ });
   site.afterStep = (step) => {
-    if (step === 'place') site.cluster = clusterOf('b');
+    if (step === 'merge') site.cluster = clusterOf('b');
   };
   await t.throwsAsync(site.restore(), { message: 'a is no longer master' });
   site.cluster = clusterOf('');
@@ -149,8 +375,8 @@ test('R7: links are not followed, and no file replaces one of another kind', asy
   );
   await t.throwsAsync(site.restore(), { message: /must be a directory of root/ });
   site.sh('rm "$D/.koi-files"');
-  await site.restore();
-  t.is(site.sh('grep -r . out "$D"; grep -rh . a/kept | sort'), 'out/x:outside 1 2 3');
+  await site.restore(REPLACE);
+  t.is(site.sh('grep -r . out "$D"; grep -rh . b/aside | sort'), 'out/x:outside 1 2 3');
 });
 
 test('R8: files keep their attributes and odd names, and so do existing directories', async (t) => {
@@ -178,15 +404,14 @@ test('R8: an ACL with a user that the master lacks is refused', async (t) => {
   t.is(site.sh('ls "$D"; cat "$B/f"'), 'text');
 });
 
-test("the master's own files come too, those of former directories are kept, and later ones wait", async (t) => {
+test("the master's own files come too, the latest version wins, and other files stay", async (t) => {
   const site = new Site(
     t,
-    'put "$B/f" b 5; put "a/aside/T0$D/f" a 6; put b/aside/T0/gone/g stray 5',
+    'put "$B/f" b 5; put "a/aside/T0-last$D/f" a 6; put "a/aside/T0-last$D/g" own 6; put b/aside/T0/gone/g stray 5',
   );
-  site.afterStep = (step) =>
-    step === 'place' && site.sh('[ ! -e a/kept ] || put "b/aside/T2$D/late" late 5');
-  t.regex(await site.restore(), /no longer has are kept in/);
-  t.is(site.sh('grep -rh . "$D" a/kept b/kept b/aside; ls a/aside'), 'a b stray late');
+  site.afterStep = (step) => step === 'merge' && site.sh('put "b/aside/T2-last$D/late" late 5');
+  t.regex(await site.restore(), /no longer has their directory/);
+  t.is(site.sh('cat "$D"/*; grep -rh . a b | sort'), 'b own a late stray');
 });
 
 test('remove-host has a warning for files that are set aside on its host', (t) => {

@@ -107,7 +107,7 @@ export function filesRecipe(situation: Situation): Recipe {
       filled.length === 0
         ? []
         : [
-            `\`koi-setup restore-files ${draft.name} --dry-run\` shows what was set aside on ${namesOf(filled)}.`,
+            `\`koi-setup restore-files ${draft.name} --all --dry-run\` shows what was set aside on ${namesOf(filled)}.`,
           ],
   };
 }

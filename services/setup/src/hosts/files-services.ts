@@ -44,7 +44,7 @@ export function asideWarnings(cluster: Cluster | undefined, leaving: string): re
 
 /** Returns a risk for each host that has set aside files of a service that leaves koi. */
 export function asideRisks(cluster: Cluster | undefined, leaving: string): readonly string[] {
-  const remedy = 'type `koi-setup restore-files` first, since it needs the service';
+  const remedy = 'run `koi-setup restore-files` first, since it needs the service';
   return asideChecks(cluster)
     .filter(({ service, result }) => service === leaving && result === CheckResult.WARNING)
     .map(({ host }) => `risk: ${leaving} on ${host} has set files aside: ${remedy}`);

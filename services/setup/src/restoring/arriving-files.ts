@@ -1,22 +1,26 @@
 // The master's part of `restore-files`. It works in the agent's work directory, which is on the right file system, and
 // which only root can enter. There, restore.ID has only copies, and kept.ID has versions that may exist nowhere else.
 import { existsSync, mkdirSync, renameSync, rmdirSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { rawOf } from '@koi/lib/base/raw-path';
 import { WORK_DIRECTORY } from '@koi/lib/services/file-directories';
 import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { hasRoom, namesIn, openBelow, sizeOf, unless } from '../own-host/user-files.ts';
-import { FileList } from './file-list.ts';
-import { type Fate, mergeInto } from './file-merge.ts';
+import { syncDirectory, syncTree } from './file-contents.ts';
 import type { Parcel } from './restore-request.ts';
+import { EXPIRY, keptIn, newKeptEntry } from './shelves.ts';
 
-const HEADINGS: Readonly<Record<Fate, string>> = {
-  added: 'added',
-  replaced: 'replaced an older version',
-  equal: 'there already',
-  'not-restored': "not restored, since the master's is not older, or is of another kind",
-};
+/** The places that belong to one journey of a parcel. Their paths lead through open directories. */
+export interface Arrival {
+  /** The live directory. */
+  readonly top: string;
+  /** The directory with the copies. */
+  readonly stage: string;
+  /** The directory for the live versions that are replaced. */
+  readonly kept: string;
+}
 
 function openTop(directory: string) {
   const top = openBelow('', rawOf(directory));
@@ -44,54 +48,39 @@ function remove(path: string): void {
   runOrThrow(['rm', '-rf', '--one-file-system', path]);
 }
 
+/** Opens the places of a parcel's journey for the duration of `work`. */
+export function withArrival<Result>(
+  { directory }: Parcel,
+  id: string,
+  work: (arrival: Arrival) => Result,
+): Result {
+  using top = openTop(directory);
+  using own = openWork(top.path, directory);
+  return work({
+    top: top.path,
+    stage: `${own.path}/restore.${id}`,
+    kept: `${own.path}/kept.${id}`,
+  });
+}
+
 /** Lets `unpack` fill a new directory with the parcel, and returns its notes. */
 export function receiveParcel(
+  { top, stage }: Arrival,
   parcel: Parcel,
-  id: string,
-  unpack: (stage: string) => readonly string[],
-) {
-  const { directory, bytes } = parcel;
-  using top = openTop(directory);
-  if (!hasRoom(top.path, parcel))
+  unpack: () => readonly string[],
+): readonly string[] {
+  if (!hasRoom(top, parcel))
     throw refused(
-      `${formatBytes(BigInt(bytes))} more would nearly fill the disk of ${directory}`,
+      `${formatBytes(BigInt(parcel.bytes))} more would nearly fill the disk of ${parcel.directory}`,
       'make room on the master',
     );
-  using work = openWork(top.path, directory);
-  const stage = `${work.path}/restore.${id}`;
   mkdirSync(stage);
   try {
-    return unpack(stage);
+    return unpack();
   } catch (error) {
     remove(stage);
     throw error;
   }
-}
-
-/** Puts a received parcel in place, and returns notes. Afterwards each of its files is on this host's disk. */
-export function placeParcel(state: string, { directory, times, files }: Parcel, id: string) {
-  using top = openTop(directory);
-  using work = openWork(top.path, directory);
-  const raw = rawOf(directory);
-  const sourceOf = (time: string) => `${work.path}/restore.${id}/${time}${raw}`;
-  if (sizeOf(...times.map(sourceOf)).files !== files)
-    throw refused(
-      'other files have arrived than were listed: somebody has changed them, or restores them too',
-    );
-  // R4: a file gets its name only when its content is on the disk.
-  runOrThrow(['sync', '-f', work.path]);
-  const lists = new Map(Object.values(HEADINGS).map((heading) => [heading, new FileList()]));
-  for (const time of times)
-    mergeInto(top.path, {
-      source: sourceOf(time),
-      keptAt: (fate) => `${work.path}/kept.${id}/${fate}/${time}${raw}`,
-      onFile: (fate, below) => lists.get(HEADINGS[fate])?.add(raw + below),
-    });
-  runOrThrow(['sync', '-f', work.path]);
-  return [
-    ...[...lists].flatMap(([heading, list]) => list.lines(heading)),
-    ...clearWork(state, directory),
-  ];
 }
 
 /** Takes this command's files out of the work directory, also those of an interrupted one. Returns notes. */
@@ -107,25 +96,28 @@ export function clearWork(state: string, directory: string): readonly string[] {
       remove(path);
       return [];
     }
-    const kept =
-      moveToKept(path, state, name.slice('kept.'.length)) ??
-      `${directory}/${WORK_DIRECTORY}/${name}`;
-    return `the other versions are kept in ${kept}: remove that when nobody needs them`;
+    // An earlier release has named the source in its ids, and has promised never to delete what it keeps.
+    const isLasting = name.includes('-from-');
+    const kept = isLasting ? `${keptIn(state)}/${name.slice('kept.'.length)}` : newKeptEntry(state);
+    if (!move(path, kept))
+      return `${state} has no room for the replaced versions, so they stay in ${directory}/${WORK_DIRECTORY}/${name}`;
+    return isLasting
+      ? `the versions that an interrupted command has kept are now in ${kept}`
+      : `the replaced versions are in ${kept} on the master, and ${EXPIRY}`;
   });
   unless(['ENOTEMPTY', 'ENOENT'], () => rmdirSync(`${top.path}/${WORK_DIRECTORY}`));
   return notes;
 }
 
-/** Returns the new place, or undefined if its disk has no room. */
-function moveToKept(path: string, state: string, id: string): string | undefined {
-  const kept = `${state}/kept/${id}`;
-  mkdirSync(`${state}/kept`, { recursive: true, mode: 0o700 });
+/** Returns false if the new place is on another disk, which has no room. */
+function move(path: string, kept: string): boolean {
   unless(['EXDEV'], () => renameSync(path, kept));
   if (existsSync(path)) {
-    if (!hasRoom(state, sizeOf(path))) return undefined;
+    if (!hasRoom(dirname(kept), sizeOf(path))) return false;
     runOrThrow(['cp', '--archive', '--remove-destination', '--no-target-directory', path, kept]);
+    syncTree(rawOf(kept));
   }
-  runOrThrow(['sync', '-f', kept]);
+  syncDirectory(rawOf(dirname(kept)));
   remove(path);
-  return kept;
+  return true;
 }

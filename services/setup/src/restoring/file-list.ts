@@ -5,12 +5,16 @@ import { countOfFiles } from '../hosts/files-services.ts';
 
 const NAMES_MAX = 20;
 
+export function shownPath(path: string): string {
+  return quoted(bytesOf(path).toString(), 4_096);
+}
+
 export class FileList {
   #count = 0;
   readonly #names: string[] = [];
 
   add(path: string): void {
-    if (++this.#count <= NAMES_MAX) this.#names.push(`  ${quoted(bytesOf(path).toString(), 300)}`);
+    if (++this.#count <= NAMES_MAX) this.#names.push(`  ${shownPath(path)}`);
   }
 
   /** Returns no lines if there are no files. */

@@ -1,12 +1,9 @@
-// `koi-setup restore-files`: brings the files that hosts have set aside to the master (R5). A host removes them only
-// when the master has each on its disk, so the same command continues after an interruption.
-import { randomBytes } from 'node:crypto';
-import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
-import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
-import { filesStateOf, tidyPath } from '@koi/lib/services/file-directories';
+// `koi-setup restore-files`: brings the files that hosts have set aside to the master (R5). A host removes a file only
+// when the master has it on its disk, so the same command continues after an interruption.
+import { tidyPath } from '@koi/lib/services/file-directories';
 import { listIn } from '@koi/lib/services/host-inventory';
-import { formatBytes } from '@koi/lib/terminal/byte-size';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import { askCatalog } from '../adding/adding-work.ts';
 import { withAgent } from '../adding/service-draft.ts';
@@ -16,122 +13,80 @@ import {
   requireLeaderView,
   requireServiceSourceHost,
   type Survey,
-  type SurveyOptions,
   survey,
 } from '../hosts/cluster-survey.ts';
-import { countOfFiles, whyIncomplete } from '../hosts/files-services.ts';
-import {
-  answerFrom,
-  answerTo,
-  pipeLine,
-  type Request,
-  type Requester,
-  requestLine,
-} from '../hosts/host-request.ts';
-import {
-  type Interpreter,
-  printNotes,
-  remark,
-  type StepOf,
-  takeSteps,
-} from '../hosts/setup-steps.ts';
+import type { Requester } from '../hosts/host-request.ts';
+import { printNotes } from '../hosts/setup-steps.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
-import { groupOf, reportedOn } from '../leaving/departure-choice.ts';
-import { type Parcel, RestoreAnswer, type RestoreRequest } from './restore-request.ts';
-
-/** `from`: the request whose output this one reads. */
-type Work = Readonly<{ kind: 'request'; request: Request; from?: Request }>;
-
-const AGAIN = 'then type the same command again: it continues';
-
-/** Returns the name of the service's master. Throws unless it is promoted, and has all files. */
-function requireMaster(service: string, cluster: Cluster | undefined): string {
-  if (!cluster?.leader) throw refused('nobody leads', 'wait for the election', AGAIN);
-  if (cluster.maintenance)
-    throw refused(
-      'in maintenance koi does not know the state of its services',
-      'type `koi-admin maintenance off`',
-      AGAIN,
-    );
-  const master = groupOf(service, cluster)?.master ?? '';
-  const reported = reportedOn(master, service, cluster);
-  if (reported?.state !== ServiceState.PROMOTED || !isHeard(cluster, master, 'runner'))
-    throw refused(
-      `${service} is not promoted on any host`,
-      'correct what `koi-admin why` shows',
-      AGAIN,
-    );
-  const lack = whyIncomplete(reported);
-  if (lack !== undefined)
-    throw refused(`the master ${master} may lack files of ${service}: ${lack}`, AGAIN);
-  return master;
-}
-
-function interpreterFor(
-  executor: Requester,
-  { via }: Survey,
-  service: string,
-  master: string,
-): Interpreter<Work> {
-  return {
-    clock: executor.clock,
-    commandOf: ({ from, request }) => (from ? pipeLine(from, request) : requestLine(request)),
-    async attempt({ from, request }) {
-      if (requireMaster(service, await executor.cluster(via)) !== master)
-        throw refused(`${master} is no longer master`, 'type the same command again: it continues');
-      const said = await (from ? executor.pipe(from, request) : executor.request(request));
-      if (!said.succeeded) return { kind: 'failed', said };
-      const { notes } = answerFrom(request.host.name, said, RestoreAnswer);
-      return { kind: 'done', notes: [...notes, ...said.errors.split('\n').filter(Boolean)] };
-    },
-  };
-}
-
-function stateOn({ name, config }: Member, service: string): string {
-  return filesStateOf(config.cluster, name, service);
-}
-
-function requestTo(host: Member, body: RestoreRequest): Request {
-  return { host, command: ['restore-files-step'], body, locks: true, limit: 'none' };
-}
-
-/** tar does not notice an archive that ends between two files. So they are placed only after the pipe has succeeded. */
-function parcelSteps(
-  service: string,
-  parcel: Parcel,
-  host: Member,
-  master: Member,
-): readonly StepOf<Work>[] {
-  const id = `${new Date().toISOString().slice(0, 10)}-from-${host.name}-${randomBytes(4).toString('hex')}`;
-  const on = (one: Member, step: 'pack' | 'receive' | 'place' | 'discard') =>
-    requestTo(one, { step, state: stateOn(one, service), parcel, id });
-  const amount = `${countOfFiles(parcel.files)} (${formatBytes(BigInt(parcel.bytes))})`;
-  const common = {
-    kind: 'request',
-    leaves: `the files are still set aside on ${host.name}`,
-  } as const;
-  return [
-    {
-      ...common,
-      from: on(host, 'pack'),
-      request: on(master, 'receive'),
-      title: `copies ${amount} that ${host.name} has set aside`,
-    },
-    {
-      ...common,
-      request: on(master, 'place'),
-      title: `puts them into ${parcel.directory} on ${master.name}`,
-    },
-    {
-      kind: 'request',
-      request: on(host, 'discard'),
-      title: `removes them from ${stateOn(host, service)}/aside on ${host.name}`,
-    },
-  ];
-}
+import { groupOf } from '../leaving/departure-choice.ts';
+import {
+  copyStep,
+  dismissSteps,
+  type Find,
+  journeysOf,
+  mergeSteps,
+  type RestoreOptions,
+} from './restore-plan.ts';
+import { reportFinds, reportLeftovers } from './restore-report.ts';
+import { ServiceRestore } from './service-restore.ts';
+import { EXPIRY } from './shelves.ts';
 
 async function filesServicesOn(executor: Requester, host: Member) {
   return withAgent((await askCatalog(executor, host, 'files')).services, 'files');
+}
+
+async function directoriesOf(
+  executor: Requester,
+  { service, master }: ServiceRestore,
+): Promise<string[]> {
+  const own = (await filesServicesOn(executor, master)).find(({ name }) => name === service);
+  const directories = listIn(own?.written ?? {}, 'directory').map(tidyPath);
+  if (directories.length > 0) return directories;
+  throw refused(
+    `${service} has no directory on ${master.name}`,
+    'run `koi-admin check-config` there',
+  );
+}
+
+async function dismiss(
+  session: CommandRun,
+  restore: ServiceRestore,
+  finds: readonly Find[],
+  { yes, dryRun }: RestoreOptions,
+): Promise<void> {
+  const steps = finds.flatMap((find) => dismissSteps(restore, find));
+  if (steps.length === 0) return;
+  if (!yes && !dryRun) {
+    const risks = [`These files will not be restored, and ${EXPIRY}.`];
+    await confirmByTyping(session, { word: 'dismiss', needs: '--dismiss', risks });
+  }
+  await restore.take(steps);
+  if (!dryRun) await restore.say(`the files are no longer set aside, and ${EXPIRY}`);
+}
+
+/** Copies all parcels before it changes a live file, so that one question covers all replacements. */
+async function bring(
+  session: CommandRun,
+  restore: ServiceRestore,
+  finds: readonly Find[],
+  { replace, yes, dryRun }: RestoreOptions,
+): Promise<void> {
+  const journeys = journeysOf(finds);
+  await restore.take(journeys.map((journey) => copyStep(restore, journey)));
+  let isOffered = false;
+  for (const { host, parcel, id } of replace && !dryRun ? journeys : []) {
+    const { notes } = await restore.ask(restore.master, { step: 'compare', parcel, id });
+    if (notes.length === 0) continue;
+    isOffered = true;
+    await restore.say(`these live files differ from the versions on ${host.name}:`, notes);
+  }
+  if (isOffered && !yes) {
+    const risks = [
+      `The live versions move to ${restore.stateOn(restore.master)}/kept, and ${EXPIRY}.`,
+    ];
+    await confirmByTyping(session, { word: 'replace', needs: '--replace', risks });
+  }
+  await restore.take(journeys.flatMap((journey) => mergeSteps(restore, journey)));
 }
 
 /** Restores one service's files. Returns why some hosts may have more. */
@@ -140,42 +95,51 @@ async function restoreService(
   executor: Requester,
   seen: Survey,
   service: string,
-  options: SurveyOptions,
+  options: RestoreOptions,
 ): Promise<readonly string[]> {
+  const { from, dryRun } = options;
+  const restore = new ServiceRestore(session, executor, seen, service, options);
+  const directories = await directoriesOf(executor, restore);
   const cluster = requireLeaderView(seen);
-  const masterName = requireMaster(service, cluster);
-  const master = seen.members.find(({ name }) => name === masterName);
-  if (master === undefined)
-    throw refused(`the master ${masterName} cannot be used: ${seen.absent.get(masterName)}`);
-  const own = (await filesServicesOn(executor, master)).find(({ name }) => name === service);
-  const directories = listIn(own?.written ?? {}, 'directory').map(tidyPath);
-  if (directories.length === 0)
-    throw refused(
-      `${service} has no directory on ${masterName}`,
-      'type `koi-admin check-config` there',
-    );
-  const interpreter = interpreterFor(executor, seen, service, masterName);
-  const take = (...steps: readonly StepOf<Work>[]) =>
-    takeSteps(session, interpreter, steps, options);
-  const names = groupOf(service, cluster)?.runners.map(({ name }) => name) ?? [];
-  for (const host of new Set([
-    master,
+  const names = (groupOf(service, cluster)?.runners ?? [])
+    .map(({ name }) => name)
+    .filter((name) => from === undefined || name === from.host);
+  const hosts = new Set([
+    restore.master,
     ...seen.members.filter(({ name }) => names.includes(name)),
-  ])) {
-    const ask = (step: 'list' | 'tidy') =>
-      answerTo(
-        executor,
-        requestTo(host, { step, state: stateOn(host, service), directories }),
-        RestoreAnswer,
-      );
-    const { parcels, notes } = await ask('list');
-    await take(
-      remark(`${service}: ${host.name} has set ${notes.length === 0 ? 'no ' : ''}files aside`),
+  ]);
+  const selection = from
+    ? tidyPath(from.directory)
+    : options.all || options.dismiss
+      ? 'all'
+      : 'last';
+  const finds: Find[] = [];
+  // Each host has to answer before anything changes, since one of an earlier release refuses this request.
+  for (const host of hosts) {
+    const answer = await restore.ask(host, { step: 'survey', directories, selection });
+    if (from === undefined || host.name === from.host) finds.push({ ...answer, host });
+  }
+  if (from && finds.every(({ parcels }) => parcels.length === 0))
+    throw refused(
+      seen.absent.get(from.host) ?? `${from.host} has no files of ${service} in ${from.directory}`,
+      `\`koi-setup restore-files ${service} --dry-run\` names the places that have some`,
     );
-    // The copies of an interrupted command may take the room that this one needs.
-    printNotes(session, options.dryRun ? notes : (await ask('tidy')).notes);
-    await take(...parcels.flatMap((parcel) => parcelSteps(service, parcel, host, master)));
-    if (!options.dryRun && parcels.length > 0) printNotes(session, (await ask('tidy')).notes);
+  await reportFinds(restore, finds, options);
+  const tidy = async (host: Member) => {
+    if (!dryRun)
+      printNotes(session, (await restore.ask(host, { step: 'tidy', directories })).notes);
+  };
+  // The copies of an interrupted command may take the room that this one needs.
+  for (const host of hosts) await tidy(host);
+  if (options.dismiss) await dismiss(session, restore, finds, options);
+  else {
+    await bring(session, restore, finds, options).catch(async (error: unknown) => {
+      // If the master cannot be reached, the next command removes the copies.
+      await tidy(restore.master).catch(() => {});
+      throw error;
+    });
+    await tidy(restore.master);
+    await reportLeftovers(restore, finds, options);
   }
   return names.flatMap(
     (name) =>
@@ -185,7 +149,7 @@ async function restoreService(
 }
 
 /** Returns the handler of `restore-files` for an executor. */
-export function restoreFilesOn(executor: Requester): Run<SurveyOptions> {
+export function restoreFilesOn(executor: Requester): Run<RestoreOptions> {
   return async (session, [wanted], options) => {
     const seen = await survey(session, executor, options);
     const all = (await filesServicesOn(executor, requireServiceSourceHost(seen))).map(
@@ -194,13 +158,18 @@ export function restoreFilesOn(executor: Requester): Run<SurveyOptions> {
     if (all.length === 0) throw refused('no service has the agent files');
     if (wanted !== undefined && !all.includes(wanted))
       throw refused(`no service ${wanted} has the agent files`, `these have it: ${all.join(', ')}`);
+    if (options.from && wanted === undefined && all.length > 1)
+      throw misused(
+        '--from needs the name of a service',
+        `these have the agent files: ${all.join(', ')}`,
+      );
     const missed: string[] = [];
     for (const service of wanted === undefined ? all : [wanted])
       missed.push(...(await restoreService(session, executor, seen, service, options)));
     if (missed.length > 0)
       throw refused(
         [...new Set(missed)].join('\n'),
-        'such a host may have more files: type the same command again when it is a standby',
+        'such a host may have more files: run the same command again when it is a standby',
       );
   };
 }

@@ -4,9 +4,17 @@ import * as v from 'valibot';
 
 const Name = v.pipe(v.string(), v.regex(/^(?!\.\.?$)[^/]+$/));
 const Directory = v.pipe(v.string(), v.regex(/^(\/+(?!\.\.?(\/|$))[^/]+)+$/));
+const Shelf = v.pipe(v.string(), v.regex(/^(aside|kept|superseded)(\/\w[\w.-]*)*$/));
 
-/** The files of one directory that a host has set aside at some times, the latest first. They travel together. */
+/** A request has to fit into a command line, so it names at most this many entries. */
+export const ENTRIES_MAX = 500;
+
+/**
+ * The files of one of the service's directories that travel together. They lie in STATE/SHELF/TIME/DIRECTORY, and the
+ * latest time comes first.
+ */
 const Parcel = v.object({
+  shelf: v.optional(Shelf, 'aside'),
   directory: Directory,
   times: listOf(Name),
   files: v.number(),
@@ -15,15 +23,37 @@ const Parcel = v.object({
 
 export type Parcel = v.InferOutput<typeof Parcel>;
 
-/** `state`: the service's directory in /var/lib/koi-files. `id` is new for each journey of a parcel. */
+/** The entries to restore: the last files of failed masters, everything in `aside`, or all at or below a path. */
+const Selection = v.union([v.picklist(['last', 'all']), Directory]);
+
+export type Selection = v.InferOutput<typeof Selection>;
+
+/**
+ * `state` is the service's directory in /var/lib/koi-files. `id` is new for each journey of a parcel.
+ *
+ * Only the koi-setup of earlier releases sends `list`, `place` and `discard`. Their hosts replace files by date in
+ * `place`, and they refuse `survey` and `merge`, so this release can never make them replace a file.
+ */
 export const RestoreRequest = v.variant('step', [
   v.object({
-    step: v.picklist(['list', 'tidy']),
+    step: v.picklist(['survey', 'list']),
     state: Directory,
     directories: listOf(Directory),
+    selection: v.optional(Selection, 'last'),
   }),
+  v.object({ step: v.literal('tidy'), state: Directory, directories: listOf(Directory) }),
+  v.object({ step: v.literal('dismiss'), state: Directory, entries: listOf(Name) }),
   v.object({
-    step: v.picklist(['pack', 'receive', 'place', 'discard']),
+    step: v.picklist([
+      'pack',
+      'receive',
+      'compare',
+      'merge',
+      'receipt',
+      'drop',
+      'place',
+      'discard',
+    ]),
     state: Directory,
     parcel: Parcel,
     id: Name,
@@ -32,9 +62,25 @@ export const RestoreRequest = v.variant('step', [
 
 export type RestoreRequest = v.InferOutput<typeof RestoreRequest>;
 
+/** Why the master does not take a file. */
+const Obstacle = v.picklist(['differs', 'other-kind', 'database', 'repository', 'mailbox']);
+
+export type Obstacle = v.InferOutput<typeof Obstacle>;
+
+const Lines = v.optional(Names, []);
+
 export const RestoreAnswer = v.object({
+  notes: Lines,
+  obstacles: v.optional(listOf(Obstacle), []),
   parcels: v.optional(listOf(Parcel), []),
-  notes: v.optional(Names, []),
+  /** The names of all entries in `aside`, the oldest first. */
+  entries: v.optional(listOf(Name), []),
+  /** Lists the files in `aside` that were not selected. */
+  others: Lines,
+  /** Lists the files in `aside` that belong to none of the service's directories. */
+  strays: Lines,
+  /** Lists the entries in `kept` and `superseded`. */
+  kept: Lines,
 });
 
 export type RestoreAnswer = v.InferOutput<typeof RestoreAnswer>;

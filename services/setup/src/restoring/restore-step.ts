@@ -5,9 +5,11 @@ import { escapeControlCharacters } from '@koi/lib/base/escape-control-characters
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
-import { clearWork, placeParcel, receiveParcel } from './arriving-files.ts';
-import { discardParcel, keepStrays, listAside } from './aside-files.ts';
-import { type RestoreAnswer, RestoreRequest } from './restore-request.ts';
+import { type Arrival, clearWork, receiveParcel, withArrival } from './arriving-files.ts';
+import { discardParcel, dismissEntries, dropReceived } from './aside-files.ts';
+import { mergeParcel, offerReplacements } from './parcel-merge.ts';
+import { type Parcel, type RestoreAnswer, RestoreRequest } from './restore-request.ts';
+import { surveyShelves } from './shelf-survey.ts';
 
 /** R8. The attributes system.* are the ACLs again, with numbers in place of names. */
 const PRESERVING = ['--acls', '--xattrs', '--xattrs-include=*', '--xattrs-exclude=system.*'];
@@ -44,47 +46,77 @@ function tar(
   return lines;
 }
 
-/** Carries out a request. `pack` writes an archive to the descriptor `output`, and `receive` reads it from `input`. */
+/** Runs cat, and returns its output. Node's own synchronous calls fail on a pipe that is not ready. */
+function cat(file: string, input: Stream, output: number | 'pipe'): string {
+  const { status, stdout, stderr, error } = spawnSync('cat', [file], {
+    stdio: [input, output, 'pipe'],
+    encoding: 'latin1',
+    maxBuffer: Infinity,
+  });
+  if (error !== undefined) throw error;
+  if (status !== 0) throw refused(stderr.trim() || 'cat was interrupted');
+  return stdout ?? '';
+}
+
+/**
+ * Carries out a request. `pack` and `receipt` write to the descriptor `output`, and `receive` and `drop` read that from
+ * `input`.
+ */
 export function takeStep(request: RestoreRequest, input = 0, output = 1): Partial<RestoreAnswer> {
   const { state } = request;
   switch (request.step) {
+    case 'survey':
     case 'list':
-      return listAside(state, request.directories);
-    case 'tidy': {
-      const { directories } = request;
-      return {
-        notes: [
-          ...directories.flatMap((one) => clearWork(state, one)),
-          ...keepStrays(state, directories),
-        ],
-      };
-    }
+      return surveyShelves(state, request.directories, request.selection);
+    case 'tidy':
+      return { notes: request.directories.flatMap((one) => clearWork(state, one)) };
+    case 'dismiss':
+      dismissEntries(state, request.entries);
+      return {};
     case 'pack': {
-      const { directory, times } = request.parcel;
-      const words = [
-        '--create',
-        '--format=posix',
-        '--sparse',
-        '--no-unquote',
-        '--',
-        ...times.map((time) => time + directory),
-      ];
-      return { notes: tar(`${state}/aside`, words, 'ignore', output) };
+      const { shelf, directory, times } = request.parcel;
+      const words = ['--create', '--format=posix', '--sparse', '--no-unquote', '--'];
+      const paths = times.map((time) => time + directory);
+      return { notes: tar(`${state}/${shelf}`, [...words, ...paths], 'ignore', output) };
     }
-    case 'receive': {
-      const words = ['--extract', '--same-permissions', '--warning=no-timestamp'];
-      return {
-        notes: receiveParcel(request.parcel, request.id, (stage) =>
-          tar(stage, words, input, 'ignore'),
-        ),
-      };
-    }
-    case 'place':
-      return { notes: placeParcel(state, request.parcel, request.id) };
+    case 'drop':
+      dropReceived(state, request.parcel, cat('-', input, 'pipe'));
+      return {};
     case 'discard':
       discardParcel(state, request.parcel);
       return {};
+    default:
+      return withArrival(request.parcel, request.id, (arrival) =>
+        takeMasterStep(request.step, arrival, request.parcel, input, output),
+      );
   }
+}
+
+function takeMasterStep(
+  step: RestoreRequest['step'],
+  arrival: Arrival,
+  parcel: Parcel,
+  input: number,
+  output: number,
+): Partial<RestoreAnswer> {
+  if (step === 'receive') {
+    const words = ['--extract', '--same-permissions', '--warning=no-timestamp'];
+    const unpack = () => tar(arrival.stage, words, input, 'ignore');
+    return { notes: receiveParcel(arrival, parcel, unpack) };
+  }
+  if (step === 'compare') return { notes: offerReplacements(arrival, parcel) };
+  if (step === 'receipt') {
+    cat(`${arrival.stage}.receipt`, 'ignore', output);
+    return {};
+  }
+  const merged = mergeParcel(arrival, parcel);
+  // After `place` has succeeded, an earlier koi-setup deletes the whole parcel on its host.
+  if (step === 'place' && merged.obstacles.length > 0)
+    throw refused(
+      'the missing files were added, but others conflict with live files, and are still set aside',
+      'finish the upgrade of koi, also on the machine where you run koi-setup, and run the command again',
+    );
+  return merged;
 }
 
 /** Runs the hidden command, and prints its answer as JSON. */
@@ -92,7 +124,8 @@ export const run: Run = async ({ terminal }, [text = '']) => {
   const request = parseMessage(RestoreRequest, text, 'the request', misused);
   try {
     const answer = takeStep(request);
-    if (request.step === 'pack') for (const note of answer.notes ?? []) terminal.err(`${note}\n`);
+    if (request.step === 'pack' || request.step === 'receipt')
+      for (const note of answer.notes ?? []) terminal.err(`${note}\n`);
     else terminal.out(`${JSON.stringify(answer)}\n`);
   } catch (error) {
     throw error instanceof Failure ? error : refused(escapeControlCharacters(messageOf(error)));

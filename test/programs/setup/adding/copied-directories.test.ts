@@ -30,7 +30,7 @@ test('add-service files installs rsync, tries the port, and waits for the copy',
   );
   t.regex(
     said,
-    /makes b master.*a copies .*READY: files runs on b.*restore-files files --dry-run/s,
+    /makes b master.*a copies .*READY: files runs on b.*restore-files files --all --dry-run/s,
   );
 });
 

@@ -1,0 +1,32 @@
+// The layout of the directories in which a host stores files that are not live: STATE/SHELF/TIME/PATH.
+import { existsSync, mkdirSync } from 'node:fs';
+import { namesIn } from '../own-host/user-files.ts';
+
+/** Ends the name of an entry in `aside` that has what a failed master had, and its successor lacks. */
+export const LAST_SUFFIX = '-last';
+
+/** What happens to the files in a new entry of `kept`. */
+export const EXPIRY = 'koi deletes them after a week at the latest';
+
+export function keptIn(state: string): string {
+  mkdirSync(`${state}/kept`, { recursive: true, mode: 0o700 });
+  return `${state}/kept`;
+}
+
+/** Returns an unused path in `kept`. The agent tells the age of an entry by its name. */
+export function newKeptEntry(state: string): string {
+  for (let time = Date.now(); ; time += 1) {
+    const path = `${keptIn(state)}/${new Date(time).toISOString().replaceAll(':', '')}`;
+    if (!existsSync(path)) return path;
+  }
+}
+
+/** Returns the shelves of a service, including those that earlier releases have created inside `kept`. */
+export function shelvesIn(state: string): readonly string[] {
+  const inner = namesIn(`${state}/kept`).flatMap((name) => {
+    if (/^other-directories-\w+$/.test(name)) return `kept/${name}`;
+    if (!/^[\d-]+-from-[\w.-]+$/.test(name)) return [];
+    return [`kept/${name}/replaced`, `kept/${name}/not-restored`];
+  });
+  return ['aside', 'kept', 'superseded', ...inner];
+}
