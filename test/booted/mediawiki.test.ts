@@ -12,6 +12,7 @@ import { DESK, otherThan, PAIR, Workstation } from './workstation.ts';
 
 const here = skipIfMissing(test.serial, missingForGuests());
 const page = new MarkedPage('guides/application-and-database.md', PAIR);
+const backups = new MarkedPage('guides/application-backups.md', PAIR);
 
 const ADDRESS = '192.0.2.10';
 const SETTINGS = '/etc/mediawiki/LocalSettings.php';
@@ -249,6 +250,27 @@ here('koi-admin try passes for the files', async (t) => {
   const { code, out, err } = await master.attempt('koi-admin try files');
   await master.type('koi-admin maintenance off');
   t.is(code, 0, `${out}${err}`);
+  await switchOver(t);
+  await assertNoLoss(t);
+});
+
+here("the wiki returns to yesterday's backup, and koi advises nothing afterwards", async (t) => {
+  t.timeout(600_000);
+  if ((await desk.untilReady()) !== 'a') await switchOver(t);
+  await editor.stop();
+  const script = `cat >/usr/local/sbin/back-up-wiki <<'END'\n${backups.block('script')}\nEND`;
+  for (const host of PAIR) await desk.host(host).type(script);
+  await desk.typeLines(backups.lines('schedule'));
+  const later = '/var/lib/mediawiki/images/later';
+  await desk.host('a').type(`cd /var/backups/wiki && mv $(date +%F) $(date -d yesterday +%F) &&
+    echo later >${later} && mariadb wiki -e 'create table later (id int primary key)'`);
+  await desk.host('b').untilSucceeds(`ls ${later}`);
+  for (const mark of ['check', 'choose', 'stop', 'database', 'files', 'start'])
+    await desk.typeLines(backups.lines(mark));
+  const isUndone = `[ ! -e ${later} ] && [ -z "$(mariadb wiki -e "show tables like 'later'")" ]`;
+  for (const host of PAIR) await desk.host(host).untilSucceeds(isUndone);
+  await untilVerdict(t, '^READY: a[^;]*$');
+  editor.start();
   await switchOver(t);
   await assertNoLoss(t);
 });
