@@ -1,12 +1,13 @@
 // Finds the files that this host has set aside or kept. The agent may add a new time at any moment, but the files of
 // one directory appear there together, and never change.
+
 import { rawOf } from '@koi/lib/base/raw-path';
-import { isWithin } from '@koi/lib/services/file-directories';
+import { isWithin, LAST_WRITES } from '@koi/lib/services/file-directories';
 import { countOfFiles } from '../hosts/files-services.ts';
 import { filesAt, namesIn, openBelow, sizeOf } from '../own-host/user-files.ts';
 import { FileList } from './file-list.ts';
 import { ENTRIES_MAX, type Parcel, type RestoreAnswer, type Selection } from './restore-request.ts';
-import { LAST_SUFFIX, shelvesIn } from './shelves.ts';
+import { shelvesIn } from './shelves.ts';
 
 /** So many of the latest entries of a shelf are named. */
 const NAMED_MAX = 5;
@@ -25,7 +26,7 @@ function timesIn(shelf: string, directories: readonly string[]): string[] {
 
 function isSelected(selection: Selection, state: string, shelf: string, time: string): boolean {
   if (selection.startsWith('/')) return isWithin(`${state}/${shelf}/${time}`, selection);
-  return shelf === 'aside' && (selection === 'all' || time.endsWith(LAST_SUFFIX));
+  return shelf === 'aside' && (selection === 'all' || time.endsWith(LAST_WRITES));
 }
 
 function parcelsOf(

@@ -2,9 +2,6 @@
 import { existsSync, mkdirSync } from 'node:fs';
 import { namesIn } from '../own-host/user-files.ts';
 
-/** Ends the name of an entry in `aside` that has what a failed master had, and its successor lacks. */
-export const LAST_SUFFIX = '-last';
-
 /** What happens to the files in a new entry of `kept`. */
 export const EXPIRY = 'koi deletes them after a week at the latest';
 
