@@ -44,6 +44,7 @@ import { restartFigure } from './restart.ts';
 import { scaleFigure } from './scale.ts';
 import { switchoverFigure } from './switchover.ts';
 import { upgradeFigure } from './upgrade.ts';
+import { uploadsFigure } from './uploads.ts';
 import { watchersFigure } from './watchers.ts';
 import { wokenClientsFigure } from './woken-clients.ts';
 
@@ -60,6 +61,7 @@ const figures: readonly Figure[] = [
   watchersFigure,
   crashedProgramFigure,
   filesFigure,
+  uploadsFigure,
   leaderKilledFigure,
   scaleFigure,
   leaseEndFigure,

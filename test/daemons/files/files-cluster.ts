@@ -38,10 +38,14 @@ export function missingForFiles(): Missing {
 export interface FilesOptions extends ClusterOptions {
   /** The hosts with a runner. Default: a and b. */
   readonly holders?: readonly string[];
+  /** Those of the service. Default: `DIRECTORY`, without its folder `cache`. */
+  readonly settings?: string;
   /** The caller adds the service by `configure`. */
   readonly addsLater?: boolean;
   /** Shell lines for each host, in its directory, before koi starts. */
   readonly prepare?: Readonly<Record<string, string>>;
+  /** Runs for each host before `prepare`, when it has its mounts. */
+  readonly equip?: (host: string, files: FilesCluster) => void;
 }
 
 export class FilesCluster {
@@ -60,6 +64,17 @@ export class FilesCluster {
   static async start(options: FilesOptions = {}): Promise<FilesCluster> {
     const network = await TestNetwork.open(HOSTS);
     const files = new FilesCluster(network, options.holders ?? ['a', 'b']);
+    try {
+      await files.#start(options);
+    } catch (error) {
+      await files.close();
+      throw error;
+    }
+    return files;
+  }
+
+  async #start(options: FilesOptions): Promise<void> {
+    const { network } = this;
     for (const host of HOSTS) {
       const keeper = network.start(
         host,
@@ -68,25 +83,26 @@ export class FilesCluster {
         'sh',
         '-c',
         MOUNTS,
-        join(files.#place, host),
+        join(this.#place, host),
       );
       await once(keeper.stdout ?? keeper, 'data');
-      files.#keepers.set(host, keeper.pid);
-      mkdirSync(files.pathOn(host, DIRECTORY));
-      files.type(host, options.prepare?.[host] ?? ':');
+      this.#keepers.set(host, keeper.pid);
+      options.equip?.(host, this);
+      mkdirSync(this.pathOn(host, DIRECTORY));
+      this.type(host, options.prepare?.[host] ?? ':');
     }
-    files.cluster = await TestCluster.start({
+    this.cluster = await TestCluster.start({
       times: { preset: 'patient' },
       patience: 120_000,
       lookEvery: 250,
       ...options,
       web: false,
       runners: false,
-      network: { addressOf: (host) => network.addressOf(host), enter: (host) => files.enter(host) },
+      network: { addressOf: (host) => network.addressOf(host), enter: (host) => this.enter(host) },
     });
-    if (!options.addsLater) files.configure(`directory: ${DIRECTORY}\nexclude: cache`);
-    for (const host of files.holders) files.cluster.host(host).startDaemon('runner');
-    return files;
+    if (!options.addsLater)
+      this.configure(options.settings ?? `directory: ${DIRECTORY}\nexclude: cache`);
+    for (const host of this.holders) this.cluster.host(host).startDaemon('runner');
   }
 
   /** Writes the service's file on all hosts. */
@@ -198,7 +214,8 @@ export class FilesCluster {
   }
 
   async close(): Promise<void> {
-    await this.cluster.close();
+    // There is none if the start has failed.
+    await this.cluster?.close();
     this.network.close();
     rmSync(this.#place, { recursive: true, force: true, maxRetries: 3 });
   }

@@ -40,15 +40,20 @@ export class LoopDisk {
   #image = join(this.#images, randomUUID());
   #device: string | undefined;
 
-  constructor(path: string) {
+  constructor(path: string, size = '1G') {
     this.path = path;
     mkdirSync(path, { recursive: true });
     run('mount', '-t', 'tmpfs', '-o', 'mode=700,size=2G', 'koi-disk', this.#images);
-    run('truncate', '-s', '1G', this.#image);
+    run('truncate', '-s', size, this.#image);
     run('mkfs.ext4', ...FORMAT, this.#image);
     this.powerOn();
     rmdirSync(join(path, 'lost+found'));
     this.settle();
+  }
+
+  /** Undefined while the power is off. */
+  get device(): string | undefined {
+    return this.#device;
   }
 
   /** Writes everything, as the kernel does within a minute. */
