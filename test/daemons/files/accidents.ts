@@ -29,6 +29,9 @@ const MB = 2 ** 20;
 /** Long enough for the writer to change files that a standby has. */
 const OUTAGE: Duration = 1_000;
 
+/** Long enough for an election, and for the old lease to end. */
+const HEAD_START: Duration = 4_000;
+
 const hostOf = ({ trial }: Round, name: string) => trial.files.cluster.host(name);
 
 function untilReplaced({ trial, master }: Round): Promise<unknown> {
@@ -225,14 +228,16 @@ export const ACCIDENTS: Readonly<Record<string, Accident>> = {
     movesMaster: true,
     strike: (round) => cutPower(round, ...round.trial.files.holders),
   },
-  // No host is ahead, so the old master can continue, with whatever its disk has.
-  'a power cut of all hosts in a quiet moment': {
+  // No host is ahead of it, so the old master continues, with whatever its disk has.
+  'a power cut of all hosts in a quiet moment, after which the master is back first': {
     cost: 'the last files',
     movesMaster: true,
     async strike(round) {
       await round.trial.letCatchUp();
-      await sleep(OUTAGE);
-      cutPower(round, ...round.trial.files.holders);
+      const { holders } = round.trial.files;
+      cutPower(round, ...holders);
+      for (const host of holders) hostOf(round, host).start(host === round.master);
+      await sleep(HEAD_START);
     },
   },
 };
