@@ -139,7 +139,8 @@ export class AccidentTrial {
       const root = this.diskOf(host).pathOf('/');
       this.#readers.set(host, new StockReader(root, directories, this.files.stateOf(host)));
     }
-    const faults = await this.recover('nothing');
+    // A first copy cannot tell a file that the application has just deleted from one that the host had before.
+    const faults = await this.recover('a warning');
     if (faults.length > 0) throw new Error(`before any accident: ${faults.join('\n')}`);
   }
 

@@ -150,13 +150,13 @@ export const ACCIDENTS: Readonly<Record<string, Accident>> = {
     cost: 'nothing',
     strike: (round) => killAll(round, round.standby, /^rsync/),
   },
-  // What arrives during the removal is then part of no complete copy.
+  // This one and the next end in a first copy, which sets aside what the application deletes meanwhile.
   'an emptied standby': {
     cost: 'a warning',
     strike: ({ trial, standby }) => trial.files.type(standby, `rm -rf '${trial.live}'/* || :`),
   },
   'a replaced directory on a standby': {
-    cost: 'nothing',
+    cost: 'a warning',
     strike({ trial: { files, live }, standby }) {
       files.type(standby, `mv '${live}' "$(mktemp -d '${live}.XXXX')"; mkdir -p '${live}'`);
     },
