@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, statSync, writeFileSync } f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
+import { atEarlyEnd } from '../cluster/early-end.ts';
 import { Application, deskIn, readJournal } from './application.ts';
 import { FilesCluster } from './files-cluster.ts';
 import { HostDisk } from './host-disk.ts';
@@ -25,6 +26,7 @@ export class AccidentTrial {
   readonly #disks = new Map<string, HostDisk>();
   readonly #readers = new Map<string, StockReader>();
   readonly #ledger = new Ledger();
+  readonly #cancelEarlyEnd = atEarlyEnd(() => this.#removeFolder());
 
   private constructor(parent: string) {
     this.live = `${parent}/up loads`;
@@ -120,8 +122,13 @@ export class AccidentTrial {
       await this.files?.close();
     } finally {
       for (const disk of this.#disks.values()) disk.remove();
-      rmSync(this.#folder, { recursive: true });
+      this.#removeFolder();
     }
+  }
+
+  #removeFolder(): void {
+    this.#cancelEarlyEnd();
+    rmSync(this.#folder, { recursive: true, maxRetries: 3 });
   }
 
   async #start(): Promise<void> {

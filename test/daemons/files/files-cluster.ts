@@ -9,6 +9,7 @@ import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Missing } from '@koi/lib/base/needs.fixture';
 import { filesStateOf } from '@koi/lib/services/file-directories';
 import type { ClusterOptions } from '../cluster/cluster-options.ts';
+import { atEarlyEnd } from '../cluster/early-end.ts';
 import { TestCluster } from '../cluster/test-cluster.ts';
 import { TestNetwork } from '../cluster/test-network.ts';
 
@@ -55,6 +56,7 @@ export class FilesCluster {
   readonly #place = mkdtempSync(join(tmpdir(), 'koi-files-'));
   /** The processes that keep the hosts' mounts. */
   readonly #keepers = new Map<string, number | undefined>();
+  readonly #cancelEarlyEnd = atEarlyEnd(() => this.#removeHosts());
 
   private constructor(network: TestNetwork, holders: readonly string[]) {
     this.network = network;
@@ -216,6 +218,11 @@ export class FilesCluster {
   async close(): Promise<void> {
     // There is none if the start has failed.
     await this.cluster?.close();
+    this.#removeHosts();
+  }
+
+  #removeHosts(): void {
+    this.#cancelEarlyEnd();
     this.network.close();
     rmSync(this.#place, { recursive: true, force: true, maxRetries: 3 });
   }
