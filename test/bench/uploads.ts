@@ -34,6 +34,9 @@ const UNCOUNTED_SECONDS = 2;
 /** With the usual rounds, two equal agents differ by more standard errors than this in one run of fifty. */
 const NOISE = 2.4;
 
+/** In percent of the rate. With a larger standard error, a slower agent would pass. */
+const ERROR_MAX = 4;
+
 const EXT4 = 0xef53;
 
 /** A real standby's syncs do not reach the master's disk. */
@@ -103,8 +106,15 @@ function compare(own: Side, released: Side): readonly Result[] {
       bound: Number((NOISE * (rate.error || 0)).toFixed(1)),
     },
     {
+      what: 'the standard error of that',
+      value: rate.error,
+      unit: '%',
+      bound: ERROR_MAX,
+      remark: 'more needs a quieter machine, or more rounds',
+    },
+    {
       ...cost('tail', 'ms').result,
-      what: 'the same, more latency at the 99th percentile',
+      what: 'pgbench next to uploads, more latency at the 99th percentile',
       bound: Number.POSITIVE_INFINITY,
     },
   ];
