@@ -78,6 +78,22 @@ here('a lagging standby gets no switchover, but a failover. The rest is set asid
   t.is(files.type('a', `cat ${files.stateOf('a')}/kept/*/"$D"/[56] | sort`), '5\n6\n');
 });
 
+here(
+  'a returning master notices a last write that has kept its date and lost its content',
+  async (t) => {
+    files.type('b', 'echo new >torn');
+    await files.untilEqual();
+    files.cluster.host('b').kill();
+    await files.cluster.untilSettled('a');
+    files.type('b', 'touch -r torn /srv/date; echo old >torn; touch -r /srv/date torn');
+    files.cluster.host('b').start();
+    await files.untilEqual();
+    await files.switchTo('b');
+    t.is(files.type('b', 'cat torn; rm torn'), 'new\n');
+    t.deepEqual(files.takeAside('b'), ['torn:old']);
+  },
+);
+
 here('a master without its mount is no source, and gets no copy until it is mounted', async (t) => {
   await files.untilReady('b');
   await files.untilEqual();

@@ -3,7 +3,7 @@
 import { mkdirSync, type Stats, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { bytesOf } from '@koi/lib/base/raw-path';
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, WallTime } from '@koi/lib/base/time';
 import { readBootId } from '@koi/lib/loop/uptime';
 import { roomAt } from '@koi/lib/services/spare-room';
 import { syncPath } from '../io/owned-files.ts';
@@ -12,6 +12,7 @@ import type { Shared } from './core/fate.ts';
 import { MANY_FILES } from './core/mark.ts';
 import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
 import { type Earlier, type Sorting, sortDisplaced } from './displaced-files.ts';
+import { changedSince } from './file-sync.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { giveWay, openDirectory, shown, statusOf } from './open-directory.ts';
 import { receiveFiles, type Transfer } from './rsync.ts';
@@ -36,6 +37,8 @@ export interface Pass extends Omit<Sorting, 'directory' | 'earlier'>, Pick<Trans
   /** Whether it also compares all files, by their sizes and dates. */
   readonly comparesAll: boolean;
   readonly shared: Shared;
+  /** It compares the files that have changed here after this time by their contents. Absent: none. */
+  readonly doubtsSince?: WallTime;
   /** Gets each path that the pass changes. */
   onWritten(path: RawPath): void;
 }
@@ -93,7 +96,9 @@ class Copy {
   #trees: readonly (readonly [options: readonly string[], paths?: readonly RawPath[]])[] = [];
   /** What the comparisons have found to remove, and to overwrite. */
   readonly #removed = new Set<RawPath>();
-  readonly #overwritten: RawPath[] = [];
+  readonly #overwritten = new Set<RawPath>();
+  /** The files that look like the master's, but may have another content. */
+  #doubted: readonly RawPath[] = [];
   readonly #earlier = {
     changedAt: new Map<RawPath, number>(),
     directories: new Map<RawPath, Stats>(),
@@ -126,8 +131,13 @@ class Copy {
         ['--dry-run', '--recursive', '--delete', '--existing', '--ignore-missing-args'],
         paths,
         signal,
-        (path, isRemoved) => (isRemoved ? this.#removed.add(path) : this.#overwritten.push(path)),
+        (path, isRemoved) => (isRemoved ? this.#removed.add(path) : this.#overwritten.add(path)),
       );
+    const { doubtsSince } = this.#pass;
+    const isAlike = (path: RawPath) =>
+      !this.#removed.has(path) && !this.#overwritten.has(path) && statusOf(path)?.isFile();
+    if (doubtsSince !== undefined)
+      this.#doubted = (await changedSince(doubtsSince, local.raw, local.isCopied)).filter(isAlike);
     await this.#noteEarlier();
   }
 
@@ -150,6 +160,7 @@ class Copy {
     if (!this.#isFirst) await this.#change(LISTED, changes.entries, guarded);
     for (const [options, paths] of this.#trees)
       await this.#change([...options, '--recursive'], paths, guarded);
+    await this.#change(LISTED, this.#doubted.filter(statusOf), guarded);
   }
 
   async remove(isFull: boolean): Promise<void> {
@@ -190,7 +201,12 @@ class Copy {
   async #noteEarlier(): Promise<void> {
     const { local, changes } = this.#pass;
     const earlier = this.#earlier;
-    for (const path of [...this.#removed, ...this.#overwritten, ...changes.entries]) {
+    for (const path of [
+      ...this.#removed,
+      ...this.#overwritten,
+      ...this.#doubted,
+      ...changes.entries,
+    ]) {
       await giveWay();
       const status = statusOf(path);
       if (status?.isDirectory() === false) earlier.changedAt.set(path, status.ctimeMs);

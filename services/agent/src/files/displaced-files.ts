@@ -41,9 +41,9 @@ export interface Sorting {
   /** These and the next ones are absent if the pass was interrupted. */
   readonly shared?: Shared;
   readonly earlier?: Earlier;
-  /** When the pass began, and when this host began to follow the present master. */
+  /** When the pass began, and since when koi has seen each change here. */
   readonly begunAt?: WallTime;
-  readonly followsSince?: WallTime;
+  readonly seesAllSince?: WallTime;
   /** Whether koi has seen a program of this host change a path. */
   isForeign?(path: RawPath): boolean;
   /** Returns for each path whether the master has seen it change. */
@@ -132,14 +132,15 @@ function writerOf(
   { source }: Shared,
   sorting: Sorting,
 ): Displaced['writer'] {
-  const { earlier, isForeign, begunAt = NEVER, followsSince = NEVER } = sorting;
+  const { earlier, isForeign, begunAt = NEVER, seesAllSince = NEVER } = sorting;
   // During the pass, the events of a program look like rsync's.
   if (isForeign?.(path) || Math.floor(earlier?.changedAt.get(path) ?? 0) > begunAt)
     return 'foreign';
   // A copy has the master's date, which is from before its creation here.
   if (mtimeMs >= birthtimeMs)
     return mtimeMs >= begunAt && Math.floor(mtimeMs) <= Date.now() ? 'foreign' : 'unknown';
-  return source === 'same-master' || birthtimeMs >= followsSince ? 'copy' : 'earlier-copy';
+  if (birthtimeMs >= seesAllSince) return 'koi';
+  return source === 'same-master' ? 'copy' : 'earlier-copy';
 }
 
 function makeLike(path: RawPath, { uid, gid, mode }: Stats): void {

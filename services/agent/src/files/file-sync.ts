@@ -3,14 +3,14 @@ import { closeSync, constants, fsync, openSync } from 'node:fs';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';
 import { bytesOf } from '@koi/lib/base/raw-path';
-import type { Duration } from '@koi/lib/base/time';
+import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Changes } from './core/change-log.ts';
 import { parentOf, type RawPath } from './core/paths.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { filesBelow, openDirectory, statusOf, unlessGone } from './open-directory.ts';
 
 /** Linux begins to write a file back after half a minute by itself. */
-const WRITTEN_BACK_WITHIN: Duration = 120_000;
+export const WRITTEN_BACK_WITHIN: Duration = 120_000;
 
 /** Syncs that run together share a commit of the file system's journal. */
 const AT_ONCE = 32;
@@ -47,15 +47,27 @@ export async function syncChanges(
 ): Promise<void> {
   const usable = directories.filter(({ facts }) => facts.refusal === undefined);
   const { entries = [], removed = [], trees = usable.map(({ raw }) => raw) } = changes ?? {};
-  const paths = [...entries, ...removed, ...trees];
-  const since = Date.now() - WRITTEN_BACK_WITHIN;
-  const noteIfRecent = (path: RawPath) => {
-    if (!usable.some(({ isCopied }) => isCopied(path))) return false;
-    if ((statusOf(path)?.ctimeMs ?? 0) > since) paths.push(path);
+  const isCopied = (path: RawPath) => usable.some((one) => one.isCopied(path));
+  let paths = [...entries, ...removed, ...trees];
+  for (const tree of trees)
+    paths = paths.concat(await changedSince(Date.now() - WRITTEN_BACK_WITHIN, tree, isCopied));
+  await syncPaths(paths);
+}
+
+/** Returns the files and directories below a directory whose ctime is later than `time`. */
+export async function changedSince(
+  time: WallTime,
+  directory: RawPath,
+  isCopied: (path: RawPath) => boolean,
+): Promise<readonly RawPath[]> {
+  const paths: RawPath[] = [];
+  const look = (path: RawPath) => {
+    if (!isCopied(path)) return false;
+    if ((statusOf(path)?.ctimeMs ?? 0) > time) paths.push(path);
     return true;
   };
-  for (const tree of trees) for await (const _ of filesBelow(tree, noteIfRecent));
-  await syncPaths(paths);
+  for await (const _ of filesBelow(directory, look));
+  return paths;
 }
 
 /** Returns undefined for anything but a file or a directory. */

@@ -14,6 +14,7 @@ import { ForeignChanges } from './core/foreign-changes.ts';
 import type { Ancestor } from './core/mark.ts';
 import type { Following } from './core/snapshot.ts';
 import { tokensIn, whyIncomplete } from './core/value.ts';
+import { WRITTEN_BACK_WITHIN } from './file-sync.ts';
 import type { HostFiles } from './host-files.ts';
 import type { LocalDirectory } from './local-directory.ts';
 import { unknownAmong } from './owners.ts';
@@ -63,7 +64,6 @@ export class StandbyFiles {
   readonly #value: string;
   /** The last answer whose changes are on the disk. */
   #copied = { log: '', number: 0n };
-  readonly #followsSince = Date.now();
   #caughtUpAt: Instant;
   #trouble: string | undefined;
   #failedPasses = 0;
@@ -177,7 +177,7 @@ export class StandbyFiles {
     );
     for (const local of adopted) await unlessAborted(local.catchUp(), link.signal);
     const begunAt = Date.now();
-    const isSuspect = foreignChanges.beginPass() || answer.log !== this.#copied.log;
+    const isSuspect = foreignChanges.beginPass(begunAt) || answer.log !== this.#copied.log;
     // The master's list may be what rsync fails on.
     const isStuck = this.#failedPasses > FAILED_PASSES_MAX;
     const passesFor = (lists: Lists, comparesAll: boolean) =>
@@ -196,7 +196,16 @@ export class StandbyFiles {
           isComplete && !isSuspect && !isBlind
             ? ALL_SHARED
             : this.#sharedOf(local, isComplete, answer);
-        return { ...this.#meansFor(local, link), token, shared, changes, comparesAll, begunAt };
+        const doubts = comparesAll && isComplete && this.#doubtsAfter(shared);
+        return {
+          ...this.#meansFor(local, link),
+          ...doubts,
+          token,
+          shared,
+          changes,
+          comparesAll,
+          begunAt,
+        };
       });
     const errors = await copyDirectories(
       passesFor(isStuck ? NO_LISTS : answer, isSuspect || isStuck || answer.everything),
@@ -228,6 +237,15 @@ export class StandbyFiles {
       await fetchEntries(passesFor(news.entries));
       [fetched, this.#caughtUpAt] = [news.number, askedAt];
     }
+  }
+
+  /** R4: a master's power cut can leave a file with its new date and its old content. It is one of the last that changed. */
+  #doubtsAfter({ source, until }: Shared): Pick<Pass, 'doubtsSince'> {
+    if (source === 'same-master') return {};
+    const { copiedAt } = this.#host.marks.mark;
+    return {
+      doubtsSince: source === 'this-host' ? until : Math.max(until, copiedAt - WRITTEN_BACK_WITHIN),
+    };
   }
 
   #sharedOf(local: LocalDirectory, isComplete: boolean, answer: ListChangesResponse): Shared {
@@ -267,7 +285,7 @@ export class StandbyFiles {
       signal,
       stateDirectory: this.#host.stateDirectory,
       log: (text) => this.#host.agent.log(text),
-      followsSince: this.#followsSince,
+      seesAllSince: this.foreignChanges.seesAllSince,
       isForeign: (path) => this.foreignChanges.has(path),
       onWritten: (path) => this.foreignChanges.onWritten(path),
       connect: (input, ended) => this.#connect(local, input, { ...link, signal: ended }),

@@ -145,17 +145,26 @@ test('a standby compares all files each day, and after too many changes', (t) =>
 
 test('only what rsync has not written is a foreign change', (t) => {
   const foreign = new ForeignChanges();
-  t.true(foreign.beginPass());
+  t.true(foreign.beginPass(0));
   foreign.onChange(written('/d/a'));
   foreign.onChange({ ...written('/d/t'), kind: 'directory' });
   foreign.onWritten('/d/a');
   foreign.endPass();
-  t.false(foreign.beginPass());
+  t.false(foreign.beginPass(0));
   foreign.onChange(removed('/d/b'));
   foreign.endPass();
-  t.true(foreign.beginPass());
+  t.true(foreign.beginPass(0));
   t.deepEqual([foreign.has('/d/a'), foreign.has('/d/b')], [false, true]);
   foreign.endPass();
   foreign.onChange(written('/d/a'));
-  t.true(foreign.beginPass());
+  t.true(foreign.beginPass(0));
+});
+
+test('all changes count as seen only from the pass after the last lost event', (t) => {
+  const foreign = new ForeignChanges();
+  for (const time of [1, 2]) foreign.beginPass(time);
+  t.is(foreign.seesAllSince, 1);
+  foreign.onUnseen('certain');
+  foreign.beginPass(3);
+  t.is(foreign.seesAllSince, 3);
 });

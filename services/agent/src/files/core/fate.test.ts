@@ -88,6 +88,12 @@ const FATES: readonly (readonly [string, Shared, Partial<Displaced>, Fate])[] = 
     { ...LATER, ...CONFIRMED, writer: 'copy' },
     'kept',
   ],
+  [
+    "the master's agent has ended in the pass that copied it",
+    AFTER_BREAK,
+    { ...LATER, writer: 'koi' },
+    'kept',
+  ],
   ['a package has brought it', AFTER_BREAK, { ...LATER, writer: 'copy' }, 'aside'],
   ['a failed master has written it last', FAILED, { ...LATER, ...CONFIRMED }, 'last'],
   ['it has moved there with its directory', FAILED, { isLater: 'with-directory' }, 'last'],

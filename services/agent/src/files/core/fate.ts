@@ -37,10 +37,10 @@ export interface Displaced {
    */
   readonly isLater: 'yes' | 'with-directory' | 'maybe' | 'no';
   /**
-   * `foreign`: koi has seen a program of this standby write it. `copy`: its dates show that it was copied here, and
-   * `earlier-copy`, that this was before the present master's time.
+   * `foreign`: koi has seen a program of this standby write it. `koi`: it is a copy, and nobody else has written it.
+   * `copy`: only its dates show that it was copied here. `earlier-copy`: the same, before the present master's time.
    */
-  readonly writer: 'foreign' | 'copy' | 'earlier-copy' | 'unknown';
+  readonly writer: 'foreign' | 'koi' | 'copy' | 'earlier-copy' | 'unknown';
   /** The master has seen its path being changed or removed. */
   readonly isChangedOnMaster: boolean;
 }
@@ -56,8 +56,9 @@ export type Fate = 'spare' | 'kept' | 'last' | 'aside';
 export function fateOf({ isLater, writer, isChangedOnMaster }: Displaced, shared: Shared): Fate {
   if (writer === 'foreign') return 'aside';
   if (shared.until === ALL) return isChangedOnMaster ? 'spare' : 'kept';
-  if (isLater === 'no' && shared.isProven) return 'kept';
-  if (isChangedOnMaster && (isLater !== 'yes' || writer === 'copy')) return 'kept';
+  if ((isLater === 'no' || writer === 'koi') && shared.isProven) return 'kept';
+  if (isChangedOnMaster && (isLater !== 'yes' || writer === 'copy' || writer === 'koi'))
+    return 'kept';
   const isMasters =
     shared.source === 'this-host' || (shared.source === 'last-master' && writer === 'earlier-copy');
   return isMasters && (isLater === 'yes' || isLater === 'with-directory') ? 'last' : 'aside';

@@ -1,10 +1,13 @@
 // Tells whether somebody other than koi has changed a standby's files. It then compares all of them with the master's.
+import { NEVER, type WallTime } from '@koi/lib/base/time';
 import { type Change, PATHS_MAX } from './change-log.ts';
 import type { RawPath } from './paths.ts';
 
 export class ForeignChanges {
   /** At first nothing is known of the files. */
   areSuspected = true;
+  /** The start of the first pass after the last changes that were not seen. NEVER: it has not begun yet. */
+  seesAllSince: WallTime = NEVER;
   /** The paths that others have changed, until a comparison has dealt with them. */
   readonly #paths = new Set<RawPath>();
   /** During a pass: the paths that the kernel has reported, and those that rsync has. */
@@ -17,7 +20,7 @@ export class ForeignChanges {
   }
 
   onUnseen(doubt: 'slight' | 'certain'): void {
-    if (doubt === 'certain') this.areSuspected = true;
+    if (doubt === 'certain') [this.areSuspected, this.seesAllSince] = [true, NEVER];
   }
 
   onWritten(path: RawPath): void {
@@ -25,7 +28,8 @@ export class ForeignChanges {
   }
 
   /** Returns whether this pass has to compare all files. */
-  beginPass(): boolean {
+  beginPass(time: WallTime): boolean {
+    this.seesAllSince = Math.min(this.seesAllSince, time);
     const { areSuspected } = this;
     if (!areSuspected) this.#paths.clear();
     this.areSuspected = false;
@@ -50,6 +54,6 @@ export class ForeignChanges {
 
   #add(paths: Set<RawPath>, path: RawPath): void {
     if (paths.size < PATHS_MAX) paths.add(path);
-    else this.areSuspected = true;
+    else this.onUnseen('certain');
   }
 }
