@@ -137,9 +137,8 @@ export const ACCIDENTS: Readonly<Record<string, Accident>> = {
       await sleep(OUTAGE);
     },
   },
-  // The master forgets what the application has changed.
   "the death of the master's agent": {
-    cost: 'a warning',
+    cost: 'nothing',
     strike: (round) => killAll(round, round.master, /koi-agent/),
   },
   "the death of a standby's agent": {
