@@ -8,7 +8,7 @@ import { DIRECTORY, FilesCluster, missingForFiles } from './files-cluster.ts';
 const here = skipIfMissing(test.serial, missingForFiles());
 let files: FilesCluster;
 
-/** The second directory is on a disk of 40 MB, together with nothing else. */
+/** The second directory is on a disk of 40 MB. */
 const OTHER = '/srv/disk/other';
 
 const fill = (directory: string, count: number, bytes = 10) =>
@@ -60,6 +60,24 @@ here('a folder that moves to the other directory is never missing on the standby
   t.is(countOn('b', `${OTHER}/year`), 3_000);
   files.type('a', `rm -r ${OTHER}/year`);
 });
+
+here(
+  "a standby's own folder is set aside although the master makes one of that name meanwhile",
+  async (t) => {
+    // The copy of a large file holds the pass between its comparison and its removals.
+    const open = files.block('a');
+    files.type('a', 'head -c 200M /dev/zero >slow');
+    files.type('b', 'mkdir today; echo own >today/own');
+    await files.untilCheck('b', 'follows', /./);
+    open();
+    const fetchers = () => files.processesOf('b', /^rsync.*--fsync/s);
+    await until(() => fetchers().length > 0, { every: 5, what: 'b fetches the file' });
+    files.type('a', 'mkdir today');
+    await untilFollows('a');
+    t.deepEqual(files.takeAside('b'), ['today/own:own']);
+    files.type('a', 'rm -r slow today');
+  },
+);
 
 here('uploads arrive while the standby is busy with removals', async (t) => {
   files.type('a', fill('many', 20_000));
@@ -119,6 +137,22 @@ here('a full standby recovers after a cleanup, and after a log was truncated', a
     await untilFollows('a');
   }
   t.is(allAside(), '');
+});
+
+here('kept files give way to an upload on the same disk', async (t) => {
+  const kept = `${files.stateOf('b')}/kept`;
+  const entry = `${kept}/${new Date().toISOString().replaceAll(':', '')}`;
+  // The state directory has to be on the small disk for that.
+  files.type(
+    'b',
+    `mkdir /srv/disk/state; cp -a ${files.stateOf('b')}/mark /srv/disk/state; mount --bind /srv/disk/state ${files.stateOf('b')}`,
+  );
+  files.type('b', fill(entry, 1, 25 * 2 ** 20));
+  files.type('a', `head -c 20M /dev/urandom >${OTHER}/large`);
+  await untilFollows('a');
+  t.is(countOn('b', kept), 0);
+  files.type('a', `rm ${OTHER}/large`);
+  await untilFollows('a');
 });
 
 here('an emptied directory holds up no other one, and a switchover loses no upload', async (t) => {

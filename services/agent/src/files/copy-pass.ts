@@ -160,7 +160,7 @@ class Copy {
     if (!this.#isFirst) await this.#change(LISTED, changes.entries, guarded);
     for (const [options, paths] of this.#trees)
       await this.#change([...options, '--recursive'], paths, guarded);
-    await this.#change(LISTED, this.#doubted.filter(statusOf), guarded);
+    await this.#change(LISTED, this.#doubted.filter(isHere), guarded);
   }
 
   async remove(isFull: boolean): Promise<void> {
@@ -174,6 +174,9 @@ class Copy {
       : [];
     const limit = isFull ? [`--max-size=${SMALL_BYTES}`] : [];
     await this.#change(['--delete-missing-args', ...limit], [...paths, ...large], signal);
+    // The master may just have made a directory of the same name, which lacks the files of this one.
+    const rest = [...this.#removed].filter((path) => removed.has(parentOf(path)) && isHere(path));
+    await this.#change(['--delete-missing-args', ...limit], rest, signal);
   }
 
   /** Syncs the copies, and only then sorts what they have displaced. `isWhole`: the pass has had no error. */
@@ -256,6 +259,12 @@ class Copy {
     const list = paths?.map((path) => `.${path.slice(local.raw.length)}`);
     await receiveFiles({ directory, options, paths: list, connect, onChanged }, signal);
   }
+}
+
+/** Whether a path exists, and no link leads to it. */
+function isHere(path: RawPath): boolean {
+  using parent = statusOf(path) && openDirectory(parentOf(path));
+  return parent !== undefined;
 }
 
 async function provideDirectory(local: LocalDirectory): Promise<void> {

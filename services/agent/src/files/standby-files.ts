@@ -105,8 +105,9 @@ export class StandbyFiles {
         signal.throwIfAborted();
         this.#trouble = messageOf(error);
         const longest = this.#failedPasses > 0 ? PAUSE.afterPass : PAUSE.afterCall;
-        this.#pause =
-          error instanceof NoRoom ? PAUSE.withoutRoom : Math.min(2 * this.#pause, longest);
+        // The first pass on a full disk may have made room.
+        const isStillFull = error instanceof NoRoom && this.#failedPasses > 1;
+        this.#pause = isStillFull ? PAUSE.withoutRoom : Math.min(2 * this.#pause, longest);
       } finally {
         connection?.close();
       }
@@ -152,8 +153,9 @@ export class StandbyFiles {
       inherited: undefined,
       lineage: lineageIn(answer),
     };
-    // R5: what somebody else has written during the pass must count as later than it.
-    const copiedAt = this.foreignChanges.areSuspected ? marks.mark.copiedAt : Date.now();
+    // R5: what this pass has not compared with the master's files must count as later than it.
+    const leavesDoubt = this.foreignChanges.areSuspected || answer.withheld.length > 0;
+    const copiedAt = leavesDoubt ? marks.mark.copiedAt : Date.now();
     marks.mark = { ...marks.mark, ...origin, number: Number(number), copiedAt };
     if (number !== this.#copied.number) await marks.store();
     if (!wasComplete || this.#copied.log !== log) agent.askStatus();
@@ -227,10 +229,8 @@ export class StandbyFiles {
     ended: AbortSignal,
     passesFor: (entries: Uint8Array[]) => readonly Pass[],
   ): Promise<void> {
-    for (
-      let fetched = number;
-      await sleep(FETCHES_EVERY, true, { signal: ended }).catch(() => false);
-    ) {
+    let fetched = number;
+    while (await sleep(FETCHES_EVERY, true, { signal: ended }).catch(() => false)) {
       const askedAt = now();
       const news = await this.#ask(link, true, fetched);
       if (news.log !== log || news.everything || news.trees.length > 0) return;
@@ -252,13 +252,8 @@ export class StandbyFiles {
     const { mark } = this.#host.marks;
     if (local.mark === undefined || mark.until < answer.adoptedAt) return NOTHING_SHARED;
     const shared = sharedWith(mark, this.#master.epoch, lineageIn(answer));
-    if (!isComplete)
-      return {
-        ...shared,
-        until: 0,
-        isProven: false,
-        ...(shared.source === 'last-master' && NOTHING_SHARED),
-      };
+    if (!isComplete && shared.source === 'last-master') return NOTHING_SHARED;
+    if (!isComplete) return { ...NOTHING_SHARED, source: shared.source };
     return { ...shared, isProven: shared.isProven && local.facts.unwatched === undefined };
   }
 
