@@ -262,7 +262,7 @@ here("the wiki returns to yesterday's backup, and koi advises nothing afterwards
   for (const host of PAIR) await desk.host(host).type(script);
   await desk.typeLines(backups.lines('schedule'));
   const later = '/var/lib/mediawiki/images/later';
-  await desk.host('a').type(`cd /var/backups/wiki && mv $(date +%F) $(date -d yesterday +%F) &&
+  await desk.host('a').type(`cd /var/backups/wiki && mv ./* 2030-01-30-020001 &&
     echo later >${later} && mariadb wiki -e 'create table later (id int primary key)'`);
   await desk.host('b').untilSucceeds(`ls ${later}`);
   for (const mark of ['check', 'choose', 'stop', 'database', 'files', 'start'])

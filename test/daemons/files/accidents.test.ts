@@ -61,6 +61,8 @@ for (const [index, [title, accident]] of accidents.slice(0, COUNT).entries()) {
       await closeTrial();
       throw error;
     });
+    // ava prints a difference only at the end of a long run.
+    for (const fault of faults) t.log(fault);
     t.deepEqual(faults, []);
   });
 }

@@ -117,6 +117,24 @@ here('an excluded file outlasts the removal of its directory', async (t) => {
   t.is(files.type('b', 'cat unseen/cache; rm -r unseen'), 'own\n');
 });
 
+here('an excluded file is set aside if a link takes the place of its directory', async (t) => {
+  files.type('a', 'mkdir d; echo 1 >d/x');
+  await files.untilEqual();
+  files.type('b', 'echo own >d/cache');
+  files.type('a', 'mv d d2; ln -s d2 d');
+  await files.untilEqual();
+  await files.untilCheck('b', 'files-set-aside', /^1 file/);
+  t.deepEqual(files.takeAside('b'), ['d/cache:own']);
+});
+
+here("dpkg's temporary files stay on a standby", async (t) => {
+  files.type('b', 'echo 1 | tee x.dpkg-new x.dpkg-tmp; rm same');
+  await files.cluster.untilTrue('b has compared its files', () =>
+    files.type('b', 'ls').includes('same'),
+  );
+  t.is(files.type('b', 'cat x.dpkg-*; rm x.dpkg-*'), '1\n1\n');
+});
+
 here('an old file that somebody moves into a standby is set aside', async (t) => {
   files.type('b', 'mv /srv/secret/x both/moved');
   await files.untilEqual();
@@ -165,4 +183,10 @@ here("a further directory is adopted, unless it has a database's files", async (
     () => files.type('b', 'ls -A /srv/more || :') === 'x\n',
   );
   t.is((await files.untilReady('a')).epoch, epoch);
+});
+
+here('files that were excluded until now are set aside, however old they are', async (t) => {
+  files.configure(`directory: [${DIRECTORY}, /srv/more/]`);
+  await files.untilCheck('b', 'files-set-aside', /^1 file/);
+  t.deepEqual(files.takeAside('b'), ['cache/kept:b']);
 });

@@ -1,6 +1,6 @@
 // Brings the directories of a standby up to date with one answer of the master. No file goes from any of them before
 // all new names have arrived, since it may have moved.
-import { mkdirSync, type Stats, statSync } from 'node:fs';
+import { mkdirSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { bytesOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
@@ -9,12 +9,12 @@ import { roomAt } from '@koi/lib/services/spare-room';
 import { syncPath } from '../io/owned-files.ts';
 import type { Changes } from './core/change-log.ts';
 import type { Shared } from './core/fate.ts';
-import { MANY_FILES } from './core/mark.ts';
 import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
-import { type Earlier, type Sorting, sortDisplaced } from './displaced-files.ts';
+import { type Sorting, sortDisplaced } from './displaced-files.ts';
+import { type Earlier, lookAtDisplaced } from './earlier-files.ts';
 import { changedSince } from './file-sync.ts';
 import type { LocalDirectory } from './local-directory.ts';
-import { giveWay, openDirectory, shown, statusOf } from './open-directory.ts';
+import { openDirectory, shown, statusOf } from './open-directory.ts';
 import { receiveFiles, type Transfer } from './rsync.ts';
 import { clearKept, syncFileSystem } from './shelves.ts';
 import { backupIn, closeWork, prepareWork } from './work-directory.ts';
@@ -99,11 +99,7 @@ class Copy {
   readonly #overwritten = new Set<RawPath>();
   /** The files that look like the master's, but may have another content. */
   #doubted: readonly RawPath[] = [];
-  readonly #earlier = {
-    changedAt: new Map<RawPath, number>(),
-    directories: new Map<RawPath, Stats>(),
-    isAllGone: false as boolean,
-  } satisfies Earlier;
+  #earlier: Earlier | undefined;
   readonly #parents = new Set<RawPath>();
 
   constructor(pass: Pass) {
@@ -112,7 +108,7 @@ class Copy {
 
   /** Finds out what has to go. Whatever has moved before that is under its new name when `fetch` looks. */
   async begin(): Promise<void> {
-    const { local, token, changes, comparesAll, signal } = this.#pass;
+    const { local, token, changes, comparesAll, shared, doubtsSince, signal } = this.#pass;
     signal.throwIfAborted();
     await provideDirectory(local);
     using top = local.open();
@@ -131,14 +127,15 @@ class Copy {
         ['--dry-run', '--recursive', '--delete', '--existing', '--ignore-missing-args'],
         paths,
         signal,
-        (path, isRemoved) => (isRemoved ? this.#removed.add(path) : this.#overwritten.add(path)),
+        (path, isRemoved) =>
+          local.isCopied(path) && (isRemoved ? this.#removed : this.#overwritten).add(path),
       );
-    const { doubtsSince } = this.#pass;
     const isAlike = (path: RawPath) =>
       !this.#removed.has(path) && !this.#overwritten.has(path) && statusOf(path)?.isFile();
     if (doubtsSince !== undefined)
       this.#doubted = (await changedSince(doubtsSince, local.raw, local.isCopied)).filter(isAlike);
-    await this.#noteEarlier();
+    const others = [...this.#overwritten, ...this.#doubted, ...changes.entries, ...changes.removed];
+    this.#earlier = await lookAtDisplaced(local, this.#removed, others, shared);
   }
 
   async fetch(): Promise<void> {
@@ -200,26 +197,6 @@ class Copy {
       await clearKept(stateDirectory, () => true);
   }
 
-  /** R5: looks at the files that will be displaced, since that renews their ctime, which no program can set. */
-  async #noteEarlier(): Promise<void> {
-    const { local, changes } = this.#pass;
-    const earlier = this.#earlier;
-    for (const path of [
-      ...this.#removed,
-      ...this.#overwritten,
-      ...this.#doubted,
-      ...changes.entries,
-    ]) {
-      await giveWay();
-      const status = statusOf(path);
-      if (status?.isDirectory() === false) earlier.changedAt.set(path, status.ctimeMs);
-      else if (status && this.#removed.has(path)) earlier.directories.set(path, status);
-    }
-    earlier.isAllGone =
-      this.#removed.size >= MANY_FILES &&
-      !(await local.hasFile((path) => !this.#removed.has(path)));
-  }
-
   async #change(
     options: readonly string[],
     paths: readonly RawPath[] | undefined,
@@ -248,10 +225,12 @@ class Copy {
     const { local, connect } = this.#pass;
     if (paths?.length === 0) return;
     using directory = local.open();
+    // Excluded files outlast the removal of their directory, but give way if a file or a link needs its name.
+    const rule = own.includes('--delete-missing-args') ? '-' : '-p';
     const options = [
       ...own,
       '--force',
-      ...local.patterns.map((pattern) => `--filter=- ${pattern}`),
+      ...local.patterns.map((pattern) => `--filter=${rule} ${pattern}`),
     ];
     const onChanged: Transfer['onChanged'] =
       onPath && ((name, isRemoved) => name === '.' || onPath(`${local.raw}/${name}`, isRemoved));

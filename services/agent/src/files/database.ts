@@ -230,6 +230,9 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   async #checkHost(): Promise<void> {
     this.#checkedAt = now();
     await clearKept(this.stateDirectory);
+    const { excluded } = this.marks.mark;
+    const added = this.exclude.filter((pattern) => !excluded.includes(pattern));
+    if (added.length > 0) await this.marks.store({ excluded: [...excluded, ...added] });
     await this.#transport.listen(this.#settings.port);
     await this.#checkRsync();
     // A standby looks for its missing owners before each pass.
@@ -275,7 +278,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
   async #rest(): Promise<void> {
     if (this.#master?.epoch !== undefined) {
       this.#master.epoch = undefined;
-      this.marks.mark = { ...this.marks.mark, copiedAt: Date.now() };
+      this.marks.mark = { ...this.marks.mark, copiedAt: Date.now(), isServing: false };
     }
     await this.#endJob();
     await this.#briefly(this.#inspect());
@@ -295,7 +298,8 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     await this.#endJob();
     const { mark } = this.marks;
     const isIntact = mark.inherited !== undefined || this.#foreignChanges?.areSuspected === false;
-    const storing = this.marks.store(promotedMark(mark, epoch, isIntact));
+    const isHandedOver = this.#call.needed?.data === `${mark.epoch}.${mark.number}`;
+    const storing = this.marks.store(promotedMark(mark, epoch, { isIntact, isHandedOver }));
     this.#master ??= new MasterFiles(this);
     this.#master.serve(epoch);
     // Nobody can confirm what an interrupted pass has displaced.

@@ -112,9 +112,9 @@ test("a failed master's last mail is set aside with its whole mailbox, and its o
   const { served, backup, place, sort } = stage(t, FAILED_MASTER);
   for (const name of ['box/new/1', 'moved-in', 'purged']) put(`${backup}/${name}`, name, 500);
   put(`${backup}/box/maildirfolder`, '');
-  const changedAt = new Map([
-    [`${served}/moved-in`, 2_000],
-    [`${served}/purged`, 900],
+  const files = new Map([
+    [`${served}/moved-in`, { changedAt: 2_000, mtimeMs: 500 }],
+    [`${served}/purged`, { changedAt: 900, mtimeMs: 500 }],
   ]);
   const directories = new Map(
     ['box/cur', 'box', 'box/new', 'unrelated/empty'].map((name) => [
@@ -123,10 +123,32 @@ test("a failed master's last mail is set aside with its whole mailbox, and its o
     ]),
   );
   const last = ['box', 'box/cur', 'box/maildirfolder', 'box/new', 'box/new/1', 'moved-in'];
-  t.deepEqual(await sort({ earlier: { changedAt, directories, isAllGone: false } }), [
+  t.deepEqual(await sort({ earlier: { files, directories, isAllGone: false } }), [
     ...last.map((name) => `aside-last ${name}`),
     'kept purged',
   ]);
+});
+
+test('a copy from a master whose clock is ahead is no write of this host', async (t) => {
+  const { served, backup, sort } = stage(t, ALL_SHARED);
+  put(`${backup}/page`, 'copied');
+  const { mtimeMs } = statSync(`${backup}/page`);
+  const files = new Map([[`${served}/page`, { changedAt: mtimeMs - 2_000, mtimeMs }]]);
+  const earlier = { files, directories: new Map(), isAllGone: false };
+  t.deepEqual(await sort({ earlier, begunAt: mtimeMs - 1_000, confirm: async () => [true] }), []);
+});
+
+test('the backups of several runs become one entry, unless they have the same file', async (t) => {
+  const { place, backup, sort } = stage(t, FAILED_MASTER);
+  put(`${backup}/data/app.db`, 'database');
+  put(`${backup}-2/data/app.db-wal`, 'log');
+  put(`${backup}-3/data/app.db`, 'a second version');
+  const names = ['data', 'data', 'data/app.db', 'data/app.db', 'data/app.db-wal'];
+  t.deepEqual(
+    await sort(),
+    names.map((name) => `aside-last ${name}`),
+  );
+  t.is(readdirSync(`${place}/aside`).length, 2);
 });
 
 test('what koi 0.2.0 has left in the work directory reaches the shelves', async (t) => {

@@ -17,22 +17,13 @@ import { LAST_WRITES, WORK_DIRECTORY } from '@koi/lib/services/file-directories'
 import { namesIn } from '../io/owned-files.ts';
 import { type Displaced, type Fate, fateOf, isLock, type Shared } from './core/fate.ts';
 import { hasAncestor, parentOf, type RawPath } from './core/paths.ts';
+import type { Earlier } from './earlier-files.ts';
 import { filesBelow, openDirectory, shown, statusOf } from './open-directory.ts';
-import { clearKept, removeIfEmpty, shelve } from './shelves.ts';
+import { clearKept, mergeInto, removeIfEmpty, shelve } from './shelves.ts';
 import { openWork, sharedIn } from './work-directory.ts';
 
 /** So many paths of the greatest length fit into one message. */
 const PATHS_PER_QUESTION = 200;
-
-/** What a pass has seen just before it displaced the files. */
-export interface Earlier {
-  /** The ctime of each file. */
-  readonly changedAt: ReadonlyMap<RawPath, WallTime>;
-  /** The directories that the master lacks. rsync's backup has only those with a file. */
-  readonly directories: ReadonlyMap<RawPath, Stats>;
-  /** The master has none of the files. It may have been emptied while koi did not look. */
-  readonly isAllGone: boolean;
-}
 
 export interface Sorting {
   readonly directory: RawPath;
@@ -40,7 +31,7 @@ export interface Sorting {
   readonly stateDirectory: string;
   /** These and the next ones are absent if the pass was interrupted. */
   readonly shared?: Shared;
-  readonly earlier?: Earlier;
+  readonly earlier?: Earlier | undefined;
   /** When the pass began, and since when koi has seen each change here. */
   readonly begunAt?: WallTime;
   readonly seesAllSince?: WallTime;
@@ -64,10 +55,15 @@ export async function sortDisplaced(sorting: Sorting): Promise<void> {
     if (named)
       await sortBackup(`${work.path}/${name}`, (isOfPass && sorting.shared) || named, sorting);
   }
-  for (const name of namesIn(work.path)) {
-    // koi 0.2.0 has said `superseded`.
-    const fate = /^old\..*\.(aside|last|kept|superseded)$/.exec(name)?.[1];
-    if (fate !== undefined) await moveToShelf(`${work.path}/${name}`, fate, sorting);
+  // koi 0.2.0 has said `superseded`.
+  for (const fate of ['last', 'aside', 'kept', 'superseded']) {
+    const names = namesIn(work.path).filter(
+      (name) => name.startsWith('old.') && name.endsWith(`.${fate}`),
+    );
+    const [first = '', ...others] = names.map((name) => `${work.path}/${name}`);
+    // The files of a database or a repository belong together, whichever run of rsync has displaced them.
+    for (const tree of others) await mergeInto(first, tree);
+    for (const tree of [first, ...others].filter(statusOf)) await moveToShelf(tree, fate, sorting);
   }
 }
 
@@ -85,6 +81,7 @@ async function sortBackup(backup: string, shared: Shared, sorting: Sorting): Pro
         {
           isLater: isLater(place, status, shared, sorting),
           writer: writerOf(place, status, shared, sorting),
+          isReplaced: statusOf(place) !== undefined,
           isChangedOnMaster: changed[index] === true,
         },
         shared,
@@ -119,7 +116,7 @@ function isLater(
   { until }: Shared,
   { earlier }: Sorting,
 ): Displaced['isLater'] {
-  const changedAt = earlier?.changedAt.get(path);
+  const changedAt = earlier?.files.get(path)?.changedAt;
   if (until === 0 || (changedAt ?? Math.max(mtimeMs, birthtimeMs)) > until) return 'yes';
   if (hasAncestor(path, (one) => (earlier?.directories.get(one)?.ctimeMs ?? 0) > until))
     return 'with-directory';
@@ -133,12 +130,13 @@ function writerOf(
   sorting: Sorting,
 ): Displaced['writer'] {
   const { earlier, isForeign, begunAt = NEVER, seesAllSince = NEVER } = sorting;
+  const seen = earlier?.files.get(path);
   // During the pass, the events of a program look like rsync's.
-  if (isForeign?.(path) || Math.floor(earlier?.changedAt.get(path) ?? 0) > begunAt)
-    return 'foreign';
+  if (isForeign?.(path) || Math.floor(seen?.changedAt ?? 0) > begunAt) return 'foreign';
+  const isJustWritten =
+    mtimeMs !== seen?.mtimeMs && mtimeMs >= begunAt && Math.floor(mtimeMs) <= Date.now();
   // A copy has the master's date, which is from before its creation here.
-  if (mtimeMs >= birthtimeMs)
-    return mtimeMs >= begunAt && Math.floor(mtimeMs) <= Date.now() ? 'foreign' : 'unknown';
+  if (mtimeMs >= birthtimeMs) return isJustWritten ? 'foreign' : 'unknown';
   if (birthtimeMs >= seesAllSince) return 'koi';
   return source === 'same-master' ? 'copy' : 'earlier-copy';
 }

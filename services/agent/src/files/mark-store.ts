@@ -28,7 +28,12 @@ const STORED_MARK = v.pipe(
     ...ORIGIN,
     number: v.number(),
     copiedAt: v.number(),
-    lineage: v.optional(v.array(v.object({ ...ORIGIN, isProven: v.boolean() })), []),
+    lineage: v.optional(
+      v.array(v.object({ ...ORIGIN, isProven: v.boolean(), isHandedOver: v.boolean() })),
+      [],
+    ),
+    isServing: v.optional(v.boolean(), false),
+    excluded: v.optional(v.array(v.string()), []),
     unknownOwners: v.array(v.string()),
     inherited: v.optional(v.object(ORIGIN)),
     directories: v.record(v.string(), DIRECTORY),

@@ -257,6 +257,7 @@ export class MasterFiles implements WatchListener {
         epoch: BigInt(one.epoch),
         until: BigInt(Math.floor(one.until)),
         proven: one.isProven,
+        handedOver: one.isHandedOver,
       })),
       exclude: [...this.#host.exclude],
       inheritedEpoch: BigInt(epoch),

@@ -25,6 +25,17 @@ export async function removeIfEmpty(directory: RawPath): Promise<boolean> {
   return isEmpty;
 }
 
+/** Moves all that `target` lacks out of `source`, and removes the directories that this leaves empty. */
+export async function mergeInto(target: RawPath, source: RawPath): Promise<void> {
+  for (const entry of [...entriesOf(source)]) {
+    const [from, to] = [`${source}/${entry.name}`, `${target}/${entry.name}`];
+    const present = statusOf(to);
+    if (present === undefined) await rename(bytesOf(from), bytesOf(to));
+    else if (present.isDirectory() && entry.isDirectory()) await mergeInto(to, from);
+  }
+  await removeIfEmpty(source);
+}
+
 function nameOf(time: WallTime): string {
   return new Date(time).toISOString().replaceAll(':', '');
 }

@@ -47,12 +47,18 @@ interface Link {
 
 /** koi 0.2.0 names only one epoch, and does not know whether its files were intact. */
 function lineageIn(answer: ListChangesResponse): readonly Ancestor[] {
-  const inherited = { epoch: answer.inheritedEpoch, until: answer.inheritedUntil, proven: false };
+  const inherited = {
+    epoch: answer.inheritedEpoch,
+    until: answer.inheritedUntil,
+    proven: false,
+    handedOver: false,
+  };
   return (answer.lineage.length > 0 ? answer.lineage : [inherited]).map(
-    ({ epoch, until, proven }) => ({
+    ({ epoch, until, proven, handedOver }) => ({
       epoch: Number(epoch),
       until: Number(until),
       isProven: proven,
+      isHandedOver: handedOver,
     }),
   );
 }
@@ -151,12 +157,13 @@ export class StandbyFiles {
       epoch: this.#master.epoch,
       until: Number(completeUntil),
       inherited: undefined,
+      isServing: false,
       lineage: lineageIn(answer),
     };
     // R5: what this pass has not compared with the master's files must count as later than it.
     const leavesDoubt = this.foreignChanges.areSuspected || answer.withheld.length > 0;
-    const copiedAt = leavesDoubt ? marks.mark.copiedAt : Date.now();
-    marks.mark = { ...marks.mark, ...origin, number: Number(number), copiedAt };
+    const compared = !leavesDoubt && { copiedAt: Date.now(), excluded: exclude };
+    marks.mark = { ...marks.mark, ...origin, ...compared, number: Number(number) };
     if (number !== this.#copied.number) await marks.store();
     if (!wasComplete || this.#copied.log !== log) agent.askStatus();
     this.#copied = { log, number };
@@ -254,7 +261,11 @@ export class StandbyFiles {
     const shared = sharedWith(mark, this.#master.epoch, lineageIn(answer));
     if (!isComplete && shared.source === 'last-master') return NOTHING_SHARED;
     if (!isComplete) return { ...NOTHING_SHARED, source: shared.source };
-    return { ...shared, isProven: shared.isProven && local.facts.unwatched === undefined };
+    const includesMore = mark.excluded.some((pattern) => !this.#host.exclude.includes(pattern));
+    return {
+      ...shared,
+      isProven: shared.isProven && !includesMore && local.facts.unwatched === undefined,
+    };
   }
 
   /** R2: what koi itself has removed is no sign of an emptied directory. */
@@ -281,7 +292,7 @@ export class StandbyFiles {
       stateDirectory: this.#host.stateDirectory,
       log: (text) => this.#host.agent.log(text),
       seesAllSince: this.foreignChanges.seesAllSince,
-      isForeign: (path) => this.foreignChanges.has(path),
+      isForeign: (path) => this.foreignChanges.has(path) || !local.isCopied(path),
       onWritten: (path) => this.foreignChanges.onWritten(path),
       connect: (input, ended) => this.#connect(local, input, { ...link, signal: ended }),
       confirm: async (paths) => {

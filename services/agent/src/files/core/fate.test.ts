@@ -47,13 +47,25 @@ test('that also holds after several changes of the master, and if nobody has cop
 });
 
 test('a master proves nothing if its files were changed before its promotion, or a loss was accepted', (t) => {
-  const doubted = promotedMark(following(MASTER, 990), 6, false);
+  const doubted = promotedMark(following(MASTER, 990), 6, { isIntact: false });
   t.like(withMaster(MASTER, promotedMark(following(doubted, 2_000), 7)), {
     until: 990,
     isProven: false,
   });
   const afterLoss = promotedMark(markAfterLoss(following(MASTER, 990)), 6);
   for (const mark of [MASTER, STANDBY]) t.like(withMaster(mark, afterLoss), { until: 0 });
+});
+
+test('a master that continues after its own power cut proves nothing, unlike one that was demoted', (t) => {
+  const standby = following(MASTER, 990);
+  t.false(withMaster(standby, promotedMark(MASTER, 6)).isProven);
+  t.true(withMaster(standby, promotedMark({ ...MASTER, isServing: false }, 6)).isProven);
+});
+
+test('after a switchover, a third host has no files that the new master has never had', (t) => {
+  const next = promotedMark(following(MASTER, 990), 6, { isHandedOver: true });
+  t.like(withMaster(following(MASTER, 990), next), { source: 'same-master' });
+  t.like(withMaster(MASTER, next), { source: 'this-host' });
 });
 
 const AFTER_BREAK: Shared = { source: 'same-master', until: 5, isProven: true };
@@ -103,6 +115,12 @@ const FATES: readonly (readonly [string, Shared, Partial<Displaced>, Fate])[] = 
     { ...LATER, writer: 'earlier-copy' },
     'last',
   ],
+  [
+    "a power cut has emptied the master's version",
+    { ...OTHER_STANDBY, isProven: false },
+    { writer: 'earlier-copy', isReplaced: true },
+    'last',
+  ],
   ['it was written on that standby', OTHER_STANDBY, LATER, 'aside'],
   [
     'this host had it before it joined',
@@ -115,7 +133,10 @@ const FATES: readonly (readonly [string, Shared, Partial<Displaced>, Fate])[] = 
 for (const [story, shared, file, fate] of FATES) {
   test(`a displaced file is ${fate} if ${story}`, (t) => {
     t.is(
-      fateOf({ isLater: 'no', writer: 'unknown', isChangedOnMaster: false, ...file }, shared),
+      fateOf(
+        { isLater: 'no', writer: 'unknown', isReplaced: false, isChangedOnMaster: false, ...file },
+        shared,
+      ),
       fate,
     );
   });

@@ -7,7 +7,7 @@ export const SOURCES = ['same-master', 'last-master', 'this-host', 'unknown'] as
 
 /** What this host's files have in common with the master's, before a pass. */
 export interface Shared {
-  /** Who was master when this host got them. */
+  /** Who was master when this host got them. One that has handed over all its files counts as the same. */
   readonly source: (typeof SOURCES)[number];
   /** The master has had whatever was here at this time. ALL: this host has followed it without a break. */
   readonly until: WallTime;
@@ -21,11 +21,13 @@ export const ALL_SHARED: Shared = { source: 'same-master', until: ALL, isProven:
 /** Finds the latest epoch from which the files of both hosts descend. */
 export function sharedWith(mark: Mark, epoch: number, lineage: readonly Ancestor[]): Shared {
   if (mark.epoch === epoch) return { ...ALL_SHARED, until: mark.copiedAt };
-  const source = mark.inherited ? 'this-host' : 'last-master';
   const last = { epoch: mark.epoch, until: mark.inherited ? ALL : mark.copiedAt };
   for (const own of [last, ...mark.lineage]) {
     const other = lineage.find((one) => one.epoch === own.epoch && one.epoch > 0);
-    if (other) return { source, until: Math.min(own.until, other.until), isProven: other.isProven };
+    if (other === undefined) continue;
+    const ofStandby = own === last && other.isHandedOver ? 'same-master' : 'last-master';
+    const source = mark.inherited ? 'this-host' : ofStandby;
+    return { source, until: Math.min(own.until, other.until), isProven: other.isProven };
   }
   return NOTHING_SHARED;
 }
@@ -41,6 +43,8 @@ export interface Displaced {
    * `copy`: only its dates show that it was copied here. `earlier-copy`: the same, before the present master's time.
    */
   readonly writer: 'foreign' | 'koi' | 'copy' | 'earlier-copy' | 'unknown';
+  /** Whether another version has taken its place. */
+  readonly isReplaced: boolean;
   /** The master has seen its path being changed or removed. */
   readonly isChangedOnMaster: boolean;
 }
@@ -48,12 +52,15 @@ export interface Displaced {
 /**
  * - spare: the application has replaced or removed this very version.
  * - kept: the master has had it, but that is not certain enough for a deletion. It raises no warning.
- * - last: a master has written it in its last moments, and its successor may never have had it.
+ * - last: the failure of a master has cost it. That master has written it last, or has damaged its own version.
  * - aside: the master may never have had it, for any other reason.
  */
 export type Fate = 'spare' | 'kept' | 'last' | 'aside';
 
-export function fateOf({ isLater, writer, isChangedOnMaster }: Displaced, shared: Shared): Fate {
+export function fateOf(
+  { isLater, writer, isReplaced, isChangedOnMaster }: Displaced,
+  shared: Shared,
+): Fate {
   if (writer === 'foreign') return 'aside';
   if (shared.until === ALL) return isChangedOnMaster ? 'spare' : 'kept';
   if ((isLater === 'no' || writer === 'koi') && shared.isProven) return 'kept';
@@ -61,7 +68,9 @@ export function fateOf({ isLater, writer, isChangedOnMaster }: Displaced, shared
     return 'kept';
   const isMasters =
     shared.source === 'this-host' || (shared.source === 'last-master' && writer === 'earlier-copy');
-  return isMasters && (isLater === 'yes' || isLater === 'with-directory') ? 'last' : 'aside';
+  return isMasters && (isReplaced || isLater === 'yes' || isLater === 'with-directory')
+    ? 'last'
+    : 'aside';
 }
 
 /** A lock has at most a process id and a host name. The lock files of package managers for source code are larger. */

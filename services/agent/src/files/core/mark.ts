@@ -12,6 +12,8 @@ export interface Origin {
 export interface Ancestor extends Origin {
   /** Whether each master since then was known to have all of them at its promotion. */
   readonly isProven: boolean;
+  /** Whether its master has handed over its last files, so that no standby can have later ones. */
+  readonly isHandedOver: boolean;
 }
 
 export interface DirectoryMark {
@@ -34,8 +36,12 @@ export interface Mark extends Origin {
   readonly copiedAt: WallTime;
   /** Only if this host was the master of that epoch: what it had at its promotion. */
   readonly inherited?: Origin | undefined;
+  /** Set from a promotion to the demotion. If the next promotion finds it, this host may have lost power. */
+  readonly isServing: boolean;
   /** The latest epoch comes first. */
   readonly lineage: readonly Ancestor[];
+  /** The patterns that have applied since `copiedAt`. The master may never have had the files that they match. */
+  readonly excluded: readonly string[];
   /** The owners of the master's files that this host lacks, such as "passwd:www-data". */
   readonly unknownOwners: readonly string[];
   readonly directories: Readonly<Record<RawPath, DirectoryMark>>;
@@ -46,7 +52,9 @@ export const NO_MARK: Mark = {
   until: 0,
   number: 0,
   copiedAt: 0,
+  isServing: false,
   lineage: [],
+  excluded: [],
   unknownOwners: [],
   directories: {},
 };
@@ -59,20 +67,27 @@ const ANCESTORS_MAX = 50;
 /** Stands for all changes, or all times. */
 export const ALL = Number.MAX_SAFE_INTEGER;
 
-/** Returns the mark of a host that becomes master. `isIntact`: nobody else has changed its files since its last pass. */
-export function promotedMark(mark: Mark, epoch: number, isIntact = true): Mark {
+/**
+ * Returns the mark of a host that becomes master. `isIntact`: nobody else has changed its files since its last pass.
+ * `isHandedOver`: it has the position that the last master has demanded (R3).
+ */
+export function promotedMark(
+  mark: Mark,
+  epoch: number,
+  { isIntact = true, isHandedOver = false } = {},
+): Mark {
   if (isMasterIn(mark, epoch)) return mark;
   // A master that has lost power may have lost files too. Its `copiedAt` is then from before its epoch.
   const inherited = { epoch: mark.epoch, until: mark.inherited ? mark.copiedAt : mark.until };
-  const lineage = [{ ...inherited, isProven: true }, ...mark.lineage]
+  const lineage = [{ ...inherited, isProven: true, isHandedOver }, ...mark.lineage]
     .slice(0, ANCESTORS_MAX)
-    .map((one) => ({ ...one, isProven: one.isProven && isIntact }));
-  return { ...mark, epoch, number: ALL, inherited, lineage };
+    .map((one) => ({ ...one, isProven: one.isProven && isIntact && !mark.isServing }));
+  return { ...mark, epoch, number: ALL, isServing: true, inherited, lineage };
 }
 
 /** Returns the mark of a host that may lack any file, but has to become master. */
 export function markAfterLoss(mark: Mark): Mark {
-  const lineage = mark.lineage.map((one) => ({ ...one, until: 0 }));
+  const lineage = mark.lineage.map((one) => ({ ...one, until: 0, isHandedOver: false }));
   return { ...mark, until: 0, copiedAt: 0, lineage };
 }
 

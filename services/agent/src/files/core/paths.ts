@@ -20,7 +20,8 @@ export function patternsFor(directory: string, exclude: readonly string[]): read
   const own = exclude
     .map(tidyPath)
     .map((one) => (one.startsWith(`${directory}/`) ? one.slice(directory.length) : one));
-  return [`/${WORK_DIRECTORY}`, '/lost+found', ...own];
+  // An installation on a standby fails if dpkg's temporary files are taken away.
+  return [`/${WORK_DIRECTORY}`, '/lost+found', '*.dpkg-new', '*.dpkg-tmp', ...own];
 }
 
 /** Returns a test of whether a path is copied: it lies in the directory, and rsync would not skip it or its parents. */

@@ -54,7 +54,7 @@ function describeAside({ filesAside, stateDirectory, service }: FilesSituation) 
   const command = `koi-setup restore-files ${quotePath(service)}`;
   const advice =
     last > 0
-      ? `To bring back the last writes of a failed master, type ${command}`
+      ? `Type ${command}: it brings back the last writes of a failed master, and says what to do with the rest`
       : `Such files were usually written on a standby, or before it joined. ${command} --all --dry-run lists them, and --dismiss ends this warning`;
   return `${files} set aside in ${stateDirectory}/aside. The master has another version, or none. ${advice}`;
 }
