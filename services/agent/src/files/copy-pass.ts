@@ -157,7 +157,7 @@ class Copy {
     if (!this.#isFirst) await this.#change(LISTED, changes.entries, guarded);
     for (const [options, paths] of this.#trees)
       await this.#change([...options, '--recursive'], paths, guarded);
-    await this.#change(LISTED, this.#doubted.filter(isHere), guarded);
+    await this.#change(LISTED, inDirectories(this.#doubted), guarded);
   }
 
   async remove(isFull: boolean): Promise<void> {
@@ -170,10 +170,14 @@ class Copy {
         )
       : [];
     const limit = isFull ? [`--max-size=${SMALL_BYTES}`] : [];
-    await this.#change(['--delete-missing-args', ...limit], [...paths, ...large], signal);
+    await this.#change(
+      ['--delete-missing-args', ...limit],
+      inDirectories([...paths, ...large]),
+      signal,
+    );
     // The master may just have made a directory of the same name, which lacks the files of this one.
-    const rest = [...this.#removed].filter((path) => removed.has(parentOf(path)) && isHere(path));
-    await this.#change(['--delete-missing-args', ...limit], rest, signal);
+    const rest = [...this.#removed].filter((path) => removed.has(parentOf(path)));
+    await this.#change(['--delete-missing-args', ...limit], inDirectories(rest), signal);
   }
 
   /** Syncs the copies, and only then sorts what they have displaced. `isWhole`: the pass has had no error. */
@@ -240,10 +244,12 @@ class Copy {
   }
 }
 
-/** Whether a path exists, and no link leads to it. */
-function isHere(path: RawPath): boolean {
-  using parent = statusOf(path) && openDirectory(parentOf(path));
-  return parent !== undefined;
+/** Leaves out the paths whose directory has gone, or has become a link. rsync would make that a directory again. */
+function inDirectories(paths: readonly RawPath[]): readonly RawPath[] {
+  return [...Map.groupBy(paths, parentOf)].flatMap(([parent, children]) => {
+    using open = openDirectory(parent);
+    return open === undefined ? [] : children;
+  });
 }
 
 async function provideDirectory(local: LocalDirectory): Promise<void> {
