@@ -145,7 +145,7 @@ here('kept files give way to an upload on the same disk', async (t) => {
   // The state directory has to be on the small disk for that.
   files.type(
     'b',
-    `mkdir /srv/disk/state; cp -a ${files.stateOf('b')}/mark /srv/disk/state; mount --bind /srv/disk/state ${files.stateOf('b')}`,
+    `S=${files.stateOf('b')}; mkdir /srv/disk/state; cp -a $S/mark /srv/disk/state; mount --bind /srv/disk/state $S`,
   );
   files.type('b', fill(entry, 1, 25 * 2 ** 20));
   files.type('a', `head -c 20M /dev/urandom >${OTHER}/large`);

@@ -158,7 +158,7 @@ test('what koi 0.2.0 has left in the work directory reaches the shelves', async 
   t.deepEqual(await sort(), ['aside own', 'kept old']);
 });
 
-test('kept files go after a week or for room, the oldest first, but none that koi 0.2.0 has promised to keep', async (t) => {
+test('kept files go after a week or for room, but none that koi 0.2.0 has promised to keep', async (t) => {
   const { place } = stage(t, NOTHING_SHARED);
   const timeOf = (days: number) =>
     new Date(Date.now() - days * 86_400_000).toISOString().replaceAll(':', '');

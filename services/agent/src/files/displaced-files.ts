@@ -67,7 +67,10 @@ export async function sortDisplaced(sorting: Sorting): Promise<void> {
   }
 }
 
-/** Splits a backup into trees whose names end with a fate. The likeliest fate with a warning gets rsync's own directories. */
+/**
+ * Splits a backup into trees whose names end with a fate. The likeliest fate with a warning gets rsync's own
+ * directories, which also have the originals' ACLs.
+ */
 async function sortBackup(backup: string, shared: Shared, sorting: Sorting): Promise<void> {
   const { directory, signal } = sorting;
   const usual: Fate = shared.source === 'this-host' ? 'last' : 'aside';

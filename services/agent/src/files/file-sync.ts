@@ -1,4 +1,5 @@
-// R4: puts single files of the master on its disk. A sync of the whole file system would hold up a database that shares it.
+// R4: puts single files of the master on its disk. A sync of the whole file system would hold up a database that
+// shares it.
 import { closeSync, constants, fsync, openSync } from 'node:fs';
 import { basename } from 'node:path';
 import { promisify } from 'node:util';

@@ -160,7 +160,7 @@ export class LocalDirectory {
     await this.#marks.storeDirectory(this.raw, { ...mark, files });
   }
 
-  /** Whether it has a file that `counts`. Names at the top that begin with a dot do not, since `rm -r *` leaves them. */
+  /** Whether it has a file that `counts`. Hidden names at the top never do, since `rm -r *` leaves them. */
   async hasFile(counts: (path: RawPath) => boolean): Promise<boolean> {
     const isVisible = (path: RawPath) => this.isCopied(path) && !path.startsWith(`${this.raw}/.`);
     for await (const path of filesBelow(this.raw, isVisible)) if (counts(path)) return true;

@@ -7,11 +7,21 @@ import { MarkStore } from './mark-store.ts';
 /** As written by commit c8f39c40, on a master. */
 const RELEASED = `{"epoch":2,"until":1799090197047,"number":9007199254740991,"copiedAt":1799090197056,
 "adoptedAt":0,"unknownOwners":[],
-"directories":{"/var/lib/shop/files":{"token":"cfa9a38d","unsyncedIn":"","identity":"1799090179372933124","mount":"/var/lib",
-"samples":["/var/lib/shop/files/old/f000009","/var/lib/shop/files/old/f000008","/var/lib/shop/files/old/f000007","/var/lib/shop/files/old/f000006","/var/lib/shop/files/old/f000005"],
+"directories":{"/var/lib/shop/files":{"token":"cfa9a38d","unsyncedIn":"",
+"identity":"1799090179372933124","mount":"/var/lib",
+"samples":["/var/lib/shop/files/old/f000009",
+"/var/lib/shop/files/old/f000008",
+"/var/lib/shop/files/old/f000007",
+"/var/lib/shop/files/old/f000006",
+"/var/lib/shop/files/old/f000005"],
 "sampledAt":1799090188766},
-"/var/lib/shop/sessions":{"token":"67a96ce5","unsyncedIn":"","identity":"1799090188788834146","mount":"/var/lib",
-"samples":["/var/lib/shop/sessions/f000009","/var/lib/shop/sessions/f000008","/var/lib/shop/sessions/f000007","/var/lib/shop/sessions/f000006","/var/lib/shop/sessions/f000005"],
+"/var/lib/shop/sessions":{"token":"67a96ce5","unsyncedIn":"",
+"identity":"1799090188788834146","mount":"/var/lib",
+"samples":["/var/lib/shop/sessions/f000009",
+"/var/lib/shop/sessions/f000008",
+"/var/lib/shop/sessions/f000007",
+"/var/lib/shop/sessions/f000006",
+"/var/lib/shop/sessions/f000005"],
 "sampledAt":1799090189216}},"inherited":{"epoch":1,"until":1799090197047}}`;
 
 test('the mark of a release with samples opens, and keeps all the fields that this release needs', async (t) => {

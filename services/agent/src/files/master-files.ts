@@ -39,7 +39,7 @@ export function refusal(text: string): ServerError {
   return new ServerError(Status.FAILED_PRECONDITION, text);
 }
 
-/** Numbers begin with the time, so that those of the next process are higher. Changes up to `synced` are on the disk. */
+/** Numbers begin with the time, so that those of the next process are higher. Changes up to `synced` are on disk. */
 function newLog() {
   return { id: randomUUID(), changes: new ChangeLog(Date.now() * 1_000, now()), synced: 0 };
 }
@@ -178,7 +178,7 @@ export class MasterFiles implements WatchListener {
     if (this.#withheld.length === 0) this.#seenUntil = begunAt;
   }
 
-  /** R2: leaves out the directories that this host has lost. When one is back, a new list makes all standbys compare. */
+  /** R2: leaves out the directories that this host has lost. When one is back, a new list makes standbys compare. */
   #noteWithheld(): void {
     const { directories, invocation } = this.#host;
     const before = this.#withheld;

@@ -246,7 +246,7 @@ export class StandbyFiles {
     }
   }
 
-  /** R4: a master's power cut can leave a file with its new date and its old content. It is one of the last that changed. */
+  /** R4: a master's power cut can leave one of the last files that changed with its new date and its old content. */
   #doubtsAfter({ source, until }: Shared): Pick<Pass, 'doubtsSince'> {
     if (source === 'same-master') return {};
     const { copiedAt } = this.#host.marks.mark;

@@ -116,7 +116,7 @@ export class ChangeLog {
     if (this.#doubt !== 'certain') this.#doubt = doubt;
   }
 
-  /** R2: forgets the changes in a directory, so that the removals that have emptied it never count as the application's. */
+  /** R2: forgets the changes in a directory. The removals that have emptied it must not count as the application's. */
   forget(directory: RawPath): void {
     for (const changes of [this.#pending, this.#numbered])
       for (const path of changes.keys()) if (isWithin(path, directory)) changes.delete(path);

@@ -55,7 +55,8 @@ function describeAside({ filesAside, stateDirectory, service }: FilesSituation) 
   const advice =
     last > 0
       ? `Type ${command}: it brings back the last writes of a failed master, and says what to do with the rest`
-      : `Such files were usually written on a standby, or before it joined. ${command} --all --dry-run lists them, and --dismiss ends this warning`;
+      : 'Such files were usually written on a standby, or before it joined. ' +
+        `${command} --all --dry-run lists them, and --dismiss ends this warning`;
   return `${files} set aside in ${stateDirectory}/aside. The master has another version, or none. ${advice}`;
 }
 
