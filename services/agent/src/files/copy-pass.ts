@@ -98,7 +98,7 @@ class Copy {
   readonly #removed = new Set<RawPath>();
   readonly #overwritten = new Set<RawPath>();
   /** The files that look like the master's, but may have another content. */
-  #doubted: readonly RawPath[] = [];
+  readonly #doubted: RawPath[] = [];
   #earlier: Earlier | undefined;
   readonly #parents = new Set<RawPath>();
 
@@ -133,7 +133,8 @@ class Copy {
     const isAlike = (path: RawPath) =>
       !this.#removed.has(path) && !this.#overwritten.has(path) && statusOf(path)?.isFile();
     if (doubtsSince !== undefined)
-      this.#doubted = (await changedSince(doubtsSince, local.raw, local.isCopied)).filter(isAlike);
+      for await (const path of changedSince(doubtsSince, local.raw, local.isCopied))
+        if (isAlike(path)) this.#doubted.push(path);
     const others = [...this.#overwritten, ...this.#doubted, ...changes.entries, ...changes.removed];
     this.#earlier = await lookAtDisplaced(local, this.#removed, others, shared);
   }

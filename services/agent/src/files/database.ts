@@ -300,7 +300,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     const isIntact = mark.inherited !== undefined || this.#foreignChanges?.areSuspected === false;
     const isHandedOver = this.#call.needed?.data === `${mark.epoch}.${mark.number}`;
     const storing = this.marks.store(promotedMark(mark, epoch, { isIntact, isHandedOver }));
-    this.#master ??= new MasterFiles(this);
+    this.#master ??= new MasterFiles(this, mark);
     this.#master.serve(epoch);
     // Nobody can confirm what an interrupted pass has displaced.
     this.#startJob(async (signal) => {

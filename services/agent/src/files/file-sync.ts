@@ -8,13 +8,16 @@ import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Changes } from './core/change-log.ts';
 import { parentOf, type RawPath } from './core/paths.ts';
 import type { LocalDirectory } from './local-directory.ts';
-import { filesBelow, openDirectory, statusOf, unlessGone } from './open-directory.ts';
+import { entriesOf, giveWay, openDirectory, statusOf, unlessGone } from './open-directory.ts';
 
 /** Linux begins to write a file back after half a minute by itself. */
 export const WRITTEN_BACK_WITHIN: Duration = 120_000;
 
 /** Syncs that run together share a commit of the file system's journal. */
 const AT_ONCE = 32;
+
+/** A large tree is synced in parts of this many paths. */
+const IN_MEMORY = 500;
 
 /** Syncs these files and directories, and the directories that have their names, or have had them. */
 export async function syncPaths(paths: readonly RawPath[]): Promise<void> {
@@ -41,34 +44,39 @@ export async function syncPaths(paths: readonly RawPath[]): Promise<void> {
   }
 }
 
-/** Syncs the paths of a list of changes. Without a list, it looks for the recent changes in all directories. */
+/**
+ * Syncs the paths of a list of changes. Without a list, it looks for the recent changes in all directories, leaving
+ * out those before `syncedUntil`.
+ */
 export async function syncChanges(
   changes: Changes | undefined,
   directories: readonly Pick<LocalDirectory, 'raw' | 'isCopied' | 'facts'>[],
+  syncedUntil: WallTime,
 ): Promise<void> {
   const usable = directories.filter(({ facts }) => facts.refusal === undefined);
   const { entries = [], removed = [], trees = usable.map(({ raw }) => raw) } = changes ?? {};
   const isCopied = (path: RawPath) => usable.some((one) => one.isCopied(path));
-  let paths = [...entries, ...removed, ...trees];
+  const since = Math.max(Date.now() - WRITTEN_BACK_WITHIN, changes ? 0 : syncedUntil);
+  const paths = [...entries, ...removed, ...trees];
   for (const tree of trees)
-    paths = paths.concat(await changedSince(Date.now() - WRITTEN_BACK_WITHIN, tree, isCopied));
+    for await (const path of changedSince(since, tree, isCopied))
+      if (paths.push(path) >= IN_MEMORY) await syncPaths(paths.splice(0));
   await syncPaths(paths);
 }
 
-/** Returns the files and directories below a directory whose ctime is later than `time`. */
-export async function changedSince(
+/** Yields the files and directories below a directory whose ctime is later than `time`. */
+export async function* changedSince(
   time: WallTime,
   directory: RawPath,
   isCopied: (path: RawPath) => boolean,
-): Promise<readonly RawPath[]> {
-  const paths: RawPath[] = [];
-  const look = (path: RawPath) => {
-    if (!isCopied(path)) return false;
-    if ((statusOf(path)?.ctimeMs ?? 0) > time) paths.push(path);
-    return true;
-  };
-  for await (const _ of filesBelow(directory, look));
-  return paths;
+): AsyncGenerator<RawPath> {
+  for (const entry of entriesOf(directory)) {
+    const path = `${directory}/${entry.name}`;
+    await giveWay();
+    if (!isCopied(path)) continue;
+    if ((statusOf(path)?.ctimeMs ?? 0) > time) yield path;
+    if (entry.isDirectory()) yield* changedSince(time, path, isCopied);
+  }
 }
 
 /** Returns undefined for anything but a file or a directory. */

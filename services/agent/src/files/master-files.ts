@@ -4,12 +4,12 @@ import { EventEmitter, once } from 'node:events';
 import type { ListChangesRequest } from '@koi/gen/koi/files/v1/files_service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { bytesOf } from '@koi/lib/base/raw-path';
-import type { Duration, Instant } from '@koi/lib/base/time';
+import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { ServerError, Status } from 'nice-grpc';
 import { now } from '../io/waiting.ts';
 import { type Change, ChangeLog } from './core/change-log.ts';
-import { ALL } from './core/mark.ts';
+import { ALL, type Mark, syncedUntil } from './core/mark.ts';
 import type { RawPath } from './core/paths.ts';
 import type { Serving, Standby } from './core/snapshot.ts';
 import { tokensIn, whyNotOffered } from './core/value.ts';
@@ -50,6 +50,7 @@ export class MasterFiles implements WatchListener {
   /** The directories of which an administrator has said that they are right, although they were emptied or replaced. */
   readonly accepted = new Set<RawPath>();
   readonly #host: HostFiles;
+  readonly #syncedUntil: WallTime;
   readonly #callers = new Map<string, Caller>();
   readonly #news = new EventEmitter();
   #log = newLog();
@@ -61,8 +62,10 @@ export class MasterFiles implements WatchListener {
   #refreshing: Promise<void> | undefined;
   #syncing: Promise<unknown> = Promise.resolve();
 
-  constructor(host: HostFiles) {
+  /** `before`: the mark that this host had until its promotion. */
+  constructor(host: HostFiles, before: Mark) {
     this.#host = host;
+    this.#syncedUntil = syncedUntil(before, Date.now());
   }
 
   serve(epoch: number): void {
@@ -163,7 +166,7 @@ export class MasterFiles implements WatchListener {
       const log = this.#log;
       const { head } = log.changes;
       if (log.synced < head)
-        await syncChanges(log.changes.since(log.synced), this.#host.directories);
+        await syncChanges(log.changes.since(log.synced), this.#host.directories, this.#syncedUntil);
       log.synced = head;
     };
     const syncing = this.#syncing.then(sync, sync);

@@ -68,6 +68,14 @@ const ANCESTORS_MAX = 50;
 export const ALL = Number.MAX_SAFE_INTEGER;
 
 /**
+ * R4: files that changed before this time are on the disk, because a standby syncs what it copies. Those of a former
+ * master may not be. The margin covers the coarse clock that dates files.
+ */
+export function syncedUntil({ inherited, copiedAt }: Mark, now: WallTime): WallTime {
+  return inherited === undefined && copiedAt <= now ? copiedAt - 100 : 0;
+}
+
+/**
  * Returns the mark of a host that becomes master. `isIntact`: nobody else has changed its files since its last pass.
  * `isHandedOver`: it has the position that the last master has demanded (R3).
  */
