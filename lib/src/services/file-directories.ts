@@ -1,4 +1,5 @@
 // What the agent `files` refuses by its settings alone, and where it keeps its own files.
+import type { WallTime } from '../base/time.ts';
 
 /** The directories of one service. Each needs room in the value that the cluster stores. */
 export const DIRECTORIES_MAX = 32;
@@ -8,6 +9,11 @@ export const WORK_DIRECTORY = '.koi-files';
 
 /** In `aside`, this follows the time of the files that a master has written in its last moments. */
 export const LAST_WRITES = '-last';
+
+/** Returns the name of an entry in `aside` or `kept`. The agent tells the age of an entry by its name. */
+export function shelfEntryAt(time: WallTime): string {
+  return new Date(time).toISOString().replaceAll(':', '');
+}
 
 const STATE_ROOT = '/var/lib/koi-files';
 

@@ -51,6 +51,8 @@ class Site {
   afterStep: (step: string) => unknown = () => {};
   /** The host that has an earlier release. */
   earlier = '';
+  /** The output of the last command, even if that has failed. */
+  lines: string[] = [];
   readonly folder: string;
   readonly #directory: string;
 
@@ -121,6 +123,7 @@ class Site {
     answer?: (shown: string) => string,
   ): Promise<string> {
     const lines: string[] = [];
+    this.lines = lines;
     const quiet = quietSession(lines);
     const ask = answer && (async () => answer(lines.join('\n')));
     await restoreFilesOn({
@@ -365,6 +368,17 @@ test('R5: nothing is removed after a cut archive, or without the same complete m
   site.cluster = clusterOf('a', CheckResult.FAILED);
   await t.throwsAsync(site.restore(), { message: /it was emptied/ });
   t.is(site.sh('ls "$B"'), '1 2 3 4 5');
+});
+
+test('a failed command says so if it could not remove its copies on the master', async (t) => {
+  const site = new Site(t, 'put "$B/1" added 5');
+  const steps: string[] = [];
+  site.afterStep = (step) => {
+    steps.push(step);
+    if (steps.includes('receive')) throw new Error(`no answer to ${step}`);
+  };
+  await t.throwsAsync(site.restore(), { message: /no answer to receive/ });
+  t.regex(site.lines.join('\n'), /copies may stay on a until you run .* again: no answer to tidy/);
 });
 
 test('R7: links are not followed, and no file replaces one of another kind', async (t) => {

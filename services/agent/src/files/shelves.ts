@@ -4,6 +4,7 @@ import { dirname } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
 import { bytesOf, rawOf } from '@koi/lib/base/raw-path';
 import type { Duration, WallTime } from '@koi/lib/base/time';
+import { shelfEntryAt } from '@koi/lib/services/file-directories';
 import { roomAt } from '@koi/lib/services/spare-room';
 import { namesIn } from '../io/owned-files.ts';
 import { outputOf } from '../io/programs.ts';
@@ -36,10 +37,6 @@ export async function mergeInto(target: RawPath, source: RawPath): Promise<void>
   await removeIfEmpty(source);
 }
 
-function nameOf(time: WallTime): string {
-  return new Date(time).toISOString().replaceAll(':', '');
-}
-
 /**
  * Moves `files`, which come from `directory`, to a shelf. They appear there at once, and whole. Returns their new
  * place, or undefined if the shelf has no room.
@@ -52,7 +49,7 @@ export async function shelve(
   suffix = '',
 ): Promise<string | undefined> {
   lastTime = Math.max(Date.now(), lastTime + 1);
-  const top = `${shelf}/${nameOf(lastTime)}${suffix}`;
+  const top = `${shelf}/${shelfEntryAt(lastTime)}${suffix}`;
   const target = `${top}${bytesOf(directory)}`;
   const move = async (from: string) => {
     await mkdir(dirname(target), { recursive: true, mode: 0o700 });
@@ -90,7 +87,7 @@ export async function clearKept(
     for (const name of namesIn(shelf)
       .filter((one) => /^[\d-]+T[\d.]+Z$/.test(one))
       .toSorted())
-      if (name < nameOf(Date.now() - KEEPS_FOR) || needsRoom())
+      if (name < shelfEntryAt(Date.now() - KEEPS_FOR) || needsRoom())
         await rm(`${shelf}/${name}`, { recursive: true, force: true });
 }
 

@@ -1,5 +1,6 @@
 // `koi-setup restore-files`: brings the files that hosts have set aside to the master (R5). A host removes a file only
 // when the master has it on its disk, so the same command continues after an interruption.
+import { messageOf } from '@koi/lib/base/caught-error';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { listIn } from '@koi/lib/services/host-inventory';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
@@ -134,8 +135,11 @@ async function restoreService(
   if (options.dismiss) await dismiss(session, restore, finds, options);
   else {
     await bring(session, restore, finds, options).catch(async (error: unknown) => {
-      // If the master cannot be reached, the next command removes the copies.
-      await tidy(restore.master).catch(() => {});
+      await tidy(restore.master).catch((cause: unknown) =>
+        printNotes(session, [
+          `copies may stay on ${restore.master.name} until you run this command again: ${messageOf(cause)}`,
+        ]),
+      );
       throw error;
     });
     await tidy(restore.master);

@@ -1,5 +1,6 @@
 // The layout of the directories in which a host stores files that are not live: STATE/SHELF/TIME/PATH.
 import { existsSync, mkdirSync } from 'node:fs';
+import { shelfEntryAt } from '@koi/lib/services/file-directories';
 import { namesIn } from '../own-host/user-files.ts';
 
 /** What happens to the files in a new entry of `kept`. */
@@ -10,10 +11,10 @@ export function keptIn(state: string): string {
   return `${state}/kept`;
 }
 
-/** Returns an unused path in `kept`. The agent tells the age of an entry by its name. */
+/** Returns an unused path in `kept`. */
 export function newKeptEntry(state: string): string {
   for (let time = Date.now(); ; time += 1) {
-    const path = `${keptIn(state)}/${new Date(time).toISOString().replaceAll(':', '')}`;
+    const path = `${keptIn(state)}/${shelfEntryAt(time)}`;
     if (!existsSync(path)) return path;
   }
 }
