@@ -88,3 +88,9 @@ export interface FailurePolicy {
   /** F2: whether its host fails after these restarts. Absent: yes. */
   readonly failover?: boolean | undefined;
 }
+
+/** K6: the packages and paths that must be the same on all hosts: the section `same` of a koi-service.yaml. */
+export interface SameSetting {
+  readonly packages: readonly string[];
+  readonly paths: readonly string[];
+}

@@ -6,6 +6,7 @@ import { COMMON_ACTIONS } from '../base/service-action.ts';
 import type { Duration } from '../base/time.ts';
 import { formatDuration } from './config-duration.ts';
 import * as value from './config-value.ts';
+import { isDifference } from './intended-differences.ts';
 import { PRESET_NAMES, PRESETS } from './timing-rules.ts';
 
 export type Daemon = 'elector' | 'runner';
@@ -169,15 +170,15 @@ export function configSchema(folder: string) {
         ),
         {},
       ),
-      /** The services, and their settings as SERVICE.SETTING, in which this host differs from others on purpose. */
+      /** The services, settings, paths and packages in which this host differs from others on purpose. */
       differs: v.nullish(
         v.pipe(
           v.array(
             v.pipe(
               v.string(),
-              v.regex(
-                /^[^./]+(\.[a-z0-9-]+|\.status\.(master|standby))?$/,
-                'must be a service like web, or a setting like web.port',
+              v.check(
+                isDifference,
+                'must be a service like web, a setting like web.port, an absolute path without wildcards, or package:NAME',
               ),
             ),
             value.wanted('a list like [web, address.interface]'),

@@ -14,6 +14,17 @@ export type Prevented = (typeof PREVENTED)[number];
 /** R5: the warning of the agent `files` that a host has set files aside. */
 export const ASIDE_CHECK = 'files-set-aside';
 
+/** K6: the checks under which koi-runner reports how the packages and paths in a service's key `same` differ. */
+export const SAME_CHECKS = { packages: 'same-packages', files: 'same-files' } as const;
+
+/** K6: the check that is awaited until the first comparison, and warns while there is no recent one. */
+export const COMPARISON_CHECK = 'comparison';
+
+/** K6: whether a check is one of the comparison of a service's packages and paths. */
+export function isOfComparison({ name }: Pick<Check, 'name'>): boolean {
+  return name === SAME_CHECKS.packages || name === SAME_CHECKS.files || name === COMPARISON_CHECK;
+}
+
 /** The valid names of checks and of rules. koi_is_name in koi-service.sh accepts the same names. */
 export const CHECK_NAME_PATTERN = /^[a-z0-9][a-z0-9-]{0,63}$/;
 

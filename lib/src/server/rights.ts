@@ -26,6 +26,11 @@ export const RIGHTS: readonly Right[] = [
     condition: 'under the name in its certificate',
   },
   { service: 'koi.runner.v1.ClientListService', roles: ['runner'], condition: '' },
+  {
+    service: 'koi.runner.v1.ManifestService',
+    roles: ['runner'],
+    condition: 'it stores only under the name in its certificate',
+  },
   { service: 'koi.link.v1.LinkService', roles: ['elector', 'runner'], condition: '' },
   {
     service: 'koi.files.v1.FilesService',

@@ -1,6 +1,12 @@
 // Describes a service as its directory shows it: its name, its priority and its scripts.
 
-import type { Action, ExtraAction, FailurePolicy, StatusRule } from '../base/service-action.ts';
+import type {
+  Action,
+  ExtraAction,
+  FailurePolicy,
+  SameSetting,
+  StatusRule,
+} from '../base/service-action.ts';
 import type { Duration } from '../base/time.ts';
 
 /** The part of a koi-service.yaml that concerns the scripts. */
@@ -54,6 +60,8 @@ export interface ServiceDefinition {
   readonly status?: StatusRule | undefined;
   /** Absent: each of its failures fails the host. */
   readonly onFailure?: FailurePolicy | undefined;
+  /** Absent: it names no package and no path. */
+  readonly same?: SameSetting | undefined;
   /** The timeouts of this service. Other actions use those of the configuration. */
   readonly timeouts?: Readonly<Partial<Record<Action, Duration>>> | undefined;
   /**

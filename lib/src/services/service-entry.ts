@@ -198,12 +198,13 @@ function settingsInForce(found: SettingsInForce): Partial<ServiceDefinition> {
   const { settings, mistake, isAgentWrong } = found;
   const wrong = `because its ${isAgentWrong ? 'agent' : SERVICE_FILE} is wrong`;
   if (settings === undefined) return { objection: `its scripts are not run, ${wrong}: ${mistake}` };
-  const { status, timeouts, digests, onFailure } = settings;
+  const { status, timeouts, digests, onFailure, same } = settings;
   const inForce = {
     status,
     timeouts,
     ...(digests && { digests }),
     ...(onFailure && { onFailure }),
+    ...(same && { same }),
   };
   if (mistake === '') return inForce;
   const noWayDown = `it is not promoted, ${wrong}, and the previous settings stay in force: ${mistake}`;

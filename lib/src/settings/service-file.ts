@@ -1,8 +1,9 @@
 // Reads the koi-service.yaml of a service: the agent whose scripts it uses, that agent's settings, the rules for its
-// status and its failures, and timeouts.
+// status and its failures, timeouts, and what must be the same on all hosts.
 
 import { dirname } from 'node:path';
 import * as v from 'valibot';
+import type { SameSetting } from '../base/service-action.ts';
 import {
   ACTIONS,
   type Action,
@@ -28,6 +29,7 @@ import { checkSetting } from './check-setting.ts';
 import { DATABASE_AGENTS } from './databases.ts';
 import { hashOfAgent, localActionsIn } from './local-agent.ts';
 import { readRanges } from './number-ranges.ts';
+import { sameSetting } from './same-setting.ts';
 import { notAChoice, valueSchema, variableOf } from './setting.ts';
 import { digestOf } from './setting-digests.ts';
 import { defaultPostgresCluster, leavesClusterOpen } from './usual-cluster.ts';
@@ -65,6 +67,8 @@ export interface ServiceSettings {
   readonly status: StatusRule;
   /** The keys `failed.restarts` and `failed.failover`. Absent: the file has neither. */
   readonly onFailure?: FailurePolicy;
+  /** Absent: it names no package and no path. */
+  readonly same?: SameSetting;
   /** The timeouts of scripts. For the other scripts, those of koi.yaml are used. */
   readonly timeouts: Readonly<Partial<Record<Action, Duration>>>;
 }
@@ -134,7 +138,8 @@ export async function parseServiceFile(
     const schema = valueSchema({ ...setting, range: ranges?.get(setting.name) }, folder);
     return [setting.name, setting.required ? v.optional(schema, '') : v.optional(schema)] as const;
   });
-  const schema = section({ ...Object.fromEntries(own), ...COMMON });
+  // A local agent may have had a setting `same` before koi had that key.
+  const schema = section({ same: v.nullish(sameSetting), ...Object.fromEntries(own), ...COMMON });
   const hint = agent === undefined ? '. For the settings of an agent, name it: agent: NAME' : '';
   const content: Readonly<Record<string, unknown>> = checkedContent(source, schema, hint);
   const isOpen = agent?.name === 'postgresql' && leavesClusterOpen(content);
@@ -161,17 +166,25 @@ export async function parseServiceFile(
     ...(agent && traits && traitsOf(agent, traits, variables)),
     status,
     ...(Object.keys(onFailure).length > 0 && { onFailure }),
+    ...sameIn(found),
     timeouts: Object.fromEntries(timeouts.filter(([, time]) => time !== undefined)),
   };
   return withCheckDigests(place?.isLocal ? await withLocalAgent(service) : service);
 }
 
-/** Adds the checks to the settings that hosts compare. */
+/** Returns the key `same`, unless it names nothing, or is the setting of an agent, which is a text. */
+function sameIn(content: Readonly<Record<string, unknown>>): Pick<ServiceSettings, 'same'> {
+  const { packages = [], paths = [] }: Partial<SameSetting> = Object(content['same']);
+  return packages.length + paths.length === 0 ? {} : { same: { packages, paths } };
+}
+
+/** Adds the checks and the key `same` to the settings that hosts compare. */
 function withCheckDigests(service: ServiceSettings): ServiceSettings {
-  const { status, digests = '' } = service;
+  const { status, same, digests = '' } = service;
   const words = CHECKED_ROLES.filter((role) => status[role]).map(
     (role) => `status.${role}=${digestOf(JSON.stringify(status[role]))}`,
   );
+  if (same !== undefined) words.push(`same=${digestOf(JSON.stringify(same))}`);
   return words.length === 0
     ? service
     : { ...service, digests: [digests, ...words].join(' ').trim() };

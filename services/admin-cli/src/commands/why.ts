@@ -6,7 +6,7 @@ import { line, type Page, type Row, section, span } from '@koi/lib/terminal/page
 import type { Run } from '@koi/lib/terminal/terminal';
 import { showAnswer } from '../electors/ask-elector.ts';
 import { replicatedLines } from '../render/cluster-page.ts';
-import { formatTimeToSecond } from '../render/format.ts';
+import { formatTimeToSecond, trackRecordSpan } from '../render/format.ts';
 import { healthLines, suspensionLines } from '../render/health-page.ts';
 import { safeguardLines } from '../render/safeguard-lines.ts';
 import { verdictLines, warningLines } from '../render/verdict-lines.ts';
@@ -83,12 +83,14 @@ function candidateRow(candidate: Candidate, next: boolean, wide: boolean): Row {
   const unable = span('not electable', 'bad');
   const standing = master ? span('master', 'good') : electable ? able : unable;
   const why = since === undefined ? reason : `${reason} (since ${formatTimeToSecond(since)})`;
-  const below = services.flatMap((service) => {
+  const health = services.flatMap((service) => {
     const brief = [...healthLines(service, 'brief'), ...suspensionLines(service)];
     return (wide ? healthLines(service, 'full') : brief).map((text) =>
       line(`${service.name}: `, text),
     );
   });
+  const isStandby = !master && rule !== 'passive' && rule !== 'read-replica';
+  const below = [isStandby && trackRecordSpan(candidate), ...health];
   if (wide) return { cells: [runner, standing, span(rule, 'quiet'), why], below };
   // The first line of the page has the master's reason.
   const chosen = since === undefined ? '' : `since ${formatTimeToSecond(since)}`;

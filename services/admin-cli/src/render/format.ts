@@ -97,3 +97,15 @@ function iso(time: Timestamp): string {
   const date = timestampDate(time);
   return Number.isNaN(date.getTime()) ? '????-??-??T??:??:??.???Z' : date.toISOString();
 }
+
+/** Says when a host last served as master. False if it is serving now, or does not report this. */
+export function trackRecordSpan({ trackRecord }: Pick<Runner, 'trackRecord'>): Span | false {
+  if (trackRecord === undefined || trackRecord.serving) return false;
+  const { servedTime, startTime } = trackRecord;
+  return span(
+    servedTime === undefined
+      ? `has never served with all checks passing (koi's record begins at ${formatTimeToSecond(startTime)})`
+      : `last served with all checks passing at ${formatTimeToSecond(servedTime)}`,
+    'quiet',
+  );
+}

@@ -21,6 +21,7 @@ import {
   roleSpan,
   runnerStateSpan,
   serviceStateSpan,
+  trackRecordSpan,
 } from './format.ts';
 import { type Detail, healthLines } from './health-page.ts';
 
@@ -96,6 +97,7 @@ export function runnerRow(runner: Runner, detail: Detail): Row {
     ],
     below: [
       ...warningsOf(runner, detail).map((text) => span(text, 'warning')),
+      wide && mode !== RunnerMode.PASSIVE && replica === undefined && trackRecordSpan(runner),
       // The services of a silent runner may have changed since its last report.
       silent && services.length > 0 && span('when it was last heard:', 'quiet'),
       tree(serviceRows(services, detail)),

@@ -89,6 +89,9 @@ export class InputRouter {
       if (promotion)
         this.#parts.reporting.scriptClock.note(promotion.service, 'promote', promotion.took);
     },
+    compared: ({ service, checks }) => this.#parts.supervision.onCompared(service, checks),
+    surveyed: ({ begunAt, digest }) => this.#parts.checks.onSurveyed(begunAt, digest),
+    'past-failures': ({ failures }) => this.#parts.checks.recall(failures),
   };
 
   #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {

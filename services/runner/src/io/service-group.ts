@@ -31,6 +31,8 @@ import { createElectorLink, hostAddress } from './elector-link.ts';
 import type { GroupLoads } from './group-loads.ts';
 import { servicesInHandBack } from './hand-back-notes.ts';
 import { HostResources } from './host-resources.ts';
+import { InstallationWatch } from './installation/installation-watch.ts';
+import { ManifestExchange } from './installation/manifest-exchange.ts';
 import { stateDiskWarning } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
 import { takedownFiles } from './lost-lease/takedown-files.ts';
@@ -42,6 +44,7 @@ import { FolderLock } from './script/folder-lock.ts';
 import { OutputSecrets } from './script/output-secrets.ts';
 import { type KnownScript, ScriptRunner } from './script/script.ts';
 import { groupDirectoriesOf } from './service-places.ts';
+import { TrackRecordKeeper } from './track-record.ts';
 import { TrialGate } from './trial-gate.ts';
 
 /** How long an ending runner waits until its last report is sent. */
@@ -161,11 +164,16 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       log: linkLog,
     });
   });
-  const keepers = links.map(
-    (link) => new ClientKeeper({ address: link.address, tls: tlsOf(link.peer), group, link }),
-  );
+  const sides = links.map((link) => ({ address: link.address, tls: tlsOf(link.peer), link }));
+  const keepers = sides.map((side) => new ClientKeeper({ ...side, group }));
   const clients = new ClientWaker(keepers, clock, alarms);
   clients.place(places);
+  const exchange = new ManifestExchange(sides, (text) => linkLog.info(text));
+  const installations = new InstallationWatch({ host: name, exchange, clock, feed, onFault });
+  let { differs } = config.runner;
+  const track = new TrackRecordKeeper(config, group, log);
+  /** The failures from before the boot, until the core knows their services. */
+  let recalled = record === undefined || record.lost ? track.failures : undefined;
   const lock = new FolderLock(servicesDirectory);
   const folder = createFolderReader(servicesDirectory, log, { lock, found: places });
   let handingBack: readonly string[] = [];
@@ -192,8 +200,13 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       for (const one of [secrets, scripts, clients]) one.place(contents.services);
       options.loads.set(feed, contents.services);
       options.memory.keep(stateDirectory, takedownFiles(contents.services, fence));
+      installations.place(contents.services, differs);
     }
     feed(contents);
+    installations.advance();
+    if (contents.kind !== 'folder' || recalled === undefined) return;
+    if (recalled.length > 0) feed({ kind: 'past-failures', failures: recalled });
+    recalled = undefined;
   };
   const readFolder = async (): Promise<void> => {
     const contents = await resources.read(applyFolder);
@@ -216,10 +229,13 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
         watchdog: options.watchdog(),
         linkFaults: options.linkFaults?.(),
         fenceHook,
+        trackRecord: track.note(report, recalled ?? core.lastingFailures),
       };
       for (const link of links) if (!except.includes(link.peer)) link.report(whole);
       clients.onReport(report);
-      resources.noteBulletin(core.ownLease.bulletin);
+      const { bulletin, told } = core.ownLease;
+      resources.noteBulletin(bulletin);
+      installations.noteMaster(told?.master);
     },
     run: (order) => scripts.run(order),
     'cut-short': ({ run }) => scripts.cutShort(run),
@@ -227,7 +243,10 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     'cancel-check': ({ run }) => checks.cancel(run),
     kill: ({ service, reason }) => scripts.kill(service, reason),
     'read-folder': () => void readFolder().catch(onFault),
-    reconfigure: () => void reload.reload('told by the leader').catch(unlessConfigError(onFault)),
+    reconfigure: () => {
+      installations.hurry();
+      void reload.reload('told by the leader').catch(unlessConfigError(onFault));
+    },
     record: (effect) => {
       deadmanLink.keep(effect.record);
       options.hostServices.note(group, effect.record);
@@ -257,6 +276,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     hasEnded = true;
     options.loads.set(feed, []);
     clients.close();
+    installations.close();
     if (detached) {
       deadmanLink.deadman.detach();
       scripts.detach();
@@ -265,6 +285,8 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       await scripts.close();
       options.hostServices.note(group, undefined);
     }
+    // The next koi-runner has to renew the lease, and must not wait for a disk.
+    if (!detached) await track.flush();
     await lock.release();
     ended.resolve({ detached });
   }
@@ -285,8 +307,10 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
       renewOnChange(tls, links);
     },
     /** Applies a configuration that was read again. */
-    configure: (changed: Config) =>
-      feed({ kind: 'options', options: changeableOf(changed, group) }),
+    configure(changed: Config): void {
+      differs = changed.runner.differs;
+      feed({ kind: 'options', options: changeableOf(changed, group) });
+    },
     /** Takes the services down, and ends. The second call kills them. In maintenance they stay as they are. */
     stop: () => void trials.whenOver(() => feed({ kind: 'stop' })),
     /** M17: frees the resources of its services, after the end of a group whose directory is gone. */

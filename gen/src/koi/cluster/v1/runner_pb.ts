@@ -18,7 +18,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/runner.proto.
  */
 export const file_koi_cluster_v1_runner: GenFile = /*@__PURE__*/
-  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxIqMGCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIkCgVidWlsZBgWIAEoCzIVLmtvaS5jbHVzdGVyLnYxLkJ1aWxkEjMKDXNsb3dfdGFrZWRvd24YFyABKAsyHC5rb2kuY2x1c3Rlci52MS5TbG93VGFrZWRvd25CDQoLX2ZlbmNlX2hvb2sifQoMU2xvd1Rha2Vkb3duEg8KB3NlcnZpY2UYASABKAkSKwoIZGVtb3Rpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMbmVlZGVkX2dyYWNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIigKBUJ1aWxkEg8KB3ZlcnNpb24YASABKAkSDgoGY29tbWl0GAIgASgJIpwBCghXYXRjaGRvZxIOCgZkZXZpY2UYASABKAkSLAoFc3RhdGUYAiABKA4yHS5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ1N0YXRlEg8KB3Byb2JsZW0YAyABKAkSKwoIc2hvcnRlc3QYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMbGFzdGluZ19uYW1lGAUgASgJKscBCgtSdW5uZXJTdGF0ZRIcChhSVU5ORVJfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNSVU5ORVJfU1RBVEVfRkFJTEVEEAESHQoZUlVOTkVSX1NUQVRFX0RJU0NPTk5FQ1RFRBACEhgKFFJVTk5FUl9TVEFURV9TVE9QUEVEEAMSFQoRUlVOTkVSX1NUQVRFX0xJVkUQBBIYChRSVU5ORVJfU1RBVEVfU1RBTkRCWRAFEhcKE1JVTk5FUl9TVEFURV9NQVNURVIQBipaCgpSdW5uZXJNb2RlEhsKF1JVTk5FUl9NT0RFX1VOU1BFQ0lGSUVEEAASFgoSUlVOTkVSX01PREVfQUNUSVZFEAESFwoTUlVOTkVSX01PREVfUEFTU0lWRRACKn0KDVdhdGNoZG9nU3RhdGUSHgoaV0FUQ0hET0dfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRXQVRDSERPR19TVEFURV9BUk1FRBABEhcKE1dBVENIRE9HX1NUQVRFX0lETEUQAhIZChVXQVRDSERPR19TVEFURV9GQUlMRUQQA2IGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
+  fileDesc("Chtrb2kvY2x1c3Rlci92MS9ydW5uZXIucHJvdG8SDmtvaS5jbHVzdGVyLnYxItYGCgZSdW5uZXISDAoEbmFtZRgBIAEoCRIqCgVzdGF0ZRgCIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJ1bm5lclN0YXRlEigKBG1vZGUYAyABKA4yGi5rb2kuY2x1c3Rlci52MS5SdW5uZXJNb2RlEhAKCHByaW9yaXR5GAQgASgFEikKBnVwdGltZRgFIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhItCgpyZXBvcnRfYWdlGAYgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg0KBWVwb2NoGAcgASgEEhAKCHJlbGVhc2VkGAggASgEEhAKCHByb21vdGVkGAkgASgIEhMKC21haW50ZW5hbmNlGAogASgIEg8KB3N0b3BwZWQYCyABKAgSMAoNc2luY2VfZmFpbHVyZRgMIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhIpCghzZXJ2aWNlcxgNIAMoCzIXLmtvaS5jbHVzdGVyLnYxLlNlcnZpY2USEAoIcmVqZWN0ZWQYDiABKAkSLwoMbG9uZ2VzdF9hd2F5GA8gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEi0KCnNpbmNlX2F3YXkYECABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SKQoIZmFpbHVyZXMYESADKAsyFy5rb2kuY2x1c3Rlci52MS5GYWlsdXJlEjYKEmNlcnRpZmljYXRlX2V4cGlyeRgSIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHYWRkcmVzcxgTIAEoCRIXCgpmZW5jZV9ob29rGBQgASgISACIAQESKgoId2F0Y2hkb2cYFSABKAsyGC5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZxIkCgVidWlsZBgWIAEoCzIVLmtvaS5jbHVzdGVyLnYxLkJ1aWxkEjMKDXNsb3dfdGFrZWRvd24YFyABKAsyHC5rb2kuY2x1c3Rlci52MS5TbG93VGFrZWRvd24SMQoMdHJhY2tfcmVjb3JkGBggASgLMhsua29pLmNsdXN0ZXIudjEuVHJhY2tSZWNvcmRCDQoLX2ZlbmNlX2hvb2sifwoLVHJhY2tSZWNvcmQSLgoKc3RhcnRfdGltZRgBIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDwoHc2VydmluZxgCIAEoCBIvCgtzZXJ2ZWRfdGltZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXAifQoMU2xvd1Rha2Vkb3duEg8KB3NlcnZpY2UYASABKAkSKwoIZGVtb3Rpb24YAiABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLwoMbmVlZGVkX2dyYWNlGAMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uIigKBUJ1aWxkEg8KB3ZlcnNpb24YASABKAkSDgoGY29tbWl0GAIgASgJIpwBCghXYXRjaGRvZxIOCgZkZXZpY2UYASABKAkSLAoFc3RhdGUYAiABKA4yHS5rb2kuY2x1c3Rlci52MS5XYXRjaGRvZ1N0YXRlEg8KB3Byb2JsZW0YAyABKAkSKwoIc2hvcnRlc3QYBCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SFAoMbGFzdGluZ19uYW1lGAUgASgJKscBCgtSdW5uZXJTdGF0ZRIcChhSVU5ORVJfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNSVU5ORVJfU1RBVEVfRkFJTEVEEAESHQoZUlVOTkVSX1NUQVRFX0RJU0NPTk5FQ1RFRBACEhgKFFJVTk5FUl9TVEFURV9TVE9QUEVEEAMSFQoRUlVOTkVSX1NUQVRFX0xJVkUQBBIYChRSVU5ORVJfU1RBVEVfU1RBTkRCWRAFEhcKE1JVTk5FUl9TVEFURV9NQVNURVIQBipaCgpSdW5uZXJNb2RlEhsKF1JVTk5FUl9NT0RFX1VOU1BFQ0lGSUVEEAASFgoSUlVOTkVSX01PREVfQUNUSVZFEAESFwoTUlVOTkVSX01PREVfUEFTU0lWRRACKn0KDVdhdGNoZG9nU3RhdGUSHgoaV0FUQ0hET0dfU1RBVEVfVU5TUEVDSUZJRUQQABIYChRXQVRDSERPR19TVEFURV9BUk1FRBABEhcKE1dBVENIRE9HX1NUQVRFX0lETEUQAhIZChVXQVRDSERPR19TVEFURV9GQUlMRUQQA2IGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_event, file_koi_cluster_v1_service]);
 
 /**
  * A runner as the leader sees it.
@@ -187,6 +187,13 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
    * @generated from field: koi.cluster.v1.SlowTakedown slow_takedown = 23;
    */
   slowTakedown?: SlowTakedown | undefined;
+
+  /**
+   * When its host last served as master, by its last report. Absent: it or the leader has an earlier version of koi.
+   *
+   * @generated from field: koi.cluster.v1.TrackRecord track_record = 24;
+   */
+  trackRecord?: TrackRecord | undefined;
 };
 
 /**
@@ -195,6 +202,42 @@ export type Runner = Message<"koi.cluster.v1.Runner"> & {
  */
 export const RunnerSchema: GenMessage<Runner> = /*@__PURE__*/
   messageDesc(file_koi_cluster_v1_runner, 0);
+
+/**
+ * When a host last served as master, with all services promoted and no failed check. Only that proves that it can.
+ * The host keeps this record itself, also across boots. The times are by its own clock.
+ *
+ * @generated from message koi.cluster.v1.TrackRecord
+ */
+export type TrackRecord = Message<"koi.cluster.v1.TrackRecord"> & {
+  /**
+   * When koi began to keep the record on this host.
+   *
+   * @generated from field: google.protobuf.Timestamp start_time = 1;
+   */
+  startTime?: Timestamp | undefined;
+
+  /**
+   * Whether it serves in that way now.
+   *
+   * @generated from field: bool serving = 2;
+   */
+  serving: boolean;
+
+  /**
+   * When it last did. Absent: it is serving now, or has not since start_time.
+   *
+   * @generated from field: google.protobuf.Timestamp served_time = 3;
+   */
+  servedTime?: Timestamp | undefined;
+};
+
+/**
+ * Describes the message koi.cluster.v1.TrackRecord.
+ * Use `create(TrackRecordSchema)` to create a new message.
+ */
+export const TrackRecordSchema: GenMessage<TrackRecord> = /*@__PURE__*/
+  messageDesc(file_koi_cluster_v1_runner, 1);
 
 /**
  * A service that would still be promoted at the end of demoteGrace after a lost lease, by the last times of its scripts. A
@@ -230,7 +273,7 @@ export type SlowTakedown = Message<"koi.cluster.v1.SlowTakedown"> & {
  * Use `create(SlowTakedownSchema)` to create a new message.
  */
 export const SlowTakedownSchema: GenMessage<SlowTakedown> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 1);
+  messageDesc(file_koi_cluster_v1_runner, 2);
 
 /**
  * What a daemon is built from.
@@ -259,7 +302,7 @@ export type Build = Message<"koi.cluster.v1.Build"> & {
  * Use `create(BuildSchema)` to create a new message.
  */
 export const BuildSchema: GenMessage<Build> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 2);
+  messageDesc(file_koi_cluster_v1_runner, 3);
 
 /**
  * The timer that resets a host whose services are still promoted after a lost lease.
@@ -309,7 +352,7 @@ export type Watchdog = Message<"koi.cluster.v1.Watchdog"> & {
  * Use `create(WatchdogSchema)` to create a new message.
  */
 export const WatchdogSchema: GenMessage<Watchdog> = /*@__PURE__*/
-  messageDesc(file_koi_cluster_v1_runner, 3);
+  messageDesc(file_koi_cluster_v1_runner, 4);
 
 /**
  * The state of a runner, from lowest to highest.

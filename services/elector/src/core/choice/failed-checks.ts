@@ -1,7 +1,7 @@
 // Finds the checks of a runner's services that have failed. They never make a runner unelectable: a host that may not
 // work is better than none.
 import { APPLICATION_CHECKS, type Report, RUNNING_CHECK } from '@koi/lib/protocol/report';
-import type { Check, Prevented } from '@koi/lib/protocol/service-health';
+import { type Check, isOfComparison, type Prevented } from '@koi/lib/protocol/service-health';
 
 export type FailedCheck = Check & { readonly service: string };
 
@@ -43,7 +43,7 @@ export function explainingCheck({ services }: Report): FailedCheck | undefined {
   const needed = services.filter(({ contained }) => !contained);
   const unready = needed.filter(({ promotable }) => !promotable);
   const causes = unready.length > 0 ? unready : needed.filter(({ replication }) => replication);
-  const failed = failedChecks({ services: causes });
+  const failed = failedChecks({ services: causes }).filter((check) => !isOfComparison(check));
   // If the primary is lost, other checks fail too, but this one has the cause and the remedy.
   return failed.find(({ name }) => name === OWN_HISTORY_CHECK) ?? failed[0];
 }
@@ -60,15 +60,16 @@ export function concernsOnlyItsService(
   return services.some((one) => one.name === service && one.contained);
 }
 
-/** K2, K3: whether this is an application's check that is only awaited, as after each change of the role. */
+/** K2, K3, K6: whether this is an application's check that is only awaited, as after each change of the role. */
 export function isAwaitedApplication({ name, untried = false }: Check): boolean {
-  return untried && (name === APPLICATION_CHECKS.master || name === APPLICATION_CHECKS.standby);
+  const isOwn = name === APPLICATION_CHECKS.master || name === APPLICATION_CHECKS.standby;
+  return untried && (isOwn || isOfComparison({ name }));
 }
 
 /** K2: returns the last answer of an application whose promotion waits for its check, as ": TEXT", or else ''. */
 export function awaitedAnswer(report: Report | undefined): string {
   const awaited = failedChecks(report ?? { services: [] }).find(
-    (check) => isAwaitedApplication(check) && check.text !== '',
+    (check) => isAwaitedApplication(check) && !isOfComparison(check) && check.text !== '',
   );
   return awaited === undefined ? '' : `: ${awaited.text}`;
 }

@@ -5,7 +5,7 @@ import {
   type Report,
   type ServiceReport,
 } from '@koi/lib/protocol/report';
-import { COMPARED_CHECKS } from '@koi/lib/protocol/service-health';
+import { COMPARED_CHECKS, SAME_CHECKS } from '@koi/lib/protocol/service-health';
 import { CHOICE_RULES } from '../facts/rule-names.ts';
 import type { ReportedEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
@@ -101,6 +101,10 @@ export function differingValues(host: Measured, model: Measured) {
         .find((one) => one.service === service)
         ?.checks.find((one) => one.name === name);
       if (own?.result !== 'passed' || own.text === '' || own.text === wanted) return [];
+      const { checks: open = [] } = serviceIn(host.report, service) ?? {};
+      // K6: the other check names the package too.
+      if (name === 'unit-package' && open.some((one) => one.name === SAME_CHECKS.packages))
+        return [];
       const key = `${service}.${name}`;
       const isIntended = [service, key].some((what) =>
         isIntendedDifference(what, host.report, model.report),

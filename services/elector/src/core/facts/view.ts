@@ -191,7 +191,7 @@ export interface FailoverView {
  * A runner as the rules see it, with the rule that rejects it or decides its rank. The rule is empty if there is
  * none.
  */
-export interface CandidateView {
+export interface CandidateView extends Pick<Report, 'trackRecord'> {
   readonly runner: string;
   readonly rule: Rejection['rule'] | EventRule;
   readonly reason: string;

@@ -3,6 +3,7 @@
 import type { Instant } from '@koi/lib/base/time';
 import { type Bulletin, bulletinOf, type Member, VALUES_MAX } from '@koi/lib/protocol/bulletin';
 import { isEstablished } from '@koi/lib/protocol/report';
+import { isOfComparison } from '@koi/lib/protocol/service-health';
 import { rejection } from '../choice/eligibility.ts';
 import { concernsOnlyItsService, failedChecks, hasFailedCheck } from '../choice/failed-checks.ts';
 import type { RosterEntry } from '../choice/roster.ts';
@@ -53,7 +54,9 @@ export class BulletinPublisher {
     if (report === undefined || !hasFailedCheck(report) || other?.report === undefined) return {};
     const standby = other.report;
     const troubled = failedChecks(report).map(({ service }) => service);
+    // K6: a standby that differs from a master in trouble may be the better one.
     const own = failedChecks(standby)
+      .filter((check) => !isOfComparison(check))
       .filter(
         (check) => troubled.includes(check.service) || !concernsOnlyItsService(check, standby),
       )

@@ -137,12 +137,20 @@ function candidatesOf(
     const against = rejectionOf(name, input);
     const rank = places.findIndex((place) => place.runner === name) + 1;
     const master = name === charter.master;
-    const all = runners.find((runner) => runner.name === name)?.report?.services ?? [];
+    const { services: all = [], trackRecord } =
+      runners.find((runner) => runner.name === name)?.report ?? {};
     const services = all.filter(
       ({ checks, lags, progress, takeover, rules, noSuspension }) =>
         checks?.length || lags?.length || progress || takeover || rules || noSuspension,
     );
-    const common = { runner: name, master, electable: against === undefined, rank, services };
+    const common = {
+      runner: name,
+      master,
+      electable: against === undefined,
+      rank,
+      services,
+      ...(trackRecord && { trackRecord }),
+    };
     if (master) {
       const reason = `it holds epoch ${charter.epoch}`;
       return { ...common, rule: decision?.rule ?? '', reason, since: decision?.at };

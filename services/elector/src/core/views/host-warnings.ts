@@ -3,7 +3,7 @@
 
 import { type Duration, describeDuration } from '@koi/lib/base/time';
 import { PROBATION_CHECK, type Report } from '@koi/lib/protocol/report';
-import { ASIDE_CHECK } from '@koi/lib/protocol/service-health';
+import { ASIDE_CHECK, type Check, isOfComparison } from '@koi/lib/protocol/service-health';
 import { checksAgainst, describeFailedChecks, failedChecks } from '../choice/failed-checks.ts';
 import type { ReportedEntry } from '../choice/roster.ts';
 import {
@@ -61,6 +61,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
   return [
     ...(master === undefined ? [] : outagesOn(master)),
     ...differences,
+    ...active.flatMap(({ name, report }) => checkWarnings(name, report, isOfComparison)),
     ...untried,
     ...heardRunners(source).flatMap(({ name, report }) => asideWarnings(name, report)),
     ...disabledEverywhere(active),
@@ -130,10 +131,15 @@ function failedProxies(source: ViewSource): readonly string[] {
 }
 
 /** R5: returns a warning for each service of which a host has set files aside. */
-export function asideWarnings(host: string, { services }: Report): readonly string[] {
+export function asideWarnings(host: string, report: Report): readonly string[] {
+  return checkWarnings(host, report, ({ name }) => name === ASIDE_CHECK);
+}
+
+/** Returns the warnings of the chosen checks of a host, each with its service. */
+function checkWarnings(host: string, { services }: Report, isChosen: (check: Check) => boolean) {
   return services.flatMap(({ name: service, checks = [] }) =>
     checks
-      .filter(({ name, result }) => name === ASIDE_CHECK && result === 'warning')
+      .filter((check) => isChosen(check) && check.result === 'warning')
       .map(({ text }) => `${service} on ${host}: ${text}`),
   );
 }

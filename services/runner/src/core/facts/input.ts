@@ -1,9 +1,9 @@
 // Defines the inputs: the facts that the daemon reports to koi-runner's core.
 
-import type { Duration, WallTime } from '@koi/lib/base/time';
+import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
 import type { CommitPolicy, ReadReplicaState } from '@koi/lib/protocol/in-sync-set';
 import type { Assignment } from '@koi/lib/protocol/report';
-import type { Health } from '@koi/lib/protocol/service-health';
+import type { Check, Health } from '@koi/lib/protocol/service-health';
 import type { ChangeableOptions } from './options.ts';
 import type { ServiceDefinition } from './service-definition.ts';
 
@@ -89,6 +89,21 @@ export interface CheckResult {
   readonly isTemporary?: boolean;
 }
 
+/** K6: the checks of a service's packages and paths, for each role of its host. */
+export interface ComparisonChecks {
+  readonly master: readonly Check[];
+  readonly standby: readonly Check[];
+  readonly surveyedAt: Instant;
+}
+
+/** K2: a `status.master` that has failed while this host was master, and has not passed since. */
+export interface PastFailure {
+  readonly service: string;
+  readonly problem: string;
+  /** The digest of the host's packages and paths after the failure. Absent: they were not surveyed since. */
+  readonly installation?: string | undefined;
+}
+
 export type Input =
   /** A deadline has passed. */
   | { readonly kind: 'time' }
@@ -111,6 +126,11 @@ export type Input =
   | { readonly kind: 'assignment'; readonly elector: string; readonly assignment: Assignment }
   | ScriptEvent
   | ({ readonly kind: 'check-ended'; readonly run: number } & CheckResult)
+  | { readonly kind: 'compared'; readonly service: string; readonly checks: ComparisonChecks }
+  /** K6: a survey has ended. `digest` changes with any package or path that the services name in `same`. */
+  | { readonly kind: 'surveyed'; readonly begunAt: Instant; readonly digest: string }
+  /** K2: the failures from before the host's boot. */
+  | { readonly kind: 'past-failures'; readonly failures: readonly PastFailure[] }
   /**
    * A batch of script events, in order. A step examines all services, so one step per event would be slow with many
    * services.

@@ -92,6 +92,7 @@ export interface CheckRecord {
   readonly role?: CheckedRole | undefined;
   readonly problem?: string | undefined;
   readonly pastFailure: string;
+  readonly installation?: string | undefined;
 }
 
 /**

@@ -6,7 +6,7 @@ import { type Duration, earliest, type Instant, LONG_AGO, NEVER } from '@koi/lib
 import type { Member } from '@koi/lib/protocol/bulletin';
 import { CHECKS_MAX } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
-import type { CheckResult } from '../facts/input.ts';
+import type { CheckResult, PastFailure } from '../facts/input.ts';
 import { checkTimesOf, type RunnerOptions } from '../facts/options.ts';
 import type { ServiceFailure } from './failure-recovery.ts';
 import type { Orders } from './permission.ts';
@@ -18,6 +18,9 @@ import { isApplication } from './user-services.ts';
 const RETRY_MIN: Duration = 100;
 const RETRY_STEP: Duration = 20;
 const RETRY_MAX: Duration = 1_000;
+
+/** A host remembers a master's check that has failed for this long, even if the application may only be starting. */
+const REMEMBERED_AFTER: Duration = 2_000;
 
 type Supervised = Pick<Supervision, 'services' | 'containment'>;
 
@@ -119,6 +122,7 @@ export class ApplicationChecks {
     if (check.role === 'standby') this.#show(service, problem, now);
     else if (problem === '') return this.#onPassed(service, since, now);
     else this.#onFailed(service, problem, decides, now);
+    if (check.role === 'master') this.#rememberFailure(service, since, now);
     return undefined;
   }
 
@@ -128,7 +132,8 @@ export class ApplicationChecks {
     this.#show(service, '', now);
     check.stage = 'in-force';
     check.failures = 0;
-    check.pastFailure = '';
+    check.failingSince = NEVER;
+    check.forgetFailure();
     // An answer from before a restart does not end the time for it.
     check.excuse(since < startingSince ? startingSince : undefined);
     if (stage !== 'starting') return undefined;
@@ -159,6 +164,53 @@ export class ApplicationChecks {
     if (isEarly || check.stage === 'new' || check.suspectedAt !== NEVER) return;
     check.suspectedAt = now;
     for (const one of [service, ...this.#foundationsOf(service)]) one.status.due = true;
+  }
+
+  /**
+   * K2: remembers a failure of the master's check, unless something else explains it. An administrator may move the
+   * role away long before the service would fail, and then this host must not look like a good standby.
+   */
+  #rememberFailure(service: Service, since: Instant, now: Instant): void {
+    const { check } = service;
+    const isExplained = check.isTemporary || this.#foundationsOf(service).some(isAway);
+    check.failingSince = isExplained ? NEVER : Math.min(check.failingSince, since);
+    if (check.problem && now - check.failingSince >= REMEMBERED_AFTER) check.rememberFailure(now);
+  }
+
+  /** The remembered failures. Without surveys koi would notice no repair, so a boot counts as one, and there are none. */
+  get lastingFailures(): readonly PastFailure[] {
+    const { services } = this.#supervision;
+    if (services.every(({ definition }) => definition.same === undefined)) return [];
+    return services
+      .filter(({ check }) => check.pastFailure !== '')
+      .map(({ name, check: { pastFailure, installation } }) => ({
+        service: name,
+        problem: pastFailure,
+        ...(installation && { installation }),
+      }));
+  }
+
+  /** Takes over the failures from before the host's boot. */
+  recall(failures: readonly PastFailure[]): void {
+    for (const { name, check, statusRule } of this.#supervision.services) {
+      const found = failures.find(({ service }) => service === name);
+      if (found === undefined || statusRule.master === undefined) continue;
+      check.pastFailure = found.problem;
+      check.installation = found.installation;
+    }
+  }
+
+  /** K2: takes a change of this host's packages or paths for the repair of a remembered failure. */
+  onSurveyed(begunAt: Instant, digest: string): void {
+    for (const service of this.#supervision.services) {
+      const { check, name } = service;
+      // The change that has caused the failure may show only in the first survey after it.
+      if (check.pastFailure === '' || begunAt < check.failedAt) continue;
+      check.installation ??= digest;
+      if (check.installation === digest) continue;
+      this.#say('info', `${name} counts as repaired: this host's packages or paths have changed`);
+      service.assumeRepaired();
+    }
   }
 
   /** Puts a result into the reports, and logs a change between passing and failing. */
@@ -192,7 +244,7 @@ export class ApplicationChecks {
       check.stage = 'in-force';
       const failsHost = !containment.wouldContain(service, now);
       if (failsHost && !members.some((member) => this.#wouldDoBetter(member))) continue;
-      if (failsHost) check.pastFailure = check.problem ?? '';
+      if (failsHost) check.rememberFailure(now);
       const text = `status.master: ${check.problem}${advice}`;
       service.state = 'failing';
       service.promotable = false;

@@ -12,8 +12,13 @@ export class CheckState {
   role: CheckedRole | undefined;
   /** Why the check fails. Empty: it passes. Undefined: it has no result yet. */
   problem: string | undefined;
-  /** The problem for which this host has given up the role of master. Empty: none. */
+  /** Why `status.master` has failed here, unless it has passed since, or the host counts as repaired. Empty: none. */
   pastFailure = '';
+  /** When it last failed so, and the digest of the host's packages and paths by the first survey after that. */
+  failedAt: Instant = LONG_AGO;
+  installation: string | undefined;
+  /** When the first of the failures in a row began that nothing else explains. */
+  failingSince: Instant = NEVER;
   /** The number of failures in a row. */
   failures = 0;
   /** The number of all results, and the time of the last one. */
@@ -41,8 +46,20 @@ export class CheckState {
   }
 
   get record(): CheckRecord {
-    const { stage, role, problem, pastFailure } = this;
-    return { stage, role, problem, pastFailure };
+    const { stage, role, problem, pastFailure, installation } = this;
+    return { stage, role, problem, pastFailure, ...(installation && { installation }) };
+  }
+
+  /** K2: remembers the present problem for the time when this host is a standby again. */
+  rememberFailure(now: Instant): void {
+    this.pastFailure = this.problem ?? '';
+    this.failedAt = now;
+    this.installation = undefined;
+  }
+
+  forgetFailure(): void {
+    this.pastFailure = '';
+    this.installation = undefined;
   }
 
   /** Forgets the results, because the role or the check has changed. */
@@ -50,6 +67,7 @@ export class CheckState {
     this.role = role;
     this.problem = undefined;
     this.failures = 0;
+    this.failingSince = NEVER;
     this.triedAt = undefined;
     this.dueAt = LONG_AGO;
     this.excuse(undefined);

@@ -1,9 +1,14 @@
 // Describes a service in reports to the leader, and the results of its scripts in the log.
-import { type Duration, describeDuration } from '@koi/lib/base/time';
+import { type Duration, describeDuration, type Instant } from '@koi/lib/base/time';
 import type { ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { PROBATION_CHECK, RUNNING_CHECK, type ServiceReport } from '@koi/lib/protocol/report';
-import { CHECKS_MAX, type Check, describeCheck } from '@koi/lib/protocol/service-health';
+import {
+  CHECKS_MAX,
+  type Check,
+  describeCheck,
+  type Readings,
+} from '@koi/lib/protocol/service-health';
 import type { Say } from '../facts/effect.ts';
 import { type CheckChange, worstFirst } from './last-health.ts';
 import { describeFailedStop } from './leftover.ts';
@@ -64,6 +69,15 @@ export function reportOf(
   };
 }
 
+/** Returns the readings of a service's status and of koi-runner's own checks, with at most `share` checks and lags. */
+export function readingsOf(service: Service, share: number, now: Instant): Readings {
+  const { name, definition, health, check, comparison, wanted } = service;
+  const readings = check.addTo(health.readings(share, now), share, now);
+  if (definition.same === undefined) return { service: name, ...readings };
+  const checks = [...readings.checks, ...comparison.readings(wanted !== 'promoted', now)];
+  return { service: name, ...readings, checks: checks.slice(0, Math.min(share, CHECKS_MAX)) };
+}
+
 /**
  * Returns the state to report. After an interrupted promote, a service only counts as promoted until its demote. It is
  * shown as `demoting`, so that no proxy sends clients there.
@@ -76,7 +90,7 @@ function shownState({ state, ceiling, awaitsCheck }: Service): Service['state'] 
 /** The checks that koi-runner itself makes. */
 function ownChecks(service: Service, lackOfRoom: string | undefined): readonly Check[] {
   const { probation, complaint, hasData } = service;
-  const { remark, onFailure, status } = service.definition;
+  const { remark, onFailure, status, same } = service.definition;
   const checks: Check[] = [];
   const { leftover, wanted, removed } = service;
   if (leftover !== undefined && leftover.stage !== 'new' && wanted !== 'promoted')
@@ -95,7 +109,9 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
     checks.push({ name: RUNNING_CHECK, result: 'failed', text: outage, prevents: 'serving' });
   if (onFailure !== undefined && hasData)
     checks.push({ name: 'failure-keys', result: 'warning', text: KEYS_IGNORED });
-  checks.push(...service.check.notPassed(service.wanted !== 'promoted'));
+  checks.push(...service.check.notPassed(wanted !== 'promoted'));
+  if (same !== undefined && !removed)
+    checks.push(...service.comparison.notPassed(wanted !== 'promoted'));
   if ((status?.master ?? status?.standby) !== undefined && hasData)
     checks.push({ name: 'status-keys', result: 'warning', text: CHECKS_IGNORED });
   if (lackOfRoom !== undefined)

@@ -15,6 +15,7 @@ import {
 } from '../facts/record.ts';
 import type { Action, ScriptSettings, ServiceDefinition } from '../facts/service-definition.ts';
 import { CheckState } from './check-state.ts';
+import { Comparison } from './comparison.ts';
 import { pendingSettings, settingsInForce, settingsOf } from './held-settings.ts';
 import { LastHealth } from './last-health.ts';
 import { hasOnlyProcesses } from './only-processes.ts';
@@ -56,6 +57,7 @@ export class Service {
   readonly status = new StatusSchedule();
   readonly health = new LastHealth();
   readonly check: CheckState;
+  readonly comparison = new Comparison();
   /** How much data it has, by its last report. Empty: it does not report that. */
   data = '';
   /** Whether it has reported how much data it has, or how it replicates them. */
@@ -266,7 +268,7 @@ export class Service {
   assumeRepaired(): void {
     this.retry();
     if (this.removed && !this.promoted) this.leftover = undefined;
-    this.check.pastFailure = '';
+    this.check.forgetFailure();
     this.check.dueAt = LONG_AGO;
     if (this.wanted === 'promoted') return;
     this.restarts.hasFailedAsMaster = false;

@@ -4,7 +4,7 @@ import { describeDuration, earliest, type Instant } from '@koi/lib/base/time';
 import type { ServiceReport, SlowTakedown } from '@koi/lib/protocol/report';
 import type { Health, Readings } from '@koi/lib/protocol/service-health';
 import type { Effect, Say } from '../facts/effect.ts';
-import type { ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
+import type { ComparisonChecks, ScriptEnd, ScriptReport, TakenDown } from '../facts/input.ts';
 import type { RunnerOptions } from '../facts/options.ts';
 import type { RunnerRecord } from '../facts/record.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
@@ -28,7 +28,13 @@ import { type SchedulerOptions, ScriptScheduler } from './script-scheduler.ts';
 import { endScript } from './script-transitions.ts';
 import type { Service } from './service.ts';
 import { ServiceList } from './service-list.ts';
-import { logCheckChange, logScriptResult, reportOf, warnOfSlowDemote } from './service-report.ts';
+import {
+  logCheckChange,
+  logScriptResult,
+  readingsOf,
+  reportOf,
+  warnOfSlowDemote,
+} from './service-report.ts';
 import { assumeStartByHand } from './start-by-hand.ts';
 import { explainKill } from './suspension.ts';
 import type { TakedownCapacity } from './takedown-capacity.ts';
@@ -130,7 +136,8 @@ export class Supervision {
 
   get readingsVersion(): number {
     return this.services.reduce(
-      (sum, { health, check }) => sum + health.version + check.results,
+      (sum, { health, check, comparison }) =>
+        sum + health.version + check.results + comparison.version,
       0,
     );
   }
@@ -139,10 +146,7 @@ export class Supervision {
     const share = this.#healthShare;
     return this.services
       .filter(({ health }) => health.version > 0)
-      .map(({ name, health, check }) => ({
-        service: name,
-        ...check.addTo(health.readings(share, now), share, now),
-      }));
+      .map((service) => readingsOf(service, share, now));
   }
 
   /** When a waiting script may start, or a status is due. */
@@ -255,8 +259,9 @@ export class Supervision {
     if (action === 'status') this.data.ended(name);
     if (action === 'status' && this.replicas.owesSeal(service)) service.status.due = true;
     if (action === 'status') {
-      // The readings also carry the result of `status.master` or `status.standby`.
-      const health = reported?.health ?? (service.hasChecks ? NO_HEALTH : undefined);
+      // The readings also carry the results of koi-runner's own checks.
+      const hasOwnChecks = service.hasChecks || service.definition.same !== undefined;
+      const health = reported?.health ?? (hasOwnChecks ? NO_HEALTH : undefined);
       const changes = service.health.note(health, end.kind === 'exited', now);
       for (const change of changes) logCheckChange(this.#say, service, change);
     } else if (result.moved) {
@@ -273,6 +278,14 @@ export class Supervision {
     this.newServices.onEnded(service, action, isGood, now);
     if (action === 'status' && isGood) this.containment.onGoodStatus(service, now);
     return undefined;
+  }
+
+  /** K6: stores the comparison of a service's packages and paths, and logs what is new in it. */
+  onCompared(name: string, checks: ComparisonChecks): void {
+    const service = this.#list.find(name);
+    if (service === undefined) return;
+    for (const change of service.comparison.note(checks, service.wanted !== 'promoted'))
+      logCheckChange(this.#say, service, change);
   }
 
   /** Records that the deadman has taken down a service. Returns the failure, if the deadman had to kill it. */

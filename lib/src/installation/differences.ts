@@ -1,0 +1,78 @@
+// Compares a host's manifest with the master's. Only what both have in their scope counts, so either host can declare
+// a difference as intended.
+import { isWithin } from '../services/file-directories.ts';
+import type { Entry, Manifest, Package } from './manifest.ts';
+import { isInScope } from './scope.ts';
+
+export interface PackageDifference {
+  readonly name: string;
+  /** Undefined: that host lacks it. */
+  readonly own: Package | undefined;
+  readonly wanted: Package | undefined;
+}
+
+export interface FileDifference {
+  /** `access`: only its mode or its owner differs. `extra`: the master lacks it. */
+  readonly kind: 'lacking' | 'content' | 'access' | 'extra';
+  /** The master's entry, or for `extra` the host's own. */
+  readonly entry: Entry;
+  /** Whether it is part of a package or of a linked release of which the hosts have different versions. */
+  readonly isOfOtherVersion: boolean;
+}
+
+/** Returns the packages that one host lacks, that are not in the same version, or that are unfinished on this host. */
+export function packageDifferences(own: Manifest, master: Manifest): readonly PackageDifference[] {
+  const find = ({ packages }: Manifest, name: string) => packages.find((one) => one.name === name);
+  return own.scope.packages
+    .filter((name) => master.scope.packages.includes(name))
+    .map((name) => ({ name, own: find(own, name), wanted: find(master, name) }))
+    .filter(
+      (one) =>
+        one.own?.version !== one.wanted?.version || (one.own?.state ?? 'installed') !== 'installed',
+    );
+}
+
+/** Returns the files that differ. Those of the master come first, a directory before its contents. */
+export function fileDifferences(own: Manifest, master: Manifest): readonly FileDifference[] {
+  const isCompared = ({ path }: Entry) =>
+    isInScope(path, own.scope) && isInScope(path, master.scope);
+  const present = new Map(own.entries.filter(isCompared).map((one) => [one.path, one]));
+  const wanted = new Map(master.entries.filter(isCompared).map((one) => [one.path, one]));
+  const upgraded = packageDifferences(own, master)
+    .filter((one) => one.own && one.wanted && one.own.version !== one.wanted.version)
+    .map(({ name }) => name);
+  const released = Object.entries(own.targets)
+    .filter(([path, target]) => (master.targets[path] ?? target) !== target)
+    .map(([path]) => path);
+  const difference = (kind: FileDifference['kind'], entry: Entry) => ({
+    kind,
+    entry,
+    isOfOtherVersion:
+      upgraded.includes(entry.package ?? '') || released.some((one) => isWithin(entry.path, one)),
+  });
+  const changed = [...wanted.values()].flatMap((entry) => {
+    const kind = kindOfDifference(present.get(entry.path), entry);
+    return kind === undefined ? [] : difference(kind, entry);
+  });
+  const extra = [...present.values()].filter(({ path }) => !wanted.has(path));
+  // A directory without compared files is no difference: koi could not remove it, if it has other files.
+  const filled = new Set(
+    extra.filter(({ kind }) => kind !== 'directory').flatMap(({ path }) => pathsTo(path)),
+  );
+  return [
+    ...changed,
+    ...extra.filter(({ path }) => filled.has(path)).map((entry) => difference('extra', entry)),
+  ];
+}
+
+function kindOfDifference(own: Entry | undefined, wanted: Entry) {
+  if (own === undefined) return 'lacking';
+  if (own.kind !== wanted.kind || own.content !== wanted.content) return 'content';
+  return own.access === wanted.access ? undefined : 'access';
+}
+
+/** Returns the directories above a path, from the top, and then the path itself. */
+export function pathsTo(path: string): readonly string[] {
+  const parts = path.split('/');
+  return parts.slice(1).map((_, depth) => parts.slice(0, depth + 2).join('/'));
+}

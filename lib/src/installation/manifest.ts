@@ -1,0 +1,67 @@
+// A manifest lists the packages and files that one host has for a service. It has a digest of each file, by which a
+// weak password could be guessed. So only runners and koi-setup get it, and the API shows nothing but names.
+import { hash } from 'node:crypto';
+import { deflateSync, inflateSync } from 'node:zlib';
+import * as v from 'valibot';
+import { escapeControlCharacters } from '../base/escape-control-characters.ts';
+import { bytesOf } from '../base/raw-path.ts';
+import { Scope } from './scope.ts';
+
+/** The most files, links and directories of one service, and the most bytes in these files. */
+export const FILES_MAX = 50_000;
+export const BYTES_MAX = 2 * 1_024 ** 3;
+
+/** An encoded manifest has to fit into one message. */
+export const MANIFEST_BYTES_MAX = 1_000_000;
+const INFLATED_BYTES_MAX = 64 * 1_024 ** 2;
+
+/** `state`: `installed`, `changing` while the package manager runs, or its word for unfinished work. */
+const Package = v.object({ name: v.string(), version: v.string(), state: v.string() });
+
+export type Package = v.InferOutput<typeof Package>;
+
+export const Entry = v.object({
+  /** With one character for each byte, since a name need not be valid UTF-8. */
+  path: v.string(),
+  kind: v.picklist(['file', 'directory', 'link']),
+  /** A file's digest, or a link's target. */
+  content: v.string(),
+  /** The mode in octal, the owner and the group, as in "640:root:www-data". A link has no mode. */
+  access: v.string(),
+  /** The package in the scope that has installed it. Absent: none. */
+  package: v.optional(v.string()),
+});
+
+export type Entry = v.InferOutput<typeof Entry>;
+
+const Manifest = v.object({
+  scope: Scope,
+  /** The packages of the scope that the host has. */
+  packages: v.array(Package),
+  /** For each path of the scope that is a link, the place to which it leads. */
+  targets: v.record(v.string(), v.string()),
+  /** A directory comes before its contents. */
+  entries: v.array(Entry),
+});
+
+export type Manifest = v.InferOutput<typeof Manifest>;
+
+export function encodeManifest(manifest: Manifest): Buffer {
+  return deflateSync(JSON.stringify(manifest));
+}
+
+/** Throws if the bytes are no manifest. */
+export function decodeManifest(bytes: Uint8Array): Manifest {
+  const text = inflateSync(bytes, { maxOutputLength: INFLATED_BYTES_MAX }).toString();
+  return v.parse(Manifest, JSON.parse(text));
+}
+
+/** Returns the digest by which hosts tell whether they have a manifest already. */
+export function digestOfManifest(bytes: Uint8Array): string {
+  return hash('sha256', bytes);
+}
+
+/** Returns a manifest's path as people read it. */
+export function shownPath(path: string): string {
+  return escapeControlCharacters(bytesOf(path).toString());
+}

@@ -1,0 +1,141 @@
+// Makes this host's manifest for a scope. A survey that follows an earlier one reads only the files that have changed.
+import { spawnSync } from 'node:child_process';
+import { createHash, hash } from 'node:crypto';
+import { closeSync, constants, fstatSync, openSync, readlinkSync, readSync } from 'node:fs';
+import { deflateSync, inflateSync } from 'node:zlib';
+import type { Duration } from '../base/time.ts';
+import { filesOfPackages, installedPackages } from './installed-packages.ts';
+import {
+  digestOfManifest,
+  type Entry,
+  encodeManifest,
+  MANIFEST_BYTES_MAX,
+  type Manifest,
+} from './manifest.ts';
+import type { Scope } from './scope.ts';
+import { type FoundFile, systemPath, TooLargeError, unlessGone, walkTree } from './tree-walk.ts';
+
+/** A file's times are coarse. If it has changed this recently, it may change again without a trace in them. */
+const SETTLES_AFTER: Duration = 2_000;
+
+const BLOCK = Buffer.allocUnsafe(256 * 1_024);
+
+export interface Survey {
+  /** The encoded manifest, and its digest. */
+  readonly manifest: Uint8Array;
+  readonly digest: string;
+  /** Changes with the status of any file or package. Empty: a file has changed too recently to rely on that. */
+  readonly stamp: string;
+  /** The digests of the files by their status, encoded. */
+  readonly known: Uint8Array;
+}
+
+/** Returns a text that changes with a file. Nobody can set the time of its last change back. */
+function statusOf({ stats }: FoundFile): string {
+  return `${stats.dev} ${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
+}
+
+/** Reads an open file block by block. `take` must be done with a block when it returns. Returns the file's digest. */
+export function readBlocks(file: number, take: (block: Buffer) => void = () => {}): string {
+  const sum = createHash('sha256');
+  for (let size = readSync(file, BLOCK); size > 0; size = readSync(file, BLOCK)) {
+    sum.update(BLOCK.subarray(0, size));
+    take(BLOCK.subarray(0, size));
+  }
+  return shortDigest(sum);
+}
+
+/** Ends a SHA-256 with 48 bits, which tell two versions of a file apart, and keep a manifest small. */
+export function shortDigest(sum: ReturnType<typeof createHash>): string {
+  return sum.digest('base64url').slice(0, 8);
+}
+
+function digestOfFile(place: string): string | undefined {
+  // Its owner may have replaced it with a link or a pipe since the walk.
+  const flags = constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK;
+  const file = unlessGone(() => openSync(systemPath(place), flags));
+  if (file === undefined) return undefined;
+  try {
+    return fstatSync(file).isFile() ? readBlocks(file) : undefined;
+  } finally {
+    closeSync(file);
+  }
+}
+
+/** Returns a function that names users or groups, since their numbers differ between hosts. */
+function namerOf(database: 'passwd' | 'group', numbers: readonly number[]) {
+  const keys = [...new Set(numbers)].map(String);
+  const { stdout } = keys.length === 0 ? { stdout: '' } : spawnSync('getent', [database, ...keys]);
+  const lines = String(stdout ?? '').split('\n');
+  const names = new Map(lines.map((line) => line.split(':')).map(([name, , id]) => [id, name]));
+  return (number: number) => names.get(`${number}`) ?? `${number}`;
+}
+
+/** Returns a function that gives the field `access` for each of these files. */
+export function accessReaderFor(files: readonly Pick<FoundFile, 'stats'>[]) {
+  const userOf = namerOf(
+    'passwd',
+    files.map(({ stats }) => stats.uid),
+  );
+  const groupOf = namerOf(
+    'group',
+    files.map(({ stats }) => stats.gid),
+  );
+  return ({ stats }: Pick<FoundFile, 'stats'>) => {
+    const mode = stats.isSymbolicLink() ? '' : (stats.mode & 0o7777).toString(8);
+    return `${mode}:${userOf(stats.uid)}:${groupOf(stats.gid)}`;
+  };
+}
+
+function contentOf(file: FoundFile, known: ReadonlyMap<string, string>) {
+  const { stats, place } = file;
+  if (stats.isDirectory()) return { kind: 'directory', content: '' } as const;
+  if (stats.isFile())
+    return { kind: 'file', content: known.get(statusOf(file)) ?? digestOfFile(place) } as const;
+  const content = unlessGone(() => readlinkSync(systemPath(place), 'latin1'));
+  return { kind: 'link', content } as const;
+}
+
+function ownersOfFiles(packages: Manifest['packages']): ReadonlyMap<string, string> {
+  if (packages.length === 0) return new Map();
+  const lists = filesOfPackages(packages.map(({ name }) => name));
+  return new Map([...lists].flatMap(([name, paths]) => paths.map((path) => [path, name] as const)));
+}
+
+/**
+ * Surveys this host. Returns `earlier` itself if nothing has changed since. Throws a `TooLargeError`, or why a file or
+ * the packages cannot be read.
+ */
+export function surveyInstallation(scope: Scope, earlier?: Survey): Survey {
+  const begunAt = Date.now();
+  const isSettled = ({ stats }: FoundFile) => Math.abs(stats.ctimeMs - begunAt) > SETTLES_AFTER;
+  const packages = [...installedPackages(scope.packages)];
+  const { files, targets } = walkTree(scope);
+  const statuses = files.map((file) => `${file.place} ${statusOf(file)}`).join('\0');
+  const stamp = hash('sha256', JSON.stringify([scope, packages]) + statuses);
+  if (stamp === earlier?.stamp) return earlier;
+
+  const known = new Map<string, string>(
+    earlier && JSON.parse(inflateSync(earlier.known).toString()),
+  );
+  const settled: [string, string][] = [];
+  const accessOf = accessReaderFor(files);
+  const owners = ownersOfFiles(files.length === 0 ? [] : packages);
+  const entries = files.flatMap((file): Entry[] => {
+    const { kind, content } = contentOf(file, known);
+    if (content === undefined) return [];
+    if (kind === 'file' && isSettled(file)) settled.push([statusOf(file), content]);
+    const { path, place } = file;
+    const owner = owners.get(path) ?? owners.get(place);
+    return [{ path, kind, content, access: accessOf(file), ...(owner && { package: owner }) }];
+  });
+  const manifest = encodeManifest({ scope, packages, targets, entries });
+  if (manifest.length > MANIFEST_BYTES_MAX)
+    throw new TooLargeError(scope.paths.join(', '), 'too many files with long names');
+  return {
+    manifest,
+    digest: digestOfManifest(manifest),
+    stamp: files.every(isSettled) ? stamp : '',
+    known: deflateSync(JSON.stringify(settled), { level: 1 }),
+  };
+}

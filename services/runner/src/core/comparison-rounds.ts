@@ -1,0 +1,147 @@
+// K6: decides when this host surveys the packages and paths that services name in `same`, when it exchanges manifests
+// with the electors, and what it may claim from the last results.
+import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
+import { type Check, COMPARISON_CHECK } from '@koi/lib/protocol/service-health';
+import type { ComparisonChecks } from './facts/input.ts';
+import { AWAITED_COMPARISON } from './service/comparison.ts';
+
+/** A change on the master reaches a standby's checks after one survey and one exchange. */
+const SURVEY_EVERY: Duration = 30_000;
+const EXCHANGE_EVERY: Duration = 10_000;
+
+/** A standby that lacks the manifest of a new master, or for a new service, asks this often for this long. */
+const EAGER_EVERY: Duration = 300;
+const EAGER_FOR: Duration = 10_000;
+
+/** For how long a standby's first comparison is awaited, and after how long a result is out of date. */
+const AWAITED_FOR: Duration = 60_000;
+const CURRENT_FOR: Duration = 90_000;
+
+/** What is known of one service. */
+export interface ComparisonFindings {
+  /** The checks that need no other host. */
+  readonly own: readonly Check[];
+  /** The checks against a master's manifest. Undefined: this host has had none since it was master. */
+  readonly compared: readonly Check[] | undefined;
+  /** Why the last survey has failed. Empty: it has not. */
+  readonly problem: string;
+  /** When the service got the key `same`, or this koi-runner first saw it. */
+  readonly addedAt: Instant;
+  /** When the last survey began that has ended. Before the first one, as `addedAt`. */
+  readonly surveyedAt: Instant;
+  /** When an elector last had the manifest of the present master. */
+  readonly fetchedAt: Instant;
+}
+
+export class ComparisonRounds {
+  readonly #host: string;
+  #master: string | undefined;
+  #masterSince: Instant = LONG_AGO;
+  #surveyAt: Instant = LONG_AGO;
+  #exchangeAt: Instant = LONG_AGO;
+
+  constructor(host: string) {
+    this.#host = host;
+  }
+
+  get surveyAt(): Instant {
+    return this.#surveyAt;
+  }
+
+  get exchangeAt(): Instant {
+    return this.#exchangeAt;
+  }
+
+  get master(): string | undefined {
+    return this.#master;
+  }
+
+  get isMaster(): boolean {
+    return this.#master === this.#host;
+  }
+
+  /** The host with which this one compares itself. Undefined: it is master, or nobody is. */
+  get model(): string | undefined {
+    return this.isMaster ? undefined : this.#master;
+  }
+
+  noteMaster(master: string | undefined, now: Instant): void {
+    if (master === this.#master) return;
+    const wasMaster = this.isMaster;
+    this.#master = master;
+    this.#masterSince = now;
+    // A failover needs the processor more. A former master notes its state, to notice a later repair (K2).
+    if (wasMaster) this.surveyNow();
+    this.exchangeNow();
+  }
+
+  surveyNow(): void {
+    this.#surveyAt = LONG_AGO;
+  }
+
+  exchangeNow(): void {
+    this.#exchangeAt = LONG_AGO;
+  }
+
+  /** Whether a survey is due. If so, the next one is planned. */
+  beginsSurvey(now: Instant): boolean {
+    if (now < this.#surveyAt) return false;
+    this.#surveyAt = now + SURVEY_EVERY;
+    return true;
+  }
+
+  /** Whether an exchange with the electors is due. If so, the next one is planned. */
+  beginsExchange(now: Instant): boolean {
+    if (now < this.#exchangeAt) return false;
+    this.#exchangeAt = now + EXCHANGE_EVERY;
+    return true;
+  }
+
+  /** Plans an early exchange if the last one has not brought all manifests that are awaited. */
+  noteExchange(all: readonly ComparisonFindings[], now: Instant): void {
+    const isAwaited = ({ fetchedAt, addedAt }: ComparisonFindings) => {
+      const since = Math.max(this.#masterSince, addedAt);
+      return fetchedAt < since && now < since + EAGER_FOR;
+    };
+    if (this.model !== undefined && all.some(isAwaited))
+      this.#exchangeAt = Math.min(this.#exchangeAt, now + EAGER_EVERY);
+  }
+
+  /** Returns the checks that a service reports in each role. */
+  checksOf(findings: ComparisonFindings, now: Instant): ComparisonChecks {
+    const { own, compared, surveyedAt } = findings;
+    const doubt = this.#doubtAbout(findings, now);
+    const doubts =
+      doubt === '' ? [] : [{ name: COMPARISON_CHECK, result: 'warning', text: doubt } as const];
+    const isAwaited = this.model !== undefined && doubt === '';
+    const standby = compared ?? (isAwaited ? [AWAITED_COMPARISON] : own);
+    return {
+      master: [...own.map(asWarning), ...doubts],
+      standby: [...standby, ...doubts],
+      surveyedAt,
+    };
+  }
+
+  /** Returns why the findings may not describe the present, or '' if they do. */
+  #doubtAbout(findings: ComparisonFindings, now: Instant): string {
+    const { problem, compared, addedAt, surveyedAt, fetchedAt } = findings;
+    if (problem !== '') return `koi cannot compare its packages and paths: ${problem}`;
+    if (now - surveyedAt > CURRENT_FOR)
+      return 'koi has not been able to read its packages and paths for more than 90 s: a file system may be slow, or hang';
+    const patience = compared === undefined ? AWAITED_FOR : CURRENT_FOR;
+    if (
+      this.model === undefined ||
+      now - Math.max(addedAt, fetchedAt, this.#masterSince) <= patience
+    )
+      return '';
+    return (
+      `koi cannot compare its packages and paths with the master ${this.model}, which has not sent a list of them. ` +
+      'That host needs the same key `same`, and it and an elector need this release of koi'
+    );
+  }
+}
+
+/** A master that serves its clients has not failed, whatever it lacks. */
+function asWarning({ name, result, text }: Check): Check {
+  return { name, result: result === 'failed' ? 'warning' : result, text };
+}

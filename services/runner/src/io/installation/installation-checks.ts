@@ -1,0 +1,165 @@
+// Turns the differences between two manifests into the checks `same-packages` and `same-files`. What a standby lacks
+// predicts a failed takeover, and fails. Anything else is normal during an upgrade, and only warns.
+import { entryForPackage } from '@koi/lib/config/intended-differences';
+import {
+  type FileDifference,
+  fileDifferences,
+  type PackageDifference,
+  packageDifferences,
+} from '@koi/lib/installation/differences';
+import { type Manifest, shownPath } from '@koi/lib/installation/manifest';
+import { type Check, SAME_CHECKS } from '@koi/lib/protocol/service-health';
+
+const NAMES_SHOWN = 3;
+
+/** The master of a comparison. */
+export interface Model {
+  readonly host: string;
+  readonly manifest: Manifest;
+}
+
+interface Finding {
+  readonly isFailure: boolean;
+  readonly text: string;
+}
+
+function listOf(names: readonly string[]): string {
+  const more = names.length - NAMES_SHOWN;
+  const shown = names.slice(0, NAMES_SHOWN).join(', ');
+  return more > 0 ? `${shown} and ${more.toLocaleString('en')} more` : shown;
+}
+
+/** Returns one finding for all of these names, or none if there are none. */
+function about(names: readonly string[], isFailure: boolean, say: (list: string) => string) {
+  return names.length === 0 ? [] : [{ isFailure, text: say(listOf(names)) }];
+}
+
+/** Joins findings to a check, the failures first. */
+function checkOf(name: string, findings: readonly Finding[], remedy: string): Check {
+  if (findings.length === 0) return { name, result: 'passed', text: '' };
+  const sorted = findings.toSorted((a, b) => Number(b.isFailure) - Number(a.isFailure));
+  const text = [sorted.map((one) => one.text).join('; '), remedy].filter(Boolean).join('. ');
+  return sorted[0]?.isFailure
+    ? { name, result: 'failed', text, prevents: 'serving' }
+    : { name, result: 'warning', text };
+}
+
+function unfinishedFindings({ packages }: Manifest): readonly Finding[] {
+  const changing = packages.filter(({ state }) => state === 'changing');
+  const unfinished = packages.filter(({ state }) => state !== 'installed' && state !== 'changing');
+  const isRpm = unfinished.some(({ state }) => state === 'installed twice');
+  const command = isRpm ? 'dnf remove --duplicates' : 'dpkg --configure -a';
+  return [
+    ...about(
+      unfinished.map(({ name, state }) => `${name} is ${state}`),
+      true,
+      (list) =>
+        `the package ${list}: \`${command}\` finishes its installation, or shows why it fails`,
+    ),
+    ...about(
+      changing.map(({ name }) => name),
+      false,
+      (list) => `the package manager is still working on ${list}`,
+    ),
+  ];
+}
+
+function packageCheck(own: Manifest, { host, manifest }: Model): Check {
+  const all = packageDifferences(own, manifest);
+  const lacking = all.filter((one) => one.own === undefined);
+  const extra = all.filter((one) => one.wanted === undefined);
+  const other = all.filter(
+    (one) => one.own && one.wanted && one.own.version !== one.wanted.version,
+  );
+  const versions = ({ name, own: present, wanted }: PackageDifference) =>
+    `${name} ${present?.version} instead of ${wanted?.version}`;
+  const findings = [
+    ...about(
+      lacking.map(({ name, wanted }) => `${name} ${wanted?.version}`),
+      true,
+      (list) => `it lacks the package ${list}, which the master ${host} has`,
+    ),
+    ...about(other.map(versions), false, (list) => `it has ${list} as on the master ${host}`),
+    ...about(
+      extra.map(({ name }) => name),
+      false,
+      (list) => `it has the package ${list}, which the master ${host} lacks`,
+    ),
+  ];
+  const [first] = [...lacking, ...other, ...extra];
+  const remedy =
+    first &&
+    `Install the same versions on both hosts, or list ${entryForPackage(first.name)} in runner.differs if this is intended`;
+  return checkOf(SAME_CHECKS.packages, [...unfinishedFindings(own), ...findings], remedy ?? '');
+}
+
+/** Whether the application would miss this on a standby. A file may come and go with a version of the application. */
+function isMissed({ kind, entry, isOfOtherVersion }: FileDifference): boolean {
+  return kind === 'lacking' && entry.kind !== 'directory' && !isOfOtherVersion;
+}
+
+function fileCheck(service: string, own: Manifest, { host, manifest }: Model): Check {
+  const all = fileDifferences(own, manifest);
+  const paths = (list: readonly FileDifference[]) => list.map(({ entry }) => shownPath(entry.path));
+  const ofKind = (kind: FileDifference['kind']) => all.filter((one) => one.kind === kind);
+  const missed = all.filter(isMissed);
+  const lacks = (list: string) => `it lacks ${list}, which the master ${host} has`;
+  const extra = ofKind('extra').filter(({ entry }) => entry.kind !== 'directory');
+  const findings = [
+    ...(missed.length > 0
+      ? about(paths(missed), true, lacks)
+      : about(paths(ofKind('lacking')), false, lacks)),
+    ...about(
+      paths(ofKind('content')),
+      false,
+      (list) => `the content of ${list} is not the same as on the master ${host}`,
+    ),
+    ...about(
+      paths(ofKind('access')),
+      false,
+      (list) => `the owner or mode of ${list} is not the same as on the master ${host}`,
+    ),
+    ...about(paths(extra), false, (list) => `it has ${list}, which the master ${host} lacks`),
+  ];
+  const remedy = all.every(({ isOfOtherVersion }) => isOfOtherVersion)
+    ? 'The hosts have different versions of the application: install the same on both'
+    : `Run \`koi-setup copy-config ${service}\` to copy the master's files, or list intended differences in runner.differs`;
+  return checkOf(SAME_CHECKS.files, findings, remedy);
+}
+
+function isNamed({ scope }: Manifest, { name }: Check): boolean {
+  return (name === SAME_CHECKS.packages ? scope.packages : scope.paths).length > 0;
+}
+
+/** Returns the checks of a standby that has the master's manifest. */
+export function comparedChecks(service: string, own: Manifest, model: Model): readonly Check[] {
+  const checks = [packageCheck(own, model), fileCheck(service, own, model)];
+  return checks.filter((check) => isNamed(own, check));
+}
+
+/** Returns the checks that need no other host: whether this one has all that the service names. */
+export function ownChecks(own: Manifest): readonly Check[] {
+  const { scope, packages, entries } = own;
+  const absent = scope.packages.filter((name) => !packages.some((one) => one.name === name));
+  const nowhere = scope.paths.filter((path) => !entries.some((one) => one.path === path));
+  const checks = [
+    checkOf(
+      SAME_CHECKS.packages,
+      [
+        ...unfinishedFindings(own),
+        ...about(
+          absent,
+          true,
+          (list) => `it lacks the package ${list}: install it, or remove it from same.packages`,
+        ),
+      ],
+      '',
+    ),
+    checkOf(
+      SAME_CHECKS.files,
+      about(nowhere.map(shownPath), true, (list) => `it lacks ${list}`),
+      'Create that, or remove it from same.paths',
+    ),
+  ];
+  return checks.filter((check) => isNamed(own, check));
+}

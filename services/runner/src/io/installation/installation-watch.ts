@@ -1,0 +1,185 @@
+// K6: carries out the decisions of `ComparisonRounds` for one group of services, and gives the core the results.
+import { hash } from 'node:crypto';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import { type Clock, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
+import { copiedDirectoriesOf, type Scope, scopeOf } from '@koi/lib/installation/scope';
+import type { Survey } from '@koi/lib/installation/survey';
+import type { FolderEntry } from '@koi/lib/services/service-place';
+import { type ComparisonFindings, ComparisonRounds } from '../../core/comparison-rounds.ts';
+import type { ComparisonChecks, Input } from '../../core/facts/input.ts';
+import { runSurveys } from './compare-program.ts';
+import type { ManifestExchange } from './manifest-exchange.ts';
+import type { MasterManifest, SurveyResult } from './survey-order.ts';
+
+interface WatchedService {
+  readonly name: string;
+  readonly scope: Scope;
+  findings: ComparisonFindings;
+  survey?: Survey | undefined;
+  /** The last manifest of a master, and the one to which the findings belong. */
+  master?: MasterManifest | undefined;
+  comparedWith?: MasterManifest | undefined;
+  /** What the core was last told. */
+  told?: ComparisonChecks | undefined;
+}
+
+export interface WatchOptions {
+  readonly host: string;
+  readonly exchange: ManifestExchange;
+  readonly clock: Clock;
+  readonly feed: (input: Input) => void;
+  readonly onFault: (error: unknown) => void;
+}
+
+export class InstallationWatch {
+  readonly #options: WatchOptions;
+  readonly #rounds: ComparisonRounds;
+  readonly #ending = new AbortController();
+  #services: readonly WatchedService[] = [];
+  #isSurveying = false;
+  #isExchanging = false;
+  #cancelTimer = () => {};
+
+  constructor(options: WatchOptions) {
+    this.#options = options;
+    this.#rounds = new ComparisonRounds(options.host);
+  }
+
+  /** Picks the services with the key `same` from the services directory. `differs`: this host's `runner.differs`. */
+  place(entries: readonly FolderEntry[], differs: readonly string[]): void {
+    const copied = entries.flatMap(({ place }) =>
+      place.kind === 'directory' ? copiedDirectoriesOf(place.settings) : [],
+    );
+    this.#services = entries.flatMap(({ name, same }) => {
+      if (same === undefined) return [];
+      const scope = scopeOf(name, same, differs, copied);
+      const known = this.#services.find((one) => one.name === name);
+      // The core may have admitted the service only now (M16).
+      if (known !== undefined) known.told = undefined;
+      if (known !== undefined && deepEqual(known.scope, scope)) return known;
+      this.#rounds.surveyNow();
+      this.#rounds.exchangeNow();
+      const addedAt = this.#options.clock.now();
+      const times = { addedAt, surveyedAt: addedAt, fetchedAt: LONG_AGO };
+      const findings = known?.findings ?? { own: [], compared: undefined, problem: '', ...times };
+      return { ...known, name, scope, findings };
+    });
+  }
+
+  /** Makes the next round due at once, because an administrator has just changed something. */
+  hurry(): void {
+    this.#rounds.surveyNow();
+    this.#rounds.exchangeNow();
+  }
+
+  /** Notes the master that the leader has last named. */
+  noteMaster(master: string | undefined): void {
+    if (master === this.#rounds.master) return;
+    this.#rounds.noteMaster(master, this.#options.clock.now());
+    this.advance();
+  }
+
+  /** Begins the work that is due, tells the core what has changed, and sets the timer. */
+  advance(): void {
+    const { clock, onFault } = this.#options;
+    const rounds = this.#rounds;
+    const now = clock.now();
+    this.#cancelTimer();
+    if (this.#services.length === 0 || this.#ending.signal.aborted) return;
+    if (rounds.isMaster) for (const service of this.#services) forgetMaster(service);
+    if (!this.#isSurveying && rounds.beginsSurvey(now)) this.#survey(now).catch(onFault);
+    if (!this.#isExchanging && rounds.beginsExchange(now)) this.#exchange().catch(onFault);
+    const dueAt = Math.min(
+      this.#isSurveying ? NEVER : rounds.surveyAt,
+      this.#isExchanging ? NEVER : rounds.exchangeAt,
+    );
+    if (dueAt !== NEVER) this.#cancelTimer = clock.at(dueAt, () => this.advance());
+    for (const service of this.#services) this.#tell(service, now);
+  }
+
+  close(): void {
+    this.#cancelTimer();
+    this.#ending.abort();
+    this.#options.exchange.close();
+  }
+
+  #tell(service: WatchedService, now: Instant): void {
+    const checks = this.#rounds.checksOf(service.findings, now);
+    if (deepEqual(checks, service.told)) return;
+    service.told = checks;
+    this.#options.feed({ kind: 'compared', service: service.name, checks });
+  }
+
+  async #survey(begunAt: Instant): Promise<void> {
+    this.#isSurveying = true;
+    const services = this.#services;
+    const orders = services.map(({ name, scope, survey, master, comparedWith }) => ({
+      service: name,
+      scope,
+      earlier: survey,
+      master,
+      hasChecks: master === comparedWith,
+    }));
+    const results = await runSurveys(orders, this.#ending.signal);
+    this.#isSurveying = false;
+    if (this.#ending.signal.aborted) return;
+    for (const [index, service] of services.entries()) {
+      const result = results[index];
+      if (result !== undefined) this.#apply(service, result, orders[index]?.master, begunAt);
+    }
+    const digests = services.map(({ survey }) => survey?.digest);
+    if (!digests.includes(undefined))
+      this.#options.feed({ kind: 'surveyed', begunAt, digest: hash('sha256', digests.join()) });
+    this.advance();
+  }
+
+  #apply(
+    service: WatchedService,
+    result: SurveyResult,
+    master: MasterManifest | undefined,
+    surveyedAt: Instant,
+  ): void {
+    const problem = result.kind === 'failed' ? result.problem : '';
+    service.findings = { ...service.findings, problem, surveyedAt };
+    if (result.kind === 'unchanged') return;
+    const { survey, own = [], compared } = result.kind === 'surveyed' ? result : {};
+    if (this.#rounds.isMaster && survey?.digest !== service.survey?.digest)
+      this.#rounds.exchangeNow();
+    service.survey = survey;
+    service.comparedWith = master;
+    service.findings = { ...service.findings, own, compared };
+  }
+
+  async #exchange(): Promise<void> {
+    this.#isExchanging = true;
+    const { isMaster, model } = this.#rounds;
+    const { host, exchange, clock } = this.#options;
+    for (const service of this.#services) {
+      const { name, survey, master } = service;
+      if (isMaster && survey !== undefined) await exchange.offer(host, name, survey);
+      if (model === undefined) continue;
+      const known = [survey, master].filter((one) => one !== undefined);
+      const fetched = await exchange.fetch(model, name, known);
+      if (fetched === undefined || this.#rounds.model !== model) continue;
+      service.findings = { ...service.findings, fetchedAt: clock.now() };
+      if (fetched.host === master?.host && fetched.digest === master.digest) continue;
+      service.master = fetched;
+      this.#rounds.surveyNow();
+    }
+    // `advance` must have returned before it is called again.
+    await Promise.resolve();
+    this.#isExchanging = false;
+    this.#rounds.noteExchange(
+      this.#services.map(({ findings }) => findings),
+      clock.now(),
+    );
+    this.advance();
+  }
+}
+
+/** A master is compared with nobody. When it is a standby again, it awaits a new comparison. */
+function forgetMaster(service: WatchedService): void {
+  service.master = undefined;
+  if (service.findings.compared !== undefined)
+    service.findings = { ...service.findings, compared: undefined };
+}

@@ -1,0 +1,33 @@
+// What koi-runner asks koi-compare, and what it gets back. Both are serialized by V8, since they are mostly bytes.
+import type { Scope } from '@koi/lib/installation/scope';
+import type { Survey } from '@koi/lib/installation/survey';
+import type { Check } from '@koi/lib/protocol/service-health';
+
+/** The manifest of a service's master. */
+export interface MasterManifest {
+  readonly host: string;
+  readonly digest: string;
+  readonly manifest: Uint8Array;
+}
+
+export interface SurveyOrder {
+  readonly service: string;
+  readonly scope: Scope;
+  readonly earlier: Survey | undefined;
+  /** Undefined: this host is master, or has no manifest of the master. */
+  readonly master: MasterManifest | undefined;
+  /** Whether koi-runner has the checks for `earlier` and `master` already. */
+  readonly hasChecks: boolean;
+}
+
+export type SurveyResult =
+  | { readonly kind: 'unchanged' }
+  | { readonly kind: 'failed'; readonly problem: string }
+  | {
+      readonly kind: 'surveyed';
+      readonly survey: Survey;
+      /** The checks that need no other host. */
+      readonly own: readonly Check[];
+      /** Undefined: the order had no manifest of the master. */
+      readonly compared: readonly Check[] | undefined;
+    };
