@@ -9,7 +9,7 @@ import type { ScriptSettings, ServiceDefinition } from './service-description.ts
 type Part = ServiceDefinition['inSuspension'];
 
 /** A suspended primary does not need the services of these agents. */
-const NEEDLESS: readonly string[] = ['virtual-ip', 'files', 'dns', 'pgbouncer'];
+const NEEDLESS: readonly string[] = ['virtual-ip', 'files', 'dns', 'pgbouncer', 'systemd-timer'];
 
 /** A user's script in the place of one of these may do anything, and expects a server that is down or runs. */
 const CHANGES_OF_ROLE: readonly Action[] = ['promote', 'demote', 'stop'];
