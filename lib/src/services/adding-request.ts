@@ -57,6 +57,8 @@ export const AddingRequest = v.variant('kind', [
   request('pack-logins', { database: Written }),
   request('configure-pooler', { file: v.string() }),
   request('disable-unit', { unit: v.string(), stops: v.boolean() }),
+  // Disables a timer. `lastRun`: a run on another host that this one must not repeat, in seconds since 1970, or 0.
+  request('take-timer', { unit: v.string(), stops: v.boolean(), lastRun: v.number() }),
   request('try-port', { port: v.number(), address: v.string(), peers: listOf(Peer) }),
   // `passwords`: files that need not exist yet, as in a dry run.
   request('check', { ...NewService.entries, agent: v.string(), passwords: Names, data: DataCheck }),

@@ -163,6 +163,16 @@ const FoundUnit = v.object({
   leftovers: v.optional(listOf(UnitLeftover)),
 });
 
+const FoundTimer = v.object({
+  isActive: v.boolean(),
+  /** The service that it starts. */
+  job: v.string(),
+  /** When it has started that service last, in seconds since 1970. 0: never, as far as systemd knows. */
+  lastRun: v.number(),
+  /** The job's drop-in that asks `koi-admin is-master`, if it is the one that koi used to recommend. */
+  condition: v.optional(v.string()),
+});
+
 /** The part of an inventory that depends on the agent. */
 export const AgentInventory = v.object({
   servers: v.optional(listOf(FoundServer)),
@@ -176,6 +186,7 @@ export const AgentInventory = v.object({
   /** Another cluster manager that runs, such as Patroni. */
   manager: v.optional(v.string()),
   unit: v.optional(FoundUnit),
+  timer: v.optional(FoundTimer),
   /** For the agent `files`: the directories that this host lacks, and what the others contain. */
   directories: v.optional(v.object({ missing: Names, files: v.number(), bytes: v.number() })),
   /** The addresses of each interface, with their prefix lengths. */

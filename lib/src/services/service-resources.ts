@@ -9,7 +9,7 @@ import { variableOf } from '../settings/setting.ts';
 import type { Resource } from './resource-clash.ts';
 import { DISK, type Disk, serverOptionsIn, valueIn } from './server-files.ts';
 import type { FolderEntry } from './service-place.ts';
-import { fullUnitName } from './unit-name.ts';
+import { fullTimerName, fullUnitName } from './unit-name.ts';
 
 const UNIT_DIRECTORIES = ['/etc/systemd/system', '/lib/systemd/system'];
 
@@ -215,6 +215,9 @@ const BY_AGENT: Readonly<Record<string, (settings: Settings) => Promise<readonly
   redis: ofRedis,
   pgbouncer: ofPgbouncer,
   'systemd-unit': ofSystemdUnit,
+  'systemd-timer': async ({ text, disk }) => [
+    await unitNamed('unit', fullTimerName(text('unit')), disk),
+  ],
   'virtual-ip': async ({ text, list }) =>
     list('addresses').map((one) => addressOf('addresses', one, text('interface'))),
   dns: ofDns,

@@ -6,3 +6,8 @@ const TYPE = /\.(service|socket|timer|path|target|mount|automount|swap|slice|sco
 export function fullUnitName(name: string): string {
   return name === '' || TYPE.test(name) ? name : `${name}.service`;
 }
+
+/** Appends `.timer` to a name without a type, as the agent systemd-timer does. An empty name stays empty. */
+export function fullTimerName(name: string): string {
+  return name === '' || TYPE.test(name) ? name : `${name}.timer`;
+}

@@ -17,7 +17,7 @@ test('agents lists all agents with their purpose', async (t) => {
   t.is(exit, 0);
   const names = out.split('\n').map((line) => line.split(' ')[0]);
   t.deepEqual(names.filter(Boolean), NAMES);
-  t.regex(out, /^systemd-unit {2}an existing systemd unit /m);
+  t.regex(out, /^systemd-unit {3}an existing systemd unit /m);
 });
 
 test('agents NAME explains the settings, and its example is valid', async (t) => {

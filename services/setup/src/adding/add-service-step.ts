@@ -23,6 +23,7 @@ import {
   pooledDatabase,
 } from './server-inventory.ts';
 import { checkService, placeService } from './service-placing.ts';
+import { takeTimer } from './timer-takeover.ts';
 
 /** The exit code of pg_ctlcluster for a server that does not run. */
 const NOT_RUNNING = 2;
@@ -90,6 +91,8 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
         '--',
         request.unit,
       ]);
+    case 'take-timer':
+      return takeTimer(request);
     case 'try-port': {
       const { address, port, peers } = request;
       const listener = { address, port, callers: peers.map((peer) => peer.address) };

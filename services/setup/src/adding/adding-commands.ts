@@ -49,6 +49,7 @@ Each unit= begins a service of its own, with the settings that follow it.`)
       'add-service virtual-ip address=192.0.2.10/32',
       'add-service systemd-unit unit=nginx',
       'add-service systemd-unit unit=php8.4-fpm unit=apache2',
+      'add-service systemd-timer unit=certbot',
     )
     .runs(() => import('./add-service.ts'));
   program

@@ -36,6 +36,7 @@ import {
 } from './service-recipe.ts';
 import { ADDRESS_AGENTS } from './start-order.ts';
 import { storageRemarks } from './storage-remarks.ts';
+import { timerRecipe } from './timer-recipe.ts';
 import { unitRecipe } from './unit-recipe.ts';
 
 /** A copy may take days. The wait ends much earlier if nothing happens. */
@@ -51,6 +52,7 @@ const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacl
   dns: dnsRecipe,
   files: filesRecipe,
   'systemd-unit': unitRecipe,
+  'systemd-timer': timerRecipe,
 };
 
 /** Steps in stages. Services that are added together have the same stages. */
@@ -127,8 +129,10 @@ function requireStart({ draft, cluster, first, newcomers }: PlanContext): void {
       `\`${command}\` ends that`,
     );
   }
-  // The agent would take the first host's data for those of a stray server. An address or a name has no data.
-  const mayHaveData = draft.existing === undefined && !ADDRESS_AGENTS.includes(draft.agent.name);
+  // The agent would take the first host's data for those of a stray server. An address, a name or a timer has no data.
+  const mayHaveData =
+    draft.existing === undefined &&
+    ![...ADDRESS_AGENTS, 'systemd-timer'].includes(draft.agent.name);
   if (mayHaveData && first.inventory.remembered.includes(draft.name)) {
     throw refused(
       `koi remembers the data of an earlier service ${draft.name}`,

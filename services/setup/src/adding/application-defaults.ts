@@ -19,6 +19,10 @@ function hasKeys(written: Written): boolean {
   return Object.keys(USUAL_KEYS).some((key) => key in failedIn(written));
 }
 
+function isTimer({ agent }: Draft): boolean {
+  return agent.name === 'systemd-timer';
+}
+
 /** The roles in the group once it has the new service, which is `own`. */
 function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
   const own: GroupMember = { name, priority, written: { ...settings, agent: agent.name } };
@@ -27,16 +31,16 @@ function rolesWith({ name, priority, agent, settings, group, others }: Draft) {
 
 /**
  * Whether the plan depends on all hosts understanding `failed.restarts` and `failed.failover`: the service sets one of
- * them, or its group has an application next to a database.
+ * them, is a timer, or its group has an application next to a database.
  */
 export function dependsOnFailureKeys(draft: Draft): boolean {
-  return hasKeys(draft.settings) || rolesWith(draft).applications.length > 0;
+  return hasKeys(draft.settings) || isTimer(draft) || rolesWith(draft).applications.length > 0;
 }
 
 /**
- * Returns the draft with defaults for `failed.restarts` and `failed.failover` if it is a new application next to a
- * database. `doubts`: why hosts may not understand these keys. If there are any, it adds no defaults, and throws if the
- * user has typed such a key.
+ * Returns the draft with defaults for `failed.restarts` and `failed.failover` if it is a new timer, or a new
+ * application next to a database. `doubts`: why hosts may not understand these keys. If there are any, it adds no
+ * defaults, and throws if the user has typed such a key.
  */
 export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft {
   const { settings, existing } = draft;
@@ -48,7 +52,7 @@ export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft 
     );
   }
   const { own, applications } = rolesWith(draft);
-  if (doubts.length > 0 || !applications.includes(own)) return draft;
+  if (doubts.length > 0 || !(isTimer(draft) || applications.includes(own))) return draft;
   return { ...draft, settings: { ...settings, failed: { ...USUAL_KEYS, ...failedIn(settings) } } };
 }
 

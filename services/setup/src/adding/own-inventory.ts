@@ -32,6 +32,7 @@ import { DATABASE_KINDS } from './database-kinds.ts';
 import { installerHere, unfinishedPackages } from './package-installer.ts';
 import { providerObstacle } from './provider-inventory.ts';
 import { databaseInventory, listeningPorts, poolerInventory } from './server-inventory.ts';
+import { timerFindings } from './timer-takeover.ts';
 import { unitFindings } from './unit-inventory.ts';
 
 /**
@@ -127,6 +128,7 @@ const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => AgentInv
   'virtual-ip': addressFindings,
   dns: dnsFindings,
   'systemd-unit': unitFindings,
+  'systemd-timer': timerFindings,
   command: commandFindings,
   ocf: ocfFindings,
 };

@@ -12,7 +12,7 @@ import {
   textIn,
   type Written,
 } from '@koi/lib/services/host-inventory';
-import { fullUnitName } from '@koi/lib/services/unit-name';
+import { fullTimerName, fullUnitName } from '@koi/lib/services/unit-name';
 import { LOCAL_PREFIX } from '@koi/lib/settings/agent-folders';
 import { notAChoice } from '@koi/lib/settings/setting';
 import { misused, refused } from '@koi/lib/terminal/command-failure';
@@ -26,6 +26,7 @@ export const HOW_TO_CHANGE = '`koi-setup fetch-services DIR`, edit, `koi-setup c
 /** The setting after which a service of these agents is named. */
 const NAMED_AFTER: Readonly<Record<string, string>> = {
   'systemd-unit': 'unit',
+  'systemd-timer': 'unit',
   command: 'command',
   ocf: 'resource-agent',
 };
@@ -75,6 +76,7 @@ function usualName(agent: AgentFacts, typed: Written): string {
   const [value] = listIn(typed, setting);
   if (value === undefined) throw missingSetting(agent, setting);
   return basename(value, '.service')
+    .replace(/\.timer$/, '-timer')
     .toLowerCase()
     .replaceAll(/[^\w@-]|(?<=^\d{1,2})-/g, '_');
 }
@@ -94,8 +96,10 @@ export function pooledService(settings: Written, others: readonly InstalledServi
   throw refused(`the services with PostgreSQL are ${names}`, 'name one of them with service=NAME');
 }
 
-/** Appends `.service` to unit names without a suffix, which systemd accepts too. */
+/** Appends `.service` or `.timer` to unit names without a suffix, which systemd accepts too. */
 function withUnitSuffixes(agent: string, typed: Written): Written {
+  if (agent === 'systemd-timer' && 'unit' in typed)
+    return { ...typed, unit: fullTimerName(textIn(typed, 'unit')) };
   const units = agent === 'systemd-unit' ? ['unit', 'base-unit'] : [];
   const given = units.filter((name) => name in typed);
   return {

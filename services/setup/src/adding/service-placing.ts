@@ -17,8 +17,8 @@ import { tryProgram } from '../own-host/local-programs.ts';
 import { secretsInText } from './check-privacy.ts';
 import { hasPassword, makePassword } from './new-password.ts';
 
-/** These agents have no data to check, but their dry run refuses a container that koi could not control. */
-const CONTAINER_AGENTS = ['command', 'systemd-unit'];
+/** These agents have no data to check, but their dry run refuses a container or a job that koi could not control. */
+const ALWAYS_TRIED = ['command', 'systemd-unit', 'systemd-timer'];
 
 /**
  * Creates a directory and its parents with mode 755: koi-runner reads only what no other user can change, and a
@@ -83,7 +83,7 @@ export function checkService(
     const entry = await readLoneService(join(stage, path), agentFoldersOf(services), []);
     const clash = entry && (await objectionByOthers(entry, services));
     if (clash !== undefined) throw refused(clash);
-    if (data === 'unasked' && !CONTAINER_AGENTS.includes(request.agent)) return;
+    if (data === 'unasked' && !ALWAYS_TRIED.includes(request.agent)) return;
     const group = groupOfFolder(dirname(path));
     const trial = admin(
       'try',

@@ -4,6 +4,7 @@ import type { AddingPlan } from './adding-plan.ts';
 import type { AddingSurvey } from './adding-survey.ts';
 import type { Draft, ServiceArguments } from './service-draft.ts';
 import { namesOf } from './service-recipe.ts';
+import { requireOwnJob } from './timer-recipe.ts';
 
 export type Several<One> = readonly [One, ...One[]];
 
@@ -15,22 +16,43 @@ const PRIORITY_MAX = 99;
 
 const keyOf = (word: string) => word.split('=')[0];
 
+const TIMER_AGENT = 'systemd-timer';
+
+const isTimer = ({ draft }: AddingSurvey) => draft.agent.name === TIMER_AGENT;
+
+/** Whether a setting is for any agent, and neither for a unit nor a check of an application. */
+const suitsTimer = (word: string) => !/^(base-unit|triggers?|status\.(master|standby))=/.test(word);
+
 /**
  * Splits a command line into one for each unit. A unit has the settings that follow it, and those before the first
- * unit. `unit=[a, b]` gives two units the same settings.
+ * unit. `unit=[a, b]` gives two units the same settings. Timers get their own agent, and come last. They do not share
+ * the settings that only suit a service.
  */
 export function splitByUnit(wish: ServiceArguments): Several<ServiceArguments> {
-  if (wish.agent !== 'systemd-unit') return [wish];
+  if (wish.agent !== 'systemd-unit' && wish.agent !== TIMER_AGENT) return [wish];
   const starts = wish.words.flatMap((word, index) => (word.startsWith(UNIT) ? index : []));
   const shared = wish.words.slice(0, starts[0]);
-  const [first = wish, ...others] = starts.flatMap((start, index) => {
+  const all = starts.flatMap((start, index) => {
     const [word = '', ...own] = wish.words.slice(start, starts[index + 1]);
     const inherited = shared.filter(
       (one) => starts.length === 1 || !own.map(keyOf).includes(keyOf(one)),
     );
     const units = word.slice(UNIT.length).match(/[^\s,"'[\]]+/g) ?? [''];
-    return units.map((unit) => ({ ...wish, words: [UNIT + unit, ...inherited, ...own] }));
+    return units.map((unit) => {
+      if (wish.agent === TIMER_AGENT || !unit.endsWith('.timer'))
+        return { ...wish, words: [UNIT + unit, ...inherited, ...own] };
+      const unsuitable = own.find((one) => units.length === 1 && !suitsTimer(one));
+      if (unsuitable !== undefined)
+        throw misused(
+          `${keyOf(unsuitable)} does not apply to the timer ${unit}`,
+          'write it directly after the unit= of the service that it is for',
+        );
+      const words = [UNIT + unit, ...[...inherited, ...own].filter(suitsTimer)];
+      return { ...wish, agent: TIMER_AGENT, words };
+    });
   });
+  const rankOf = ({ agent }: ServiceArguments) => Number(agent === TIMER_AGENT);
+  const [first = wish, ...others] = all.toSorted((one, other) => rankOf(one) - rankOf(other));
   if (others.length > 0 && wish.name !== undefined)
     throw misused('--name is for one service, but each unit becomes one', 'leave it out');
   return [first, ...others.map((one) => ({ ...one, priority: undefined }))];
@@ -74,6 +96,8 @@ export function joinSurveys(all: Several<AddingSurvey>): Several<AddingSurvey> {
   const [first, ...others] = all;
   if (others.length === 0) return all;
   requireCompatible(all.map(({ draft }) => draft));
+  const units = all.map(({ draft }) => draft.settings);
+  for (const timer of all.filter(isTimer)) requireOwnJob(timer, units);
   const firstHost = firstHostOf(all);
   const joined: [AddingSurvey, ...AddingSurvey[]] = [{ ...first, firstHost }];
   for (const seen of others) {
@@ -82,7 +106,9 @@ export function joinSurveys(all: Several<AddingSurvey>): Several<AddingSurvey> {
     const isChecked = joined.some(({ draft }) => 'master' in Object(draft.settings['status']));
     const rise = isChecked || joined.length > RISE_MAX ? 0 : 1;
     const priority =
-      earlier.length === 0 ? usual : Math.min(PRIORITY_MAX, Math.max(...earlier) + rise);
+      earlier.length === 0 || isTimer(seen)
+        ? usual
+        : Math.min(PRIORITY_MAX, Math.max(...earlier) + rise);
     joined.push({ ...seen, firstHost, draft: existing ? seen.draft : { ...seen.draft, priority } });
   }
   return joined;

@@ -73,10 +73,13 @@ function filesPriority(neighbours: readonly GroupMember[]): number {
  */
 export function usualPriority(
   agent: string,
-  neighbours: readonly GroupMember[],
+  group: readonly GroupMember[],
   settings: Written = {},
 ): number | undefined {
   if (agent === 'pgbouncer') return undefined;
+  // A job may need any other service, and none needs a timer.
+  if (agent === 'systemd-timer') return PRIORITY_MAX;
+  const neighbours = group.filter(({ written }) => written['agent'] !== 'systemd-timer');
   if (ADDRESS_AGENTS.includes(agent)) return addressPriority(neighbours);
   if (agent === 'files') return filesPriority(neighbours);
   const files = prioritiesOf(neighbours.filter(({ written }) => written['agent'] === 'files'));

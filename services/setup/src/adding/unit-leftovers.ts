@@ -3,8 +3,8 @@ import { basename } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import { quotePath } from '@koi/lib/base/quote-path';
 import { isWithin, tidyPath } from '@koi/lib/services/file-directories';
-import { listIn, type UnitLeftover } from '@koi/lib/services/host-inventory';
-import { fullUnitName } from '@koi/lib/services/unit-name';
+import { listIn, textIn, type UnitLeftover } from '@koi/lib/services/host-inventory';
+import { fullTimerName, fullUnitName } from '@koi/lib/services/unit-name';
 import { type Draft, withAgent } from './service-draft.ts';
 import type { Situation } from './service-recipe.ts';
 import type { Several } from './several-units.ts';
@@ -31,6 +31,11 @@ function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, gr
             `  koi-setup add-service systemd-unit unit=${quotePath(service)}${groupOption(group)}`,
           ];
     case 'job-unit': {
+      if (name.endsWith('.timer'))
+        return [
+          `${runs} install it on each host, and run:`,
+          `  koi-setup add-service systemd-timer unit=${word}${groupOption(group)}`,
+        ];
       const file = quotePath(`/etc/systemd/system/${service}.d/master-only.conf`);
       const write = `printf '[Service]\\nExecCondition=${ask}\\n' | install -D -m 644 /dev/stdin ${file}`;
       return [type, `  ${write} && systemctl daemon-reload`];
@@ -73,10 +78,15 @@ function directoryAdvice(found: readonly string[], { name, group, others, agent 
 /** Returns the lines about all that the new units leave behind. Other agents have none. */
 export function leftoverAdvice(all: Several<Situation>): readonly string[] {
   const [{ draft }] = all;
-  const managed = [
-    ...all.map((one) => one.draft.settings),
+  const services = [
+    ...all.map((one) => ({ ...one.draft.settings, agent: one.draft.agent.name })),
     ...draft.others.map(({ written }) => written),
-  ]
+  ];
+  const timers = services
+    .filter((settings) => settings['agent'] === 'systemd-timer')
+    .map((settings) => fullTimerName(textIn(settings, 'unit')));
+  const managed = services
+    .filter((settings) => settings['agent'] !== 'systemd-timer')
     .flatMap((settings) => [...listIn(settings, 'unit'), ...listIn(settings, 'base-unit')])
     .map(fullUnitName);
   const found = all
@@ -84,6 +94,7 @@ export function leftoverAdvice(all: Several<Situation>): readonly string[] {
     .flatMap(({ name: host, inventory }) =>
       (inventory.unit?.leftovers ?? []).map((one) => ({ ...one, host })),
     )
+    .filter(({ name }) => !timers.includes(name))
     .filter(({ service }) => service === undefined || !managed.includes(service));
   const jobs = [...new Map(found.map((one) => [one.name, one])).values()].flatMap((one) => {
     const hosts = new Set(found.filter(({ name }) => name === one.name).map(({ host }) => host));

@@ -3,7 +3,7 @@ import { basename, dirname, isAbsolute, join } from 'node:path';
 import { groupOfFolder } from '@koi/lib/base/group-name';
 import { listIn } from '@koi/lib/services/host-inventory';
 import { parseName } from '@koi/lib/services/service-entry';
-import { fullUnitName } from '@koi/lib/services/unit-name';
+import { fullTimerName, fullUnitName } from '@koi/lib/services/unit-name';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { parseDocument } from 'yaml';
 import {
@@ -56,13 +56,16 @@ export function agentsIn(tree: ServiceTree): ReadonlyMap<string, string> {
   );
 }
 
-/** Returns the units that only koi may start, and their triggers, except those of some services. */
+/** Returns the units and timers that only koi may start, and the units' triggers, except those of some services. */
 export function unitsIn(tree: ServiceTree, skipped: readonly string[]): readonly string[] {
   return settingsIn(tree)
-    .filter(
-      ({ name, valuesOf }) => valuesOf('agent').includes('systemd-unit') && !skipped.includes(name),
-    )
-    .flatMap(({ valuesOf }) => [...valuesOf('triggers'), ...valuesOf('unit').map(fullUnitName)]);
+    .filter(({ name }) => !skipped.includes(name))
+    .flatMap(({ valuesOf }) => {
+      const [agent] = valuesOf('agent');
+      if (agent === 'systemd-timer') return valuesOf('unit').map(fullTimerName);
+      if (agent !== 'systemd-unit') return [];
+      return [...valuesOf('triggers'), ...valuesOf('unit').map(fullUnitName)];
+    });
 }
 
 /** One sentence for each service and agent, about what a copy does to it. */

@@ -94,12 +94,14 @@ test('what stays behind is named once, with its command', async (t) => {
   const leftovers = [
     ...directories.map((name) => ({ kind: 'directory', name }) as const),
     { kind: 'job-unit', name: 'mail.timer', service: 'mail.service' },
+    { kind: 'job-unit', name: 'spool.path', service: 'spool.service' },
     { kind: 'cron-table', name: '/etc/cron.d/wiki' },
   ] as const;
   const services = { '60-files': 'agent: files\ndirectory: [/srv/copied/]' };
   const { said } = await add(WIKI, { services, unit: { ...RUNS, leftovers } });
   t.regex(said, /add-service files directory=\/srv\/a directory='\/srv\/copied too' --name /);
-  t.is(said.match(/mail.timer runs on a, b.*\n.*ExecCondition=.*mail.service.d/g)?.length, 1);
+  t.is(said.match(/mail.timer runs on a, b.*\n.*systemd-timer unit=mail.timer/g)?.length, 1);
+  t.is(said.match(/spool.path runs on a, b.*\n.*ExecCondition=.*spool.service.d/g)?.length, 1);
   const [, script = ''] = /sed -i -E '(.*)' \/etc\/cron.d\/wiki/.exec(said) ?? [];
   const table = (guard: string) =>
     `# 1 2 3 4 5 6 7\nA=b\n*/5 * * * *\twiki ${guard}a; b\n@daily wiki ${guard}c\n`;

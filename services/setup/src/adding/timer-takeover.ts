@@ -1,0 +1,57 @@
+// Finds the state of a systemd timer on this host, and takes the timer from systemd.
+import { existsSync, mkdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import type { AddingRequest, InventoryQuestion } from '@koi/lib/services/adding-request';
+import { type AgentInventory, textIn } from '@koi/lib/services/host-inventory';
+import { fullTimerName } from '@koi/lib/services/unit-name';
+import { runOrThrow } from '../own-host/local-programs.ts';
+import { masterOnlyFile, removeMasterOnly } from '../own-host/master-only-jobs.ts';
+
+/** The time of a timer's file here is that of its last run. The agent reads it too. */
+const STAMPS = '/var/lib/systemd/timers';
+
+/** Times are in UTC. */
+function property(unit: string, name: string): string {
+  const show = ['systemctl', 'show', '--value', `--property=${name}`, '--', unit];
+  return runOrThrow(show, { env: { TZ: 'UTC' } });
+}
+
+function stampOf(timer: string): string {
+  return join(STAMPS, `stamp-${timer}`);
+}
+
+/** In seconds since 1970, or 0. */
+function lastRunOf(timer: string): number {
+  const stamped = existsSync(stampOf(timer)) ? statSync(stampOf(timer)).mtimeMs : 0;
+  const [, day, time] = /(\d{4}-\d\d-\d\d) (\S+)/.exec(property(timer, 'LastTriggerUSec')) ?? [];
+  const triggered = day === undefined ? 0 : Date.parse(`${day}T${time}Z`);
+  return Math.floor(Math.max(stamped, triggered) / 1000);
+}
+
+/** Returns the timer's state, or why it is unknown. The agent's dry run judges its schedule and its job. */
+export function timerFindings({ settings }: InventoryQuestion): AgentInventory {
+  const timer = fullTimerName(textIn(settings, 'unit'));
+  if (!/^[\w:.@\\-]+(?<!@)\.timer$/.test(timer))
+    return {
+      obstacle: `${timer} is not a timer: \`systemctl list-timers --all\` shows their names`,
+    };
+  if (property(timer, 'LoadState') !== 'loaded')
+    return { obstacle: `${timer} is missing or masked: install it on each host first` };
+  const job = property(timer, 'Unit');
+  const isActive = property(timer, 'ActiveState') === 'active';
+  return { timer: { isActive, job, lastRun: lastRunOf(timer), condition: masterOnlyFile(job) } };
+}
+
+/** Disables the timer, and removes its job's condition. A running job continues. */
+export function takeTimer(request: AddingRequest & { kind: 'take-timer' }): undefined {
+  const { unit, stops } = request;
+  const job = property(unit, 'Unit');
+  // systemd forgets the last run of a stopped timer, unless it has Persistent=true.
+  const lastRun = Math.max(request.lastRun, lastRunOf(unit));
+  if (lastRun > 0 && !stops) {
+    mkdirSync(STAMPS, { recursive: true });
+    runOrThrow(['touch', `--date=@${lastRun}`, stampOf(unit)]);
+  }
+  runOrThrow(['systemctl', 'disable', ...(stops ? ['--now'] : []), '--', unit]);
+  removeMasterOnly(job);
+}
