@@ -35,7 +35,14 @@ test.before('boot', async (t) => {
     cpSync(join(ROOT, path), join(common, 'opt', path), { recursive: true });
   const [, option = ''] = network.enter('a');
   const namespace = option.slice('--net='.length);
-  guest = new Guest({ name: 'a', folder, layers: [common, guestBase()], namespace, shared: [], visible: [] });
+  guest = new Guest({
+    name: 'a',
+    folder,
+    layers: [common, guestBase()],
+    namespace,
+    shared: [],
+    visible: [],
+  });
   writeHostNames(guest.upper, 'a', ['a'], network);
   await guest.start();
   await guest.type(

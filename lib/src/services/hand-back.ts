@@ -59,6 +59,7 @@ export type HostService = v.InferOutput<typeof HostService>;
 
 export const HandBackRequest = v.variant('step', [
   v.object({ step: v.literal('list') }),
+  v.object({ step: v.literal('jobs') }),
   v.object({ step: v.picklist(['check', 'note']), handovers: v.array(Handover) }),
   v.object({
     step: v.picklist(['withdraw', 'release', 'close', 'follows']),
@@ -72,6 +73,8 @@ export const HandBackAnswer = v.object({
   services: v.optional(v.array(HostService), []),
   /** Sentences for people. */
   notes: v.optional(v.array(v.string()), []),
+  /** Only for `jobs`: the systemd and cron files that ask `koi-admin is-master`. */
+  guardedJobs: v.optional(v.array(v.string())),
   /** What the host still waits for. */
   missing: v.optional(v.string()),
 });

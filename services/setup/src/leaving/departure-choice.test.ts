@@ -203,3 +203,13 @@ test('a DNS name stays on the master, and nothing is started for it', (t) => {
   t.true(titles.includes('leaves db stopped on a'));
   t.notRegex(titles.join('\n'), /systemd|follows/);
 });
+
+test('a timer leaves koi too, and is never started on a standby', (t) => {
+  const timer = [{ ...DB, agent: 'systemd-timer' }];
+  const choice = choose({ a: timer, b: timer, keepsStandbys: true });
+  t.deepEqual(choice.departures.flatMap(describeDeparture), [
+    'db: the timer is enabled on a, and keeps its schedule',
+    'db: it stays disabled on b',
+  ]);
+  t.true(stepsOf(choice).some(({ title }) => title === 'leaves db stopped on b'));
+});

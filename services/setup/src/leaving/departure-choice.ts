@@ -20,6 +20,7 @@ export const AGENTS = [
   'pgbouncer',
   'dns',
   'files',
+  'systemd-timer',
 ] as const;
 
 export type LeavingAgent = (typeof AGENTS)[number];

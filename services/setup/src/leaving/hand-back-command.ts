@@ -1,4 +1,5 @@
 // `koi-setup hand-back`: gives services to systemd, running. hand-back-plan.ts explains why the order is safe.
+import { messageOf } from '@koi/lib/base/caught-error';
 import { type Failure, refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
@@ -16,6 +17,7 @@ import type { Requester } from '../hosts/host-request.ts';
 import { printNotes, remark, takeSteps } from '../hosts/setup-steps.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { chooseDepartures, type DepartureChoice } from './departure-choice.ts';
+import { describeGuardedJobs } from './guarded-jobs.ts';
 import { HandBackInterpreter } from './hand-back-interpreter.ts';
 import { departuresByHost, describeDeparture, describeStaying, stepsOf } from './hand-back-plan.ts';
 
@@ -79,9 +81,22 @@ export async function handBack(
   const services = departures.map(({ handover }) => handover.service).join(', ');
   if (options.dryRun) return;
   await say(
+    ...(staying.length > 0 ? [] : await guardedJobsWarning(seen, interpreter)),
     `if jobs for ${services} ask \`koi-admin is-master\`, take that out, and remove them from the standbys`,
     `the hand-back has finished: koi no longer manages ${services}`,
   );
+}
+
+/** Asks all hosts for the jobs that depend on koi. The hand-back is complete, so a failure only becomes a remark. */
+async function guardedJobsWarning(seen: Survey, interpreter: HandBackInterpreter) {
+  const files = new Map<string, readonly string[]>();
+  const failures: string[] = [];
+  for (const { name } of seen.members)
+    await interpreter.ask(name, { step: 'jobs' }).then(
+      ({ guardedJobs = [] }) => files.set(name, guardedJobs),
+      (error) => failures.push(`koi could not check the jobs on ${name}: ${messageOf(error)}`),
+    );
+  return [...describeGuardedJobs(files), ...failures];
 }
 
 /** Lists each host's services, and decides which leave koi. Throws unless all hosts and their runners answer. */

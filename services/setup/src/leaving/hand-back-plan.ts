@@ -124,7 +124,7 @@ function releaseStep(share: HostDepartures): Step {
 function runsOn(host: string, { agent, handover }: Departure): boolean {
   if (agent === 'dns' || agent === 'files') return false;
   if (host === handover.primary || agent === 'pgbouncer') return true;
-  return handover.keepsStandbys && agent !== 'virtual-ip';
+  return handover.keepsStandbys && agent !== 'virtual-ip' && agent !== 'systemd-timer';
 }
 
 function forgetStep({ handover: { service } }: Departure): Step {
@@ -176,6 +176,11 @@ export function describeDeparture(departure: Departure): readonly string[] {
   if (agent === 'files')
     return [
       `${service}: the files stay on all hosts, and are no longer copied. Those on ${primary} are the right ones`,
+    ];
+  if (agent === 'systemd-timer')
+    return [
+      `${service}: the timer is enabled on ${primary}, and keeps its schedule`,
+      ...(others === '' ? [] : [`${service}: it stays disabled on ${others}`]),
     ];
   const restart = `${service}: restarts on ${primary} under systemd. Clients have to connect again`;
   if (others === '') return [restart];

@@ -21,12 +21,14 @@ import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { Run } from '@koi/lib/terminal/terminal';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
+import { guardedJobs } from '../own-host/master-only-jobs.ts';
 import { serviceEntries } from '../own-host/service-entries.ts';
 import { DatabaseRelease } from './database-release.ts';
 import { isSameHandover, type LeavingAgent, leavingAgentOf } from './departure-choice.ts';
 import { DNS } from './dns-release.ts';
 import { FILES } from './files-release.ts';
 import type { LeavingService, Release } from './service-release.ts';
+import { SYSTEMD_TIMER } from './timer-release.ts';
 import { SYSTEMD_UNIT, VIRTUAL_IP } from './unit-release.ts';
 
 const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
@@ -38,6 +40,7 @@ const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
   mysql: new DatabaseRelease('mysql'),
   redis: new DatabaseRelease('redis'),
   'systemd-unit': SYSTEMD_UNIT,
+  'systemd-timer': SYSTEMD_TIMER,
   pgbouncer: new DatabaseRelease('pgbouncer'),
 };
 
@@ -62,6 +65,7 @@ export const run: Run = async (session, [text = '']) => {
 
 async function take(request: HandBackRequest, config: Config): Promise<Answer> {
   if (request.step === 'list') return { services: await listServices(config) };
+  if (request.step === 'jobs') return { guardedJobs: guardedJobs() };
   if ('handovers' in request)
     return await forEach(request.handovers, (one) => inspect(one, config, request.step === 'note'));
   const notes = request.services.map(requireNote);

@@ -6,6 +6,7 @@ import {
   type HandBackOptions,
   handBack,
 } from '../../../../services/setup/src/leaving/hand-back-command.ts';
+import { failed, printed } from '../memory/executor-basics.ts';
 import {
   type Fault,
   interruptEverywhere,
@@ -174,4 +175,16 @@ test('a service that koi has taken again is handed back anew, to its new primary
     [false, true, false],
   );
   t.is(world.broken, undefined);
+});
+
+test('the jobs that still ask koi-admin are named, and so is a host that cannot tell', async (t) => {
+  const executor = executorOn(new LeavingCluster(new Moments(), HOSTS));
+  const request: typeof executor.request = async (one) => {
+    if (Object(one.body).step !== 'jobs') return await executor.request(one);
+    return one.host.name === 'a' ? printed({ guardedJobs: ['/etc/cron.d/shop'] }) : failed();
+  };
+  const lines: string[] = [];
+  await handBack(quietSession(lines), { ...executor, request }, [], OPTIONS);
+  t.regex(lines.join('\n'), /on a: \/etc\/cron.d\/shop\n.*run on no host.*check the jobs on b/s);
+  t.regex(lines.at(-1) ?? '', /has finished/);
 });

@@ -6,7 +6,11 @@ import { join } from 'node:path';
 import test, { type ExecutionContext } from 'ava';
 import { ROOT } from '../../../../packaging/bundles.ts';
 
-function toldAbout(t: ExecutionContext, services: Readonly<Record<string, string>>): string {
+function toldAbout(
+  t: ExecutionContext,
+  services: Readonly<Record<string, string>>,
+  cron = '',
+): string {
   const folder = mkdtempSync(join(tmpdir(), 'koi-leftovers-'));
   t.teardown(() => rmSync(folder, { recursive: true }));
   const config = join(folder, 'koi.yaml');
@@ -18,7 +22,11 @@ function toldAbout(t: ExecutionContext, services: Readonly<Record<string, string
     mkdirSync(join(folder, 'services', name), { recursive: true });
     writeFileSync(join(folder, 'services', name, 'koi-service.yaml'), text);
   }
-  return execFileSync(join(ROOT, 'packaging/koi-leftovers'), [config], { encoding: 'utf8' });
+  mkdirSync(join(folder, 'etc/cron.d'), { recursive: true });
+  writeFileSync(join(folder, 'etc/cron.d/shop'), cron);
+  return execFileSync(join(ROOT, 'packaging/koi-leftovers'), [config, folder], {
+    encoding: 'utf8',
+  });
 }
 
 test('a host without services hears nothing', (t) => {
@@ -36,4 +44,12 @@ test('each service gets the steps of its agent, with its own settings', (t) => {
   t.regex(told, /rm -rf \/pgdata\/pg_replslot\/koi__wal_\*/);
   t.regex(told, /55-files:\n.*master last has the right files/);
   t.regex(told, /web:\n +systemctl enable --now base\.service nginx\.service\n/);
+});
+
+test('a timer gets its command, and a job that asks koi-admin gets a warning', (t) => {
+  const job = '@daily root koi-admin is-master && true\n';
+  const services = { '99-renew': 'agent: systemd-timer\nunit: certbot\n' };
+  t.regex(toldAbout(t, services), /99-renew:\n +systemctl enable --now certbot\.timer\n/);
+  t.regex(toldAbout(t, {}, job), /jobs no longer run.*\n {2}\S+\/etc\/cron.d\/shop\n$/s);
+  t.is(toldAbout(t, {}, `# ${job}`), '');
 });

@@ -1,0 +1,50 @@
+// Gives a timer back to systemd. It stays enabled only on the host that keeps the application.
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { fullTimerName } from '@koi/lib/services/unit-name';
+import { shippedAgents } from '@koi/lib/settings/agent-folders';
+import { runOrThrow } from '../own-host/local-programs.ts';
+import { removeMasterOnly } from '../own-host/master-only-jobs.ts';
+import type { LeavingService, Release } from './service-release.ts';
+import { enableUnit, propertyOf, usableUnit } from './systemd-units.ts';
+
+/** Has the agent start the timer without an extra run. Returns its sentences for the user. */
+function startTimer({ cluster, host, service }: LeavingService, timer: string): readonly string[] {
+  const agent = join(shippedAgents(), 'systemd-timer');
+  const env = {
+    KOI_AGENT: agent,
+    KOI_CLUSTER: cluster,
+    KOI_NODE: host,
+    KOI_SERVICE: service,
+    KOI_SET_UNIT: timer,
+  };
+  return runOrThrow([join(agent, 'hand-back')], { env })
+    .split('\n')
+    .filter(Boolean);
+}
+
+export const SYSTEMD_TIMER: Release = {
+  inspect({ role, setting }) {
+    const timer = fullTimerName(setting('unit'));
+    return {
+      units: role === 'primary' ? [usableUnit([timer], timer)] : [],
+      places: {},
+      settings: {},
+    };
+  },
+  // With this file, the agent leaves the timer and its job running when koi gives the service up.
+  prepare: ({ record }) => writeFile(`${record}.hand-back`, '', { mode: 0o600 }),
+  // Clients do not wait for a timer, and its job may need the other services.
+  release: () => Promise.resolve([]),
+  finish(leaver) {
+    const timer = fullTimerName(leaver.setting('unit'));
+    const isPrimary = leaver.role === 'primary';
+    const isLoaded = propertyOf(timer, 'LoadState') === 'loaded';
+    if (!isPrimary && isLoaded) runOrThrow(['systemctl', 'disable', '--now', '--', timer]);
+    const removed = isLoaded ? removeMasterOnly(propertyOf(timer, 'Unit')) : undefined;
+    const notes = removed === undefined ? [] : [`${removed} is removed, because it needs koi`];
+    if (!isPrimary) return Promise.resolve(notes);
+    enableUnit(timer);
+    return Promise.resolve([...notes, ...startTimer(leaver, timer)]);
+  },
+};
