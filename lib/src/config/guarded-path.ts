@@ -23,11 +23,14 @@ const STICKY = 0o1000;
 
 /** Thrown for a symbolic link that a user other than root could have made. */
 export class ForeignLinkError extends Error {
+  readonly link: string;
+
   constructor(link: string) {
     super(
       `${link} is a link that another user than root can have made, so root does not follow it`,
     );
     this.name = 'ForeignLinkError';
+    this.link = link;
   }
 }
 

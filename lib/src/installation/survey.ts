@@ -126,7 +126,9 @@ export function surveyInstallation(scope: Scope, earlier?: Survey): Survey {
     if (content === undefined) return [];
     if (kind === 'file' && isSettled(file)) settled.push([statusOf(file), content]);
     const { path, place } = file;
-    const owner = owners.get(path) ?? owners.get(place);
+    // Installation scripts keep their notes in hidden files, such as /etc/redmine/.instances.
+    const owner =
+      owners.get(path) ?? owners.get(place) ?? owners.get(path.replace(/\/\.[^/]+$/, ''));
     return [{ path, kind, content, access: accessOf(file), ...(owner && { package: owner }) }];
   });
   const manifest = encodeManifest({ scope, packages, targets, entries });

@@ -206,6 +206,8 @@ export const Inventory = v.object({
   ports: listOf(v.number()),
   /** A digest for each password file that exists, by its path. */
   passwords: v.record(v.string(), v.string()),
+  /** What the host proposes for the key `same`. Absent: its release does not know that key. */
+  same: v.optional(v.object({ packages: Names, paths: Names })),
 });
 
 export type Inventory = v.InferOutput<typeof Inventory>;

@@ -79,16 +79,26 @@ function addHostChanges(program: KoiCommand): void {
     .option('--vote', 'it votes, too (default: only if it does already)')
     .option('--vote-only', 'it votes, and runs no services')
     .option('--without <services>', 'it lacks these services (a,b), and never becomes master')
-    .option('--keep-config', "leave its database's configuration files alone")
+    .option(
+      '--keep-config',
+      'leave the configuration files of its databases and applications alone',
+    )
+    .option('--no-install', "do not install the master's packages")
+    .option('--yes', "install the master's packages without asking")
     .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
     .addOptions(STEPS)
     .details(`
 A new host gets a certificate, koi.yaml, the services with their password files,
-and the primary's configuration. Install the services' programs there first.
+and the master's configuration. The command offers to install the database
+servers, and the packages that services name in their key same, in the master's
+versions. Install any other programs there first.
 While the elector list changes, the cluster is in maintenance for some seconds:
 services go on.`)
     .examples('add-host d --package koi.deb', 'add-host d --vote', 'add-host b=10.0.0.7')
     .runs(() => import('./commands/add-host.ts'));
+  program
+    .command('add-host-step <request>', { hidden: true })
+    .runs(() => import('./joining/joining-step.ts'));
   program
     .command('remove-host <host>')
     .description('take a host out of the cluster, alive or dead')

@@ -26,7 +26,9 @@ const COMMAND = /^(?:\$|(all|[a-z](?:,[a-z])*)#) (.+(?:\n .+)*)/gm;
 
 /** Answers the question of a command that would ask on a terminal. */
 export function withoutQuestion(line: string): string {
-  return /^koi-setup (copy-config|copy-services|hand-back)\b/.test(line) ? `${line} --yes` : line;
+  return /^koi-setup (add-host|copy-config|copy-services|hand-back)\b/.test(line)
+    ? `${line} --yes`
+    : line;
 }
 
 export function codeBlocksIn(page: string): readonly CodeBlock[] {

@@ -23,6 +23,7 @@ import { adviceOnApplications } from './check-applications.ts';
 import { checkDns } from './check-dns.ts';
 import { checkFiles, filesOrderWarnings } from './check-files.ts';
 import { checkNamedFiles } from './check-named-files.ts';
+import { checkComparedPaths } from './check-same.ts';
 import { checkInterface, checkProviderTimes, checkVirtualAddresses } from './check-virtual-ip.ts';
 
 /** What the settings of services are compared with. */
@@ -88,6 +89,9 @@ export async function checkServices(
     }
   }
   problems.push(...(await checkFiles(all, surroundings.config)));
+  problems.push(
+    ...(await checkComparedPaths(all, surroundings.config, (text) => warnings.push(text))),
+  );
   // `checkFiles` has compared the services of its agent with each other.
   const clashes = (await clashesAmong(all)).filter(
     ({ entry, rival, clash }) =>

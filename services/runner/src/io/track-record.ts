@@ -2,12 +2,13 @@
 // file is on the host, and not in the charter, so that a new machine with the same name starts without a past.
 import { readFileSync } from 'node:fs';
 import { mkdir } from 'node:fs/promises';
-import { basename, dirname, join } from 'node:path';
+import { dirname, join } from 'node:path';
 import { hasCode, messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { Config } from '@koi/lib/config/config';
+import { lastingDirectory } from '@koi/lib/config/lasting-directory';
 import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import { type Report, servesWithoutFault, type TrackRecord } from '@koi/lib/protocol/report';
 import * as v from 'valibot';
@@ -28,13 +29,6 @@ const Stored = v.object({
 
 type Stored = v.InferOutput<typeof Stored>;
 
-/** Returns the file of a group. /run is emptied at each boot, so /run/koi has /var/lib/koi-runner in its place. */
-function fileOf({ runner: { stateDirectory } }: Config, group: string | undefined): string {
-  const isVolatile = /^(\/var)?\/run\//.test(stateDirectory);
-  const directory = isVolatile ? `/var/lib/${basename(stateDirectory)}-runner` : stateDirectory;
-  return join(directory, group === undefined ? 'track-record' : `track-record.${group}`);
-}
-
 export class TrackRecordKeeper {
   readonly #file: string;
   readonly #log: Pick<SentenceLog, 'warn'>;
@@ -45,7 +39,8 @@ export class TrackRecordKeeper {
   #hasFailed = false;
 
   constructor(config: Config, group: string | undefined, log: Pick<SentenceLog, 'warn'>) {
-    this.#file = fileOf(config, group);
+    const name = group === undefined ? 'track-record' : `track-record.${group}`;
+    this.#file = join(lastingDirectory(config, 'runner'), name);
     this.#log = log;
     const { cluster, name: host } = config;
     const found = this.#read();

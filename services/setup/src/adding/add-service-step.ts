@@ -3,13 +3,13 @@
 import { existsSync } from 'node:fs';
 import { AddingRequest } from '@koi/lib/services/adding-request';
 import { Logins } from '@koi/lib/services/inventory-request';
-import { misused, refused } from '@koi/lib/terminal/command-failure';
+import { misused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
-import { readGuarded, writeGuarded } from '../configuration/guarded-file.ts';
+import { proposalHere } from '../application/own-proposal.ts';
 import { pipedLine } from '../own-host/earlier-release.ts';
-import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
+import { runOrThrow } from '../own-host/local-programs.ts';
 import { tryPort } from '../own-host/port-trial.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { filesInventory } from './files-inventory.ts';
@@ -22,20 +22,9 @@ import {
   draftedService,
   pooledDatabase,
 } from './server-inventory.ts';
+import { stopCluster } from './server-stop.ts';
 import { checkService, placeService } from './service-placing.ts';
 import { takeTimer } from './timer-takeover.ts';
-
-/** The exit code of pg_ctlcluster for a server that does not run. */
-const NOT_RUNNING = 2;
-
-/** Stops one of Debian's PostgreSQL clusters, such as `17/main`, and prevents its start at boot. */
-async function stopCluster(cluster: string): Promise<void> {
-  const file = `/etc/postgresql/${cluster}/start.conf`;
-  const found = readGuarded(file);
-  if (found !== undefined) await writeGuarded(file, 'manual\n', found.stats);
-  const { succeeded, code, errors } = tryProgram(['pg_ctlcluster', ...cluster.split('/'), 'stop']);
-  if (!succeeded && code !== NOT_RUNNING) throw refused(errors);
-}
 
 /** Carries out the request on this host. Returns the text to print for the caller, or undefined if there is none. */
 async function serve(session: CommandRun, request: AddingRequest): Promise<string | undefined> {
@@ -48,6 +37,7 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
     case 'inventory':
       return JSON.stringify({
         ...(await inventoryOf(services, request)),
+        same: proposalHere(request),
         ...(request.agent === 'files' && filesInventory(request.settings, config)),
       });
     case 'install':

@@ -1,5 +1,6 @@
 // `koi-setup add-service`: adds a service to all hosts that run services, and waits until it is protected.
 
+import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
@@ -12,6 +13,7 @@ import { sshWith } from '../hosts/ssh-executor.ts';
 import { addingInterpreter } from './adding-interpreter.ts';
 import { type AddingPlan, planService, whyNoFailover } from './adding-plan.ts';
 import { type AddingSurvey, canBeMaster, groupOf, surveyForService } from './adding-survey.ts';
+import { differencesIn } from './adding-waits.ts';
 import { type AddingExecutor, type AddingStep, checkPrimaryConfiguration } from './adding-work.ts';
 import { Obstacles } from './obstacles.ts';
 import type { ServiceArguments } from './service-draft.ts';
@@ -152,9 +154,18 @@ async function printResult(
   const [is, run, it] = all.length === 1 ? ['is', 'runs', 'it'] : ['are', 'run', 'them'];
   const { draft, targets, via, maintenance } = seen;
   const cluster = (await executor.cluster(via)) ?? seen.cluster;
-  const { master = '', runners = [] } = groupOf(cluster, draft.group) ?? {};
+  const group = groupOf(cluster, draft.group);
+  const { master = '', runners = [], blocked = [] } = group ?? {};
+  const failures = differencesIn(group, CheckResult.FAILED);
+  // Another standby may be ready.
+  const [difference] = blocked.length > 0 ? failures : [];
+  const warnings = [...failures, ...differencesIn(group, CheckResult.WARNING)].filter(
+    (one) => one !== difference,
+  );
   const [outage] = outagesOfMaster({ master, runners });
-  const obstacle = maintenance ? 'maintenance is on' : (outage ?? whyNoFailover(seen));
+  const obstacle = maintenance
+    ? 'maintenance is on'
+    : (outage ?? whyNoFailover(seen) ?? difference);
   const standbys = targets.filter((host) => host.name !== master && canBeMaster(host, draft));
   const place = draft.agent.name === 'pgbouncer' ? namesOf(targets) : master;
   const successors = place === master ? `, and ${namesOf(standbys)} can take over` : '';
@@ -166,6 +177,9 @@ async function printResult(
     service: draft.name,
     ...(names.length > 1 && { services: names }),
     ...(leftBehind.length > 0 && { leftBehind }),
+    ...(failures.length + warnings.length > 0 && {
+      differences: [...new Set([...failures, ...warnings])],
+    }),
     master,
     hosts: targets.map(({ name }) => name),
     ready: obstacle === undefined,
@@ -173,6 +187,7 @@ async function printResult(
   };
   const page = [
     obstacle === undefined ? `READY: ${runs}${successors}` : `${runs}. Not READY: ${obstacle}`,
+    ...warnings.map((text) => `warning: ${text}`),
     ...advice,
     ...lateStorageRemarks(draft, runners),
     ...leftBehind,

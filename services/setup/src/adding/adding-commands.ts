@@ -42,6 +42,10 @@ For a database, it finds the host with the data, installs missing packages, and
 makes a password. It checks all hosts before the service starts on any. Then the
 server with the data restarts once, and the other hosts copy it.
 
+For a unit or for files, it proposes the packages and the paths in /etc that
+must be the same on all hosts. same.packages=NAME and same.paths=PATH add to
+these, and same=none declines them.
+
 Each unit= begins a service of its own, with the settings that follow it.`)
     .examples(
       'add-service postgresql --dry-run',

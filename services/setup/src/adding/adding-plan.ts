@@ -25,6 +25,7 @@ import { dnsRecipe } from './dns-recipe.ts';
 import { filesRecipe } from './files-recipe.ts';
 import type { Obstacles } from './obstacles.ts';
 import { poolerRecipe } from './pooler-recipe.ts';
+import { withSameKey } from './same-draft.ts';
 import { pathOf, serviceTextOf } from './service-draft.ts';
 import {
   installSteps,
@@ -391,14 +392,16 @@ export function planService(
 ): AddingPlan {
   const { draft } = seen;
   const recipe = recipeFor(seen, obstacles);
-  const settings = { ...recipe.found, ...draft.settings };
   const newcomers = newcomersOf(seen);
   const holder = seen.targets.find((host) => host.hasService && canBeMaster(host, draft));
+  // A new group has its master on the first host that gets one of its services.
+  const first =
+    recipe.first ?? (groupOf(seen.cluster, draft.group) ? undefined : holder) ?? seen.usual;
+  const settings = withSameKey({ ...recipe.found, ...draft.settings }, draft, first, seen.targets);
   const work: PlanContext = {
     ...seen,
     recipe,
-    // A new group has its master on the first host that gets one of its services.
-    first: recipe.first ?? (groupOf(seen.cluster, draft.group) ? undefined : holder) ?? seen.usual,
+    first,
     newcomers,
     settings,
     service: { path: pathOf(draft), text: serviceTextOf(draft, settings) },

@@ -4,6 +4,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { fullName } from '@koi/lib/base/host-names';
+import { serviceEntriesIn } from '@koi/lib/config/intended-differences';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { type Catalog, listIn, textIn } from '@koi/lib/services/host-inventory';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
@@ -62,7 +63,7 @@ function runnersOf({ members, absent }: Survey, cluster: Cluster): readonly Memb
  */
 function getsService({ config: { runner } }: Member, { name, agent }: Draft): boolean {
   if (runner.mode !== 'passive') return !runner.differs.includes(name);
-  const lacked = runner.differs.filter((entry) => !entry.includes('.'));
+  const lacked = serviceEntriesIn(runner.differs).filter((entry) => !entry.includes('.'));
   return !lacked.includes(name) && (lacked.length === 0 || agent.name === 'pgbouncer');
 }
 

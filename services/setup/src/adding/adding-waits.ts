@@ -4,6 +4,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult, type Service, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import type { Duration } from '@koi/lib/base/time';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import { isOfComparison } from '@koi/lib/protocol/service-health';
 import { outageOf, staysDown } from '@koi/lib/protocol/service-outage';
 import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { refused } from '@koi/lib/terminal/command-failure';
@@ -163,9 +164,22 @@ function whyHostsUnready(cluster: Cluster, { group: name, service, names }: Addi
   return unproved ?? (missing === undefined ? undefined : { missing });
 }
 
+/** K6: returns a sentence for each comparison of a service's packages or paths in a group that has this result. */
+export function differencesIn(group: Group, result: CheckResult): readonly string[] {
+  return (group?.runners ?? []).flatMap(({ name: host, services }) =>
+    services.flatMap(({ name, checks }) =>
+      checks
+        .filter((check) => isOfComparison(check) && check.result === result && !check.untried)
+        .map(({ text }) => `${name} on ${host}: ${text}`),
+    ),
+  );
+}
+
 /** Returns why the service is not protected by a failover yet, or undefined if it is. */
 function whyBlocked(group: Group, { service }: AddingWait): Delay | undefined {
   if (!group?.master) return { missing: group?.waiting || 'nobody is master' };
+  // Waiting would not help. The command ends with the difference and its remedy.
+  if (differencesIn(group, CheckResult.FAILED).length > 0) return undefined;
   if (group.blocked.length > 0) return { missing: group.blocked.join('; ') };
   const own = serviceOn(group, group.master, service);
   const outage = own && outageOf(own);

@@ -20,10 +20,13 @@ export interface FirstServerChoice {
   readonly model: FoundServer | undefined;
 }
 
+/** A server, and the name of its host. */
+type NamedServer = Readonly<{ host: Pick<Target, 'name'>; server: FoundServer }>;
+
 const CONTENTS_SHOWN = 5;
 
 /** Returns a sentence on a server's data: their host, contents, directory and size, and whether the server runs. */
-export function describeData({ host, server }: HostServer): string {
+export function describeData({ host, server }: NamedServer): string {
   const { contents, directory, bytes, isRunning, data } = server;
   const more = contents.length - CONTENTS_SHOWN;
   const shown = [...contents.slice(0, CONTENTS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])];
@@ -49,7 +52,7 @@ export function movingCommand(server: FoundServer, kind: DatabaseKind): string {
 }
 
 /** Returns a hint for the user, with the command that moves a server's unneeded data aside. */
-export function moveAwayHint({ host, server }: HostServer, kind: DatabaseKind): string {
+export function moveAwayHint({ host, server }: NamedServer, kind: DatabaseKind): string {
   return `if ${host.name} does not need its data: stop its server, and type there: ${movingCommand(server, kind)}`;
 }
 

@@ -14,7 +14,7 @@ const UNFINISHED = '/etc/koi/unfinished-installation';
 /** No package may ask a question, or restart another service. */
 const UNATTENDED = { DEBIAN_FRONTEND: 'noninteractive', NEEDRESTART_SUSPEND: '1' };
 
-const APT = ['apt-get', '-q', '-o', 'DPkg::Lock::Timeout=300'];
+export const APT = ['apt-get', '-q', '-o', 'DPkg::Lock::Timeout=300'];
 
 /** Returns this host's package manager, `apt-get` or `dnf`, or undefined if it has neither. */
 export function installerHere(): Inventory['installer'] {
@@ -64,13 +64,21 @@ export async function installPackages(packages: readonly string[], version: stri
   if (odd !== undefined) throw refused(`${odd} is not the name of a package`);
   const isApt = installerHere() === 'apt-get';
   if (isApt) requireOffers(packages, version);
-  if (isApt && existsSync(UNFINISHED))
-    runOrThrow(['dpkg', '--configure', '--pending'], { env: UNATTENDED });
-  await replaceFile(UNFINISHED, `${packages.join(' ')}\n`, { mode: 0o644 });
   const [first, ...more] = packages;
   const command = isApt
     ? [...APT, 'install', '-y', '--no-remove', ...packages]
     : ['dnf', 'install', '-y', version === '' ? `${first}` : `${first}-${version}.*`, ...more];
+  await runInstallation(packages, command);
+}
+
+/** Runs the command that installs these packages, after finishing an installation that was interrupted. */
+export async function runInstallation(
+  packages: readonly string[],
+  command: readonly string[],
+): Promise<void> {
+  if (installerHere() === 'apt-get' && existsSync(UNFINISHED))
+    runOrThrow(['dpkg', '--configure', '--pending'], { env: UNATTENDED });
+  await replaceFile(UNFINISHED, `${packages.join(' ')}\n`, { mode: 0o644 });
   try {
     runOrThrow(command, { env: UNATTENDED });
   } finally {

@@ -8,6 +8,7 @@ import { valueSchema } from '@koi/lib/settings/setting';
 import { misused } from '@koi/lib/terminal/command-failure';
 import { parseDocument } from 'yaml';
 import { DATABASE_KINDS } from './database-kinds.ts';
+import { hasTypedSame, NO_PROPOSAL } from './same-draft.ts';
 
 type Rule = AgentFacts['settings'][number];
 
@@ -59,6 +60,18 @@ function sectionValue(key: string, value: string, earlier: unknown): unknown {
   throw misused(`${key}: must be a URL, or a command in quotes like '[apachectl, -t]'`);
 }
 
+/** Returns the section `same` with one more typed word. The hosts validate its entries. */
+function sameValue(key: string, value: string, earlier: unknown): unknown {
+  if (key === 'same' && value === NO_PROPOSAL && earlier === undefined) return value;
+  const [, list] = /^same\.(package|path)s?$/.exec(key) ?? [];
+  if (list === undefined || earlier === NO_PROPOSAL)
+    throw misused(
+      `${key}: write same.packages=NAME or same.paths=PATH, or same=${NO_PROPOSAL} alone to compare nothing`,
+    );
+  const section = Object(earlier);
+  return { ...section, [`${list}s`]: [...(section[`${list}s`] ?? []), ...entriesIn(key, value)] };
+}
+
 function requireValid(rule: Rule, value: unknown): void {
   const reading = read(rule, value);
   if ('fault' in reading) throw misused(`${rule.name}: ${reading.fault}`);
@@ -82,6 +95,8 @@ export function readTypedSettings(words: readonly string[], agent: AgentFacts): 
         throw misused(`${key}: name one of its keys, as in ${key}.timeout=20s`);
       const section = Object(typed[action]);
       typed[action] = { ...section, [part]: sectionValue(key, value, section[part]) };
+    } else if (action === 'same' && !agent.settings.some(({ name }) => name === 'same')) {
+      typed[action] = sameValue(key, value, typed[action]);
     } else if (key === 'first-host' && DATABASE_KINDS[agent.name]?.startsOnMaster) {
       // The agent has no such setting, but the command needs to know where the data are.
       typed[key] = value;
@@ -116,6 +131,8 @@ export function textInForce(
  */
 export function differingSettings(agent: AgentFacts, typed: Written, present: Written) {
   return Object.keys(typed).filter((name) => {
+    if (name === 'same' && !agent.settings.some((one) => one.name === name))
+      return !hasTypedSame(typed, present);
     if (!ACTIONS.some((action) => action === name))
       return textInForce(agent, typed, name) !== textInForce(agent, present, name);
     const section = { ...Object(present[name]) };

@@ -54,12 +54,12 @@ import {
 import { type Host, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { agentsIn, unitsIn } from '../hosts/tree-changes.ts';
+import { type JoiningOptions, type JoiningSteps, planJoining } from '../joining/joining-plan.ts';
 import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
 import type { WantedNode } from '../pki/node-address.ts';
 import { isHostSpecificAddress } from '../pki/pki-config.ts';
 
-interface AddOptions extends SurveyOptions {
-  readonly keepConfig?: boolean;
+interface AddOptions extends SurveyOptions, JoiningOptions {
   readonly package?: string;
   readonly vote?: boolean;
   readonly voteOnly?: boolean;
@@ -90,6 +90,7 @@ interface Addition {
   readonly authority: Authority | undefined;
   /** Undefined: the host needs no services. */
   readonly copy: NewServices | undefined;
+  readonly joining: JoiningSteps;
 }
 
 /**
@@ -117,7 +118,12 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   if (host.isBlank || host.hasOtherTimes) requireSameTimes(seen);
   const authority = await findAuthority(executor, host, seen);
   const copy = await findServices(executor, host, seen, withoutIn(options));
-  const steps = planAddition({ seen, host, wanted, unfinished, authority, copy }, written, options);
+  const joining = await planJoining(executor, session, copy, seen, options);
+  const steps = planAddition(
+    { seen, host, wanted, unfinished, authority, copy, joining },
+    written,
+    options,
+  );
   if (!options.dryRun)
     await rememberHosts(session, identityOf(via), (known) =>
       known.length === 0 ? [] : [...known, host],
@@ -134,7 +140,7 @@ function withoutIn({ without }: AddOptions): readonly string[] {
 }
 
 function planAddition(
-  { seen, host, wanted, unfinished, authority, copy }: Addition,
+  { seen, host, wanted, unfinished, authority, copy, joining }: Addition,
   written: string,
   options: AddOptions,
 ): readonly Step[] {
@@ -150,6 +156,7 @@ function planAddition(
       written,
       ...(options.voteOnly ? ['--vote-only'] : options.vote ? ['--vote'] : []),
       ...(options.keepConfig ? ['--keep-config'] : []),
+      ...(options.install === false ? ['--no-install'] : []),
       ...(options.without ? ['--without', options.without] : []),
     ),
     hosts: name,
@@ -168,7 +175,7 @@ function planAddition(
     ...copyFence(host, seen, authority?.holder),
     ...newcomerWatchdog(host, seen, authority?.holder),
     ...ownHttp(host, via, written.includes('=')),
-    ...(copy === undefined ? [] : copyServices(copy, seen, options)),
+    ...(copy === undefined ? [] : copyServices(copy, joining, seen, options)),
     ...(changesList
       ? [
           ...changeList(seen, { wanted, note, subject }),
@@ -373,7 +380,9 @@ async function findServices(
     );
   const hasUnits = (cluster === undefined ? [] : groupsIn(cluster))
     .flatMap(({ runners }) => runners.flatMap(({ services }) => services))
-    .some(({ digests = '' }) => hasAgent(digests, 'systemd-unit'));
+    .some(
+      ({ digests = '' }) => hasAgent(digests, 'systemd-unit') || hasAgent(digests, 'systemd-timer'),
+    );
   const tree = hasUnits || without.length > 0 ? await executor.download(model) : {};
   const units = unitsIn(tree, [...present.runner.differs, ...without]);
   if (without.length === 0)
@@ -388,7 +397,12 @@ async function findServices(
   return { ...(await surveyCopy(executor, host, config, source)), without: lacked, units };
 }
 
-function copyServices(copy: NewServices, seen: Survey, options: AddOptions): readonly Step[] {
+function copyServices(
+  copy: NewServices,
+  joining: JoiningSteps,
+  seen: Survey,
+  options: AddOptions,
+): readonly Step[] {
   const { host, without: services } = copy;
   const title = `makes ${host.name} passive, without ${services.join(', ')}`;
   const write: Step = { kind: 'write-without', host, services, title };
@@ -402,6 +416,7 @@ function copyServices(copy: NewServices, seen: Survey, options: AddOptions): rea
   };
   return [
     ...(services.length === 0 ? [] : [write]),
+    ...joining.packages,
     ...(needsRsync ? [install] : []),
     ...copy.units.map(
       (unit): Step => ({
@@ -411,6 +426,7 @@ function copyServices(copy: NewServices, seen: Survey, options: AddOptions): rea
         title: `stops and disables ${unit} on ${host.name}`,
       }),
     ),
+    ...joining.files,
     // This step fails if a database's package is missing. Without that package's user, the password would belong to
     // root.
     ...configureStandby(copy, seen, options.keepConfig === true),

@@ -1,5 +1,5 @@
-// `koi-setup copy-config`: takes the primary's configuration files to the other hosts. All hosts check them before any
-// takes them. The primary reloads last, so that no standby lacks what its clients already use.
+// `koi-setup copy-config`: takes the master's configuration files to the other hosts. All hosts check those of a database
+// before any takes them. The primary reloads last, so that no standby lacks what its clients already use.
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Findings, ServiceNames } from '@koi/lib/services/configuration-copy';
@@ -8,6 +8,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import { line, span } from '@koi/lib/terminal/page';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
+import { copyRequests } from '../hosts/application-files.ts';
 import {
   groupsIn,
   requireLeaderView,
@@ -17,6 +18,7 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { unfinishedConfigs } from '../hosts/host-facts.ts';
+import { act } from '../hosts/host-interpreter.ts';
 import { hostHeldForUpgrade } from '../hosts/host-readiness.ts';
 import {
   answerTo,
@@ -37,6 +39,12 @@ import type { Host } from '../hosts/shell-host.ts';
 import { lineOf } from '../hosts/shell-lines.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import {
+  applicationsIn,
+  type ComparedFiles,
+  compareApplications,
+  printComparison,
+} from './application-copy.ts';
+import {
   compareOn,
   prefixWithHost,
   type Transfer,
@@ -49,9 +57,13 @@ interface CopyOptions extends SurveyOptions {
 
 type NoteAction = Extract<Action, { kind: 'begin-config' | 'end-config' }>;
 
+type Place = Pick<Transfer, 'host' | 'service'>;
+
 type ConfigurationWork =
   | NoteAction
   | ({ readonly kind: 'take-config' } & Transfer)
+  | ({ readonly kind: 'take-files' } & ComparedFiles)
+  | Extract<Action, { kind: 'reconfigure' }>
   | ({ readonly kind: 'reload' } & Request);
 
 interface Compared extends Transfer {
@@ -71,26 +83,30 @@ function servicesOn(executor: Requester, host: Host): Promise<readonly string[]>
   return answerTo(executor, { host, command: ['list-config'] }, ServiceNames);
 }
 
+/** Returns the databases and poolers to copy, and the services with the key `same`. A service can be both. */
 async function chooseServices(
   executor: Requester,
   { members }: Survey,
   cluster: Cluster,
   wanted: string | undefined,
-): Promise<readonly string[]> {
+) {
   const hosts = members.filter(({ name }) => cluster.runners.some((one) => one.name === name));
-  const all = [
+  const servers = [
     ...new Set((await Promise.all(hosts.map((host) => servicesOn(executor, host)))).flat()),
   ];
-  if (all.length === 0)
+  const applications = applicationsIn(cluster);
+  const all = [...new Set([...servers, ...applications])];
+  const remedy =
+    'to have koi copy the files of an application, name them in the key `same` of its koi-service.yaml';
+  if (all.length === 0) throw refused('no service has configuration files that koi copies', remedy);
+  if (wanted !== undefined && !all.includes(wanted))
     throw refused(
-      'no service has configuration files that koi copies: only databases and PgBouncer do',
+      `${wanted} is no service with configuration files`,
+      `name one of: ${all.join(', ')}`,
+      remedy,
     );
-  if (wanted === undefined) return all;
-  if (all.includes(wanted)) return [wanted];
-  throw refused(
-    `${wanted} is no service with configuration files`,
-    `name one of: ${all.join(', ')}`,
-  );
+  const isChosen = (name: string) => name === (wanted ?? name);
+  return { servers: servers.filter(isChosen), applications: applications.filter(isChosen) };
 }
 
 /**
@@ -157,7 +173,25 @@ function stepsOf({ findings, ...transfer }: Compared): readonly StepOf<Configura
   return findings.differences.length === 0 ? [reload] : [take, reload];
 }
 
-function noteStep(kind: NoteAction['kind'], { host, service }: Transfer): StepOf<NoteAction> {
+/** Returns the steps that copy an application's files, and then let both hosts compare them at once. */
+function applicationSteps(
+  all: readonly ComparedFiles[],
+  via: Host,
+): readonly StepOf<ConfigurationWork>[] {
+  const names = new Set(all.flatMap(({ master, host }) => [master.name, host.name]));
+  return [
+    ...all.map((one) => {
+      const title = `gives ${one.service} on ${one.host.name} the files of ${one.master.name}`;
+      return { ...one, kind: 'take-files', title } as const;
+    }),
+    ...[...names].map((name) => {
+      const title = `tells ${name} to compare its files again`;
+      return { kind: 'reconfigure', host: via, name, title } as const;
+    }),
+  ];
+}
+
+function noteStep(kind: NoteAction['kind'], { host, service }: Place): StepOf<NoteAction> {
   const state = kind === 'begin-config' ? 'has begun' : 'is complete';
   return {
     kind,
@@ -167,8 +201,13 @@ function noteStep(kind: NoteAction['kind'], { host, service }: Transfer): StepOf
   };
 }
 
+function riskOn(places: readonly Place[], comfort: string): readonly string[] {
+  const hosts = [...new Set(places.map(({ host }) => host.name))].join(', ');
+  return hosts === '' ? [] : [`This replaces files on ${hosts}. ${comfort}`];
+}
+
 /** Whether the host has the note of an earlier, interrupted copy for this service. */
-function hasNote({ members }: Survey, { host, service }: Transfer): boolean {
+function hasNote({ members }: Survey, { host, service }: Place): boolean {
   return members.some(
     ({ name, facts }) => name === host.name && unfinishedConfigs(facts).includes(service),
   );
@@ -183,17 +222,23 @@ function interpreterOn(executor: Executor, via: Host): Interpreter<Configuration
     clock: executor.clock,
     commandOf(work) {
       if (work.kind === 'take-config') return pipeLine(...transferRequests(work.kind, work));
+      if (work.kind === 'take-files') return pipeLine(...copyRequests(work));
       return work.kind === 'reload' ? requestLine(work) : lineOf(work);
     },
     async attempt(work) {
       if (work.kind === 'reload') return outcomeOf(await executor.request(work), true);
-      if (work.kind !== 'take-config') return outcomeOf(await executor.act(work));
+      if (work.kind !== 'take-config' && work.kind !== 'take-files')
+        return await act(executor, work);
       const cluster = await executor.cluster(via);
       if (cluster === undefined || cluster.leader === '')
         return { kind: 'waiting', missing: 'nobody leads' };
-      if (placesOf(work.service, cluster).master !== work.primary.name)
-        throw refused(`${work.primary.name} is no longer the primary`, 'type the command again');
-      return outcomeOf(await executor.pipe(...transferRequests(work.kind, work)), true);
+      const [from, role, requests] =
+        work.kind === 'take-files'
+          ? ([work.master, 'master', copyRequests(work, work.order)] as const)
+          : ([work.primary, 'primary', transferRequests(work.kind, work)] as const);
+      if (placesOf(work.service, cluster).master !== from.name)
+        throw refused(`${from.name} is no longer the ${role}`, 'type the command again');
+      return outcomeOf(await executor.pipe(...requests), true);
     },
   };
 }
@@ -207,8 +252,8 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
     const seen = await survey(session, executor, options);
     const cluster = requireLeaderView(seen);
     requireReach(seen);
-    const services = await chooseServices(executor, seen, cluster, wanted);
-    const transfers = services.flatMap((service) => transfersOf(service, seen, cluster));
+    const { servers, applications } = await chooseServices(executor, seen, cluster, wanted);
+    const transfers = servers.flatMap((service) => transfersOf(service, seen, cluster));
     const compare = async (one: Transfer) => ({ ...one, findings: await compareOn(executor, one) });
     const requireFit = (all: readonly Compared[]) => {
       const obstacles = all.flatMap(({ host, findings }) =>
@@ -227,11 +272,19 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
     for (const one of standbys) printFindings(session, one);
     requireFit(standbys);
 
-    const changed = standbys.filter(({ findings }) => findings.differences.length > 0);
+    const files = await compareApplications(executor, applications, seen, cluster);
+    for (const one of files) printComparison(session, one);
+
+    const changedServers = standbys.filter(({ findings }) => findings.differences.length > 0);
+    const changedFiles = files.filter(({ changes }) => changes.length > 0);
+    const changed: readonly Place[] = [...changedServers, ...changedFiles];
     if (changed.length > 0 && !options.yes && !options.dryRun) {
-      const hosts = [...new Set(changed.map(({ host }) => host.name))].join(', ');
       const risks = [
-        `This replaces files on ${hosts}. Each former file stays next to it, as .NAME.koi-former.`,
+        ...riskOn(changedServers, 'Each former file stays next to it, as .NAME.koi-former.'),
+        ...riskOn(
+          changedFiles,
+          "Each host saves the application's former files in /var/lib/koi-former.",
+        ),
       ];
       await confirmByTyping(session, { word: 'copy', needs: 'copy-config', risks });
     }
@@ -239,10 +292,11 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
       cluster.runners.some((one) => one.name === name),
     );
     const all = [...standbys, ...primaries];
-    const noted = all.filter((one) => changed.includes(one) || hasNote(seen, one));
+    const noted = [...all, ...files].filter((one) => changed.includes(one) || hasNote(seen, one));
     const steps = [
       ...changed.map((one) => noteStep('begin-config', one)),
       ...all.flatMap(stepsOf),
+      ...applicationSteps(changedFiles, seen.via),
       ...noted.map((one) => noteStep('end-config', one)),
       ...absent.map(([name, why]) =>
         remark(`leaves out ${name}, so type the command again later: ${why}`),

@@ -6,9 +6,11 @@ import { parseMessage } from '@koi/lib/terminal/json-message';
 import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 import { isOrder, isRepeatable } from '../own-host/admin-orders.ts';
+import { isEarlierRelease } from '../own-host/earlier-release.ts';
+import { copyRequests, copyToNewHost } from './application-files.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
-import type { Requester } from './host-request.ts';
-import type { Action, Executor, HostWork, Step, Wait } from './host-work.ts';
+import { pipeLine, type Request, type Requester, requestLine } from './host-request.ts';
+import type { Action, Executor, HostWork, JoiningWork, Step, Wait } from './host-work.ts';
 import { attemptMasters } from './master-wait.ts';
 import { tryPorts } from './open-ports.ts';
 import { outcomeWithOutages } from './service-outages.ts';
@@ -78,11 +80,38 @@ export function commandOn<Options extends StepOptions>(
 export function interpreterOn(executor: Executor): Interpreter<HostWork> {
   return {
     clock: executor.clock,
-    commandOf: (work) => (isWait(work) || work.kind === 'try-ports' ? undefined : lineOf(work)),
+    commandOf(work) {
+      if (work.kind === 'prepare-host') return requestLine(joiningRequest(work));
+      if (work.kind === 'copy-application') return pipeLine(...copyRequests(work));
+      return isWait(work) || work.kind === 'try-ports' ? undefined : lineOf(work);
+    },
     attempt(work, waited) {
+      if (work.kind === 'prepare-host') return prepareHost(executor, work);
+      if (work.kind === 'copy-application') return copyToNewHost(executor, work);
       if (work.kind === 'try-ports') return tryPorts(executor, work);
       return isWait(work) ? pollWait(executor, work, waited) : act(executor, work);
     },
+  };
+}
+
+/** An installation has no time limit and ignores Ctrl-C, like those of `add-service`. */
+function joiningRequest({ host, body }: JoiningWork): Request {
+  const installs = body.packages.length > 0;
+  return {
+    host,
+    command: ['add-host-step'],
+    body,
+    locks: true,
+    ...(installs && { limit: 'uncut' }),
+  };
+}
+
+async function prepareHost(executor: Requester, work: JoiningWork): Promise<Outcome> {
+  const said = await executor.request(joiningRequest(work));
+  if (work.body.packages.length > 0 || !isEarlierRelease(said)) return outcomeOf(said, true);
+  return {
+    kind: 'done',
+    notes: [`${work.host.name} has an earlier release of koi, which cannot check that`],
   };
 }
 

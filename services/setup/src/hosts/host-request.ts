@@ -21,6 +21,8 @@ export interface Request {
    * done.
    */
   readonly locks?: boolean;
+  /** The standard input of the first request of a pipe. */
+  readonly input?: string | undefined;
   /** The time limit. Absent: the default. --timeout overrides it if it is a duration. */
   readonly limit?: Limit;
 }

@@ -1,9 +1,12 @@
 // The kinds of steps that change the hosts of a cluster, and what an executor must be able to do for them.
+
+import type { JoiningRequest, PackageSets } from '@koi/lib/services/joining-request';
 import type { GeneralOptions } from '@koi/lib/terminal/terminal';
 import type { Order } from '../own-host/admin-orders.ts';
 import type { ServiceTree } from '../own-host/service-tree.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
+import type { FilesTransfer } from './application-files.ts';
 import type { ChangeNote } from './change-note.ts';
 import type { ElectorList, Member } from './cluster-survey.ts';
 import type { Facts } from './host-facts.ts';
@@ -157,9 +160,20 @@ export interface PortsWork {
   readonly list?: ElectorList;
 }
 
-export type HostWork = Action | Wait | PortsWork;
+/** Checks a new host's databases, and installs packages. A host with an earlier release leaves out the check. */
+export type JoiningWork = On<'prepare-host', { body: JoiningRequest }>;
+
+export type ApplicationWork = { readonly kind: 'copy-application' } & FilesTransfer;
+
+export type HostWork = Action | Wait | PortsWork | JoiningWork | ApplicationWork;
 
 export type Step = StepOf<HostWork>;
+
+/** The versions of a host's installed packages, by name. */
+export interface HostPackages {
+  readonly manager: PackageSets['manager'];
+  readonly versions: ReadonlyMap<string, string>;
+}
 
 /** The only way from a command to the hosts. */
 export interface Executor extends Requester {
@@ -176,6 +190,8 @@ export interface Executor extends Requester {
    * not complete yet.
    */
   machine(host: Host): Promise<{ readonly isVirtual: boolean; readonly hasTiming: boolean }>;
+  /** The packages that a host has, which needs no koi for that. */
+  packages(host: Host): Promise<HostPackages>;
   /** The cluster for people or as JSON, with the exit code of `koi-admin get-cluster --check`. */
   status(host: Host, format: GeneralOptions['output']): Promise<ShellResult>;
   /** The live services of a host, without their secrets. */

@@ -3,6 +3,7 @@
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import type { Config } from '@koi/lib/config/config';
+import { serviceEntriesIn } from '@koi/lib/config/intended-differences';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { agentStagingDirectory, serviceStagingDirectory } from '../own-host/staging.ts';
 import { groupsIn, type Member } from './cluster-survey.ts';
@@ -55,7 +56,7 @@ export async function surveyCopy(
   source: ServiceSource,
 ): Promise<ServiceCopy> {
   // A host gets no password of a service that it lacks on purpose. One that only has other settings does need it.
-  const lacked = config.runner.mode === 'passive' ? config.runner.differs : [];
+  const lacked = config.runner.mode === 'passive' ? serviceEntriesIn(config.runner.differs) : [];
   const passwords = await executor.passwords(source.host, source.directory, lacked);
   const skipped = skippedOn(host.name, config, source);
   const agents = await executor.agents(source.host, source.directory, skipped);
@@ -82,7 +83,7 @@ function skippedOn(
   { host, origin }: ServiceSource,
 ): readonly string[] {
   if (name === host.name && origin === undefined) return [];
-  const entries = [...config.runner.differs, ...host.config.runner.differs];
+  const entries = serviceEntriesIn([...config.runner.differs, ...host.config.runner.differs]);
   return [...new Set(entries.map((entry) => entry.replace(/\..*/, '')))];
 }
 

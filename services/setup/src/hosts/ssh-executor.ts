@@ -87,8 +87,10 @@ function stepsWithin(timeout?: Duration): Pick<Executor, 'request' | 'pipe' | 'o
   return {
     request: (one) => run(limitOf(one), (at) => requestLine({ ...one, host: at(one.host) })),
     pipe: (from, to) =>
-      run(limitOf(to), (at) =>
-        pipeLine({ ...from, host: at(from.host) }, { ...to, host: at(to.host) }),
+      run(
+        limitOf(to),
+        (at) => pipeLine({ ...from, host: at(from.host) }, { ...to, host: at(to.host) }),
+        from.input,
       ),
     order: (host, order) => run(limit, (at) => orderLine(at(host), order)),
     act: (action) => act(action, limit),
@@ -137,6 +139,21 @@ export const SSH: Executor = {
     ];
     const out = await answerOf(host, line.join('; '));
     return { isVirtual: /^virtual$/m.test(out), hasTiming: /^timing$/m.test(out) };
+  },
+  async packages(host) {
+    const dpkg = words(
+      'dpkg-query',
+      '--show',
+      `--showformat=\${db:Status-Status} \${Package} \${Version}\\n`,
+    );
+    const rpm = words('rpm', '-qa', '--queryformat=installed %{NAME} %{EVR}\\n');
+    const line = `if test -s /var/lib/dpkg/status; then echo dpkg; ${dpkg}; elif command -v rpm >/dev/null; then ${rpm}; fi`;
+    const out = await answerOf(host, line);
+    const found = out.matchAll(/^(?:installed|triggers-\w+) (\S+) (\S+)$/gm);
+    return {
+      manager: /^dpkg$/m.test(out) ? 'dpkg' : 'rpm',
+      versions: new Map([...found].map(([, name = '', version = '']) => [name, version])),
+    };
   },
   async status(host, format) {
     const show = words('koi-admin', 'get-cluster', '-o', format);

@@ -77,6 +77,7 @@ export function executorOn(world: MemoryCluster): Executor {
       return ask(host, factsOf) ?? `cannot log in to ${host.name}: ssh: no route to host`;
     },
     knowsName: async () => true,
+    packages: async () => ({ manager: 'dpkg', versions: new Map() }),
     addresses: async () => ({ login: '', own: [] }),
     machine: async (host) =>
       askOrFail(host, ({ isVirtual, disk }) => ({

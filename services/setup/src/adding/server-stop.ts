@@ -1,0 +1,16 @@
+// Stops a database server that a package has started.
+import { refused } from '@koi/lib/terminal/command-failure';
+import { readGuarded, writeGuarded } from '../configuration/guarded-file.ts';
+import { tryProgram } from '../own-host/local-programs.ts';
+
+/** The exit code of pg_ctlcluster for a server that does not run. */
+const NOT_RUNNING = 2;
+
+/** Stops one of Debian's PostgreSQL clusters, such as `17/main`, and prevents its start at boot. */
+export async function stopCluster(cluster: string): Promise<void> {
+  const file = `/etc/postgresql/${cluster}/start.conf`;
+  const found = readGuarded(file);
+  if (found !== undefined) await writeGuarded(file, 'manual\n', found.stats);
+  const { succeeded, code, errors } = tryProgram(['pg_ctlcluster', ...cluster.split('/'), 'stop']);
+  if (!succeeded && code !== NOT_RUNNING) throw refused(errors);
+}

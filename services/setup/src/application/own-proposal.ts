@@ -1,0 +1,36 @@
+// Collects on this host what the proposal for a new service's key `same` is made from.
+import { statSync } from 'node:fs';
+import type { SameSetting } from '@koi/lib/base/service-action';
+import { filesOfPackages, packageManager } from '@koi/lib/installation/installed-packages';
+import { unlessGone } from '@koi/lib/installation/tree-walk';
+import type { InventoryQuestion } from '@koi/lib/services/adding-request';
+import { tidyPath } from '@koi/lib/services/file-directories';
+import { listIn } from '@koi/lib/services/host-inventory';
+import { findProgram, tryProgram } from '../own-host/local-programs.ts';
+import { proposeSame } from './same-proposal.ts';
+
+/** Returns the file from which systemd has a unit, or from which it has generated it, such as an init script. */
+function fileOfUnit(unit: string): string {
+  const show = (name: string) =>
+    tryProgram(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
+  return show('SourcePath') || show('FragmentPath');
+}
+
+function kindOf(path: string) {
+  const stats = path.startsWith('/etc/') ? unlessGone(() => statSync(path)) : undefined;
+  return stats && (stats.isDirectory() ? 'directory' : 'file');
+}
+
+/** Returns what this host proposes for a new service. Only units and copied directories lead to a proposal. */
+export function proposalHere({ agent, settings }: InventoryQuestion): SameSetting {
+  const units = {
+    'systemd-unit': [...listIn(settings, 'unit'), ...listIn(settings, 'base-unit')],
+    'systemd-timer': listIn(settings, 'unit').map((unit) => unit.replace(/(\.timer)?$/, '.timer')),
+  }[agent];
+  const directories = agent === 'files' ? listIn(settings, 'directory').map(tidyPath) : [];
+  const hasManager = packageManager() === 'dpkg' || findProgram('rpm') !== undefined;
+  if (!hasManager || (units === undefined && directories.length === 0))
+    return { packages: [], paths: [] };
+  const unitFiles = (units ?? []).map(fileOfUnit).filter(Boolean);
+  return proposeSame({ files: filesOfPackages([]), unitFiles, directories, kindOf });
+}

@@ -1,0 +1,99 @@
+// Proposes the key `same` for a new service: the packages that own its units and its copied directories, their
+// configuration in /etc, and the packages that have added files there, such as the modules of a web server.
+import { dirname } from 'node:path';
+import type { SameSetting } from '@koi/lib/base/service-action';
+import { pathsTo } from '@koi/lib/installation/differences';
+import { isWithin } from '@koi/lib/services/file-directories';
+import { objectionToComparedPath } from '@koi/lib/settings/same-setting';
+import { DBCONFIG } from './package-closure.ts';
+
+/** What a proposal is made from. */
+export interface ProposalFacts {
+  /** The files and directories of each installed package. */
+  readonly files: ReadonlyMap<string, readonly string[]>;
+  /** The files that define the service's units. */
+  readonly unitFiles: readonly string[];
+  readonly directories: readonly string[];
+  kindOf(path: string): 'file' | 'directory' | undefined;
+}
+
+/** These own units and directories of many unrelated programs. */
+const SYSTEM_PACKAGES = ['base-files', 'filesystem', 'systemd', 'koi'];
+
+/** The directories of /etc into which any package may put files, even if no other one has so far. */
+const SHARED_DIRECTORY =
+  /^\/etc\/(.*\.d|cron\..*|ssl|pki|security|apt|dpkg|ppp|udev|skel|init|dbconfig-common)$/;
+
+/** A package's file in one of these is its own. */
+const PLACES_OF_FILES = ['/etc', '/etc/default', '/etc/sysconfig'];
+
+const PACKAGES_MAX = 100;
+
+/** Returns the letters with which a name begins: php for php8.4-fpm. */
+function stemOf(name: string): string {
+  return /^[a-z]*/i.exec(name)?.[0] ?? '';
+}
+
+function ownersOf(path: string, { files }: ProposalFacts): readonly string[] {
+  return [...files].filter(([, list]) => list.includes(path)).map(([name]) => name);
+}
+
+function ownersOfUnit(file: string, facts: ProposalFacts): readonly string[] {
+  // The package may have it in /lib or in /usr/lib.
+  const short = file.replace(/^\/usr/, '');
+  return [short, `/usr${short}`].flatMap((one) => ownersOf(one, facts));
+}
+
+/** Returns the package that has the directory or the nearest one above it, or after which one of these is named. */
+function ownerOfDirectory(directory: string, facts: ProposalFacts): readonly string[] {
+  for (const path of pathsTo(directory).toReversed()) {
+    if (objectionToComparedPath(path) !== undefined || path === '/var/www') break;
+    const name = path.slice(path.lastIndexOf('/') + 1);
+    if (facts.files.has(name)) return [name];
+    const owners = ownersOf(path, facts).toSorted();
+    const owner = owners.find((one) => stemOf(one) === stemOf(name)) ?? owners[0];
+    if (owner !== undefined) return [owner];
+  }
+  return [];
+}
+
+/** Whether a directory of /etc is this package's: by its name, or because only its family has files directly in it. */
+function isOwnDirectory(path: string, owner: string, facts: ProposalFacts): boolean {
+  if (SHARED_DIRECTORY.test(path)) return false;
+  if (stemOf(path.slice('/etc/'.length)) === stemOf(owner)) return true;
+  const isDirectFile = (one: string) => dirname(one) === path && facts.kindOf(one) === 'file';
+  const fillers = [...facts.files].filter(([, list]) => list.some(isDirectFile));
+  return (
+    fillers.some(([name]) => name === owner) &&
+    fillers.every(([name]) => stemOf(name) === stemOf(owner))
+  );
+}
+
+function configurationOf(owner: string, facts: ProposalFacts): readonly string[] {
+  // Installation scripts make directories that no package lists.
+  const candidates = [...(facts.files.get(owner) ?? []), `/etc/${owner}`];
+  const own = candidates.filter((path) =>
+    facts.kindOf(path) === 'file'
+      ? PLACES_OF_FILES.includes(dirname(path))
+      : dirname(path) === '/etc' && facts.kindOf(path) && isOwnDirectory(path, owner, facts),
+  );
+  // An upgrade logs in to the database with the password in these, and writes it into the application's files.
+  const logins = [`${DBCONFIG}/${owner}`, `${DBCONFIG}/${owner}.conf`].filter(facts.kindOf);
+  return [...own, ...logins].filter((path) => objectionToComparedPath(path) === undefined);
+}
+
+export function proposeSame(facts: ProposalFacts): SameSetting {
+  const owners = [
+    ...facts.unitFiles.flatMap((file) => ownersOfUnit(file, facts)),
+    ...facts.directories.flatMap((directory) => ownerOfDirectory(directory, facts)),
+  ].filter((name) => !SYSTEM_PACKAGES.includes(name));
+  const paths = [...new Set(owners.flatMap((owner) => configurationOf(owner, facts)))];
+  const isInside = (file: string) => paths.some((path) => file !== path && isWithin(file, path));
+  const contributors = [...facts.files]
+    .filter(([name, list]) => !SYSTEM_PACKAGES.includes(name) && list.some(isInside))
+    .map(([name]) => name);
+  return {
+    packages: [...new Set([...owners, ...contributors])].slice(0, PACKAGES_MAX).sort(),
+    paths: paths.sort(),
+  };
+}

@@ -1,0 +1,83 @@
+// The part of `copy-config` for the paths that services name in `same`.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { printAnswer } from '@koi/lib/terminal/answer';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { line, span } from '@koi/lib/terminal/page';
+import type { CommandRun } from '@koi/lib/terminal/terminal';
+import {
+  compareFiles,
+  type FilesComparison,
+  type FilesTransfer,
+  hasSameKey,
+  scopesOn,
+} from '../hosts/application-files.ts';
+import { groupsIn, type Survey } from '../hosts/cluster-survey.ts';
+import type { Requester } from '../hosts/host-request.ts';
+
+export type ComparedFiles = FilesTransfer & FilesComparison;
+
+const TONES = { '+': 'good', '-': 'bad' } as const;
+
+/** Returns the names of the services that have the key `same` on some host. */
+export function applicationsIn(cluster: Cluster): readonly string[] {
+  const all = groupsIn(cluster).flatMap(({ runners }) =>
+    runners.flatMap(({ services }) => services),
+  );
+  return [...new Set(all.filter(hasSameKey).map(({ name }) => name))];
+}
+
+/** Compares each standby of these services with its master. Throws if a service has none. */
+export async function compareApplications(
+  executor: Requester,
+  services: readonly string[],
+  { members }: Survey,
+  cluster: Cluster,
+): Promise<readonly ComparedFiles[]> {
+  const compared: ComparedFiles[] = [];
+  for (const service of services) {
+    const has = (one: { readonly services: readonly { readonly name: string }[] }) =>
+      one.services.some(({ name }) => name === service);
+    const group = groupsIn(cluster).find(({ runners }) => runners.some(has));
+    const hosts = members.filter(({ name }) =>
+      group?.runners.some((one) => one.name === name && has(one)),
+    );
+    const master = hosts.find(({ name }) => name === group?.master);
+    if (master === undefined)
+      throw refused(
+        `${service} has no master whose files koi could copy`,
+        '`koi-admin why` shows the cause',
+      );
+    const { scope } =
+      (await scopesOn(executor, master)).find((one) => one.service === service) ?? {};
+    if (scope === undefined)
+      throw refused(
+        `${service} has no key \`same\` on the master ${master.name}`,
+        '`koi-setup copy-services` gives all hosts the same settings',
+      );
+    const transfers = hosts
+      .filter((host) => host !== master)
+      .map((host) => ({ master, host, service, scope }));
+    compared.push(
+      ...(await Promise.all(
+        transfers.map(async (one) => ({ ...one, ...(await compareFiles(executor, one)) })),
+      )),
+    );
+  }
+  return compared;
+}
+
+export function printComparison(
+  session: CommandRun,
+  { master, host, service, changes, notes }: ComparedFiles,
+): void {
+  const title = `${service} on ${host.name}`;
+  const toneOf = ([sign]: string) => (sign === '+' || sign === '-' ? TONES[sign] : 'plain');
+  const page = [
+    changes.length === 0
+      ? `${title} has the files of ${master.name}`
+      : `${title} differs from ${master.name}, so koi adds (+), replaces (~) and removes (-):`,
+    ...changes.map((text) => line(span(`  ${text}`, toneOf(text)))),
+    ...notes.map((note) => line(span(`${host.name} ${note}`, 'warning'))),
+  ];
+  printAnswer(session, { service, host: host.name, changes, notes }, page, 0);
+}

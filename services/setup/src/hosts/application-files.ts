@@ -1,0 +1,147 @@
+// Compares the paths that a service names in `same` between the master and another host, and copies the master's.
+import { fileDifferences, packageDifferences } from '@koi/lib/installation/differences';
+import {
+  type CopyOrder,
+  type InstallationRequest,
+  Scopes,
+} from '@koi/lib/installation/installation-request';
+import {
+  decodeManifest,
+  digestOfManifest,
+  type Manifest,
+  shownPath,
+} from '@koi/lib/installation/manifest';
+import type { Scope } from '@koi/lib/installation/scope';
+import { isWithin } from '@koi/lib/services/file-directories';
+import * as v from 'valibot';
+import { answerTo, type Request, type Requester } from './host-request.ts';
+import { type Outcome, outcomeOf } from './setup-steps.ts';
+import type { Host } from './shell-host.ts';
+
+/** The most changes that are listed. */
+const LINES_MAX = 200;
+
+/** A service's paths, which are copied from the master to a host. */
+export interface FilesTransfer {
+  readonly master: Host;
+  readonly host: Host;
+  readonly service: string;
+  /** As the master has it. */
+  readonly scope: Scope;
+}
+
+export interface FilesComparison {
+  readonly order: CopyOrder;
+  /** A line for each change, which begins with +, ~ or -. */
+  readonly changes: readonly string[];
+  /** Sentences about the host, without a subject. */
+  readonly notes: readonly string[];
+}
+
+/** Builds a call of `installation-step`. */
+export function installationRequest(host: Host, body: InstallationRequest): Request {
+  return { host, command: ['installation-step'], body, locks: body.kind === 'take' };
+}
+
+/** Whether a service has the key `same`, by the digests in its report. */
+export function hasSameKey({ digests = '' }: { readonly digests?: string | undefined }): boolean {
+  return /(^| )same=/.test(digests);
+}
+
+export function scopesOn(executor: Requester, host: Host): Promise<Scopes> {
+  return answerTo(executor, installationRequest(host, { kind: 'scopes' }), Scopes);
+}
+
+function packageNotes(own: Manifest, master: Manifest, from: string): readonly string[] {
+  return packageDifferences(own, master).flatMap(({ name, own: present, wanted }) => {
+    if (present === undefined)
+      return `lacks the package ${name}, of which ${from} has ${wanted?.version}: install it`;
+    if (present.state !== 'installed') return `has not finished installing the package ${name}`;
+    return wanted === undefined
+      ? `has the package ${name}, which ${from} lacks`
+      : `has ${name} ${present.version}, and ${from} has ${wanted.version}: install the same version on both`;
+  });
+}
+
+function linkNotes(own: Manifest, master: Manifest, order: CopyOrder): readonly string[] {
+  const entries = [...order.written, ...order.removed];
+  return Object.entries(own.targets)
+    .filter(([path, target]) => master.targets[path] !== target)
+    .filter(([path]) => entries.some((one) => isWithin(one.path, path)))
+    .map(
+      ([path, target]) =>
+        `keeps the link ${shownPath(path)}: koi changes the files in ${shownPath(target)}, to which it leads`,
+    );
+}
+
+/** Decides what a copy changes on a host. `from`: the master's name. `expected`: the digest of the host's manifest. */
+export function planCopy(
+  { service, scope, master: { name: from } }: Pick<FilesTransfer, 'service' | 'scope' | 'master'>,
+  manifests: { readonly own: Manifest; readonly master: Manifest; readonly expected: string },
+): FilesComparison {
+  const { own, master, expected } = manifests;
+  const unequal = packageDifferences(own, master).map(({ name }) => name);
+  // A package's programs are its manager's business.
+  const all = fileDifferences(own, master).filter(
+    ({ entry }) => isWithin(entry.path, '/etc') || !unequal.includes(entry.package ?? ''),
+  );
+  const entriesOf = (isExtra: boolean) =>
+    all.filter(({ kind }) => (kind === 'extra') === isExtra).map(({ entry }) => entry);
+  const order = { service, scope, expected, written: entriesOf(false), removed: entriesOf(true) };
+  const changes = all.map(({ kind, entry }) => {
+    const path = shownPath(entry.path) + (entry.kind === 'directory' ? '/' : '');
+    return {
+      lacking: `+ ${path}`,
+      content: `~ ${path}`,
+      access: `~ ${path} (only its owner or mode)`,
+      extra: `- ${path}`,
+    }[kind];
+  });
+  const more = changes.length - LINES_MAX;
+  return {
+    order,
+    changes: more > 0 ? [...changes.slice(0, LINES_MAX), `and ${more} more`] : changes,
+    notes: [...packageNotes(own, master, from), ...linkNotes(own, master, order)],
+  };
+}
+
+/** Surveys both hosts, and returns what a copy would change. Changes nothing. */
+export async function compareFiles(
+  executor: Requester,
+  transfer: FilesTransfer,
+): Promise<FilesComparison> {
+  const { master, host, service, scope } = transfer;
+  const survey = async (where: Host) => {
+    const request = installationRequest(where, { kind: 'survey', service, scope });
+    return Buffer.from(await answerTo(executor, request, v.string()), 'base64');
+  };
+  const [own, model] = await Promise.all([survey(host), survey(master)]);
+  return planCopy(transfer, {
+    own: decodeManifest(own),
+    master: decodeManifest(model),
+    expected: digestOfManifest(own),
+  });
+}
+
+/** Returns the two requests of the pipe that copies the files. The first reads the order from its input. */
+export function copyRequests(
+  { master, host }: FilesTransfer,
+  order?: CopyOrder,
+): readonly [Request, Request] {
+  return [
+    { ...installationRequest(master, { kind: 'pack' }), input: JSON.stringify(order) },
+    installationRequest(host, { kind: 'take' }),
+  ];
+}
+
+/** Compares a new host with the master, copies what differs, and returns the changes as the step's output. */
+export async function copyToNewHost(
+  executor: Requester,
+  transfer: FilesTransfer,
+): Promise<Outcome> {
+  const { order, changes, notes } = await compareFiles(executor, transfer);
+  const warnings = notes.map((note) => `warning: ${transfer.host.name} ${note}`);
+  if (changes.length === 0) return { kind: 'done', notes: warnings };
+  const outcome = outcomeOf(await executor.pipe(...copyRequests(transfer, order)), true);
+  return outcome.kind === 'done' ? { ...outcome, notes: [...changes, ...warnings] } : outcome;
+}

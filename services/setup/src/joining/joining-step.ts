@@ -1,0 +1,27 @@
+// `koi-setup add-host-step REQUEST`: prepares this host's packages and databases before it joins a cluster.
+import { JoiningRequest } from '@koi/lib/services/joining-request';
+import { misused } from '@koi/lib/terminal/command-failure';
+import { readConfig } from '@koi/lib/terminal/config-choice';
+import { parseMessage } from '@koi/lib/terminal/json-message';
+import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import { installMasterPackages } from './master-packages.ts';
+import { findOwnData, moveAway, refusalOf } from './unwanted-data.ts';
+
+export const run: Run = async (session, [json = '']) => {
+  const request = parseMessage(JoiningRequest, json, 'the request', misused);
+  // Continue if the terminal closes: an interrupted package manager leaves more work than one that finishes.
+  outlastTerminal();
+  const { name, runner } = await readConfig(session);
+  const ownData = () => findOwnData(runner.servicesDirectory, request.databases);
+  const before = await ownData();
+  if (before.length > 0) throw refusalOf(name, request.master, before);
+  if (request.packages.length === 0) return;
+  const say = (text: string) => session.terminal.out(`${text}\n`);
+  for (const warning of await installMasterPackages(request.packages)) say(warning);
+  // The host had no data a moment ago, so these are the packages' own.
+  for (const data of await ownData()) {
+    const note = await moveAway(data);
+    if (note === undefined) throw refusalOf(name, request.master, [data]);
+    say(note);
+  }
+};

@@ -1,0 +1,75 @@
+// Finds a new host's own databases, which are in the way of the cluster's copy. Debian's applications create one when
+// they are installed.
+import { realpathSync } from 'node:fs';
+import type { FoundServer } from '@koi/lib/services/host-inventory';
+import type { JoinedDatabase } from '@koi/lib/services/joining-request';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { DATABASE_KINDS, type DatabaseKind } from '../adding/database-kinds.ts';
+import { describeData, hasUserData, moveAwayHint, movingCommand } from '../adding/first-server.ts';
+import { databaseInventory } from '../adding/server-inventory.ts';
+import { stopCluster } from '../adding/server-stop.ts';
+import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
+
+/** Root moves data only out of the packages' usual directories, since the database's user has named the path (A1). */
+const USUAL_DIRECTORY = /^\/var\/lib\/(postgresql\/\d+\/[\w-]+|mysql|mariadb)$/;
+
+export interface OwnData {
+  readonly agent: string;
+  readonly kind: DatabaseKind;
+  readonly server: FoundServer;
+}
+
+/** Returns the servers of these services that have data which koi has never managed. `services`: that directory. */
+export async function findOwnData(
+  services: string,
+  databases: readonly JoinedDatabase[],
+): Promise<readonly OwnData[]> {
+  const found: OwnData[] = [];
+  for (const { agent, settings, key } of databases) {
+    const kind = DATABASE_KINDS[agent];
+    if (kind === undefined) continue;
+    const question = { kind: 'inventory', agent, settings, passwords: [] } as const;
+    const { servers = [] } = await databaseInventory(services, question, kind);
+    const server = servers.find((one) => one.key === key && hasUserData(one) && !one.isMarked);
+    if (server !== undefined) found.push({ agent, kind, server });
+  }
+  return found;
+}
+
+/** Returns the refusal of a host with these data. */
+export function refusalOf(name: string, master: string, all: readonly OwnData[]) {
+  const placed = all.map(({ kind, server }) => ({ kind, server, host: { name } }));
+  return refused(
+    [
+      ...placed.map(describeData),
+      `a copy of ${master} would replace that, so ${name} has not joined`,
+    ].join('\n'),
+    ...placed.map((one) => moveAwayHint(one, one.kind)),
+  );
+}
+
+/**
+ * Stops a server, and moves its data next to their directory. The caller has seen that a package has just created them.
+ * Returns a sentence for the user, or undefined if the directory is an unusual one, and nothing was done.
+ */
+export async function moveAway({ kind, server }: OwnData): Promise<string | undefined> {
+  const { key, directory, contents } = server;
+  const place = realpathSync(directory);
+  if (!USUAL_DIRECTORY.test(place)) return undefined;
+  if (kind.hasClusters) {
+    if (`/var/lib/postgresql/${key}` !== place) return undefined;
+    await stopCluster(key);
+  } else {
+    const isActive = (unit: string) =>
+      tryProgram(['systemctl', 'is-active', '--quiet', unit]).succeeded;
+    const unit = ['mariadb.service', 'mysql.service', 'mysqld.service'].find(isActive);
+    if (unit === undefined && server.isRunning) return undefined;
+    if (unit !== undefined) runOrThrow(['systemctl', 'stop', unit]);
+  }
+  runOrThrow([
+    'sh',
+    '-c',
+    movingCommand({ ...server, directory: place, dataNames: undefined }, kind),
+  ]);
+  return `the packages have created ${contents.join(', ')}, which this host does not need: it is in ${place}.old now, and you can remove that`;
+}
