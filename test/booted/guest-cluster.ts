@@ -236,6 +236,14 @@ export class GuestCluster {
     await this.guest(name).start();
   }
 
+  /** Boots a bare Debian in the place of a guest that is off. */
+  async reinstall(name: string): Promise<void> {
+    const guest = this.guest(name);
+    guest.wipe();
+    writeHostNames(guest.upper, name, [...this.#guests.keys()], this.network);
+    await this.switchOn(name);
+  }
+
   /** A directory that all guests see under the same path. */
   get shared(): string {
     return join(this.#folder.path, 'shared');

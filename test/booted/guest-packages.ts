@@ -22,12 +22,15 @@ export async function fetchPackages(
     join(debs, 'Packages'),
     execFileSync('dpkg-scanpackages', scan, { cwd: debs, stdio: 'pipe' }),
   );
-  await cluster.typeEverywhere(
-    () => `echo 'deb [trusted=yes] file:${debs} ./' >/etc/apt/sources.list && apt-get update`,
-  );
-  // needrestart has its own test. Here it would check all processes after each installation.
-  await cluster.typeEverywhere(() => 'rm -f /etc/apt/apt.conf.d/99needrestart');
+  await cluster.typeEverywhere(() => archiveLine(cluster));
   return debs;
+}
+
+/** Returns the line that lets a guest use the archive of `fetchPackages`. */
+export function archiveLine({ shared }: Pick<GuestCluster, 'shared'>): string {
+  // needrestart has its own test. Here it would check all processes after each installation.
+  return `echo 'deb [trusted=yes] file:${join(shared, 'packages')} ./' >/etc/apt/sources.list &&
+    rm -f /etc/apt/apt.conf.d/99needrestart && apt-get update`;
 }
 
 /** Downloads these packages into the directory `debs`, with all that they need and that a guest lacks. */

@@ -2,7 +2,7 @@
 // can lose its power, reboot and shut down, and tests can type commands as root.
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
@@ -76,8 +76,18 @@ export class Guest {
     this.upper = folder.makeFolder(name, 'upper');
     folder.makeFolder(name, 'work');
     this.#root = folder.makeFolder(name, 'root');
-    folder.makeFolder(name, 'upper', 'etc');
-    writeFileSync(join(this.upper, 'etc/hostname'), `${name}\n`);
+    this.#writeName();
+  }
+
+  /** Discards all files that the guest has changed, except for its name. It must be off. */
+  wipe(): void {
+    for (const name of readdirSync(this.upper)) rmSync(join(this.upper, name), { recursive: true });
+    this.#writeName();
+  }
+
+  #writeName(): void {
+    this.#options.folder.makeFolder(this.name, 'upper', 'etc');
+    writeFileSync(join(this.upper, 'etc/hostname'), `${this.name}\n`);
   }
 
   /** Boots the guest, and waits until it is ready. */

@@ -4,40 +4,45 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'n
 import { join } from 'node:path';
 import type { GuestCluster } from './guest-cluster.ts';
 
-/** The column that the later version adds to the table `issues`. */
+/** Each later version adds a column to the table `issues`: this name with the version's number. */
 export const LATER_COLUMN = 'later_note';
 
-/** Rails refuses a migration that is dated in the future. */
-const MIGRATION_FILE = 'usr/share/redmine/db/migrate/20250601000000_add_later_note_to_issues.rb';
-
-const MIGRATION = `class AddLaterNoteToIssues < ActiveRecord::Migration[7.2]
+/** Returns the file and the text of a later version's migration. Rails refuses one that is dated in the future. */
+function migrationOf(number: number) {
+  return {
+    file: `usr/share/redmine/db/migrate/2025060100000${number}_add_later_note${number}_to_issues.rb`,
+    text: `class AddLaterNote${number}ToIssues < ActiveRecord::Migration[7.2]
   def change
-    add_column :issues, :${LATER_COLUMN}, :string
+    add_column :issues, :${LATER_COLUMN}${number}, :string
   end
 end
-`;
+`,
+  };
+}
 
 /**
- * Adds it to the archive of `fetchPackages`, and updates the lists of the running guests. Both versions can then be
- * installed, as `redmine=VERSION`. redmine-pgsql stays, because it only recommends the same version.
+ * Adds the next version to the archive of `fetchPackages`, and updates the lists of the running guests. All versions can
+ * then be installed, as `redmine=VERSION`. redmine-pgsql stays, because it only recommends the same version.
  */
 export async function addLaterRedmine(
   guests: Pick<GuestCluster, 'shared' | 'typeEverywhere'>,
 ): Promise<{ readonly present: string; readonly later: string }> {
   const debs = join(guests.shared, 'packages');
-  const [deb, ...others] = readdirSync(debs).filter((name) => name.startsWith('redmine_'));
-  if (deb === undefined || others.length > 0) throw new Error(`${debs} needs exactly one redmine`);
+  const all = readdirSync(debs).filter((name) => name.startsWith('redmine_'));
+  const deb = all.find((name) => !name.includes('later'));
+  if (deb === undefined) throw new Error(`${debs} lacks Debian's redmine`);
   const run = (program: string, ...words: readonly string[]) =>
     execFileSync(program, words, { cwd: debs, encoding: 'utf8', stdio: 'pipe' });
   const present = run('dpkg-deb', '--field', deb, 'Version').trim();
-  const later = `${present}+later1`;
+  const later = `${present}+later${all.length}`;
 
   const unpacked = join(mkdtempSync(join(guests.shared, 'redmine-')), 'unpacked');
   run('dpkg-deb', '--raw-extract', deb, unpacked);
   const control = join(unpacked, 'DEBIAN/control');
   const fields = readFileSync(control, 'utf8');
   writeFileSync(control, fields.replace(/^Version: .*$/m, `Version: ${later}`));
-  writeFileSync(join(unpacked, MIGRATION_FILE), MIGRATION);
+  for (const { file, text } of all.map((_, index) => migrationOf(index + 1)))
+    writeFileSync(join(unpacked, file), text);
   run('dpkg-deb', '-Znone', '--build', unpacked, `redmine_${later}_all.deb`);
   rmSync(join(unpacked, '..'), { recursive: true });
 

@@ -12,7 +12,7 @@ import {
 import { chosenDebian } from './debian-release.ts';
 import type { Guest, Spoken } from './guest.ts';
 import { GuestCluster } from './guest-cluster.ts';
-import { fetchPackages } from './guest-packages.ts';
+import { archiveLine, fetchPackages } from './guest-packages.ts';
 
 /** The workstation's name among the guests. */
 export const DESK = 'desk';
@@ -70,6 +70,13 @@ export class Workstation {
       await guests.close();
       throw error;
     }
+  }
+
+  /** Replaces a host that is off with a bare Debian, which has the same name and login. */
+  async reinstall(letter: string): Promise<void> {
+    const host = this.host(letter);
+    await this.guests.reinstall(host.name);
+    await host.type(`${archiveLine(this.guests)} && ${ADD_USER} && ${ON_HOST}`);
   }
 
   /** The host that the manual calls by this letter. Its name may have a domain. */

@@ -184,8 +184,8 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
   ),
   part(
     'applications',
-    'MediaWiki with its database, files and checks on booted hosts',
-    lane('booting', 'test/booted/mediawiki'),
+    'MediaWiki and Redmine with their databases, files and checks on booted hosts',
+    lane('booting', 'test/booted/{mediawiki,redmine}'),
   ),
   part(
     'operation',

@@ -32,6 +32,13 @@ export function packageDifferences(own: Manifest, master: Manifest): readonly Pa
     );
 }
 
+/** Returns the paths that lead through a link on both hosts, but to different places, as after half a deployment. */
+export function pathsToOtherReleases(own: Manifest, master: Manifest): readonly string[] {
+  return Object.entries(own.targets)
+    .filter(([path, target]) => (master.targets[path] ?? target) !== target)
+    .map(([path]) => path);
+}
+
 /** Returns the files that differ. Those of the master come first, a directory before its contents. */
 export function fileDifferences(own: Manifest, master: Manifest): readonly FileDifference[] {
   const isCompared = ({ path }: Entry) =>
@@ -41,9 +48,7 @@ export function fileDifferences(own: Manifest, master: Manifest): readonly FileD
   const upgraded = packageDifferences(own, master)
     .filter((one) => one.own && one.wanted && one.own.version !== one.wanted.version)
     .map(({ name }) => name);
-  const released = Object.entries(own.targets)
-    .filter(([path, target]) => (master.targets[path] ?? target) !== target)
-    .map(([path]) => path);
+  const released = pathsToOtherReleases(own, master);
   const difference = (kind: FileDifference['kind'], entry: Entry) => ({
     kind,
     entry,

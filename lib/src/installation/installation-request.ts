@@ -36,6 +36,8 @@ export const CopyOrder = v.object({
   written: listOf(Entry),
   /** The receiver's entries that go, in the same order. */
   removed: listOf(Entry),
+  /** The paths of the scope that lead to another release on the receiver. It gets the master's release and link. */
+  relinked: listOf(v.string()),
 });
 
 export type CopyOrder = v.InferOutput<typeof CopyOrder>;

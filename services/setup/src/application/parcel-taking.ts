@@ -1,9 +1,9 @@
 // Gives this host the master's files from a parcel. Each file that is replaced or removed is saved first, outside the
 // application's directories: a web server would serve a copy next to it.
-import { existsSync, lstatSync, mkdirSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readlinkSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
-import type { ParcelHead } from '@koi/lib/installation/installation-request';
-import type { Entry } from '@koi/lib/installation/manifest';
+import type { Approach, ParcelHead } from '@koi/lib/installation/installation-request';
+import { type Entry, shownPath } from '@koi/lib/installation/manifest';
 import { isInScope, type Scope } from '@koi/lib/installation/scope';
 import { surveyInstallation } from '@koi/lib/installation/survey';
 import { unlessGone } from '@koi/lib/installation/tree-walk';
@@ -27,59 +27,97 @@ function isAbsent({ path }: Pick<Entry, 'path'>): boolean {
   return unlessGone(() => lstatSync(textOfPath(path))) === undefined;
 }
 
-/** Returns the directories and links that this host lacks on the way to a path, in the order of their creation. */
-function missingWayTo({ way }: Root): readonly Entry[] {
-  const missing = way.filter(({ entry }) => isAbsent(entry));
-  return missing.flatMap(({ entry, leadsTo }) => [...leadsTo.filter(isAbsent), entry]);
+function isDirectory(place: string): boolean {
+  return unlessGone(() => lstatSync(place).isDirectory()) === true;
 }
 
-/** Returns the place of a path that may not exist yet, while its directory does. */
-function futurePlaceOf(path: string, onMaster: string): string {
-  if (existsSync(path)) return trustedPlaceOf(path);
-  const isLink = lstatSync(path, { throwIfNoEntry: false }) !== undefined;
-  return isLink ? onMaster : join(trustedPlaceOf(dirname(path)), basename(path));
+/** Returns the steps on the way to a path at which this host has a link with another target than the master's. */
+function otherLinksTo({ way, path }: Root): readonly Approach[] {
+  const found = way.filter(({ entry }) => {
+    const place = textOfPath(entry.path);
+    const isLink = entry.kind === 'link' && unlessGone(() => lstatSync(place).isSymbolicLink());
+    return isLink && readlinkSync(place, 'latin1') !== entry.content;
+  });
+  if (found.length > 0) return found;
+  throw refused(
+    `${shownPath(path)} leads to another place than on the master, and koi cannot tell which link to change`,
+    'make the links on both hosts the same',
+  );
+}
+
+/** Returns the place of an entry whose directory exists. */
+function placeInDirectory({ path }: Pick<Entry, 'path'>): string {
+  return join(trustedPlaceOf(dirname(textOfPath(path))), basename(textOfPath(path)));
+}
+
+/** Returns the place of a path of the scope, which may not exist yet. `onMaster`: the master's place. */
+function placeOfRoot(path: string, onMaster: string): string {
+  if (existsSync(textOfPath(path))) return trustedPlaceOf(textOfPath(path));
+  return isAbsent({ path }) ? placeInDirectory({ path }) : onMaster;
 }
 
 function syncFileSystems(places: Iterable<string>): void {
   runOrThrow(['sync', '--file-system', '--', ...places]);
 }
 
-/** Puts the parcel's entries in place. Returns how many former files it has saved in `shelf`. */
-function apply({ scope, roots, written, removed, arrived }: ArrivedParcel, shelf: string): number {
-  const way = roots.flatMap(missingWayTo);
-  const accessOf = accessFinderFor([...way, ...written]);
-  for (const entry of way) {
-    const path = textOfPath(entry.path);
-    if (isAbsent(entry)) writeEntry(futurePlaceOf(path, path), entry, accessOf(entry));
-  }
-  const entries = [...removed, ...written];
-  const touched = scope.paths.filter((path) => entries.some((one) => isWithin(one.path, path)));
+/** Saves the files and links that are about to be replaced or removed. Returns whether there were any. */
+function saveAll(
+  { written, removed }: ParcelHead,
+  placeOf: (path: string) => string,
+  shelf: string,
+): boolean {
+  // Below a link or a file that becomes a directory, there is nothing to save.
+  const made = new Set(
+    written
+      .filter(({ kind, path }) => kind === 'directory' && !isDirectory(placeOf(path)))
+      .map(({ path }) => path),
+  );
+  const saved = [...removed, ...written].filter(
+    ({ path }) => !made.has(dirname(path)) && saveFormer(placeOf(path), shelf),
+  );
+  return saved.length > 0;
+}
+
+/** Puts the parcel's entries in place. Returns whether it has saved former files in `shelf`. */
+function apply(parcel: ArrivedParcel, shelf: string): boolean {
+  const { scope, roots, written, removed, relinked, arrived } = parcel;
+  const changedLinks = roots.filter(({ path }) => relinked.includes(path)).flatMap(otherLinksTo);
+  const missingSteps = roots.flatMap(({ way }) => way).filter(({ entry }) => isAbsent(entry));
+  const ways = [
+    ...changedLinks.flatMap(({ leadsTo }) => leadsTo),
+    ...missingSteps.flatMap(({ entry, leadsTo }) => [...leadsTo, entry]),
+  ].filter(isAbsent);
+  const links = changedLinks.map(({ entry }) => entry);
+  const accessOf = accessFinderFor([...ways, ...written, ...links]);
+  // Several paths may share a part of their way.
+  for (const entry of ways)
+    if (isAbsent(entry)) writeEntry(placeInDirectory(entry), entry, accessOf(entry));
+
+  const touched = scope.paths.filter((path) =>
+    [...removed, ...written].some((one) => isWithin(one.path, path)),
+  );
   const places = new Map(
     touched.map((path) => {
       const { place = '' } = roots.find((one) => one.path === path) ?? {};
-      return [path, futurePlaceOf(textOfPath(path), place)];
+      return [path, relinked.includes(path) ? place : placeOfRoot(path, place)];
     }),
   );
   const placeOf = placeFinder(places);
-  // Below a link or a file that becomes a directory, there is nothing to save.
-  const made = written.filter(
-    ({ kind, path }) => kind === 'directory' && !isDirectory(placeOf(path)),
-  );
-  const saved = entries
-    .filter(({ path }) => !made.some((one) => path !== one.path && isWithin(path, one.path)))
-    .filter(({ path }) => unlessGone(() => saveFormer(placeOf(path), shelf)));
-  if (saved.length > 0) syncFileSystems([shelf]);
+  const savedLinks = new Set(links.map(placeInDirectory));
+  for (const place of savedLinks) saveFormer(place, shelf);
+  const hasSaved = saveAll(parcel, placeOf, shelf) || savedLinks.size > 0;
+  if (hasSaved) syncFileSystems([shelf]);
   for (const { path } of removed.toReversed()) removeEntry(placeOf(path));
   for (const entry of written)
     writeEntry(placeOf(entry.path), entry, accessOf(entry), arrived.get(entry.path));
-  syncFileSystems(
-    [...places.values()].map((place) => (existsSync(place) ? place : dirname(place))),
+  const directories = [...places.values()].map((place) =>
+    isDirectory(place) ? place : dirname(place),
   );
-  return saved.length;
-}
-
-function isDirectory(place: string): boolean {
-  return unlessGone(() => lstatSync(place).isDirectory()) === true;
+  syncFileSystems(directories);
+  // A release is complete before a link leads to it.
+  for (const entry of links) writeEntry(placeInDirectory(entry), entry, accessOf(entry));
+  if (links.length > 0) syncFileSystems([...savedLinks].map(dirname));
+  return hasSaved;
 }
 
 /** Receives a parcel and applies it. Returns sentences for the user. */
@@ -102,8 +140,7 @@ export async function takeParcel(
         "this host's files have changed since they were compared, so nothing was changed",
       );
     const shelf = join(receiver.directory, `${basename(service)}-${shelfEntryAt(Date.now())}`);
-    const saved = apply(parcel, shelf);
-    return saved === 0 ? [] : [`the files that were replaced or removed are in ${shelf}`];
+    return apply(parcel, shelf) ? [`the files that were replaced or removed are in ${shelf}`] : [];
   } finally {
     rmSync(arrivals, { recursive: true, force: true });
   }

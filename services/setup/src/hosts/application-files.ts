@@ -1,5 +1,10 @@
 // Compares the paths that a service names in `same` between the master and another host, and copies the master's.
-import { fileDifferences, packageDifferences } from '@koi/lib/installation/differences';
+import {
+  type FileDifference,
+  fileDifferences,
+  packageDifferences,
+  pathsToOtherReleases,
+} from '@koi/lib/installation/differences';
 import {
   type CopyOrder,
   type InstallationRequest,
@@ -8,10 +13,11 @@ import {
 import {
   decodeManifest,
   digestOfManifest,
+  type Entry,
   type Manifest,
   shownPath,
 } from '@koi/lib/installation/manifest';
-import type { Scope } from '@koi/lib/installation/scope';
+import { isInScope, type Scope } from '@koi/lib/installation/scope';
 import { isWithin } from '@koi/lib/services/file-directories';
 import * as v from 'valibot';
 import { answerTo, type Request, type Requester } from './host-request.ts';
@@ -63,18 +69,17 @@ function packageNotes(own: Manifest, master: Manifest, from: string): readonly s
   });
 }
 
-function linkNotes(own: Manifest, master: Manifest, order: CopyOrder): readonly string[] {
-  const entries = [...order.written, ...order.removed];
-  return Object.entries(own.targets)
-    .filter(([path, target]) => master.targets[path] !== target)
-    .filter(([path]) => entries.some((one) => isWithin(one.path, path)))
-    .map(
-      ([path, target]) =>
-        `keeps the link ${shownPath(path)}: koi changes the files in ${shownPath(target)}, to which it leads`,
-    );
+function describeChange({ kind, entry }: FileDifference): string {
+  const path = shownPath(entry.path) + (entry.kind === 'directory' ? '/' : '');
+  return {
+    lacking: `+ ${path}`,
+    content: `~ ${path}`,
+    access: `~ ${path} (only its owner or mode)`,
+    extra: `- ${path}`,
+  }[kind];
 }
 
-/** Decides what a copy changes on a host. `from`: the master's name. `expected`: the digest of the host's manifest. */
+/** Decides what a copy changes on a host. `expected`: the digest of the host's manifest. */
 export function planCopy(
   { service, scope, master: { name: from } }: Pick<FilesTransfer, 'service' | 'scope' | 'master'>,
   manifests: { readonly own: Manifest; readonly master: Manifest; readonly expected: string },
@@ -82,26 +87,33 @@ export function planCopy(
   const { own, master, expected } = manifests;
   const unequal = packageDifferences(own, master).map(({ name }) => name);
   // A package's programs are its manager's business.
-  const all = fileDifferences(own, master).filter(
-    ({ entry }) => isWithin(entry.path, '/etc') || !unequal.includes(entry.package ?? ''),
+  const isCopied = (entry: Entry) =>
+    isWithin(entry.path, '/etc') || !unequal.includes(entry.package ?? '');
+  const all = fileDifferences(own, master).filter(({ entry }) => isCopied(entry));
+  // Writing through the host's link would spoil the release that it has, which a rollback may need.
+  const relinked = pathsToOtherReleases(own, master).filter((path) =>
+    all.some(({ entry }) => isWithin(entry.path, path)),
   );
+  const isRelinked = ({ path }: Entry) => relinked.some((one) => isWithin(path, one));
+  const inPlace = all.filter(({ entry }) => !isRelinked(entry));
   const entriesOf = (isExtra: boolean) =>
-    all.filter(({ kind }) => (kind === 'extra') === isExtra).map(({ entry }) => entry);
-  const order = { service, scope, expected, written: entriesOf(false), removed: entriesOf(true) };
-  const changes = all.map(({ kind, entry }) => {
-    const path = shownPath(entry.path) + (entry.kind === 'directory' ? '/' : '');
-    return {
-      lacking: `+ ${path}`,
-      content: `~ ${path}`,
-      access: `~ ${path} (only its owner or mode)`,
-      extra: `- ${path}`,
-    }[kind];
-  });
+    inPlace.filter(({ kind }) => (kind === 'extra') === isExtra).map(({ entry }) => entry);
+  const releases = master.entries.filter(
+    (one) => isRelinked(one) && isCopied(one) && isInScope(one.path, own.scope),
+  );
+  const written = [...entriesOf(false), ...releases];
+  const changes = [
+    ...relinked.map(
+      (path) =>
+        `~ ${shownPath(path)} (koi copies ${shownPath(master.targets[path] ?? '')}, and makes the link lead there)`,
+    ),
+    ...inPlace.map(describeChange),
+  ];
   const more = changes.length - LINES_MAX;
   return {
-    order,
+    order: { service, scope, expected, written, removed: entriesOf(true), relinked },
     changes: more > 0 ? [...changes.slice(0, LINES_MAX), `and ${more} more`] : changes,
-    notes: [...packageNotes(own, master, from), ...linkNotes(own, master, order)],
+    notes: packageNotes(own, master, from),
   };
 }
 

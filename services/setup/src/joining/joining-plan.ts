@@ -162,7 +162,7 @@ async function stepsFor(
   const held = offer.held.map(({ name, version }) =>
     remark(
       `warning: ${host.name} keeps its version of ${name}, whose upgrade needs a database that takes writes. ` +
-        `To get ${version} later, see "Upgrade an application" in the manual, guides/deploying.md`,
+        `To get ${version} later, see guides/application-upgrades.md in the manual`,
     ),
   );
   return {

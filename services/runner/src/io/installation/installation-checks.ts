@@ -54,7 +54,7 @@ function unfinishedFindings({ packages }: Manifest): readonly Finding[] {
       unfinished.map(({ name, state }) => `${name} is ${state}`),
       true,
       (list) =>
-        `the package ${list}: \`${command}\` finishes its installation, or shows why it fails`,
+        `the package ${list}: \`${command}\` finishes its installation. If that fails at the database, see guides/application-upgrades.md in the manual`,
     ),
     ...about(
       changing.map(({ name }) => name),
