@@ -9,6 +9,7 @@ import { attacksFigure } from './attacks.ts';
 import { busyFigure } from './busy.ts';
 import { busyCalmFigure } from './busy-calm.ts';
 import { clientFigures } from './client-delays.ts';
+import { comparedFilesFigure } from './compared-files.ts';
 import { costsFigure } from './costs.ts';
 import { crashedProgramFigure } from './crashed-program.ts';
 import { electorRestartFigure } from './elector-restart.ts';
@@ -62,6 +63,7 @@ const figures: readonly Figure[] = [
   crashedProgramFigure,
   filesFigure,
   uploadsFigure,
+  comparedFilesFigure,
   leaderKilledFigure,
   scaleFigure,
   leaseEndFigure,

@@ -194,6 +194,11 @@ export const anyReport: fc.Arbitrary<Report> = fc.record({
   ),
   linkFaults: fc.constantFrom(undefined, [{ elector: 'c', kind: 'small-only' } as const]),
   slowTakedown: fc.constantFrom(undefined, { service: 'web', demotion: 1_500, neededGrace: 3_000 }),
+  trackRecord: fc.constantFrom(
+    undefined,
+    { startTime: 1_000, serving: true, servedTime: undefined },
+    { startTime: 1_000, serving: false, servedTime: 2_000 },
+  ),
   memoryProblem: fc.constantFrom(undefined, 'no cgroup has the memory controller'),
   leaseLow: fc.option(
     fc.record({ left: duration, lowTime: fc.integer({ min: 1 }) }, { noNullPrototype: true }),

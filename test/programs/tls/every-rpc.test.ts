@@ -10,6 +10,7 @@ import { FilesService } from '@koi/gen/koi/files/v1/files_service_pb';
 import { LinkService } from '@koi/gen/koi/link/v1/link_service_pb';
 import { LocalService } from '@koi/gen/koi/local/v1/local_service_pb';
 import { ClientListService } from '@koi/gen/koi/runner/v1/client_list_service_pb';
+import { ManifestService } from '@koi/gen/koi/runner/v1/manifest_service_pb';
 import { RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import type { IdentityRole } from '@koi/lib/base/identity';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
@@ -31,6 +32,7 @@ const SERVICES: readonly DescService[] = [
   FilesService,
   LinkService,
   LocalService,
+  ManifestService,
   RunnerService,
   Health,
   ServerReflection,

@@ -23,7 +23,7 @@ const COPIES_IN: Duration = 1_500;
 /** What a host has at the start. */
 export interface HostSketch
   extends AgentInventory,
-    Partial<Pick<Inventory, 'installer' | 'ports' | 'passwords'>> {
+    Partial<Pick<Inventory, 'installer' | 'ports' | 'passwords' | 'same'>> {
   /** The texts of koi-service.yaml, by the paths of the services. */
   readonly services?: Readonly<Record<string, string>>;
   /** The section `runner` of its koi.yaml. */

@@ -181,3 +181,65 @@ test("a failure has the script's last line, without a password", (t) => {
   t.is(appOf(trial)?.failure, text);
   t.true(appOf(trial)?.checks?.[0]?.text.endsWith(text));
 });
+
+const COMPARED_APP = { ...APP, same: { packages: ['app'], paths: [] } };
+
+/** Moves the role away, and returns the text of the standby's check `status-master`, or ''. */
+function failureAsStandby(trial: Trial): string {
+  trial.assign({ target: 'standby', release: 1, master: 'b' });
+  trial.finish();
+  return appOf(trial)?.checks?.find(({ name }) => name === 'status-master')?.text ?? '';
+}
+
+test('K2: a standby remembers a check that was failing when the role moved away, until recover', (t) => {
+  const trial = promoted();
+  answer(trial, '404', 4);
+  t.regex(failureAsStandby(trial), /^it failed while this host was master: 404/);
+  trial.pass(3_600_000);
+  trial.restart();
+  t.not(failureAsStandby(trial), '');
+  trial.assign({ target: 'standby', release: 1, master: 'b', recovery: 1 });
+  t.is(failureAsStandby(trial), '');
+});
+
+test('K2: it does not remember the first moment of a start, or a failure that has ended', (t) => {
+  const brief = promoted();
+  answer(brief, 'refused', 1);
+  t.is(failureAsStandby(brief), '');
+  const ended = promoted();
+  answer(ended, 'refused', 10);
+  answer(ended, '', 2);
+  t.is(failureAsStandby(ended), '');
+});
+
+test('K2: only a change of its packages or paths after the failure counts as a repair', (t) => {
+  const trial = promoted(COMPARED_APP);
+  const survey = (digest: string, begunAt = trial.now) =>
+    trial.feed({ kind: 'surveyed', begunAt, digest });
+  const before = trial.now;
+  survey('good');
+  answer(trial, '404', 4);
+  failureAsStandby(trial);
+  survey('good', before);
+  survey('broken');
+  survey('broken');
+  t.not(failureAsStandby(trial), '');
+  survey('repaired');
+  t.is(failureAsStandby(trial), '');
+});
+
+test('K2: the failure outlasts a boot only if koi would notice a repair', (t) => {
+  const failuresOf = (app: ServiceDefinition) => {
+    const trial = promoted(app);
+    answer(trial, '404', 4);
+    failureAsStandby(trial);
+    trial.feed({ kind: 'surveyed', begunAt: trial.now, digest: 'broken' });
+    return trial.runner.lastingFailures;
+  };
+  t.deepEqual(failuresOf(APP), []);
+  const booted = Trial.standby(DATABASE, COMPARED_APP);
+  booted.feed({ kind: 'past-failures', failures: failuresOf(COMPARED_APP) });
+  t.regex(failureAsStandby(booted), /404/);
+  booted.feed({ kind: 'surveyed', begunAt: booted.now, digest: 'repaired' });
+  t.is(failureAsStandby(booted), '');
+});

@@ -1,0 +1,130 @@
+// Tests which differences between a standby and the master fail, which warn, and what the checks say.
+import { type ManifestSketch, manifestOf } from '@koi/lib/installation/manifest.fixture';
+import test from 'ava';
+import { comparedChecks, ownChecks } from './installation-checks.ts';
+
+const SITE = '/etc/shop/sites/shop.conf';
+const APP = '/opt/shop/current/app';
+const MASTER: ManifestSketch = { files: { [SITE]: 'digest-1' } };
+
+function findings(own: ManifestSketch, master = MASTER): string {
+  return comparedChecks('web', manifestOf({ ...MASTER, ...own }), {
+    host: 'a',
+    manifest: manifestOf(master),
+  })
+    .filter(({ result }) => result !== 'passed')
+    .map(({ name, result, prevents, text }) => `${name} ${result}${prevents ? '!' : ''}: ${text}`)
+    .join('\n');
+}
+
+const CASES: readonly (readonly [string, ManifestSketch, RegExp, ManifestSketch?])[] = [
+  ['nothing differs', {}, /^$/],
+  [
+    'a package is missing',
+    { installed: [] },
+    /^same-packages failed!: it lacks the package shop 1,/,
+  ],
+  ['a package is missing on both', { installed: [] }, /^$/, { ...MASTER, installed: [] }],
+  [
+    'a package is half-configured',
+    { installed: ['shop 1 half-configured'] },
+    /^same-packages failed!: the package shop is half-configured: `dpkg --configure/,
+  ],
+  [
+    'dpkg is at work',
+    { installed: ['shop 1 changing'] },
+    /^same-packages warning: .*still working on shop$/,
+  ],
+  [
+    'a package has another version',
+    { installed: ['shop 2'] },
+    /^same-packages warning: it has shop 2 instead of 1 .*package:shop/,
+  ],
+  [
+    'a file is missing',
+    { files: {} },
+    /^same-files failed!: it lacks \/etc\/shop\/sites\/shop.conf, .*copy-config web/,
+  ],
+  [
+    'a file has other content',
+    { files: { [SITE]: 'digest-2' } },
+    /^same-files warning: the content of \S+shop.conf/,
+  ],
+  [
+    'a file has another owner',
+    { files: { [SITE]: { content: 'digest-1', access: '600:root:root' } } },
+    /^same-files warning: the owner or mode/,
+  ],
+  ['the master lacks a file', {}, /^same-files warning: it has \S+shop.conf, which/, {}],
+  [
+    'an empty directory is missing',
+    {},
+    /^same-files warning: it lacks \/etc\/shop\/empty,/,
+    { files: { ...MASTER.files, '/etc/shop/empty': { kind: 'directory' } } },
+  ],
+  [
+    'the master lacks an empty directory',
+    { files: { ...MASTER.files, '/etc/shop/empty': { kind: 'directory' } } },
+    /^$/,
+  ],
+  [
+    'the standby differs on purpose',
+    { files: {}, skipped: ['/etc/shop/sites'], packages: [], installed: [] },
+    /^$/,
+  ],
+  [
+    'the master differs on purpose',
+    { installed: ['shop 2'] },
+    /^$/,
+    { skipped: [SITE], packages: [], installed: [] },
+  ],
+  [
+    'a file has come with a new version',
+    { files: {} },
+    /^same-packages warning.*\nsame-files warning: it lacks .*different versions/,
+    { installed: ['shop 2'], files: { [SITE]: { package: 'shop' } } },
+  ],
+  [
+    'a file is missing next to an older version',
+    { files: {} },
+    /\nsame-files failed!/,
+    { ...MASTER, installed: ['shop 2'] },
+  ],
+  [
+    'a file has come with a new release',
+    { files: {}, targets: { '/opt/shop/current': '/opt/shop/1' } },
+    /^same-files warning: it lacks/,
+    { files: { [APP]: '1' }, targets: { '/opt/shop/current': '/opt/shop/2' } },
+  ],
+  [
+    'a file of the same release is missing',
+    { files: {}, targets: { '/opt/shop/current': '/opt/shop/2' } },
+    /^same-files failed!/,
+    { files: { [APP]: '1' }, targets: { '/opt/shop/current': '/opt/shop/2' } },
+  ],
+];
+
+for (const [title, own, expected, master] of CASES)
+  test(`K6: ${title}`, (t) => {
+    t.regex(findings(own, master), expected);
+    t.notRegex(findings(own, master), /digest-/);
+  });
+
+test('K6: a check names three files, and no name controls a terminal', (t) => {
+  const files = Object.fromEntries(
+    ['\x1b[2J', 'a', 'b', 'c', 'd'].map((name) => [`/etc/shop/${name}`, '1']),
+  );
+  t.regex(
+    findings({ files: {} }, { files }),
+    /lacks \/etc\/shop\/\\x1b\[2J, \S+a, \S+b and 2 more,/,
+  );
+});
+
+test('K6: without the master, a host still knows what it lacks altogether', (t) => {
+  const checks = ownChecks({ ...manifestOf({ installed: [] }), entries: [] });
+  t.deepEqual(
+    checks.map(({ result }) => result),
+    ['failed', 'failed'],
+  );
+  t.regex(checks[1]?.text ?? '', /it lacks \/etc\/shop, \/opt\/shop\/current/);
+});

@@ -1,0 +1,62 @@
+// Tests which packages and paths `add-service` proposes, with excerpts from the lists of Debian's packages.
+import { pathsTo } from '@koi/lib/installation/differences';
+import test from 'ava';
+import { proposeSame } from './same-proposal.ts';
+
+/** A name that ends in a slash is an empty directory. */
+const PACKAGES = {
+  'base-files': '/etc/issue /var/lib/ /srv/',
+  apache2: `/usr/lib/systemd/system/apache2.service /etc/apache2/apache2.conf /etc/default/apache-htcacheclean
+    /etc/init.d/apache2 /etc/logrotate.d/apache2 /etc/ufw/applications.d/apache2 /var/www/html/`,
+  'libapache2-mod-passenger': '/etc/apache2/mods-available/passenger.load',
+  redmine: '/etc/redmine/ /var/lib/redmine/',
+  certbot: '/lib/systemd/system/certbot.timer /etc/letsencrypt/cli.ini /etc/cron.d/certbot',
+  'php8.4-fpm': '/usr/lib/systemd/system/php8.4-fpm.service /etc/php/8.4/fpm/php-fpm.conf',
+  'php-redis': '/etc/php/8.4/mods-available/redis.ini',
+  'openssh-server': '/usr/lib/systemd/system/ssh.service /etc/ssh/moduli /etc/default/ssh',
+};
+
+const UNLISTED = ['/etc/dbconfig-common/redmine/'];
+
+function proposalFor(unitFiles: readonly string[], directories: readonly string[] = []) {
+  const listOf = (text: string) => text.split(/\s+/);
+  const all = [...Object.values(PACKAGES).flatMap(listOf), ...UNLISTED];
+  const withParents = (list: readonly string[]) =>
+    list.flatMap((one) => pathsTo(one.replace(/\/$/, '')));
+  const files = new Map(
+    Object.entries(PACKAGES).map(([name, text]) => [name, withParents(listOf(text))]),
+  );
+  const kindOf = (path: string) => {
+    if (!withParents(all).includes(path)) return undefined;
+    return all.includes(path) ? 'file' : 'directory';
+  };
+  return proposeSame({ files, unitFiles, directories, kindOf });
+}
+
+test('K6: a unit brings its package, its configuration, and the packages of its modules', (t) => {
+  t.deepEqual(proposalFor(['/lib/systemd/system/apache2.service']), {
+    packages: ['apache2', 'libapache2-mod-passenger'],
+    paths: ['/etc/apache2', '/etc/default/apache-htcacheclean'],
+  });
+  t.deepEqual(proposalFor(['/usr/lib/systemd/system/php8.4-fpm.service']), {
+    packages: ['php-redis', 'php8.4-fpm'],
+    paths: ['/etc/php'],
+  });
+  t.deepEqual(proposalFor(['/usr/lib/systemd/system/certbot.timer']).paths, ['/etc/letsencrypt']);
+});
+
+test('K6: a copied directory brings the package above it, with its login to the database', (t) => {
+  t.deepEqual(proposalFor([], ['/var/lib/redmine/default/files']), {
+    packages: ['redmine'],
+    paths: ['/etc/dbconfig-common/redmine', '/etc/redmine'],
+  });
+});
+
+test("K6: nothing is proposed for somebody's own unit and directories, and never the host's keys", (t) => {
+  const own = proposalFor(
+    ['/etc/systemd/system/shop.service'],
+    ['/srv/uploads', '/var/www/shop', '/var/lib/shop'],
+  );
+  t.deepEqual(own, { packages: [], paths: [] });
+  t.deepEqual(proposalFor(['/usr/lib/systemd/system/ssh.service']).paths, ['/etc/default/ssh']);
+});
