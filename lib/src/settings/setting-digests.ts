@@ -17,8 +17,9 @@ export function hasAgent(digests: string, agent: string): boolean {
 /** The agents of applications, each with the setting without which it runs nothing on a standby. */
 const STANDBY_SETTINGS = { 'systemd-unit': 'base-unit', command: 'when' };
 
-/** Whether these are the digests of a unit or program that runs only on the master. */
+/** Whether these are the digests of a unit, timer or program that runs only on the master. */
 export function runsOnlyOnMaster(digests = ''): boolean {
+  if (hasAgent(digests, 'systemd-timer')) return true;
   return Object.entries(STANDBY_SETTINGS).some(
     ([agent, setting]) => hasAgent(digests, agent) && !digests.includes(` ${setting}=`),
   );

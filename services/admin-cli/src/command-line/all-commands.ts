@@ -88,8 +88,8 @@ function addQueries(program: AdminCommand): void {
     .option(...GROUP)
     .option('--timeout <duration>', 'wait so long for koi-runner (default: 5s)', readTimeout)
     .details(`
-Every user may ask. Put \`koi-admin is-master &&\` before a cron job's command, or
-\`ExecCondition=koi-admin is-master\` into a timer's service. The answer is
+Every user may ask. Put \`koi-admin is-master &&\` before a cron job's command.
+For a timer, use \`koi-setup add-service systemd-timer\` instead. The answer is
 printed only on a terminal. Exit codes: 0 yes, 1 no, 255 cannot tell.`)
     .examples('is-master', 'is-master --group web', 'is-master -o json')
     .runs(() => import('../commands/is-master.ts'));
