@@ -1,5 +1,5 @@
 // Tests the choice by data, services that decline a promotion, and the values that the leader passes between services.
-import { bulletinOf } from '@koi/lib/protocol/bulletin';
+import { bulletinOf, VALUES_MAX } from '@koi/lib/protocol/bulletin';
 import type { Report, ServiceReport } from '@koi/lib/protocol/report';
 import { reportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
@@ -227,4 +227,19 @@ test('K3: the check of an application without failover hides no healthy standby 
   });
   reporting(driver, LED_AT + 550, LED_AT + 550, { r });
   t.true(driver.assigned('r')?.bulletin?.members.find(({ name }) => name === 's')?.healthyStandby);
+});
+
+test("the values of many timers do not push out a database's", (t) => {
+  const database = { service: 'database', text: 'seven' };
+  const timers = Array.from({ length: VALUES_MAX }, (_, index) => ({
+    service: `timer${index}`,
+    text: '1',
+  }));
+  const inSync = [
+    { service: 'database', number: 1, members: ['r'], next: [], commits: 'synchronous' as const },
+  ];
+  const driver = led({ values: [database], inSync });
+  attachAll(driver, ['r']);
+  reporting(driver, LED_AT + 50, LED_AT + 500, { r: { ...HOLDING, values: timers } });
+  t.like(driver.disk.charter?.values, { 0: database, length: VALUES_MAX });
 });

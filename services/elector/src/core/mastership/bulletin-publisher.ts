@@ -90,7 +90,12 @@ export class BulletinPublisher {
       kept.delete(service);
       kept.set(service, text);
     }
-    const values = [...kept].slice(-VALUES_MAX).map(([service, text]) => ({ service, text }));
+    // A timer stores its value at each run, and a database hardly ever. So services with data are forgotten last of all.
+    const hasData = (service: string) =>
+      Number(draft.inSync.some((set) => set.service === service));
+    const expendable = [...kept.keys()].toSorted((a, b) => hasData(a) - hasData(b));
+    for (const service of expendable.slice(0, -VALUES_MAX)) kept.delete(service);
+    const values = [...kept].map(([service, text]) => ({ service, text }));
     this.#dependencies.timeline.propose({ values }, undefined, now);
   }
 }

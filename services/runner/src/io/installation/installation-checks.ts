@@ -65,7 +65,10 @@ function unfinishedFindings({ packages }: Manifest): readonly Finding[] {
 }
 
 function packageCheck(own: Manifest, { host, manifest }: Model): Check {
-  const all = packageDifferences(own, manifest);
+  // The version of an unfinished package is the lesser problem.
+  const all = packageDifferences(own, manifest).filter(
+    (one) => (one.own?.state ?? 'installed') === 'installed',
+  );
   const lacking = all.filter((one) => one.own === undefined);
   const extra = all.filter((one) => one.wanted === undefined);
   const other = all.filter(
@@ -121,9 +124,11 @@ function fileCheck(service: string, own: Manifest, { host, manifest }: Model): C
     ),
     ...about(paths(extra), false, (list) => `it has ${list}, which the master ${host} lacks`),
   ];
-  const remedy = all.every(({ isOfOtherVersion }) => isOfOtherVersion)
-    ? 'The hosts have different versions of the application: install the same on both'
-    : `Run \`koi-setup copy-config ${service}\` to copy the master's files, or list intended differences in runner.differs`;
+  const files = all.filter(({ entry }) => entry.kind !== 'directory');
+  const remedy =
+    files.length > 0 && files.every(({ isOfOtherVersion }) => isOfOtherVersion)
+      ? 'The hosts have different versions of the application: install the same on both'
+      : `Run \`koi-setup copy-config ${service}\` to copy the master's files, or list intended differences in runner.differs`;
   return checkOf(SAME_CHECKS.files, findings, remedy);
 }
 
