@@ -21,8 +21,8 @@ end
 }
 
 /**
- * Adds the next version to the archive of `fetchPackages`, and updates the lists of the running guests. All versions can
- * then be installed, as `redmine=VERSION`. redmine-pgsql stays, because it only recommends the same version.
+ * Adds the next version to the archive of `fetchPackages`, and updates the lists of the running guests. All versions
+ * can then be installed, as `redmine=VERSION`. redmine-pgsql stays, because it only recommends the same version.
  */
 export async function addLaterRedmine(
   guests: Pick<GuestCluster, 'shared' | 'typeEverywhere'>,

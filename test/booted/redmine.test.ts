@@ -19,6 +19,7 @@ import { DESK, PAIR, Workstation } from './workstation.ts';
 const here = skipIfMissing(test.serial, missingForGuests());
 const guide = new MarkedPage('guides/redmine.md', PAIR);
 const upgrades = new MarkedPage('guides/application-upgrades.md', PAIR);
+const comparison = new MarkedPage('operation/same-application.md', PAIR);
 
 const ADDRESS = '192.0.2.10';
 const SITE = '/etc/apache2/sites-enabled/redmine.conf';
@@ -213,6 +214,7 @@ here(
       1_000,
     );
     t.regex(await witness().type('koi-admin why'), /has never served/);
+    t.regex(await typeBlock(comparison, 'copy'), /\+ \S+redmine\.conf/);
     await desk.type('koi-setup copy-config --yes');
     await untilVerdict(t, '^READY');
     await desk.host('b').type(`ls ${SITE} /var/lib/koi-former/*/etc/redmine/default/database.yml`);

@@ -178,7 +178,7 @@ export function configSchema(folder: string) {
               v.string(),
               v.check(
                 isDifference,
-                'must be a service like web, a setting like web.port, an absolute path without wildcards, or package:NAME',
+                'must be a service like web, a setting like web.port, a path like /etc/web, or package:NAME',
               ),
             ),
             value.wanted('a list like [web, address.interface]'),

@@ -42,7 +42,7 @@ export const CopyOrder = v.object({
 
 export type CopyOrder = v.InferOutput<typeof CopyOrder>;
 
-/** A directory above a path of the scope, or a link on the way. `leadsTo`: the directories down to the link's target. */
+/** A directory above a path of the scope, or a link on the way. `leadsTo`: the directories down to its target. */
 const Approach = v.object({ entry: Entry, leadsTo: listOf(Entry) });
 
 export type Approach = v.InferOutput<typeof Approach>;

@@ -15,12 +15,13 @@ export const Scope = v.object({ packages: Names, paths: Names, skipped: Names })
 export type Scope = v.InferOutput<typeof Scope>;
 
 /** The names of files that editors, package managers and people leave behind, and that no application reads. */
-const LEFTOVER =
-  /(~|\.(dpkg|ucf)-\w+|\.rpm(new|save|orig)|\.(bak|orig|koi-former|koi-draft))$|^\..*\.sw[a-p]$|^#.*#$|^\.#|^(__pycache__|\.git|lost\+found)$/;
+const LEFTOVER_ENDING =
+  /(~|\.(dpkg|ucf)-\w+|\.rpm(new|save|orig)|\.(bak|orig|koi-former|koi-draft))$/;
+const LEFTOVER_NAME = /^(\..*\.sw[a-p]|#.*#|\.#.*|__pycache__|\.git|lost\+found)$/;
 
 /** Whether files and directories with this name are never compared. */
 export function isLeftover(name: string): boolean {
-  return LEFTOVER.test(name);
+  return LEFTOVER_ENDING.test(name) || LEFTOVER_NAME.test(name);
 }
 
 /** Returns the directories that a service copies, if it has the agent `files`. */

@@ -1,4 +1,4 @@
-// What `add-host` asks of a new host before it joins: to install the master's packages, and to have no database of its own.
+// What `add-host` asks of a host before it joins: to install the master's packages, and to have no database of its own.
 import * as v from 'valibot';
 import { PACKAGE_NAME } from '../config/intended-differences.ts';
 import { listOf, Written } from './host-inventory.ts';
@@ -7,8 +7,8 @@ export const WantedPackage = v.object({
   name: v.pipe(v.string(), v.regex(PACKAGE_NAME)),
   version: v.pipe(v.string(), v.regex(/^\w[\w.+~:^-]*$/)),
   /**
-   * `named`: a service needs it. `sibling`: it is built together with a named one, and needs the same version. `needed`:
-   * a named one depends on it or recommends it, in any version.
+   * `named`: a service needs it. `sibling`: it is built together with a named one, and needs the same version.
+   * `needed`: a named one depends on it or recommends it, in any version.
    */
   role: v.picklist(['named', 'sibling', 'needed']),
   /** Whether it is built together with a package whose installation sets up or migrates a database. */
@@ -32,8 +32,9 @@ export const JoinedDatabase = v.object({ agent: v.string(), settings: Written, k
 export type JoinedDatabase = v.InferOutput<typeof JoinedDatabase>;
 
 /**
- * The request that `koi-setup add-host-step` carries out on a new host. It fails if the host has data of its own in these
- * databases. Then it installs the packages, and moves away the data that they have created. `master`: for messages.
+ * The request that `koi-setup add-host-step` carries out on a new host. It fails if the host has data of its own in
+ * these databases. Then it installs the packages, and moves away the data that they have created. `master` is only for
+ * messages.
  */
 export const JoiningRequest = v.object({
   master: v.string(),

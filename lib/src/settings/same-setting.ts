@@ -14,8 +14,10 @@ const SHARED =
   /var/lib /var/log /var/spool /var/tmp`.split(/\s+/);
 
 /** Paths that are refused with all below them. */
-const OF_THE_HOST =
-  /^\/(boot|dev|proc|run|sys|etc\/(g?shadow|passwd|group|hostname|machine-id|fstab|ssh\/ssh_host_[^/]*)|var\/lib\/(apt|dpkg|rpm|systemd))(\/|$)/;
+const OF_THE_HOST = [
+  /^\/(boot|dev|proc|run|sys|var\/lib\/(apt|dpkg|rpm|systemd))(\/|$)/,
+  /^\/etc\/(g?shadow|passwd|group|hostname|machine-id|fstab|ssh\/ssh_host_[^/]*)$/,
+];
 const OF_KOI = /^\/(etc\/koi|var\/lib\/koi(-\w+)?)(\/|$)/;
 const OF_A_DATABASE = /^\/var\/lib\/(mariadb|mysql|pgsql|postgresql|redis|valkey)(\/|$)/;
 
@@ -24,7 +26,7 @@ export function objectionToComparedPath(path: string): string | undefined {
   if (!path.startsWith('/') || /\/\.\.?(\/|$)|[*?]/.test(path) || !isSafeToPrint(path))
     return 'must be an absolute path without wildcards, . or .., such as /etc/apache2';
   if (path.length > PATH_LENGTH_MAX) return `must have at most ${PATH_LENGTH_MAX} characters`;
-  if (SHARED.includes(path) || OF_THE_HOST.test(path))
+  if (SHARED.includes(path) || OF_THE_HOST.some((one) => one.test(path)))
     return "belongs to each host: name the application's own files or directories";
   if (OF_KOI.test(path))
     return "has koi's own files: koi-setup copy-services copies those that hosts share";

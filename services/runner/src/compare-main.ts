@@ -1,5 +1,5 @@
 // koi-compare: surveys the packages and paths that services name in `same`, and compares them with the master's.
-// koi-runner starts it for each round, so that a large tree or a hanging file system delays neither a status nor a lease.
+// koi-runner starts it for each round, so that a large tree or a hanging file system delays no status and no lease.
 import { readFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 import { messageOf } from '@koi/lib/base/caught-error';

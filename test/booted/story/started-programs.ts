@@ -129,6 +129,24 @@ here('notifications arrive by HTTP, HTTPS and mail, with an ordinary priority', 
   t.is(await type('a', 'cat /run/koi-elector/scheduling'), `${ORDINARY}\n`);
 });
 
+// installation/compare-program.ts, installation/installed-packages.ts, installation/survey.ts
+here('koi-compare asks dpkg, and reads files', async (t) => {
+  const service = '/etc/koi/services/compared';
+  const text = 'same: { packages: [koi, no-such-package], paths: /etc/apt/apt.conf.d }';
+  t.teardown(() => cluster.typeEverywhere(() => `rm -r ${service}`));
+  await cluster.typeEverywhere(
+    () =>
+      `${script('services/compared/status', 'true')}\necho '${text}' >${service}/koi-service.yaml`,
+  );
+  const page = await cluster
+    .guest('a')
+    .untilSucceeds(
+      "koi-admin get-cluster -o wide | grep -z 'it lacks the package no-such-package: '",
+      500,
+    );
+  t.notRegex(page, /cannot compare/);
+});
+
 // ExecStop of koi-runner, io/stand-in.ts
 here('a stand-in keeps the lease while koi-runner restarts', async (t) => {
   const { master, epoch } = await cluster.untilSettled();

@@ -32,9 +32,9 @@ const PROGRAMS = [
   { program: describeSetup(SILENT), commands: SETUP_COMMANDS },
 ];
 
-/** The directories of the library that the daemons use. */
+/** The directories of the library that both daemons use. */
 const OF_DAEMONS = readdirSync(`${root}lib/src`)
-  .filter((folder) => folder !== 'terminal')
+  .filter((folder) => folder !== 'terminal' && folder !== 'installation')
   .map((folder) => `lib/src/${folder}`);
 
 /** The texts of the source files in some directories, without tests. */

@@ -127,7 +127,7 @@ export class ComparisonRounds {
     const { problem, compared, addedAt, surveyedAt, fetchedAt } = findings;
     if (problem !== '') return `koi cannot compare its packages and paths: ${problem}`;
     if (now - surveyedAt > CURRENT_FOR)
-      return 'koi has not been able to read its packages and paths for more than 90 s: a file system may be slow, or hang';
+      return 'koi has not been able to read its packages and paths for 90 s: a file system may be slow, or hang';
     const patience = compared === undefined ? AWAITED_FOR : CURRENT_FOR;
     if (
       this.model === undefined ||

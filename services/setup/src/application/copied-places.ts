@@ -32,7 +32,8 @@ export function trustedPlaceOf(path: string): string {
     const makers = [lstatSync(error.link), statSync(dirname(error.link))].map((one) => one.uid);
     if (uid === 0 || !makers.includes(uid))
       throw refused(
-        `${error.link} is a link that another user than root can change, and it leads to ${place}, which that user does not own`,
+        `${error.link} is a link that another user than root can change, ` +
+          `and it leads to ${place}, which that user does not own`,
         'give that user the target, or give root the link and the directories above it',
       );
   }

@@ -37,14 +37,15 @@ export interface Access {
   readonly gid: number;
 }
 
-/** Returns a function that gives an entry's mode and owner on this host. Throws if the host lacks one of the accounts. */
+/** Returns a function that gives an entry's mode and owner on this host. Throws if an account is missing. */
 export function accessFinderFor(entries: readonly Entry[]): (entry: Entry) => Access {
   const numberOf = (database: 'passwd' | 'group', name: string) => {
     const number = /^\d+$/.test(name) ? Number(name) : accountOf(database, name)?.number;
     if (number !== undefined) return number;
+    const account = `${database === 'passwd' ? 'user' : 'group'} ${name}`;
     throw refused(
-      `the master's files belong to the ${database === 'passwd' ? 'user' : 'group'} ${name}, which this host lacks, so nothing was changed`,
-      `create ${name} on this host`,
+      `the master's files belong to the ${account}, which this host lacks, so nothing was changed`,
+      `create the ${account} on this host`,
     );
   };
   const known = new Map<string, Access>();

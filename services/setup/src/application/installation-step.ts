@@ -1,4 +1,4 @@
-// `koi-setup installation-step REQUEST`: one question or step about the packages and paths that services name in `same`.
+// `koi-setup installation-step REQUEST`: one question or step about the packages and paths in the key `same`.
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';

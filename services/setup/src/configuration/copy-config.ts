@@ -1,5 +1,5 @@
-// `koi-setup copy-config`: takes the master's configuration files to the other hosts. All hosts check those of a database
-// before any takes them. The primary reloads last, so that no standby lacks what its clients already use.
+// `koi-setup copy-config`: takes the master's configuration files to the other hosts. All hosts check those of a
+// database before any takes them. The primary reloads last, so that no standby lacks what its clients already use.
 
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { type Findings, ServiceNames } from '@koi/lib/services/configuration-copy';

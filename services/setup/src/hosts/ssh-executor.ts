@@ -147,7 +147,8 @@ export const SSH: Executor = {
       `--showformat=\${db:Status-Status} \${Package} \${Version}\\n`,
     );
     const rpm = words('rpm', '-qa', '--queryformat=installed %{NAME} %{EVR}\\n');
-    const line = `if test -s /var/lib/dpkg/status; then echo dpkg; ${dpkg}; elif command -v rpm >/dev/null; then ${rpm}; fi`;
+    const otherwise = `elif command -v rpm >/dev/null; then ${rpm}`;
+    const line = `if test -s /var/lib/dpkg/status; then echo dpkg; ${dpkg}; ${otherwise}; fi`;
     const out = await answerOf(host, line);
     const found = out.matchAll(/^(?:installed|triggers-\w+) (\S+) (\S+)$/gm);
     return {

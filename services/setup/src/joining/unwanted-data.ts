@@ -71,5 +71,6 @@ export async function moveAway({ kind, server }: OwnData): Promise<string | unde
     '-c',
     movingCommand({ ...server, directory: place, dataNames: undefined }, kind),
   ]);
-  return `the packages have created ${contents.join(', ')}, which this host does not need: it is in ${place}.old now, and you can remove that`;
+  const cause = `the packages have created ${contents.join(', ')}, which this host does not need`;
+  return `${cause}: it is in ${place}.old now, and you can remove that`;
 }

@@ -236,7 +236,7 @@ test("the values of many timers do not push out a database's", (t) => {
     text: '1',
   }));
   const inSync = [
-    { service: 'database', number: 1, members: ['r'], next: [], commits: 'synchronous' as const },
+    { service: 'database', number: 1, members: ['r'], next: [], commits: 'available' as const },
   ];
   const driver = led({ values: [database], inSync });
   attachAll(driver, ['r']);

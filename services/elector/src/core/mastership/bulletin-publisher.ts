@@ -90,7 +90,7 @@ export class BulletinPublisher {
       kept.delete(service);
       kept.set(service, text);
     }
-    // A timer stores its value at each run, and a database hardly ever. So services with data are forgotten last of all.
+    // A timer stores its value at each run, and a database hardly ever. So services with data are forgotten last.
     const hasData = (service: string) =>
       Number(draft.inSync.some((set) => set.service === service));
     const expendable = [...kept.keys()].toSorted((a, b) => hasData(a) - hasData(b));

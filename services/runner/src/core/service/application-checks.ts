@@ -177,7 +177,7 @@ export class ApplicationChecks {
     if (check.problem && now - check.failingSince >= REMEMBERED_AFTER) check.rememberFailure(now);
   }
 
-  /** The remembered failures. Without surveys koi would notice no repair, so a boot counts as one, and there are none. */
+  /** The failures that outlast a boot. Without surveys koi would notice no repair, so a boot counts as one. */
   get lastingFailures(): readonly PastFailure[] {
     const { services } = this.#supervision;
     if (services.every(({ definition }) => definition.same === undefined)) return [];

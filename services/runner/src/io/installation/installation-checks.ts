@@ -54,7 +54,8 @@ function unfinishedFindings({ packages }: Manifest): readonly Finding[] {
       unfinished.map(({ name, state }) => `${name} is ${state}`),
       true,
       (list) =>
-        `the package ${list}: \`${command}\` finishes its installation. If that fails at the database, see guides/application-upgrades.md in the manual`,
+        `the package ${list}: \`${command}\` finishes its installation. ` +
+        'If that fails at the database, see guides/application-upgrades.md in the manual',
     ),
     ...about(
       changing.map(({ name }) => name),
@@ -92,7 +93,8 @@ function packageCheck(own: Manifest, { host, manifest }: Model): Check {
   const [first] = [...lacking, ...other, ...extra];
   const remedy =
     first &&
-    `Install the same versions on both hosts, or list ${entryForPackage(first.name)} in runner.differs if this is intended`;
+    'Install the same versions on both hosts, ' +
+      `or list ${entryForPackage(first.name)} in runner.differs if this is intended`;
   return checkOf(SAME_CHECKS.packages, [...unfinishedFindings(own), ...findings], remedy ?? '');
 }
 
@@ -128,7 +130,8 @@ function fileCheck(service: string, own: Manifest, { host, manifest }: Model): C
   const remedy =
     files.length > 0 && files.every(({ isOfOtherVersion }) => isOfOtherVersion)
       ? 'The hosts have different versions of the application: install the same on both'
-      : `Run \`koi-setup copy-config ${service}\` to copy the master's files, or list intended differences in runner.differs`;
+      : `Run \`koi-setup copy-config ${service}\` to copy the master's files, ` +
+        'or list intended differences in runner.differs';
   return checkOf(SAME_CHECKS.files, findings, remedy);
 }
 

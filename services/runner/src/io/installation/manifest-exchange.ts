@@ -37,7 +37,7 @@ export class ManifestExchange {
     await Promise.all(offers);
   }
 
-  /** Returns the present manifest of a master, or undefined if no elector has it. `known`: those that need no transfer. */
+  /** Returns a master's present manifest, or undefined if no elector has it. `known`: those that need no transfer. */
   async fetch(
     host: string,
     service: string,
