@@ -205,8 +205,13 @@ here(
     t.regex((await witness().attempt('koi-admin promote b')).err, /it lacks \S+redmine\.conf/);
     await witness().type('koi-admin promote b --force');
     await desk.host('b').untilSucceeds('koi-admin local | grep -q 404 && sleep 3', 1_000);
+    await untilVerdict(t, 'b already differed from a when it took over');
+    t.regex(
+      (await desk.attempt('koi-setup copy-config --yes')).err,
+      /does not work on the master b.*404/,
+    );
     await witness().type('koi-admin promote a --wait');
-    await untilVerdict(t, '^BLOCKED.*status-master');
+    await untilVerdict(t, '^BLOCKED.*apache2 on b.*status-master');
     await desk.guests.shutDown('b');
     await desk.guests.switchOn('b');
     await witness().untilSucceeds(

@@ -16,7 +16,7 @@ function carryOut({ service, scope, earlier, master, hasChecks }: SurveyOrder): 
     const compared =
       master &&
       comparedChecks(service, own, {
-        host: master.host,
+        ...master,
         manifest: master.digest === survey.digest ? own : decodeManifest(master.manifest),
       });
     return { kind: 'surveyed', survey, own: ownChecks(own), compared };

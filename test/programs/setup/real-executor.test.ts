@@ -71,6 +71,7 @@ test.serial('answers, pipes and errors lack what a login prints', async (t) => {
   hosts(t);
   t.like(await ask(host, 'echo {}; echo no >&2; exit 3'), { code: 3, out: '{}\n', errors: 'no' });
   t.like(await SSH.pipe(shell("printf 'a\\000b'"), shell('cat')), { out: 'a\0b', errors: '' });
+  t.like(await SSH.pipe(shell('cat', { input: 'order' }), shell('cat')), { out: 'order' });
   t.like(await SSH.pipe(shell('exit 4'), shell('cat')), { code: 4 });
   t.like(await ask(hostNamed('closed'), 'true'), {
     code: 255,

@@ -80,7 +80,9 @@ export class TrackRecordKeeper {
       return v.parse(Stored, JSON.parse(readFileSync(this.#file, 'utf8')));
     } catch (error) {
       if (!hasCode(error, 'ENOENT'))
-        this.#log.warn(`${this.#file} cannot be read, so koi starts it anew: ${messageOf(error)}`);
+        this.#log.warn(
+          `this host's past is forgotten, because ${this.#file} is damaged: ${messageOf(error)}`,
+        );
       return undefined;
     }
   }

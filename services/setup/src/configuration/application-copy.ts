@@ -1,5 +1,7 @@
 // The part of `copy-config` for the paths that services name in `same`.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
+import { APPLICATION_CHECKS } from '@koi/lib/protocol/report';
 import { printAnswer } from '@koi/lib/terminal/answer';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { line, span } from '@koi/lib/terminal/page';
@@ -64,6 +66,30 @@ export async function compareApplications(
     );
   }
   return compared;
+}
+
+/** Throws if a master whose files would be copied does not serve its clients: these files may be the cause. */
+export function requireWorkingMasters(changed: readonly ComparedFiles[], cluster: Cluster): void {
+  for (const { master, service } of changed) {
+    const { services = [] } =
+      groupsIn(cluster)
+        .flatMap(({ runners }) => runners)
+        .find(
+          (one) => one.name === master.name && one.services.some(({ name }) => name === service),
+        ) ?? {};
+    for (const { name, checks } of services) {
+      const { text } =
+        checks.find(
+          (one) => one.name === APPLICATION_CHECKS.master && one.result === CheckResult.FAILED,
+        ) ?? {};
+      if (text === undefined) continue;
+      throw refused(
+        `${name} does not work on the master ${master.name}, so its files may be the wrong ones${text && `: ${text}`}`,
+        'repair it there, or promote the host with the right files, and type the command again',
+        'nothing was changed',
+      );
+    }
+  }
 }
 
 export function printComparison(

@@ -43,6 +43,7 @@ import {
   type ComparedFiles,
   compareApplications,
   printComparison,
+  requireWorkingMasters,
 } from './application-copy.ts';
 import {
   compareOn,
@@ -277,6 +278,7 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
 
     const changedServers = standbys.filter(({ findings }) => findings.differences.length > 0);
     const changedFiles = files.filter(({ changes }) => changes.length > 0);
+    requireWorkingMasters(changedFiles, cluster);
     const changed: readonly Place[] = [...changedServers, ...changedFiles];
     if (changed.length > 0 && !options.yes && !options.dryRun) {
       const risks = [

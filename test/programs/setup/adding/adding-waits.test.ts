@@ -24,3 +24,19 @@ test('the wait for READY ends early if no server listens on a virtual address', 
   t.deepEqual(after(1_000), { missing: 'b' });
   t.throws(() => after(20_000), { message: 'on b: no server listens' });
 });
+
+test('K6: the wait for READY ends if a standby lacks a file, but awaits its first comparison', (t) => {
+  const delayWith = (check: { readonly name: string; readonly untried?: boolean }) => {
+    const runners = [
+      {
+        name: 'b',
+        services: [{ name: 'web', checks: [{ ...check, result: CheckResult.FAILED }] }],
+      },
+    ];
+    const cluster = create(ClusterSchema, { leader: 'w', master: 'a', blocked: ['b'], runners });
+    const wait = { host: overSsh('w', 'w', 'root'), service: 'web', group: '', names: ['a', 'b'] };
+    return delayOf({ ...wait, kind: 'await-ready' }, cluster, 0);
+  };
+  t.is(delayWith({ name: 'same-files' }), undefined);
+  t.deepEqual(delayWith({ name: 'comparison', untried: true }), { missing: 'b' });
+});

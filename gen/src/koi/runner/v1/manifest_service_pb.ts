@@ -12,7 +12,7 @@ import type { Message } from "@bufbuild/protobuf";
  * Describes the file koi/runner/v1/manifest_service.proto.
  */
 export const file_koi_runner_v1_manifest_service: GenFile = /*@__PURE__*/
-  fileDesc("CiRrb2kvcnVubmVyL3YxL21hbmlmZXN0X3NlcnZpY2UucHJvdG8SDWtvaS5ydW5uZXIudjEiVgoTS2VlcE1hbmlmZXN0UmVxdWVzdBIMCgRob3N0GAEgASgJEg8KB3NlcnZpY2UYAiABKAkSDgoGZGlnZXN0GAMgASgJEhAKCG1hbmlmZXN0GAQgASgMIiQKFEtlZXBNYW5pZmVzdFJlc3BvbnNlEgwKBGtlcHQYASABKAgiSgoSR2V0TWFuaWZlc3RSZXF1ZXN0EgwKBGhvc3QYASABKAkSDwoHc2VydmljZRgCIAEoCRIVCg1rbm93bl9kaWdlc3RzGAMgAygJIjcKE0dldE1hbmlmZXN0UmVzcG9uc2USDgoGZGlnZXN0GAEgASgJEhAKCG1hbmlmZXN0GAIgASgMMsABCg9NYW5pZmVzdFNlcnZpY2USVwoMS2VlcE1hbmlmZXN0EiIua29pLnJ1bm5lci52MS5LZWVwTWFuaWZlc3RSZXF1ZXN0GiMua29pLnJ1bm5lci52MS5LZWVwTWFuaWZlc3RSZXNwb25zZRJUCgtHZXRNYW5pZmVzdBIhLmtvaS5ydW5uZXIudjEuR2V0TWFuaWZlc3RSZXF1ZXN0GiIua29pLnJ1bm5lci52MS5HZXRNYW5pZmVzdFJlc3BvbnNlYgZwcm90bzM");
+  fileDesc("CiRrb2kvcnVubmVyL3YxL21hbmlmZXN0X3NlcnZpY2UucHJvdG8SDWtvaS5ydW5uZXIudjEiawoTS2VlcE1hbmlmZXN0UmVxdWVzdBIMCgRob3N0GAEgASgJEg8KB3NlcnZpY2UYAiABKAkSDgoGZGlnZXN0GAMgASgJEhAKCG1hbmlmZXN0GAQgASgMEhMKC3VubGlrZV9ob3N0GAUgASgJIiQKFEtlZXBNYW5pZmVzdFJlc3BvbnNlEgwKBGtlcHQYASABKAgiSgoSR2V0TWFuaWZlc3RSZXF1ZXN0EgwKBGhvc3QYASABKAkSDwoHc2VydmljZRgCIAEoCRIVCg1rbm93bl9kaWdlc3RzGAMgAygJIkwKE0dldE1hbmlmZXN0UmVzcG9uc2USDgoGZGlnZXN0GAEgASgJEhAKCG1hbmlmZXN0GAIgASgMEhMKC3VubGlrZV9ob3N0GAMgASgJMsABCg9NYW5pZmVzdFNlcnZpY2USVwoMS2VlcE1hbmlmZXN0EiIua29pLnJ1bm5lci52MS5LZWVwTWFuaWZlc3RSZXF1ZXN0GiMua29pLnJ1bm5lci52MS5LZWVwTWFuaWZlc3RSZXNwb25zZRJUCgtHZXRNYW5pZmVzdBIhLmtvaS5ydW5uZXIudjEuR2V0TWFuaWZlc3RSZXF1ZXN0GiIua29pLnJ1bm5lci52MS5HZXRNYW5pZmVzdFJlc3BvbnNlYgZwcm90bzM");
 
 /**
  * Offers a manifest. The master first sends only its digest, and the manifest itself if the elector lacks it.
@@ -47,6 +47,13 @@ export type KeepManifestRequest = Message<"koi.runner.v1.KeepManifestRequest"> &
    * @generated from field: bytes manifest = 4;
    */
   manifest: Uint8Array;
+
+  /**
+   * The previous master, if this one differed from it when it took over, and has not changed since. Otherwise empty.
+   *
+   * @generated from field: string unlike_host = 5;
+   */
+  unlikeHost: string;
 };
 
 /**
@@ -131,6 +138,13 @@ export type GetManifestResponse = Message<"koi.runner.v1.GetManifestResponse"> &
    * @generated from field: bytes manifest = 2;
    */
   manifest: Uint8Array;
+
+  /**
+   * As the master has last sent it.
+   *
+   * @generated from field: string unlike_host = 3;
+   */
+  unlikeHost: string;
 };
 
 /**

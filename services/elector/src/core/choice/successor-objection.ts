@@ -1,6 +1,7 @@
 // M15: why a master that serves its clients should not hand them over to a runner. A failover asks none of this.
 import type { Report } from '@koi/lib/protocol/report';
-import { checksAgainst, describeFailedChecks } from './failed-checks.ts';
+import { isOfComparison } from '@koi/lib/protocol/service-health';
+import { checksAgainst, describeFailedChecks, failedChecks } from './failed-checks.ts';
 import { listenerFailureOf } from './listener-failure.ts';
 import type { RuleInput } from './rule-input.ts';
 import { missedServices } from './service-differences.ts';
@@ -20,8 +21,14 @@ export function objectionTo(runner: string, input: RuleInput): Objection | undef
   const { roster, charter } = input;
   const report = roster.get(runner)?.report;
   const master = roster.get(charter.master)?.report;
+  // K6: if the master's application does not answer, the standby that differs from it may be the right one.
+  const isMasterInDoubt = failedChecks(master ?? { services: [] }).some(
+    ({ prevents }) => prevents === 'serving',
+  );
   const failure = describeFailedChecks(runner, [
-    ...checksAgainst('serving', report),
+    ...checksAgainst('serving', report).filter(
+      (check) => !(isMasterInDoubt && isOfComparison(check)),
+    ),
     // Standbys get a new setting first. Only the switchover ends that difference.
     ...checksAgainst('some-clients', report).filter(
       ({ service }) => !awaitsRestart(service, master),

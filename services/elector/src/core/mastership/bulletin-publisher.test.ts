@@ -236,7 +236,15 @@ test("the values of many timers do not push out a database's", (t) => {
     text: '1',
   }));
   const inSync = [
-    { service: 'database', number: 1, members: ['r'], next: [], commits: 'available' as const },
+    {
+      service: 'database',
+      number: 1,
+      members: ['r'],
+      next: [],
+      commits: 'available',
+      needed: undefined,
+      end: undefined,
+    } as const,
   ];
   const driver = led({ values: [database], inSync });
   attachAll(driver, ['r']);

@@ -7,7 +7,13 @@ const NONE = new Uint8Array();
 const FROM_A = {
   caller: { trust: 'certificates', identities: [{ role: 'runner', name: 'a' }], address: '' },
 } as unknown as CallContext;
-const OFFER = { host: 'a', service: 'web', digest: '1'.repeat(64), manifest: new Uint8Array([1]) };
+const OFFER = {
+  host: 'a',
+  service: 'web',
+  digest: '1'.repeat(64),
+  manifest: new Uint8Array([1]),
+  unlikeHost: 'b',
+};
 const QUESTION = { host: 'a', service: 'web', knownDigests: [] };
 
 test('K6: a manifest travels once, and is served only while its master confirms it', async (t) => {
@@ -18,9 +24,14 @@ test('K6: a manifest travels once, and is served only while its master confirms 
   now = 25_000;
   t.deepEqual(await keepManifest({ ...OFFER, manifest: NONE }, FROM_A), { kept: true });
   now = 50_000;
-  t.deepEqual(await getManifest(QUESTION), { digest: OFFER.digest, manifest: OFFER.manifest });
+  t.deepEqual(await getManifest(QUESTION), {
+    digest: OFFER.digest,
+    manifest: OFFER.manifest,
+    unlikeHost: 'b',
+  });
   t.deepEqual(await getManifest({ ...QUESTION, knownDigests: [OFFER.digest] }), {
     digest: OFFER.digest,
+    unlikeHost: 'b',
   });
   t.deepEqual(await getManifest({ ...QUESTION, host: 'b' }), {});
   now = 60_000;
@@ -37,5 +48,5 @@ test('K6: a runner stores only under its own name, and the oldest manifest makes
       FROM_A,
     );
   t.deepEqual(await getManifest(QUESTION), {});
-  t.is((await getManifest({ ...QUESTION, service: 's16' })).digest, OFFER.digest);
+  t.like(await getManifest({ ...QUESTION, service: 's16' }), { digest: OFFER.digest });
 });

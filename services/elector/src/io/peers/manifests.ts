@@ -19,6 +19,7 @@ const digestCodec = w.checked((text) => /^[\da-f]{64}$/.test(text), 'is no SHA-2
 interface KeptManifest {
   readonly digest: string;
   readonly manifest: Uint8Array;
+  readonly unlikeHost: string;
   readonly confirmedAt: Instant;
 }
 
@@ -46,18 +47,20 @@ export function createManifests(clock: Pick<Clock, 'now'>) {
       const key = keyOf(request);
       requireName(caller, 'runner', request.host);
       const digest = digestCodec.fromWire(request.digest, 'digest');
+      const unlikeHost = request.unlikeHost && w.name.fromWire(request.unlikeHost, 'unlike_host');
       const stored = kept.get(key);
       kept.delete(key);
       const manifest = stored?.digest === digest ? stored.manifest : request.manifest.slice();
-      if (manifest.length > 0) kept.set(key, { digest, manifest, confirmedAt: clock.now() });
+      if (manifest.length > 0)
+        kept.set(key, { digest, manifest, unlikeHost, confirmedAt: clock.now() });
       makeRoom();
       return { kept: kept.has(key) };
     },
     async getManifest(request: Fields<GetManifestRequest>) {
       const found = kept.get(keyOf(request));
       if (found === undefined || !isRecent(found)) return {};
-      const { digest, manifest } = found;
-      return request.knownDigests.includes(digest) ? { digest } : { digest, manifest };
+      const { digest, manifest, unlikeHost } = found;
+      return { digest, unlikeHost, ...(!request.knownDigests.includes(digest) && { manifest }) };
     },
   };
 }

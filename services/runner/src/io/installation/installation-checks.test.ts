@@ -128,3 +128,12 @@ test('K6: without the master, a host still knows what it lacks altogether', (t) 
   );
   t.regex(checks[1]?.text ?? '', /it lacks \/etc\/shop, \/opt\/shop\/current/);
 });
+
+test('K6: koi does not advise to copy the files of a master that took over with a difference', (t) => {
+  const model = { host: 'b', manifest: manifestOf({}), unlikeHost: 'a' };
+  const [, check] = comparedChecks('web', manifestOf(MASTER), model);
+  t.regex(
+    check?.text ?? '',
+    /b already differed from a when it took over.*Make the host with the right files master/,
+  );
+});

@@ -16,6 +16,8 @@ const NAMES_SHOWN = 3;
 export interface Model {
   readonly host: string;
   readonly manifest: Manifest;
+  /** The previous master, if this one may have taken over with the wrong files. */
+  readonly unlikeHost?: string;
 }
 
 interface Finding {
@@ -103,7 +105,25 @@ function isMissed({ kind, entry, isOfOtherVersion }: FileDifference): boolean {
   return kind === 'lacking' && entry.kind !== 'directory' && !isOfOtherVersion;
 }
 
-function fileCheck(service: string, own: Manifest, { host, manifest }: Model): Check {
+function remedyForFiles(
+  service: string,
+  all: readonly FileDifference[],
+  { host, unlikeHost }: Model,
+): string {
+  const files = all.filter(({ entry }) => entry.kind !== 'directory');
+  if (files.length > 0 && files.every(({ isOfOtherVersion }) => isOfOtherVersion))
+    return 'The hosts have different versions of the application: install the same on both';
+  const copy = `\`koi-setup copy-config ${service}\``;
+  if (!unlikeHost)
+    return `Run ${copy} to copy the master's files, or list intended differences in runner.differs`;
+  return (
+    `${host} already differed from ${unlikeHost} when it took over, so its own files may be the wrong ones. ` +
+    `Make the host with the right files master, with --force if necessary, and then run ${copy}`
+  );
+}
+
+function fileCheck(service: string, own: Manifest, model: Model): Check {
+  const { host, manifest } = model;
   const all = fileDifferences(own, manifest);
   const paths = (list: readonly FileDifference[]) => list.map(({ entry }) => shownPath(entry.path));
   const ofKind = (kind: FileDifference['kind']) => all.filter((one) => one.kind === kind);
@@ -126,13 +146,7 @@ function fileCheck(service: string, own: Manifest, { host, manifest }: Model): C
     ),
     ...about(paths(extra), false, (list) => `it has ${list}, which the master ${host} lacks`),
   ];
-  const files = all.filter(({ entry }) => entry.kind !== 'directory');
-  const remedy =
-    files.length > 0 && files.every(({ isOfOtherVersion }) => isOfOtherVersion)
-      ? 'The hosts have different versions of the application: install the same on both'
-      : `Run \`koi-setup copy-config ${service}\` to copy the master's files, ` +
-        'or list intended differences in runner.differs';
-  return checkOf(SAME_CHECKS.files, findings, remedy);
+  return checkOf(SAME_CHECKS.files, findings, remedyForFiles(service, all, model));
 }
 
 function isNamed({ scope }: Manifest, { name }: Check): boolean {

@@ -19,6 +19,8 @@ interface WatchedService {
   /** The last manifest of a master, and the one to which the findings belong. */
   master?: MasterManifest | undefined;
   comparedWith?: MasterManifest | undefined;
+  /** On a master: the previous one, from which it differed when it took over, and its own digest at that time. */
+  unlike?: { readonly host: string; readonly digest: string | undefined } | undefined;
   /** What the core was last told. */
   told?: ComparisonChecks | undefined;
 }
@@ -156,13 +158,18 @@ export class InstallationWatch {
     const { host, exchange, clock } = this.#options;
     for (const service of this.#services) {
       const { name, survey, master } = service;
-      if (isMaster && survey !== undefined) await exchange.offer(host, name, survey);
+      if (isMaster && survey !== undefined) {
+        const { digest, manifest } = survey;
+        const unlikeHost = service.unlike?.digest === digest ? service.unlike.host : '';
+        await exchange.offer(name, { host, digest, manifest, unlikeHost });
+      }
       if (model === undefined) continue;
       const known = [survey, master].filter((one) => one !== undefined);
       const fetched = await exchange.fetch(model, name, known);
       if (fetched === undefined || this.#rounds.model !== model) continue;
       service.findings = { ...service.findings, fetchedAt: clock.now() };
-      if (fetched.host === master?.host && fetched.digest === master.digest) continue;
+      const keys = ['host', 'digest', 'unlikeHost'] as const;
+      if (keys.every((key) => fetched[key] === master?.[key])) continue;
       service.master = fetched;
       this.#rounds.surveyNow();
     }
@@ -177,9 +184,16 @@ export class InstallationWatch {
   }
 }
 
-/** A master is compared with nobody. When it is a standby again, it awaits a new comparison. */
+/**
+ * A master is compared with nobody, and awaits a new comparison when it is a standby again. It notes whether it has
+ * taken over with other files, since nobody should then copy them without a thought.
+ */
 function forgetMaster(service: WatchedService): void {
+  const { findings, comparedWith, survey } = service;
   service.master = undefined;
-  if (service.findings.compared !== undefined)
-    service.findings = { ...service.findings, compared: undefined };
+  if (findings.compared === undefined) return;
+  const differs = findings.compared.some(({ result }) => result !== 'passed');
+  service.unlike =
+    differs && comparedWith ? { host: comparedWith.host, digest: survey?.digest } : undefined;
+  service.findings = { ...findings, compared: undefined };
 }

@@ -21,12 +21,12 @@ export class ManifestExchange {
   }
 
   /** Gives this host's manifest to each elector that lacks it, and confirms it to the others. */
-  async offer(host: string, service: string, { digest, manifest }: Manifest): Promise<void> {
+  async offer(service: string, { manifest, ...about }: MasterManifest): Promise<void> {
     const offers = this.#reached().map((connection) =>
       connection
         .call(CALL_MAX, async (client, signal) => {
-          const { kept } = await client.keepManifest({ host, service, digest }, { signal });
-          if (!kept) await client.keepManifest({ host, service, digest, manifest }, { signal });
+          const { kept } = await client.keepManifest({ ...about, service }, { signal });
+          if (!kept) await client.keepManifest({ ...about, service, manifest }, { signal });
         })
         .catch((error) =>
           this.#onError(
@@ -54,7 +54,7 @@ export class ManifestExchange {
         );
       if (!answer?.digest) continue;
       const { digest, manifest } = known.find((one) => one.digest === answer.digest) ?? answer;
-      return { host, digest, manifest };
+      return { host, digest, manifest, unlikeHost: answer.unlikeHost };
     }
     return undefined;
   }

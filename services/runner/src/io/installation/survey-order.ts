@@ -8,6 +8,8 @@ export interface MasterManifest {
   readonly host: string;
   readonly digest: string;
   readonly manifest: Uint8Array;
+  /** The previous master, if this one differed from it when it took over, and has not changed since. Otherwise ''. */
+  readonly unlikeHost: string;
 }
 
 export interface SurveyOrder {
