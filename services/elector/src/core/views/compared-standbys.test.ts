@@ -50,7 +50,8 @@ test('K6: another difference is a warning next to READY', (t) => {
 });
 
 test("K6: a difference does not count against a standby while the master's application fails", (t) => {
-  const { cluster, isSwitchoverTaken } = clusterWith(LACKS, NOT_FOUND);
+  const { cluster, runners, isSwitchoverTaken } = clusterWith(LACKS, NOT_FOUND);
+  cluster.run(50, { r: runners.r });
   t.like(cluster.driver.assigned('r')?.bulletin?.members.at(-1), {
     name: 's',
     healthyStandby: true,
