@@ -70,6 +70,12 @@ export function fileDifferences(own: Manifest, master: Manifest): readonly FileD
   ];
 }
 
+/** Returns the links that lead nowhere on a host, although they lead somewhere on the master. */
+export function danglingLinks(own: Manifest, master: Manifest): readonly string[] {
+  const working = new Set(master.entries.filter((one) => !one.dangles).map(({ path }) => path));
+  return own.entries.filter((one) => one.dangles && working.has(one.path)).map(({ path }) => path);
+}
+
 function kindOfDifference(own: Entry | undefined, wanted: Entry) {
   if (own === undefined) return 'lacking';
   if (own.kind !== wanted.kind || own.content !== wanted.content) return 'content';

@@ -22,7 +22,7 @@ export const InstallationRequest = v.variant('kind', [
 
 export type InstallationRequest = v.InferOutput<typeof InstallationRequest>;
 
-/** The services of a host that have the key `same`. */
+/** The services of a host that have the key `same`. Each scope includes the packages that supply its files. */
 export const Scopes = listOf(v.object({ service: v.string(), scope: Scope }));
 
 export type Scopes = v.InferOutput<typeof Scopes>;

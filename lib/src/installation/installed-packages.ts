@@ -1,6 +1,6 @@
 // Asks dpkg or rpm about the packages of this host. It changes nothing, and takes no lock.
 import { spawnSync } from 'node:child_process';
-import { readFileSync, statSync } from 'node:fs';
+import { existsSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Package } from './manifest.ts';
 
@@ -11,6 +11,12 @@ const ABSENT = ['not-installed', 'config-files'];
 const WORKING = ['installed', 'triggers-awaited', 'triggers-pending'];
 
 const RPM_LOCKS = ['/var/lib/rpm/.rpm.lock', '/usr/lib/sysimage/rpm/.rpm.lock'];
+
+const RPM_DATABASES = ['/var/lib/rpm', '/usr/lib/sysimage/rpm'].flatMap((directory) =>
+  ['rpmdb.sqlite', 'rpmdb.sqlite-wal', 'Packages', 'Packages.db'].map((one) =>
+    join(directory, one),
+  ),
+);
 
 function dpkgDirectory(): string {
   return process.env['DPKG_ADMINDIR'] ?? '/var/lib/dpkg';
@@ -105,4 +111,23 @@ export function filesOfPackages(names: readonly string[]): ReadonlyMap<string, r
     }
   }
   return files;
+}
+
+/** Returns a text that changes with the package database. Empty: this host has none. */
+export function packageDatabaseStamp(): string {
+  const files = packageManager() === 'dpkg' ? [join(dpkgDirectory(), 'status')] : RPM_DATABASES;
+  return files
+    .map((file) => statSync(file, { throwIfNoEntry: false }))
+    .flatMap((stats) => (stats?.size ? `${stats.ino} ${stats.size} ${stats.mtimeMs}` : []))
+    .join();
+}
+
+/** Returns the configuration files that Debian's packages have installed through ucf, as PHP's modules do. */
+export function filesOfUcf(): readonly (readonly [name: string, paths: readonly string[]])[] {
+  const registry = join(dpkgDirectory(), '../ucf/registry');
+  const text = existsSync(registry) ? readFileSync(registry, 'latin1') : '';
+  return [...text.matchAll(/^([^\s:]+)\S*[ \t]+(\/.*)$/gm)].map(([, name = '', path = '']) => [
+    name,
+    [path],
+  ]);
 }

@@ -30,11 +30,16 @@ export const Entry = v.object({
   access: v.string(),
   /** The package in the scope that has installed it. Absent: none. */
   package: v.optional(v.string()),
+  /** The package that owns a link's target, or this file in /etc. It counts as named. */
+  supplier: v.optional(v.string()),
+  /** Set for a link that leads nowhere. */
+  dangles: v.optional(v.literal(true)),
 });
 
 export type Entry = v.InferOutput<typeof Entry>;
 
 const Manifest = v.object({
+  /** Its packages include the suppliers of the entries. */
   scope: Scope,
   /** The packages of the scope that the host has. */
   packages: v.array(Package),

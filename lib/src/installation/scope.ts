@@ -10,7 +10,13 @@ import { Names } from '../services/host-inventory.ts';
 import type { ScriptSettings } from '../services/service-description.ts';
 
 /** Its paths have one character for each byte, like those of a manifest. */
-export const Scope = v.object({ packages: Names, paths: Names, skipped: Names });
+export const Scope = v.object({
+  packages: Names,
+  paths: Names,
+  skipped: Names,
+  /** The packages in `runner.differs`. They do not count even if they own a compared file. */
+  skippedPackages: v.optional(Names),
+});
 
 export type Scope = v.InferOutput<typeof Scope>;
 
@@ -55,10 +61,12 @@ export function withoutDifferences(
     return { packages: [], paths: [], skipped: [] };
   const skipped = [...scope.skipped, ...pathsIn(differs).map(tidyPath).map(rawOf)];
   const paths = scope.paths.filter((path) => !skipped.some((one) => isWithin(path, one)));
+  const skippedPackages = [...(scope.skippedPackages ?? []), ...packagesIn(differs)];
   return {
     packages: scope.packages.filter((name) => !packagesIn(differs).includes(name)),
     paths,
     skipped: skipped.filter((one) => paths.some((path) => isWithin(one, path))),
+    ...(skippedPackages.length > 0 && { skippedPackages }),
   };
 }
 

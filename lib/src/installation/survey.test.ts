@@ -117,6 +117,7 @@ test('K6: a scope leaves out intended differences and copied directories', (t) =
       packages: ['a'],
       paths: ['/etc/a'],
       skipped: ['/etc/a/own'],
+      skippedPackages: ['b'],
     },
   );
   for (const entry of ['web', 'web.same'])
@@ -166,6 +167,33 @@ withDpkg('K6: dpkg tells installed, unfinished and removed packages apart', asyn
   t.teardown(() => void holder.stdin.end());
   await once(holder.stdout, 'data');
   t.deepEqual(states()[1], ['half', '1:2.0-1', 'changing']);
+});
+
+withDpkg("K6: the package of a link's target counts as named, and is looked up once", (t) => {
+  const { top, type, scope } = tree(
+    t,
+    String.raw`mkdir -p dpkg/{info,updates} app share; touch share/{module,other}
+    ln -s ../share/module ../share ../missing /run/koi-no-socket app
+    for name in module other; do
+      printf "Package: $name\nStatus: install ok installed\nMaintainer: m\nArchitecture: all\nVersion: 1\nDescription: d\n\n"
+      printf "$PWD/share\n$PWD/share/$name\n" >dpkg/info/$name.list
+    done >dpkg/status`,
+  );
+  withVariables(t, { DPKG_ADMINDIR: join(top, 'dpkg') });
+  const namesIn = ({ manifest }: { manifest: Uint8Array }) =>
+    decodeManifest(manifest).packages.map(({ name }) => name);
+  const first = surveyInstallation(scope('app'));
+  t.deepEqual(namesIn(first), ['module']);
+  t.deepEqual(
+    decodeManifest(first.manifest).entries.flatMap((one) => (one.dangles ? one.content : [])),
+    ['../missing'],
+  );
+  const same = { packages: [], paths: [join(top, 'app')] };
+  t.deepEqual(namesIn(surveyInstallation(scopeOf('web', same, ['package:module'], []))), []);
+  type('cd dpkg/info; mv module.list other.list');
+  t.deepEqual(namesIn(surveyInstallation(scope('app'), first)), ['module']);
+  type('echo >>dpkg/status');
+  t.deepEqual(namesIn(surveyInstallation(scope('app'), first)), ['other']);
 });
 
 withRpm('K6: rpm tells installed and doubled packages apart', (t) => {

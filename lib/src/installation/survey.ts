@@ -4,7 +4,7 @@ import { createHash, hash } from 'node:crypto';
 import { closeSync, constants, fstatSync, openSync, readlinkSync, readSync } from 'node:fs';
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { Duration } from '../base/time.ts';
-import { filesOfPackages, installedPackages } from './installed-packages.ts';
+import { filesOfPackages } from './installed-packages.ts';
 import {
   digestOfManifest,
   type Entry,
@@ -13,6 +13,7 @@ import {
   type Manifest,
 } from './manifest.ts';
 import type { Scope } from './scope.ts';
+import { findSuppliers, type Suppliers, supplierOf, widenScope } from './suppliers.ts';
 import { type FoundFile, systemPath, TooLargeError, unlessGone, walkTree } from './tree-walk.ts';
 
 /** A file's times are coarse. If it has changed this recently, it may change again without a trace in them. */
@@ -28,6 +29,7 @@ export interface Survey {
   readonly stamp: string;
   /** The digests of the files by their status, encoded. */
   readonly known: Uint8Array;
+  readonly suppliers: Suppliers;
 }
 
 /** Returns a text that changes with a file. Nobody can set the time of its last change back. */
@@ -106,13 +108,14 @@ function ownersOfFiles(packages: Manifest['packages']): ReadonlyMap<string, stri
  * Surveys this host. Returns `earlier` itself if nothing has changed since. Throws a `TooLargeError`, or why a file or
  * the packages cannot be read.
  */
-export function surveyInstallation(scope: Scope, earlier?: Survey): Survey {
+export function surveyInstallation(named: Scope, earlier?: Survey): Survey {
   const begunAt = Date.now();
   const isSettled = ({ stats }: FoundFile) => Math.abs(stats.ctimeMs - begunAt) > SETTLES_AFTER;
-  const packages = [...installedPackages(scope.packages)];
-  const { files, targets } = walkTree(scope);
-  const statuses = files.map((file) => `${file.place} ${statusOf(file)}`).join('\0');
-  const stamp = hash('sha256', JSON.stringify([scope, packages]) + statuses);
+  const { files, targets } = walkTree(named);
+  const suppliers = findSuppliers(files, earlier?.suppliers);
+  const { scope, packages } = widenScope(named, suppliers);
+  const statuses = files.map((file) => `${file.place} ${statusOf(file)} ${file.target}`).join('\0');
+  const stamp = hash('sha256', JSON.stringify([scope, packages, suppliers.stamp]) + statuses);
   if (stamp === earlier?.stamp) return earlier;
 
   const known = new Map<string, string>(
@@ -129,7 +132,18 @@ export function surveyInstallation(scope: Scope, earlier?: Survey): Survey {
     // Installation scripts keep their notes in hidden files, such as /etc/redmine/.instances.
     const owner =
       owners.get(path) ?? owners.get(place) ?? owners.get(path.replace(/\/\.[^/]+$/, ''));
-    return [{ path, kind, content, access: accessOf(file), ...(owner && { package: owner }) }];
+    const supplier = supplierOf(file, suppliers);
+    return [
+      {
+        path,
+        kind,
+        content,
+        access: accessOf(file),
+        ...(owner && { package: owner }),
+        ...(supplier && scope.packages.includes(supplier) && { supplier }),
+        ...(file.target === '' && { dangles: true as const }),
+      },
+    ];
   });
   const manifest = encodeManifest({ scope, packages, targets, entries });
   if (manifest.length > MANIFEST_BYTES_MAX)
@@ -139,5 +153,6 @@ export function surveyInstallation(scope: Scope, earlier?: Survey): Survey {
     digest: digestOfManifest(manifest),
     stamp: files.every(isSettled) ? stamp : '',
     known: deflateSync(JSON.stringify(settled), { level: 1 }),
+    suppliers,
   };
 }

@@ -1,6 +1,7 @@
 // Lists the files in a scope with their status, without reading them. Only a path that the scope names may be a link
 // that is followed, such as /opt/shop/current.
-import { lstatSync, readdirSync, realpathSync, type Stats } from 'node:fs';
+import { lstatSync, readdirSync, readlinkSync, realpathSync, type Stats } from 'node:fs';
+import { dirname, resolve } from 'node:path';
 import { hasCode } from '../base/caught-error.ts';
 import { bytesOf } from '../base/raw-path.ts';
 import { BYTES_MAX, FILES_MAX, shownPath } from './manifest.ts';
@@ -11,6 +12,8 @@ export interface FoundFile {
   readonly path: string;
   readonly place: string;
   readonly stats: Stats;
+  /** Where a link ends. Empty: it leads nowhere. Undefined: it is no link, or leads into /run. */
+  readonly target?: string | undefined;
 }
 
 export interface Tree {
@@ -46,6 +49,17 @@ export function systemPath(raw: string): string | Buffer {
   return /[\x80-\xff]/.test(raw) ? bytesOf(raw) : raw;
 }
 
+function targetOfLink(place: string): string | undefined {
+  try {
+    const next = resolve(dirname(place), readlinkSync(systemPath(place), 'latin1'));
+    // A socket there exists only while the application runs, so a standby lacks it.
+    if (/^(\/var)?\/run\//.test(next)) return undefined;
+    return realpathSync.native(systemPath(place), 'latin1');
+  } catch {
+    return '';
+  }
+}
+
 /** Throws a `TooLargeError`, or the system's error if a directory cannot be read. */
 export function walkTree({ paths, skipped }: Scope): Tree {
   const files: FoundFile[] = [];
@@ -60,7 +74,12 @@ export function walkTree({ paths, skipped }: Scope): Tree {
     const stats = unlessGone(() => lstatSync(systemPath(place)));
     if (stats === undefined || !(stats.isFile() || stats.isDirectory() || stats.isSymbolicLink()))
       return;
-    files.push({ path, place, stats });
+    files.push({
+      path,
+      place,
+      stats,
+      target: stats.isSymbolicLink() ? targetOfLink(place) : undefined,
+    });
     size.files += 1;
     size.bytes += stats.size;
     if (stats.isFile()) bytes += stats.size;

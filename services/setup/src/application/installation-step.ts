@@ -16,7 +16,9 @@ import {
   scopeOf,
   withoutDifferences,
 } from '@koi/lib/installation/scope';
+import { scopeWithSuppliers } from '@koi/lib/installation/suppliers';
 import { surveyInstallation } from '@koi/lib/installation/survey';
+import { TooLargeError } from '@koi/lib/installation/tree-walk';
 import { agentFoldersOf } from '@koi/lib/settings/agent-folders';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
@@ -27,6 +29,16 @@ import { serviceEntries } from '../own-host/service-entries.ts';
 import { packageSetsHere } from './package-closure.ts';
 import { packParcel } from './parcel-packing.ts';
 import { takeParcel } from './parcel-taking.ts';
+
+/** A tree that is too large must not hide the other services. Its survey refuses it later. */
+function widened(scope: Scope): Scope {
+  try {
+    return scopeWithSuppliers(scope);
+  } catch (error) {
+    if (error instanceof TooLargeError) return scope;
+    throw error;
+  }
+}
 
 /** Throws for a mistake in any service's file: that service may copy a directory which must be left alone. */
 async function scopesHere({ runner: { servicesDirectory, differs } }: Config): Promise<Scopes> {
@@ -44,7 +56,9 @@ async function scopesHere({ runner: { servicesDirectory, differs } }: Config): P
   );
   const copied = services.flatMap(({ settings }) => copiedDirectoriesOf(settings));
   return services.flatMap(({ name, settings: { same } }) =>
-    same === undefined ? [] : { service: name, scope: scopeOf(name, same, differs, copied) },
+    same === undefined
+      ? []
+      : { service: name, scope: widened(scopeOf(name, same, differs, copied)) },
   );
 }
 

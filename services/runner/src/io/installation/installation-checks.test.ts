@@ -1,5 +1,6 @@
 // Tests which differences between a standby and the master fail, which warn, and what the checks say.
 import { type ManifestSketch, manifestOf } from '@koi/lib/installation/manifest.fixture';
+import { withSuppliersOf } from '@koi/lib/installation/suppliers';
 import test from 'ava';
 import { comparedChecks, ownChecks } from './installation-checks.ts';
 
@@ -54,6 +55,18 @@ const CASES: readonly (readonly [string, ManifestSketch, RegExp, ManifestSketch?
     'a file has another owner',
     { files: { [SITE]: { content: 'digest-1', access: '600:root:root' } } },
     /^same-files warning: the owner or mode/,
+  ],
+  [
+    'a link leads nowhere',
+    { files: { [SITE]: { kind: 'link', dangles: true } } },
+    /^same-files failed!: the link \S+shop.conf leads nowhere(?!.*copy-config)/,
+    { files: { [SITE]: { kind: 'link' } } },
+  ],
+  [
+    'a link leads nowhere on both hosts',
+    { files: { [SITE]: { kind: 'link', dangles: true } } },
+    /^$/,
+    { files: { [SITE]: { kind: 'link', dangles: true } } },
   ],
   ['the master lacks a file', {}, /^same-files warning: it has \S+shop.conf, which/, {}],
   [
@@ -136,4 +149,21 @@ test('K6: koi does not advise to copy the files of a master that took over with 
     check?.text ?? '',
     /b already differed from a when it took over.*Make the host with the right files master/,
   );
+});
+
+test("K6: a standby needs the packages that supply the master's files", (t) => {
+  const manifest = manifestOf({
+    packages: ['shop', 'module'],
+    installed: ['shop 1', 'module 2'],
+    files: { [SITE]: { supplier: 'module' } },
+  });
+  const textFor = (own: typeof manifest, installed: typeof manifest.packages = []) => {
+    const widened = withSuppliersOf(manifest, own, () => installed);
+    return comparedChecks('web', widened, { host: 'a', manifest })[0]?.text ?? '';
+  };
+  const own = manifestOf({});
+  t.regex(textFor(own), /^it lacks the package module 2, .*Install/);
+  t.is(textFor(own, manifest.packages.slice(1)), '');
+  t.is(textFor(manifestOf({ skipped: [SITE] })), '');
+  t.is(textFor({ ...own, scope: { ...own.scope, skippedPackages: ['module'] } }), '');
 });

@@ -2,6 +2,7 @@
 // predicts a failed takeover, and fails. Anything else is normal during an upgrade, and only warns.
 import { entryForPackage } from '@koi/lib/config/intended-differences';
 import {
+  danglingLinks,
   type FileDifference,
   fileDifferences,
   type PackageDifference,
@@ -110,6 +111,8 @@ function remedyForFiles(
   all: readonly FileDifference[],
   { host, unlikeHost }: Model,
 ): string {
+  if (all.length === 0)
+    return "Create the link's target or install its package, or list the link in runner.differs if this is intended";
   const files = all.filter(({ entry }) => entry.kind !== 'directory');
   if (files.length > 0 && files.every(({ isOfOtherVersion }) => isOfOtherVersion))
     return 'The hosts have different versions of the application: install the same on both';
@@ -134,6 +137,11 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
     ...(missed.length > 0
       ? about(paths(missed), true, lacks)
       : about(paths(ofKind('lacking')), false, lacks)),
+    ...about(
+      danglingLinks(own, manifest).map(shownPath),
+      true,
+      (list) => `the link ${list} leads nowhere, although its target exists on the master ${host}`,
+    ),
     ...about(
       paths(ofKind('content')),
       false,

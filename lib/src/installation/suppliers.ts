@@ -1,0 +1,96 @@
+// Finds the suppliers of a scope: the packages that own a compared file in /etc, or the target of a compared link. They
+// count as named, since a module's configuration without the module keeps a server from starting.
+import { hash } from 'node:crypto';
+import { isWithin } from '../services/file-directories.ts';
+import {
+  filesOfPackages,
+  filesOfUcf,
+  installedPackages,
+  packageDatabaseStamp,
+} from './installed-packages.ts';
+import type { Manifest } from './manifest.ts';
+import { isInScope, type Scope } from './scope.ts';
+import { type FoundFile, walkTree } from './tree-walk.ts';
+
+export interface Suppliers {
+  /** Changes with the package database, and with the list of places. */
+  readonly stamp: string;
+  /** The package of each place that exactly one package owns. */
+  readonly byPlace: ReadonlyMap<string, string>;
+}
+
+/** Returns the places whose owner supplies a file, the most telling one first. */
+function placesOf({ place, stats, target }: FoundFile): readonly string[] {
+  const isConfiguration = !stats.isDirectory() && isWithin(place, '/etc');
+  return [...(target ? [target] : []), ...(isConfiguration ? [place] : [])];
+}
+
+function ownersOf(places: ReadonlySet<string>): ReadonlyMap<string, string> {
+  const owners = new Map<string, string>();
+  const shared = new Set<string>();
+  for (const [name, paths] of [...filesOfPackages([]), ...filesOfUcf()])
+    for (const path of paths) {
+      // A package may list in /lib what is in /usr/lib.
+      const place = /^\/(s?bin|lib)/.test(path) && !places.has(path) ? `/usr${path}` : path;
+      if (!places.has(place)) continue;
+      if ((owners.get(place) ?? name) !== name) shared.add(place);
+      owners.set(place, name);
+    }
+  return new Map([...owners].filter(([place]) => !shared.has(place)));
+}
+
+/** Returns `earlier` if it still applies, because reading the lists of all packages is slow. */
+export function findSuppliers(files: readonly FoundFile[], earlier?: Suppliers): Suppliers {
+  const places = new Set(files.flatMap(placesOf));
+  const database = packageDatabaseStamp();
+  const stamp = hash('sha256', [database, ...places].join('\0'));
+  if (stamp === earlier?.stamp) return earlier;
+  return { stamp, byPlace: places.size === 0 || database === '' ? new Map() : ownersOf(places) };
+}
+
+export function supplierOf(file: FoundFile, { byPlace }: Suppliers): string | undefined {
+  return placesOf(file)
+    .map((place) => byPlace.get(place))
+    .find(Boolean);
+}
+
+/** Returns those of the names that a scope neither has nor leaves out. */
+function newTo({ packages, skippedPackages = [] }: Scope, names: Iterable<string>) {
+  return [...new Set(names)]
+    .filter((name) => !packages.includes(name) && !skippedPackages.includes(name))
+    .sort();
+}
+
+/** Returns the scope with its installed suppliers, and those of all its packages that this host has. */
+export function widenScope(scope: Scope, { byPlace }: Suppliers) {
+  const packages = [...installedPackages([...scope.packages, ...newTo(scope, byPlace.values())])];
+  const added = newTo(
+    scope,
+    packages.map(({ name }) => name),
+  );
+  return { scope: { ...scope, packages: [...scope.packages, ...added] }, packages };
+}
+
+/** Returns the scope with this host's suppliers. Throws like `walkTree`. */
+export function scopeWithSuppliers(scope: Scope): Scope {
+  return widenScope(scope, findSuppliers(walkTree(scope).files)).scope;
+}
+
+/** Adds the master's suppliers to a standby's manifest. Its own survey misses those whose files it lacks. */
+export function withSuppliersOf(
+  master: Manifest,
+  own: Manifest,
+  lookUp = installedPackages,
+): Manifest {
+  const names = newTo(
+    own.scope,
+    master.entries.flatMap(({ path, supplier }) =>
+      supplier !== undefined && isInScope(path, own.scope) ? supplier : [],
+    ),
+  );
+  return {
+    ...own,
+    scope: { ...own.scope, packages: [...own.scope.packages, ...names] },
+    packages: [...own.packages, ...lookUp(names)],
+  };
+}
