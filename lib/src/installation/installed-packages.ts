@@ -18,7 +18,7 @@ const RPM_DATABASES = ['/var/lib/rpm', '/usr/lib/sysimage/rpm'].flatMap((directo
   ),
 );
 
-function dpkgDirectory(): string {
+export function dpkgDirectory(): string {
   return process.env['DPKG_ADMINDIR'] ?? '/var/lib/dpkg';
 }
 

@@ -1,12 +1,17 @@
 // Collects on this host what the proposal for a new service's key `same` is made from.
 import { statSync } from 'node:fs';
 import type { SameSetting } from '@koi/lib/base/service-action';
-import { filesOfPackages, packageManager } from '@koi/lib/installation/installed-packages';
+import {
+  filesOfPackages,
+  packageManager,
+  queryPackages,
+} from '@koi/lib/installation/installed-packages';
 import { unlessGone } from '@koi/lib/installation/tree-walk';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { listIn } from '@koi/lib/services/host-inventory';
 import { findProgram, tryProgram } from '../own-host/local-programs.ts';
+import { loginNamesHere } from './database-logins.ts';
 import { proposeSame } from './same-proposal.ts';
 
 /** Returns the file from which systemd has a unit, or from which it has generated it, such as an init script. */
@@ -21,6 +26,12 @@ function kindOf(path: string) {
   return stats && (stats.isDirectory() ? 'directory' : 'file');
 }
 
+function loginNamesOf(name: string): readonly string[] {
+  if (packageManager() !== 'dpkg') return [];
+  const [source = ''] = queryPackages(`\${source:Package}\n`, [name]).split('\n');
+  return loginNamesHere({ name, source });
+}
+
 /** Returns what this host proposes for a new service. Only units and copied directories lead to a proposal. */
 export function proposalHere({ agent, settings }: InventoryQuestion): SameSetting {
   const units = {
@@ -32,5 +43,5 @@ export function proposalHere({ agent, settings }: InventoryQuestion): SameSettin
   if (!hasManager || (units === undefined && directories.length === 0))
     return { packages: [], paths: [] };
   const unitFiles = (units ?? []).map(fileOfUnit).filter(Boolean);
-  return proposeSame({ files: filesOfPackages([]), unitFiles, directories, kindOf });
+  return proposeSame({ files: filesOfPackages([]), unitFiles, directories, kindOf, loginNamesOf });
 }

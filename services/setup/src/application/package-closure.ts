@@ -8,6 +8,7 @@ import {
 } from '@koi/lib/installation/installed-packages';
 import { unlessGone } from '@koi/lib/installation/tree-walk';
 import type { PackageSets, WantedPackage } from '@koi/lib/services/joining-request';
+import { DBCONFIG, loginNamesHere } from './database-logins.ts';
 
 /** A package of dpkg. `needs`: the names in its dependencies and recommendations, with all alternatives. */
 export interface RelatedPackage {
@@ -17,9 +18,6 @@ export interface RelatedPackage {
   readonly needs: readonly string[];
   readonly provides: readonly string[];
 }
-
-/** Where Debian's applications keep how their installation scripts reach the database. */
-export const DBCONFIG = '/etc/dbconfig-common';
 
 const FIELDS = [
   'db:Status-Status',
@@ -90,9 +88,12 @@ export function packageSetsHere(
     return { manager, servers: wanted(servers), applications: wanted(applications) };
   }
   const all = relatedPackages();
-  const configured = (unlessGone(() => readdirSync(DBCONFIG)) ?? []).map((name) =>
+  const logins = (unlessGone(() => readdirSync(DBCONFIG)) ?? []).map((name) =>
     name.replace(/\.conf$/, ''),
   );
+  const configured = all
+    .filter((one) => logins.length > 0 && loginNamesHere(one).some((name) => logins.includes(name)))
+    .map(({ name }) => name);
   return {
     manager,
     servers: closureOf(servers, all, configured),

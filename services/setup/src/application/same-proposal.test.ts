@@ -10,13 +10,14 @@ const PACKAGES = {
     /etc/init.d/apache2 /etc/logrotate.d/apache2 /etc/ufw/applications.d/apache2 /var/www/html/`,
   'libapache2-mod-passenger': '/etc/apache2/mods-available/passenger.load',
   redmine: '/etc/redmine/ /var/lib/redmine/',
+  'roundcube-core': '/etc/roundcube/ /var/lib/roundcube/',
   certbot: '/lib/systemd/system/certbot.timer /etc/letsencrypt/cli.ini /etc/cron.d/certbot',
   'php8.4-fpm': '/usr/lib/systemd/system/php8.4-fpm.service /etc/php/8.4/fpm/php-fpm.conf',
   'php-redis': '/etc/php/8.4/mods-available/redis.ini',
   'openssh-server': '/usr/lib/systemd/system/ssh.service /etc/ssh/moduli /etc/default/ssh',
 };
 
-const UNLISTED = ['/etc/dbconfig-common/redmine/'];
+const UNLISTED = ['/etc/dbconfig-common/redmine/', '/etc/dbconfig-common/roundcube.conf'];
 
 function proposalFor(unitFiles: readonly string[], directories: readonly string[] = []) {
   const listOf = (text: string) => text.split(/\s+/);
@@ -30,7 +31,8 @@ function proposalFor(unitFiles: readonly string[], directories: readonly string[
     if (!withParents(all).includes(path)) return undefined;
     return all.includes(path) ? 'file' : 'directory';
   };
-  return proposeSame({ files, unitFiles, directories, kindOf });
+  const loginNamesOf = (name: string) => [name.replace('-core', '')];
+  return proposeSame({ files, unitFiles, directories, kindOf, loginNamesOf });
 }
 
 test('K6: a unit brings its package, its configuration, and the packages of its modules', (t) => {
@@ -59,4 +61,11 @@ test("K6: nothing is proposed for somebody's own unit and directories, and never
   );
   t.deepEqual(own, { packages: [], paths: [] });
   t.deepEqual(proposalFor(['/usr/lib/systemd/system/ssh.service']).paths, ['/etc/default/ssh']);
+});
+
+test('K6: the login to the database may have another name than its package', (t) => {
+  t.deepEqual(proposalFor([], ['/var/lib/roundcube/temp']).paths, [
+    '/etc/dbconfig-common/roundcube.conf',
+    '/etc/roundcube',
+  ]);
 });

@@ -5,7 +5,7 @@ import type { SameSetting } from '@koi/lib/base/service-action';
 import { pathsTo } from '@koi/lib/installation/differences';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { objectionToComparedPath } from '@koi/lib/settings/same-setting';
-import { DBCONFIG } from './package-closure.ts';
+import { DBCONFIG } from './database-logins.ts';
 
 /** What a proposal is made from. */
 export interface ProposalFacts {
@@ -15,6 +15,8 @@ export interface ProposalFacts {
   readonly unitFiles: readonly string[];
   readonly directories: readonly string[];
   kindOf(path: string): 'file' | 'directory' | undefined;
+  /** The names under which dbconfig-common may keep a package's login. */
+  loginNamesOf(name: string): readonly string[];
 }
 
 /** These own units and directories of many unrelated programs. */
@@ -78,7 +80,10 @@ function configurationOf(owner: string, facts: ProposalFacts): readonly string[]
       : dirname(path) === '/etc' && facts.kindOf(path) && isOwnDirectory(path, owner, facts),
   );
   // An upgrade logs in to the database with the password in these, and writes it into the application's files.
-  const logins = [`${DBCONFIG}/${owner}`, `${DBCONFIG}/${owner}.conf`].filter(facts.kindOf);
+  const logins = facts
+    .loginNamesOf(owner)
+    .flatMap((name) => [`${DBCONFIG}/${name}`, `${DBCONFIG}/${name}.conf`])
+    .filter(facts.kindOf);
   return [...own, ...logins].filter((path) => objectionToComparedPath(path) === undefined);
 }
 
