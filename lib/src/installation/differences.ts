@@ -70,6 +70,19 @@ export function fileDifferences(own: Manifest, master: Manifest): readonly FileD
   ];
 }
 
+/**
+ * Returns the paths of the scope in which a host has files, and which are missing or empty on the master. A failed
+ * deployment or an unmounted file system is the likely cause, so the host may have the only good copy.
+ */
+export function pathsLostOnMaster(own: Manifest, master: Manifest): readonly string[] {
+  const hasFiles = ({ entries }: Manifest, root: string) =>
+    entries.some(
+      ({ path, kind }) =>
+        kind !== 'directory' && isWithin(path, root) && isInScope(path, master.scope),
+    );
+  return master.scope.paths.filter((path) => hasFiles(own, path) && !hasFiles(master, path));
+}
+
 /** Returns the links that lead nowhere on a host, although they lead somewhere on the master. */
 export function danglingLinks(own: Manifest, master: Manifest): readonly string[] {
   const working = new Set(master.entries.filter((one) => !one.dangles).map(({ path }) => path));

@@ -28,6 +28,22 @@ export function applicationsIn(cluster: Cluster): readonly string[] {
   return [...new Set(all.filter(hasSameKey).map(({ name }) => name))];
 }
 
+/** Throws if a host cannot survey its files, or if a copy would empty a whole path. */
+async function compareStandby(
+  executor: Requester,
+  transfer: FilesTransfer,
+): Promise<ComparedFiles> {
+  const comparison = await compareFiles(executor, transfer);
+  if (comparison.obstacles.length === 0) return { ...transfer, ...comparison };
+  const { host, service } = transfer;
+  throw refused(
+    comparison.obstacles
+      .map((text) => `${text}, so a copy of ${service} would remove all its files on ${host.name}`)
+      .join('\n'),
+    `restore that path on the master. If it is no longer needed, remove it from same.paths, or empty it on ${host.name} by hand`,
+  );
+}
+
 /** Compares each standby of these services with its master. Throws if a service has none. */
 export async function compareApplications(
   executor: Requester,
@@ -59,11 +75,7 @@ export async function compareApplications(
     const transfers = hosts
       .filter((host) => host !== master)
       .map((host) => ({ master, host, service, scope }));
-    compared.push(
-      ...(await Promise.all(
-        transfers.map(async (one) => ({ ...one, ...(await compareFiles(executor, one)) })),
-      )),
-    );
+    compared.push(...(await Promise.all(transfers.map((one) => compareStandby(executor, one)))));
   }
   return compared;
 }

@@ -3,6 +3,7 @@ import {
   type FileDifference,
   fileDifferences,
   packageDifferences,
+  pathsLostOnMaster,
   pathsToOtherReleases,
 } from '@koi/lib/installation/differences';
 import {
@@ -42,6 +43,8 @@ export interface FilesComparison {
   readonly changes: readonly string[];
   /** Sentences about the host, without a subject. */
   readonly notes: readonly string[];
+  /** A sentence for each path that must not be copied. The order leaves these out. */
+  readonly obstacles: readonly string[];
 }
 
 /** Builds a call of `installation-step`. */
@@ -89,7 +92,10 @@ export function planCopy(
   // A package's programs are its manager's business.
   const isCopied = (entry: Entry) =>
     isWithin(entry.path, '/etc') || !unequal.includes(entry.package ?? '');
-  const all = fileDifferences(own, master).filter(({ entry }) => isCopied(entry));
+  const lost = pathsLostOnMaster(own, master);
+  const all = fileDifferences(own, master).filter(
+    ({ entry }) => isCopied(entry) && !lost.some((path) => isWithin(entry.path, path)),
+  );
   // Writing through the host's link would spoil the release that it has, which a rollback may need.
   const relinked = pathsToOtherReleases(own, master).filter((path) =>
     all.some(({ entry }) => isWithin(entry.path, path)),
@@ -114,6 +120,7 @@ export function planCopy(
     order: { service, scope, expected, written, removed: entriesOf(true), relinked },
     changes: more > 0 ? [...changes.slice(0, LINES_MAX), `and ${more} more`] : changes,
     notes: packageNotes(own, master, from),
+    obstacles: lost.map((path) => `${shownPath(path)} is missing or empty on the master ${from}`),
   };
 }
 
@@ -151,8 +158,13 @@ export async function copyToNewHost(
   executor: Requester,
   transfer: FilesTransfer,
 ): Promise<Outcome> {
-  const { order, changes, notes } = await compareFiles(executor, transfer);
-  const warnings = notes.map((note) => `warning: ${transfer.host.name} ${note}`);
+  const { order, changes, notes, obstacles } = await compareFiles(executor, transfer);
+  const warnings = [
+    ...notes.map((note) => `warning: ${transfer.host.name} ${note}`),
+    ...obstacles.map(
+      (text) => `warning: ${text}, so ${transfer.host.name} keeps its own files there`,
+    ),
+  ];
   if (changes.length === 0) return { kind: 'done', notes: warnings };
   const outcome = outcomeOf(await executor.pipe(...copyRequests(transfer, order)), true);
   return outcome.kind === 'done' ? { ...outcome, notes: [...changes, ...warnings] } : outcome;

@@ -59,11 +59,15 @@ class Pair {
       master: decodeManifest(master),
       expected: digestOfManifest(own),
     };
-    const { order, changes } = planCopy(
+    const { order, changes, obstacles } = planCopy(
       { service: 'web', scope, master: overSsh('a', 'a', 'root') },
       manifests,
     );
-    return { order, changes: changes.map((line) => line.replaceAll(`${this.#top}/`, '')) };
+    return {
+      order,
+      obstacles,
+      changes: changes.map((line) => line.replaceAll(`${this.#top}/`, '')),
+    };
   }
 
   /** Returns the errors of both hosts. `carry` may spoil the parcel on its way. */
@@ -143,7 +147,7 @@ asRoot('K6: nothing changes after a broken transfer, or a change since the compa
   t.regex(pair.copy(again), /have changed since they were compared/);
   const written = again.order.written.map((one) => ({ ...one, access: '644:no-such-user:root' }));
   t.regex(
-    pair.copy({ changes: [], order: { ...pair.compare().order, written } }),
+    pair.copy({ ...again, order: { ...pair.compare().order, written } }),
     /user no-such-user, which this host lacks/,
   );
   t.is(pair.type('b', 'grep -r . app'), 'app/1:d\n');
@@ -190,5 +194,14 @@ asRoot("A1: root does not follow a user's link to files of somebody else", (t) =
     const before = pair.type('b', LISTING);
     t.regex(pair.copy(), /shop\/current is a link that another user than root can change/);
     t.is(pair.type('b', LISTING), before);
+  }
+});
+
+asRoot('K6: a path that is missing or empty on the master is refused, and stays on b', (t) => {
+  const good = `${RELEASES}; ln -s 1 shop/current`;
+  for (const broken of ['mkdir shop; ln -s 3 shop/current', 'mkdir -p shop/current']) {
+    const { changes, obstacles } = new Pair(t, broken, good, ['shop/current']).compare();
+    t.deepEqual(changes, []);
+    t.regex(obstacles.join(), /shop\/current is missing or empty on the master a/);
   }
 });

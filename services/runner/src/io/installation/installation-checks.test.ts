@@ -143,7 +143,7 @@ test('K6: without the master, a host still knows what it lacks altogether', (t) 
 });
 
 test('K6: koi does not advise to copy the files of a master that took over with a difference', (t) => {
-  const model = { host: 'b', manifest: manifestOf({}), unlikeHost: 'a' };
+  const model = { host: 'b', manifest: manifestOf({ files: { [SITE]: '2' } }), unlikeHost: 'a' };
   const [, check] = comparedChecks('web', manifestOf(MASTER), model);
   t.regex(
     check?.text ?? '',
@@ -166,4 +166,13 @@ test("K6: a standby needs the packages that supply the master's files", (t) => {
   t.is(textFor(own, manifest.packages.slice(1)), '');
   t.is(textFor(manifestOf({ skipped: [SITE] })), '');
   t.is(textFor({ ...own, scope: { ...own.scope, skippedPackages: ['module'] } }), '');
+});
+
+test('K6: koi does not advise to copy a path that the master lacks altogether', (t) => {
+  const own = manifestOf({ files: { [APP]: '1' } });
+  const empty = manifestOf({});
+  for (const entries of [empty.entries, empty.entries.slice(0, 1)]) {
+    const [, check] = comparedChecks('web', own, { host: 'a', manifest: { ...empty, entries } });
+    t.regex(check?.text ?? '', /current is missing or empty on the master a(?!.*copy-config)/);
+  }
 });

@@ -7,6 +7,7 @@ import {
   fileDifferences,
   type PackageDifference,
   packageDifferences,
+  pathsLostOnMaster,
 } from '@koi/lib/installation/differences';
 import { type Manifest, shownPath } from '@koi/lib/installation/manifest';
 import { type Check, SAME_CHECKS } from '@koi/lib/protocol/service-health';
@@ -154,7 +155,13 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
     ),
     ...about(paths(extra), false, (list) => `it has ${list}, which the master ${host} lacks`),
   ];
-  return checkOf(SAME_CHECKS.files, findings, remedyForFiles(service, all, model));
+  const lost = pathsLostOnMaster(own, manifest).map(shownPath);
+  const remedy =
+    lost.length === 0
+      ? remedyForFiles(service, all, model)
+      : `${listOf(lost)} is missing or empty on the master ${host}, so this host may have the only good copy. ` +
+        'Restore it on the master, or remove it from same.paths';
+  return checkOf(SAME_CHECKS.files, findings, remedy);
 }
 
 function isNamed({ scope }: Manifest, { name }: Check): boolean {
