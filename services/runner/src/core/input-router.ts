@@ -91,7 +91,7 @@ export class InputRouter {
     },
     compared: ({ service, checks }) => this.#parts.supervision.onCompared(service, checks),
     surveyed: ({ begunAt, digest }) => this.#parts.checks.onSurveyed(begunAt, digest),
-    'past-failures': ({ failures }) => this.#parts.checks.recall(failures),
+    'past-failures': ({ failures }, now) => this.#parts.checks.recall(failures, now),
   };
 
   #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {

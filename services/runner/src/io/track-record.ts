@@ -23,7 +23,12 @@ const Stored = v.object({
   startTime: v.number(),
   servedTime: v.optional(v.number()),
   failures: v.array(
-    v.object({ service: v.string(), problem: v.string(), installation: v.optional(v.string()) }),
+    v.object({
+      service: v.string(),
+      problem: v.string(),
+      isOutage: v.optional(v.boolean()),
+      installation: v.optional(v.string()),
+    }),
   ),
 });
 

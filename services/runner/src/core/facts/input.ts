@@ -96,10 +96,12 @@ export interface ComparisonChecks {
   readonly surveyedAt: Instant;
 }
 
-/** K2: a `status.master` that has failed while this host was master, and has not passed since. */
+/** K2, F4: a `status.master` or a service that has failed while this host was master, and has not passed since. */
 export interface PastFailure {
   readonly service: string;
   readonly problem: string;
+  /** Set if the service itself has failed, and not only its check. */
+  readonly isOutage?: boolean | undefined;
   /** The digest of the host's packages and paths after the failure. Absent: they were not surveyed since. */
   readonly installation?: string | undefined;
 }

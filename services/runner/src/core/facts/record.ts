@@ -69,6 +69,7 @@ export interface RestartsRecord {
   /** Absent: it has never failed. */
   readonly failedAt?: Instant | undefined;
   readonly hasFailedAsMaster: boolean;
+  readonly installation?: string | undefined;
   readonly proofTime: Duration;
   readonly stage: RestartStage;
   readonly order: number;

@@ -243,3 +243,37 @@ test('K2: the failure outlasts a boot only if koi would notice a repair', (t) =>
   booted.feed({ kind: 'surveyed', begunAt: booted.now, digest: 'repaired' });
   t.is(failureAsStandby(booted), '');
 });
+
+test('F4: the failure of a former master outlasts a boot like that of its check', (t) => {
+  const plain = { ...definition('app', 20), onFailure: { failover: false } };
+  const compared = { ...plain, same: COMPARED_APP.same };
+  const survey = (trial: Trial, digest: string) =>
+    trial.feed({ kind: 'surveyed', begunAt: trial.now, digest });
+  const failuresOf = (app: ServiceDefinition) => {
+    const trial = promoted(app);
+    trial.feed({ kind: 'status-wanted', service: 'app' });
+    trial.end('app', 1);
+    trial.finish();
+    failureAsStandby(trial);
+    survey(trial, 'broken');
+    return trial.runner.lastingFailures;
+  };
+  t.deepEqual(failuresOf(plain), []);
+  const repairs = [
+    (trial: Trial) => survey(trial, 'repaired'),
+    (trial: Trial) => trial.assign({ target: 'standby', release: 1, master: 'b', recovery: 1 }),
+    (trial: Trial) => trial.promote(2, LEASE),
+  ];
+  for (const repair of repairs) {
+    const booted = Trial.standby(DATABASE, compared);
+    booted.feed({ kind: 'past-failures', failures: failuresOf(compared) });
+    survey(booted, 'broken');
+    booted.restart();
+    booted.finish();
+    const found = appOf(booted)?.checks?.find(({ name }) => name === 'keeps-running');
+    t.regex(found?.text ?? '', /^it has failed while this host was master: status exited/);
+    repair(booted);
+    booted.finish();
+    t.deepEqual(booted.runner.lastingFailures, []);
+  }
+});

@@ -181,33 +181,57 @@ export class ApplicationChecks {
   get lastingFailures(): readonly PastFailure[] {
     const { services } = this.#supervision;
     if (services.every(({ definition }) => definition.same === undefined)) return [];
-    return services
-      .filter(({ check }) => check.pastFailure !== '')
-      .map(({ name, check: { pastFailure, installation } }) => ({
+    return services.flatMap((service) => {
+      const { name, check, restarts } = service;
+      const outage = {
+        problem: restarts.failure,
+        isOutage: true,
+        installation: restarts.installation,
+      };
+      const failures = [
+        ...(check.pastFailure
+          ? [{ problem: check.pastFailure, installation: check.installation }]
+          : []),
+        ...(hasLastingOutage(service) ? [outage] : []),
+      ];
+      return failures.map(({ installation, ...rest }) => ({
         service: name,
-        problem: pastFailure,
+        ...rest,
         ...(installation && { installation }),
       }));
+    });
   }
 
   /** Takes over the failures from before the host's boot. */
-  recall(failures: readonly PastFailure[]): void {
-    for (const { name, check, statusRule } of this.#supervision.services) {
-      const found = failures.find(({ service }) => service === name);
-      if (found === undefined || statusRule.master === undefined) continue;
-      check.pastFailure = found.problem;
-      check.installation = found.installation;
+  recall(failures: readonly PastFailure[], now: Instant): void {
+    for (const { service, problem, isOutage, installation } of failures) {
+      const found = this.#supervision.services.find(({ name }) => name === service);
+      if (isOutage && found?.isOptional) {
+        found.restarts.fail(problem, true, this.#options.recovery.reset, now);
+        found.restarts.installation = installation;
+      } else if (!isOutage && found?.statusRule.master !== undefined) {
+        found.check.pastFailure = problem;
+        found.check.installation = installation;
+      }
     }
   }
 
-  /** K2: takes a change of this host's packages or paths for the repair of a remembered failure. */
+  /** K2, F4: takes a change of this host's packages or paths for the repair of a remembered failure. */
   onSurveyed(begunAt: Instant, digest: string): void {
-    for (const service of this.#supervision.services) {
-      const { check, name } = service;
+    const hasChanged = (failure: Pick<Service['restarts'], 'failedAt' | 'installation'>) => {
       // The change that has caused the failure may show only in the first survey after it.
-      if (check.pastFailure === '' || begunAt < check.failedAt) continue;
-      check.installation ??= digest;
-      if (check.installation === digest) continue;
+      if (failure.installation === undefined && begunAt < (failure.failedAt ?? LONG_AGO))
+        return false;
+      failure.installation ??= digest;
+      return failure.installation !== digest;
+    };
+    for (const service of this.#supervision.services) {
+      const { check, restarts, name } = service;
+      const isCheckRepaired = check.pastFailure !== '' && hasChanged(check);
+      // A master proves a repair by running the service.
+      const isOutageRepaired =
+        hasLastingOutage(service) && hasChanged(restarts) && service.isPastFailure;
+      if (!isCheckRepaired && !isOutageRepaired) continue;
       this.#say('info', `${name} counts as repaired: this host's packages or paths have changed`);
       service.assumeRepaired();
     }
@@ -262,6 +286,11 @@ export class ApplicationChecks {
     );
     return healthyStandby === true || failing.every(({ name }) => healthyIn.includes(name));
   }
+}
+
+/** F4: whether a service has a failure that only running as master would end. */
+function hasLastingOutage({ restarts, isOptional }: Service): boolean {
+  return isOptional && restarts.hasFailedAsMaster && restarts.failure !== '';
 }
 
 /** Returns what to do if the application only needed more time, in parentheses. Empty if nothing suggests that. */

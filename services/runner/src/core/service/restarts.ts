@@ -26,6 +26,8 @@ export class Restarts {
   failedAt: Instant | undefined;
   /** Whether it has failed as master. Then running as a standby proves nothing. */
   hasFailedAsMaster = false;
+  /** The digest of the host's packages and paths by the first survey after the failure. */
+  installation: string | undefined;
   /** How long it has to run until its failure is over. 0: it only has to come up. */
   proofTime: Duration = 0;
   /** When a status has to check that the service has run for `proofTime`. */
@@ -45,7 +47,9 @@ export class Restarts {
   get record(): RestartsRecord | undefined {
     const { stage, count, total, failure, failedAt, hasFailedAsMaster, proofTime, order } = this;
     if (stage === 'none' && failedAt === undefined && total + order === 0) return undefined;
-    return { stage, count, total, failure, failedAt, hasFailedAsMaster, proofTime, order };
+    const { installation } = this;
+    const record = { stage, count, total, failure, failedAt, hasFailedAsMaster, proofTime, order };
+    return { ...record, ...(installation && { installation }) };
   }
 
   /** Whether a restart is scheduled, before which the service must not start. */
@@ -63,6 +67,7 @@ export class Restarts {
     this.failure = text;
     this.failedAt = now;
     this.hasFailedAsMaster ||= asMaster;
+    this.installation = undefined;
     this.#upSince = NEVER;
     this.statusDueAt = NEVER;
   }
@@ -100,6 +105,7 @@ export class Restarts {
   endFailure(): void {
     this.failure = '';
     this.hasFailedAsMaster = false;
+    this.installation = undefined;
     this.proofTime = 0;
     this.statusDueAt = NEVER;
     this.#pause = 0;
