@@ -20,13 +20,15 @@ export const Scope = v.object({
 
 export type Scope = v.InferOutput<typeof Scope>;
 
-/** The names of files that editors, package managers and people leave behind, and that no application reads. */
+/** The names of files that editors, package managers and people leave behind. Most applications ignore them. */
 const LEFTOVER_ENDING =
   /(~|\.(dpkg|ucf)-\w+|\.rpm(new|save|orig)|\.(bak|orig|koi-former|koi-draft))$/;
 const LEFTOVER_NAME = /^(\..*\.sw[a-p]|#.*#|\.#.*|__pycache__|\.git|lost\+found)$/;
 
-/** Whether files and directories with this name are never compared. */
-export function isLeftover(name: string): boolean {
+/** Whether the file or directory with this name is left out of the comparison of a directory. */
+export function isLeftover(name: string, directory: string): boolean {
+  // Debian's nginx includes sites-enabled/*, and so reads every file there that is not hidden.
+  if (directory.endsWith('-enabled') && !name.startsWith('.')) return false;
   return LEFTOVER_ENDING.test(name) || LEFTOVER_NAME.test(name);
 }
 

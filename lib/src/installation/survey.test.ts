@@ -92,6 +92,18 @@ test.serial(
   },
 );
 
+test.serial('K6: leftovers are compared where a server includes every visible file', (t) => {
+  const { top, scope } = tree(
+    t,
+    'mkdir -p web/sites-{enabled,available}; touch web/sites-{enabled,available}/{a.bak,a~,.a.swp,.koi-draft}',
+  );
+  const { entries } = decodeManifest(surveyInstallation(scope('web')).manifest);
+  t.deepEqual(
+    entries.filter(({ kind }) => kind === 'file').map(({ path }) => path.slice(top.length)),
+    ['/web/sites-enabled/a.bak', '/web/sites-enabled/a~'],
+  );
+});
+
 test.serial('K6: a tree with too many files or bytes is refused by its name', (t) => {
   const { top, scope } = tree(
     t,

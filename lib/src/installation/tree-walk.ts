@@ -93,7 +93,7 @@ export function walkTree({ paths, skipped }: Scope): Tree {
     if (!stats.isDirectory()) return;
     const names = unlessGone(() => readdirSync(systemPath(place), 'latin1')) ?? [];
     for (const name of names.sort())
-      if (!isLeftover(name)) visit(`${path}/${name}`, `${place}/${name}`, size);
+      if (!isLeftover(name, path)) visit(`${path}/${name}`, `${place}/${name}`, size);
   }
 
   for (const path of paths) {
