@@ -14,11 +14,12 @@ import { findProgram, tryProgram } from '../own-host/local-programs.ts';
 import { loginNamesHere } from './database-logins.ts';
 import { proposeSame } from './same-proposal.ts';
 
-/** Returns the file from which systemd has a unit, or from which it has generated it, such as an init script. */
-function fileOfUnit(unit: string): string {
+/** Returns a unit's programs, and its file. For a generated unit, that is its source, such as an init script. */
+function describeUnit(unit: string) {
   const show = (name: string) =>
     tryProgram(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
-  return show('SourcePath') || show('FragmentPath');
+  const programs = show('ExecStart').match(/(?<=\{ path=)\/\S+/g) ?? [];
+  return { file: show('SourcePath') || show('FragmentPath'), programs };
 }
 
 function kindOf(path: string) {
@@ -42,6 +43,12 @@ export function proposalHere({ agent, settings }: InventoryQuestion): SameSettin
   const hasManager = packageManager() === 'dpkg' || findProgram('rpm') !== undefined;
   if (!hasManager || (units === undefined && directories.length === 0))
     return { packages: [], paths: [] };
-  const unitFiles = (units ?? []).map(fileOfUnit).filter(Boolean);
-  return proposeSame({ files: filesOfPackages([]), unitFiles, directories, kindOf, loginNamesOf });
+  const described = (units ?? []).map(describeUnit).filter(({ file }) => file);
+  return proposeSame({
+    files: filesOfPackages([]),
+    units: described,
+    directories,
+    kindOf,
+    loginNamesOf,
+  });
 }

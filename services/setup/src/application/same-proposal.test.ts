@@ -11,6 +11,8 @@ const PACKAGES = {
   'libapache2-mod-passenger': '/etc/apache2/mods-available/passenger.load',
   redmine: '/etc/redmine/ /var/lib/redmine/',
   'roundcube-core': '/etc/roundcube/ /var/lib/roundcube/',
+  'nginx-common': '/usr/lib/systemd/system/nginx.service /etc/nginx/nginx.conf',
+  nginx: '/usr/sbin/nginx',
   certbot: '/lib/systemd/system/certbot.timer /etc/letsencrypt/cli.ini /etc/cron.d/certbot',
   'php8.4-fpm': '/usr/lib/systemd/system/php8.4-fpm.service /etc/php/8.4/fpm/php-fpm.conf',
   'php-redis': '/etc/php/8.4/mods-available/redis.ini',
@@ -19,7 +21,11 @@ const PACKAGES = {
 
 const UNLISTED = ['/etc/dbconfig-common/redmine/', '/etc/dbconfig-common/roundcube.conf'];
 
-function proposalFor(unitFiles: readonly string[], directories: readonly string[] = []) {
+function proposalFor(
+  unitFiles: readonly string[],
+  directories: readonly string[] = [],
+  programs: readonly string[] = [],
+) {
   const listOf = (text: string) => text.split(/\s+/);
   const all = [...Object.values(PACKAGES).flatMap(listOf), ...UNLISTED];
   const withParents = (list: readonly string[]) =>
@@ -32,7 +38,8 @@ function proposalFor(unitFiles: readonly string[], directories: readonly string[
     return all.includes(path) ? 'file' : 'directory';
   };
   const loginNamesOf = (name: string) => [name.replace('-core', '')];
-  return proposeSame({ files, unitFiles, directories, kindOf, loginNamesOf });
+  const units = unitFiles.map((file) => ({ file, programs }));
+  return proposeSame({ files, units, directories, kindOf, loginNamesOf });
 }
 
 test('K6: a unit brings its package, its configuration, and the packages of its modules', (t) => {
@@ -68,4 +75,11 @@ test('K6: the login to the database may have another name than its package', (t)
     '/etc/dbconfig-common/roundcube.conf',
     '/etc/roundcube',
   ]);
+});
+
+test("K6: a package's unit brings the package of its program", (t) => {
+  t.deepEqual(proposalFor(['/usr/lib/systemd/system/nginx.service'], [], ['/sbin/nginx']), {
+    packages: ['nginx', 'nginx-common'],
+    paths: ['/etc/nginx'],
+  });
 });

@@ -11,8 +11,8 @@ import { DBCONFIG } from './database-logins.ts';
 export interface ProposalFacts {
   /** The files and directories of each installed package. */
   readonly files: ReadonlyMap<string, readonly string[]>;
-  /** The files that define the service's units. */
-  readonly unitFiles: readonly string[];
+  /** For each of the service's units, the file that defines it, and the programs in its `ExecStart`. */
+  readonly units: readonly { readonly file: string; readonly programs: readonly string[] }[];
   readonly directories: readonly string[];
   kindOf(path: string): 'file' | 'directory' | undefined;
   /** The names under which dbconfig-common may keep a package's login. */
@@ -40,7 +40,7 @@ function ownersOf(path: string, { files }: ProposalFacts): readonly string[] {
   return [...files].filter(([, list]) => list.includes(path)).map(([name]) => name);
 }
 
-function ownersOfUnit(file: string, facts: ProposalFacts): readonly string[] {
+function ownersOfFile(file: string, facts: ProposalFacts): readonly string[] {
   // The package may have it in /lib or in /usr/lib.
   const short = file.replace(/^\/usr/, '');
   return [short, `/usr${short}`].flatMap((one) => ownersOf(one, facts));
@@ -89,7 +89,7 @@ function configurationOf(owner: string, facts: ProposalFacts): readonly string[]
 
 export function proposeSame(facts: ProposalFacts): SameSetting {
   const owners = [
-    ...facts.unitFiles.flatMap((file) => ownersOfUnit(file, facts)),
+    ...facts.units.flatMap(({ file }) => ownersOfFile(file, facts)),
     ...facts.directories.flatMap((directory) => ownerOfDirectory(directory, facts)),
   ].filter((name) => !SYSTEM_PACKAGES.includes(name));
   const paths = [...new Set(owners.flatMap((owner) => configurationOf(owner, facts)))];
@@ -97,8 +97,15 @@ export function proposeSame(facts: ProposalFacts): SameSetting {
   const contributors = [...facts.files]
     .filter(([name, list]) => !SYSTEM_PACKAGES.includes(name) && list.some(isInside))
     .map(([name]) => name);
+  // nginx-common has the unit, and nginx the program. Somebody's own unit mostly starts a shell or an interpreter.
+  const programOwners = facts.units
+    .filter(({ file }) => ownersOfFile(file, facts).some((name) => owners.includes(name)))
+    .flatMap(({ programs }) => programs.flatMap((program) => ownersOfFile(program, facts)))
+    .filter((name) => !SYSTEM_PACKAGES.includes(name));
   return {
-    packages: [...new Set([...owners, ...contributors])].slice(0, PACKAGES_MAX).sort(),
+    packages: [...new Set([...owners, ...programOwners, ...contributors])]
+      .slice(0, PACKAGES_MAX)
+      .sort(),
     paths: paths.sort(),
   };
 }
