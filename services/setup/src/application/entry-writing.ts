@@ -126,13 +126,17 @@ export function writeEntry(place: string, entry: Entry, access: Access, source =
     }
     const draft = join(dirname(pinned), DRAFT);
     rmSync(draft, { force: true });
-    if (entry.kind === 'file') {
-      copyFile(source, draft, access);
-    } else {
-      symlinkSync(bytesOf(entry.content), draft);
-      lchownSync(draft, access.uid, access.gid);
+    try {
+      if (entry.kind === 'file') {
+        copyFile(source, draft, access);
+      } else {
+        symlinkSync(bytesOf(entry.content), draft);
+        lchownSync(draft, access.uid, access.gid);
+      }
+      if (present?.isDirectory()) rmdirSync(pinned);
+      renameSync(draft, pinned);
+    } finally {
+      rmSync(draft, { force: true });
     }
-    if (present?.isDirectory()) rmdirSync(pinned);
-    renameSync(draft, pinned);
   });
 }

@@ -1,14 +1,17 @@
 // Gives this host the master's files from a parcel. Each file that is replaced or removed is saved first, outside the
 // application's directories: a web server would serve a copy next to it.
-import { existsSync, lstatSync, mkdirSync, readlinkSync, rmSync } from 'node:fs';
+import { existsSync, lstatSync, mkdirSync, readdirSync, readlinkSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { rawOf } from '@koi/lib/base/raw-path';
+import { pathsTo } from '@koi/lib/installation/differences';
 import type { Approach, ParcelHead } from '@koi/lib/installation/installation-request';
 import { type Entry, shownPath } from '@koi/lib/installation/manifest';
 import { isInScope, type Scope } from '@koi/lib/installation/scope';
 import { surveyInstallation } from '@koi/lib/installation/survey';
-import { unlessGone } from '@koi/lib/installation/tree-walk';
+import { systemPath, unlessGone } from '@koi/lib/installation/tree-walk';
 import { isWithin, shelfEntryAt } from '@koi/lib/services/file-directories';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { placeFinder, textOfPath, trustedPlaceOf } from './copied-places.ts';
 import { accessFinderFor, removeEntry, saveFormer, writeEntry } from './entry-writing.ts';
@@ -78,6 +81,41 @@ function saveAll(
   return saved.length > 0;
 }
 
+/** Returns a path below a directory that the parcel does not remove. All paths have one character for each byte. */
+function survivorIn(path: string, place: string, removed: ReadonlySet<string>): string | undefined {
+  for (const entry of readdirSync(systemPath(place), { encoding: 'latin1' })) {
+    const [inner, innerPlace] = [`${path}/${entry}`, `${place}/${entry}`];
+    if (!removed.has(inner)) return innerPlace;
+    const found =
+      lstatSync(systemPath(innerPlace)).isDirectory() && survivorIn(inner, innerPlace, removed);
+    if (found) return found;
+  }
+  return undefined;
+}
+
+/** Throws if a directory has to become a file or a link, but has something that koi would not remove. */
+function requireRoom({ roots, written, removed, relinked }: ParcelHead): void {
+  const going = new Set(removed.map(({ path }) => path));
+  for (const root of roots) {
+    const isInPlace = !relinked.includes(root.path) && existsSync(textOfPath(root.path));
+    const top = rawOf(isInPlace ? trustedPlaceOf(textOfPath(root.path)) : root.place);
+    for (const { path, kind } of written) {
+      if (kind === 'directory' || !isWithin(path, root.path)) continue;
+      const place = top + path.slice(root.path.length);
+      // What is behind a link that becomes a directory stays as it is.
+      const steps = pathsTo(place).filter((one) => isWithin(one, top));
+      if (!steps.every((one) => isDirectory(textOfPath(one)))) continue;
+      const survivor = survivorIn(path, place, going);
+      if (survivor === undefined) continue;
+      throw refused(
+        `${shownPath(place)} is a ${kind} on the master, but a directory here. ` +
+          `koi does not remove ${shownPath(survivor)} from it, so nothing was changed`,
+        `move ${shownPath(survivor)} out of that directory`,
+      );
+    }
+  }
+}
+
 /** Puts the parcel's entries in place. Returns whether it has saved former files in `shelf`. */
 function apply(parcel: ArrivedParcel, shelf: string): boolean {
   const { scope, roots, written, removed, relinked, arrived } = parcel;
@@ -140,7 +178,18 @@ export async function takeParcel(
         "this host's files have changed since they were compared, so nothing was changed",
       );
     const shelf = join(receiver.directory, `${basename(service)}-${shelfEntryAt(Date.now())}`);
-    return apply(parcel, shelf) ? [`the files that were replaced or removed are in ${shelf}`] : [];
+    requireRoom(parcel);
+    try {
+      return apply(parcel, shelf)
+        ? [`the files that were replaced or removed are in ${shelf}`]
+        : [];
+    } catch (error) {
+      if (!existsSync(shelf)) throw error;
+      throw refused(
+        `${messageOf(error)}. The copy is incomplete, and this host's former files are in ${shelf}`,
+        ...(error instanceof Failure ? error.hints : []),
+      );
+    }
   } finally {
     rmSync(arrivals, { recursive: true, force: true });
   }

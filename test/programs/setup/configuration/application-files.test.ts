@@ -205,3 +205,22 @@ asRoot('K6: a path that is missing or empty on the master is refused, and stays 
     t.regex(obstacles.join(), /shop\/current is missing or empty on the master a/);
   }
 });
+
+asRoot('K6: a directory with an ignored file does not become a link, and nothing changes', (t) => {
+  const pair = new Pair(
+    t,
+    'mkdir app; echo a >app/first; ln -s first app/ssl',
+    'mkdir -p app/ssl; echo b | tee app/first app/ssl/key >app/ssl/key.bak',
+  );
+  const before = pair.type('b', LISTING);
+  t.regex(pair.copy(), /app\/ssl\/key.bak.*nothing was changed.*move/s);
+  t.is(pair.type('b', LISTING), before);
+  pair.type('b', 'rm app/ssl/key.bak');
+  t.is(pair.copy(), '');
+  t.is(pair.type('b', LISTING), pair.type('a', LISTING));
+});
+
+asRoot('K6: a copy that fails halfway says where the former files are', (t) => {
+  const pair = new Pair(t, 'mkdir app; echo a >app/1', 'mkdir -p app/.koi-draft; echo b >app/1');
+  t.regex(pair.copy(), /former files are in \S+\/former\/web-/);
+});
