@@ -89,7 +89,8 @@ export function danglingLinks(own: Manifest, master: Manifest): readonly string[
   return own.entries.filter((one) => one.dangles && working.has(one.path)).map(({ path }) => path);
 }
 
-function kindOfDifference(own: Entry | undefined, wanted: Entry) {
+/** Returns how a host's entry differs from the master's, or undefined if it does not. */
+export function kindOfDifference(own: Entry | undefined, wanted: Entry) {
   if (own === undefined) return 'lacking';
   if (own.kind !== wanted.kind || own.content !== wanted.content) return 'content';
   return own.access === wanted.access ? undefined : 'access';

@@ -2,6 +2,7 @@
 import {
   type FileDifference,
   fileDifferences,
+  kindOfDifference,
   packageDifferences,
   pathsLostOnMaster,
   pathsToOtherReleases,
@@ -82,12 +83,55 @@ function describeChange({ kind, entry }: FileDifference): string {
   }[kind];
 }
 
-/** Decides what a copy changes on a host. `expected`: the digest of the host's manifest. */
-export function planCopy(
+/** Returns where the master's link leads for a path behind one of these links. */
+function placeIn(
+  { targets }: Manifest,
+  links: readonly string[],
+  path: string,
+): string | undefined {
+  const link = links.find((one) => isWithin(path, one));
+  return link && (targets[link] ?? link) + path.slice(link.length);
+}
+
+function skippedBehind(
+  links: readonly string[],
+  own: Manifest,
+  master: Manifest,
+): readonly string[] {
+  const all = new Set([...own.scope.skipped, ...master.scope.skipped]);
+  return [...all].filter((path) => links.some((link) => isWithin(path, link)));
+}
+
+function releaseNotes(
+  links: readonly string[],
+  own: Manifest,
+  master: Manifest,
+): readonly string[] {
+  return skippedBehind(links, own, master).map((path) => {
+    const [before, after] = [own, master].map((one) =>
+      shownPath(placeIn(one, links, path) ?? path),
+    );
+    return (
+      `keeps ${before} in its old release, since koi does not copy intended differences. ` +
+      `If the new release needs it, create ${after} by hand`
+    );
+  });
+}
+
+interface Manifests {
+  readonly own: Manifest;
+  readonly master: Manifest;
+  /** The digest of the host's manifest. */
+  readonly expected: string;
+  /** What the host has already in the directories to which the master's links lead. */
+  readonly present?: readonly Entry[];
+}
+
+/** Decides what a copy changes on a host. */
+function planCopy(
   { service, scope, master: { name: from } }: Pick<FilesTransfer, 'service' | 'scope' | 'master'>,
-  manifests: { readonly own: Manifest; readonly master: Manifest; readonly expected: string },
+  { own, master, expected, present = [] }: Manifests,
 ): FilesComparison {
-  const { own, master, expected } = manifests;
   const unequal = packageDifferences(own, master).map(({ name }) => name);
   // A package's programs are its manager's business.
   const isCopied = (entry: Entry) =>
@@ -108,18 +152,25 @@ export function planCopy(
     (one) => isRelinked(one) && isCopied(one) && isInScope(one.path, own.scope),
   );
   const written = [...entriesOf(false), ...releases];
+  const presentAt = new Map(present.map((one) => [one.path, one]));
+  const replaced = releases.flatMap((one) => {
+    const entry = presentAt.get(placeIn(master, relinked, one.path) ?? '');
+    const kind = entry && kindOfDifference(entry, one);
+    return entry && kind ? describeChange({ kind, entry, isOfOtherVersion: true }) : [];
+  });
   const changes = [
     ...relinked.map(
       (path) =>
         `~ ${shownPath(path)} (koi copies ${shownPath(master.targets[path] ?? '')}, and makes the link lead there)`,
     ),
+    ...replaced,
     ...inPlace.map(describeChange),
   ];
   const more = changes.length - LINES_MAX;
   return {
     order: { service, scope, expected, written, removed: entriesOf(true), relinked },
     changes: more > 0 ? [...changes.slice(0, LINES_MAX), `and ${more} more`] : changes,
-    notes: packageNotes(own, master, from),
+    notes: [...packageNotes(own, master, from), ...releaseNotes(relinked, own, master)],
     obstacles: lost.map((path) => `${shownPath(path)} is missing or empty on the master ${from}`),
   };
 }
@@ -129,17 +180,26 @@ export async function compareFiles(
   executor: Requester,
   transfer: FilesTransfer,
 ): Promise<FilesComparison> {
-  const { master, host, service, scope } = transfer;
-  const survey = async (where: Host) => {
+  const { master, host, service } = transfer;
+  const survey = async (where: Host, scope = transfer.scope) => {
     const request = installationRequest(where, { kind: 'survey', service, scope });
     return Buffer.from(await answerTo(executor, request, v.string()), 'base64');
   };
   const [own, model] = await Promise.all([survey(host), survey(master)]);
-  return planCopy(transfer, {
+  const manifests = {
     own: decodeManifest(own),
     master: decodeManifest(model),
     expected: digestOfManifest(own),
-  });
+  };
+  const plan = planCopy(transfer, manifests);
+  const { relinked } = plan.order;
+  if (relinked.length === 0) return plan;
+  // The host may have a directory for the master's release already, which its first survey has not seen.
+  const placesOf = (paths: readonly string[]) =>
+    paths.flatMap((path) => placeIn(manifests.master, relinked, path) ?? []);
+  const skipped = placesOf(skippedBehind(relinked, manifests.own, manifests.master));
+  const found = await survey(host, { packages: [], paths: placesOf(relinked), skipped });
+  return planCopy(transfer, { ...manifests, present: decodeManifest(found).entries });
 }
 
 /** Returns the two requests of the pipe that copies the files. The first reads the order from its input. */
