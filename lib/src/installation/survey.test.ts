@@ -114,7 +114,7 @@ test.serial('K6: a tree with too many files or bytes is refused by its name', (t
     message: /\/many is too large.*50,000 files/,
   });
   t.throws(() => surveyInstallation(scope('small', 'large')), {
-    message: /\/large is too large.*2 GiB/,
+    message: /\/large is too large.*2 GiB.*runner.differs/,
   });
 });
 

@@ -28,7 +28,8 @@ export class TooLargeError extends Error {
   constructor(path: string, excess: string) {
     super(
       `${shownPath(path)} is too large to compare, since the service's paths have ${excess}. ` +
-        'Name smaller parts of it in same.paths, or a file that has its version',
+        'Name smaller parts of it in same.paths, or a file that has its version, ' +
+        'or list its logs and caches in runner.differs on all hosts',
     );
     this.name = 'TooLargeError';
   }

@@ -18,7 +18,6 @@ import {
 } from '@koi/lib/installation/scope';
 import { scopeWithSuppliers } from '@koi/lib/installation/suppliers';
 import { surveyInstallation } from '@koi/lib/installation/survey';
-import { TooLargeError } from '@koi/lib/installation/tree-walk';
 import { agentFoldersOf } from '@koi/lib/settings/agent-folders';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
@@ -30,13 +29,12 @@ import { packageSetsHere } from './package-closure.ts';
 import { packParcel } from './parcel-packing.ts';
 import { takeParcel } from './parcel-taking.ts';
 
-/** A tree that is too large must not hide the other services. Its survey refuses it later. */
+/** A tree that is too large or unreadable must not hide the other services. Its survey refuses it later. */
 function widened(scope: Scope): Scope {
   try {
     return scopeWithSuppliers(scope);
-  } catch (error) {
-    if (error instanceof TooLargeError) return scope;
-    throw error;
+  } catch {
+    return scope;
   }
 }
 

@@ -3,7 +3,7 @@ import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { CheckResult } from '@koi/gen/koi/cluster/v1/service_pb';
 import { APPLICATION_CHECKS } from '@koi/lib/protocol/report';
 import { printAnswer } from '@koi/lib/terminal/answer';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { line, span } from '@koi/lib/terminal/page';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import {
@@ -44,14 +44,18 @@ async function compareStandby(
   );
 }
 
-/** Compares each standby of these services with its master. Throws if a service has none. */
+/**
+ * Compares each standby of these services with its master. Throws if a service has none. A service whose comparison is
+ * refused has a failure in `refusals` instead, so that it does not hold up the others.
+ */
 export async function compareApplications(
   executor: Requester,
   services: readonly string[],
   { members }: Survey,
   cluster: Cluster,
-): Promise<readonly ComparedFiles[]> {
+) {
   const compared: ComparedFiles[] = [];
+  const refusals: Failure[] = [];
   for (const service of services) {
     const has = (one: { readonly services: readonly { readonly name: string }[] }) =>
       one.services.some(({ name }) => name === service);
@@ -75,9 +79,14 @@ export async function compareApplications(
     const transfers = hosts
       .filter((host) => host !== master)
       .map((host) => ({ master, host, service, scope }));
-    compared.push(...(await Promise.all(transfers.map((one) => compareStandby(executor, one)))));
+    try {
+      compared.push(...(await Promise.all(transfers.map((one) => compareStandby(executor, one)))));
+    } catch (error) {
+      if (!(error instanceof Failure)) throw error;
+      refusals.push(refused(`${service} was left out: ${error.message}`, ...error.hints));
+    }
   }
-  return compared;
+  return { compared, refusals };
 }
 
 /** Throws if a master whose files would be copied does not serve its clients: these files may be the cause. */

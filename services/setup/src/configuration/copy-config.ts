@@ -273,7 +273,12 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
     for (const one of standbys) printFindings(session, one);
     requireFit(standbys);
 
-    const files = await compareApplications(executor, applications, seen, cluster);
+    const { compared: files, refusals } = await compareApplications(
+      executor,
+      applications,
+      seen,
+      cluster,
+    );
     for (const one of files) printComparison(session, one);
 
     const changedServers = standbys.filter(({ findings }) => findings.differences.length > 0);
@@ -304,7 +309,12 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
         remark(`leaves out ${name}, so type the command again later: ${why}`),
       ),
     ];
-    return await takeSteps(session, interpreterOn(executor, seen.via), steps, options);
+    await takeSteps(session, interpreterOn(executor, seen.via), steps, options);
+    if (refusals.length === 0) return undefined;
+    throw refused(
+      refusals.map(({ message }) => message).join('\n'),
+      ...new Set(refusals.flatMap(({ hints }) => hints)),
+    );
   };
 }
 

@@ -3,7 +3,7 @@ import test from 'ava';
 import { showStatus } from '../../../../services/setup/src/commands/show-status.ts';
 import { copyConfigOn } from '../../../../services/setup/src/configuration/copy-config.ts';
 import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
-import type { ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
+import type { Host, ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
 import { failed, printed } from '../memory/executor-basics.ts';
 import { quietSession } from '../memory/interruptions.ts';
 import { executorOn } from '../memory/memory-executor.ts';
@@ -19,6 +19,8 @@ class Hosts {
   printed = '';
   /** The host whose server refuses the new files. */
   refusing = '';
+  /** Whether there is also a service with the key `same`, whose tree is too large. */
+  hasLargeTree = false;
   /** ssh is lost after so many effects. */
   effectsMax = Number.POSITIVE_INFINITY;
 
@@ -37,8 +39,18 @@ class Hosts {
       err: print,
       ask: answer && (async () => answer()),
     };
+    const usual = executorOn(this.world);
     const executor = {
-      ...executorOn(this.world),
+      ...usual,
+      cluster: async (host: Host) => {
+        const cluster = await usual.cluster(host);
+        if (cluster === undefined || !this.hasLargeTree) return cluster;
+        const runners = cluster.runners.map((runner) => {
+          const web = runner.services.map((one) => ({ ...one, name: 'web', digests: 'same=1' }));
+          return { ...runner, services: [...runner.services, ...web.slice(0, 1)] };
+        });
+        return { ...cluster, runners };
+      },
       request: async (request: Request) => this.#run(request),
       pipe: async (_from: Request, to: Request) => this.#run(to),
     };
@@ -54,9 +66,13 @@ class Hosts {
     return lines.join('');
   }
 
-  #run({ host, command: [kind] }: Request): ShellResult {
+  #run({ host, command: [kind], body }: Request): ShellResult {
     const { name } = host;
     if (kind === 'list-config') return printed([DATABASE]);
+    if (kind === 'installation-step')
+      return Object(body).kind === 'scopes'
+        ? printed([{ service: 'web', scope: { packages: [], paths: ['/opt/web'], skipped: [] } }])
+        : { ...failed(), errors: '/opt/web is too large to compare' };
     if (kind === 'compare-config') {
       const differences = this.files.get(name) === 'new' ? [] : [{ path: '/f', lines: ['+ new'] }];
       const obstacles = name === this.refusing ? ['a library is missing'] : [];
@@ -133,4 +149,13 @@ test('copy-config names a dead host, and serves the others', async (t) => {
     hosts.effects,
     EFFECTS.filter((effect) => !effect.endsWith(' c')),
   );
+});
+
+test('copy-config serves the other services if it cannot compare one, and then fails', async (t) => {
+  const hosts = new Hosts();
+  hosts.hasLargeTree = true;
+  await t.throwsAsync(hosts.type({ yes: true }, undefined, 'web'), { message: /too large/ });
+  t.deepEqual(hosts.effects, []);
+  await t.throwsAsync(hosts.type({ yes: true }), { message: /web was left out.*too large/ });
+  t.deepEqual(hosts.effects, EFFECTS);
 });
