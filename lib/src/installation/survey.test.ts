@@ -187,7 +187,8 @@ withDpkg("K6: the package of a link's target counts as named, and is looked up o
     String.raw`mkdir -p dpkg/{info,updates} app share; touch share/{module,other}
     ln -s ../share/module ../share ../missing /run/koi-no-socket app
     for name in module other; do
-      printf "Package: $name\nStatus: install ok installed\nMaintainer: m\nArchitecture: all\nVersion: 1\nDescription: d\n\n"
+      printf "Package: $name\nStatus: install ok installed\nMaintainer: m\n"
+      printf "Architecture: all\nVersion: 1\nDescription: d\n\n"
       printf "$PWD/share\n$PWD/share/$name\n" >dpkg/info/$name.list
     done >dpkg/status`,
   );

@@ -40,7 +40,8 @@ async function compareStandby(
     comparison.obstacles
       .map((text) => `${text}, so a copy of ${service} would remove all its files on ${host.name}`)
       .join('\n'),
-    `restore that path on the master. If it is no longer needed, remove it from same.paths, or empty it on ${host.name} by hand`,
+    'restore that path on the master. ' +
+      `If it is no longer needed, remove it from same.paths, or empty it on ${host.name} by hand`,
   );
 }
 
