@@ -20,7 +20,7 @@ async function idleCosts(files: FilesCluster): Promise<readonly number[]> {
   // The first survey reads all files, and the second one finds that they have settled.
   await sleep(35_000);
   const runners = files.holders.map(
-    (host) => files.processesOf(host, /koi-runner\.js/)[0] ?? Number.NaN,
+    (host) => files.processesOf(host, /^koi-runner\b/)[0] ?? Number.NaN,
   );
   const before = runners.map(cpuWithChildren);
   await sleep(IDLE_MINUTES * 60_000);
