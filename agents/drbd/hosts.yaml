@@ -1,0 +1,2 @@
+# The settings that name hosts, and when those must exist.
+hosts: later
