@@ -79,6 +79,8 @@ const DIRECTORY_ORDER = {
     'pgbouncer',
     'files/core',
     'files',
+    'drbd/core',
+    'drbd',
   ],
   'services/admin-cli/src': [
     'terminal',

@@ -1,5 +1,6 @@
 // All tables of rules that the database agents have, for the page of the rules and the test that each rule decides.
 import type { NamedRule } from '../services/agent/src/core/rules/rule-table.ts';
+import { DRBD_DECISIONS } from '../services/agent/src/drbd/core/decisions.ts';
 import { FILES_DECISIONS } from '../services/agent/src/files/core/decisions.ts';
 import { MYSQL_DECISIONS } from '../services/agent/src/mysql/core/decisions.ts';
 import { JOINING_RULES } from '../services/agent/src/mysql/core/joining-rules.ts';
@@ -42,4 +43,5 @@ export const RULE_CATALOGUE: Readonly<Record<string, RuleTables>> = {
   Redis: REDIS_DECISIONS.tables,
   PgBouncer: POOLER_DECISIONS.tables,
   Files: FILES_DECISIONS.tables,
+  DRBD: DRBD_DECISIONS.tables,
 };

@@ -1,15 +1,8 @@
-// Makes the layer that adds Debian's kernel and PostgreSQL to the guests' Debian 13. It is made once on each machine,
-// which needs the network. If it is removed, the next test makes it again.
-import { execFileSync } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { existsSync, mkdirSync, renameSync, rmSync } from 'node:fs';
+// Makes the layer that adds Debian's kernel and PostgreSQL to the guests' Debian 13.
 import { join } from 'node:path';
 import { type Missing, missingProgram } from '@koi/lib/base/needs.fixture';
-import { CACHE, guestBase, missingForGuests } from '../booted/guest-base.ts';
-import { downloadPackages } from '../booted/guest-packages.ts';
-import { alone } from '../booted/one-maker.ts';
-
-export const DEBIAN = 'trixie';
+import { missingForGuests } from '../booted/guest-base.ts';
+import { packageLayers } from './package-layers.ts';
 
 const PACKAGES = ['linux-image-amd64', 'busybox-static', 'cpio', 'xz-utils', 'postgresql'];
 
@@ -41,14 +34,6 @@ cp /boot/vmlinuz-* /boot/kernel
 rm -r "$PWD"
 `;
 
-/** $1: the Debian system, $2: the directory of the work, $3: the script. Packages would set this machine's sysctls. */
-const ENTER = `
-mount -t overlay overlay -o "lowerdir=$1,upperdir=$2/upper,workdir=$2/work" "$2/root"
-mount --bind "$2/packages" "$2/root/mnt"
-mount -t proc -o ro proc "$2/root/proc"
-exec chroot "$2/root" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteractive sh -ec "$3"
-`;
-
 export interface KernelLayer {
   /** The directories of the file system, the uppermost first. */
   readonly layers: readonly string[];
@@ -67,25 +52,7 @@ export function missingForKernel(): Missing {
 }
 
 export function kernelLayer(): KernelLayer {
-  const base = guestBase(DEBIAN);
-  const recipe = createHash('sha256').update([base, INSTALL, ...PACKAGES].join('\n'));
-  const folder = join(CACHE, 'kernel');
-  const layer = join(folder, recipe.digest('hex').slice(0, 8));
-  alone(folder, () => {
-    if (!existsSync(layer)) make(base, layer);
-  });
-  const [kernel, initrd] = [join(layer, 'boot/kernel'), join(layer, 'boot/small-initrd')];
-  return { layers: [layer, base], kernel, initrd };
-}
-
-function make(base: string, layer: string): void {
-  const place = `${layer}.new`;
-  rmSync(place, { recursive: true, force: true });
-  for (const name of ['upper', 'work', 'root']) mkdirSync(join(place, name), { recursive: true });
-  downloadPackages(DEBIAN, join(place, 'packages'), ['--no-install-recommends', ...PACKAGES]);
-  const own = ['unshare', '--mount', '--net', '--pid', '--fork', '--kill-child'];
-  const words = ['--pdeathsig', 'KILL', ...own, 'sh', '-ec', ENTER, 'sh', base, place, INSTALL];
-  execFileSync('setpriv', words, { stdio: 'pipe' });
-  renameSync(join(place, 'upper'), layer);
-  rmSync(place, { recursive: true });
+  const layers = packageLayers('kernel', PACKAGES, INSTALL);
+  const [layer = ''] = layers;
+  return { layers, kernel: join(layer, 'boot/kernel'), initrd: join(layer, 'boot/small-initrd') };
 }

@@ -1,17 +1,14 @@
 // A host with its own kernel, under QEMU. It needs no KVM. Tests type commands as root, press its reset button, slow
 // its disk down, and see each reset.
-import { type ChildProcessWithoutNullStreams, spawn } from 'node:child_process';
-import { once } from 'node:events';
-import { readFileSync, rmSync } from 'node:fs';
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { readFileSync } from 'node:fs';
 import { getPriority } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { text } from 'node:stream/consumers';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import type { Spoken } from '../booted/guest.ts';
-import type { TestNetwork } from '../daemons/cluster/test-network.ts';
-import { CONTROL_ADDRESS } from './machine-disk.ts';
+import { type LoginOptions, MachineLogin } from './machine-login.ts';
 import { sinceBoot } from './sightings.ts';
 
 export const MEGABYTES = 512;
@@ -28,7 +25,6 @@ export const FAVOURED = [
 const BOOT_MAX: Duration = 600_000;
 /** After a reset the firmware resets the machine once more, within this time. */
 const FIRMWARE_MAX: Duration = 5_000;
-const RUN_MAX: Duration = 300_000;
 
 const KERNEL_OPTIONS = [
   'root=/dev/vda rw console=ttyS0 loglevel=4 systemd.show_status=no systemd.ssh_auto=no',
@@ -36,25 +32,10 @@ const KERNEL_OPTIONS = [
   'mitigations=off norandmaps cryptomgr.notests no_timer_check tsc=reliable',
 ].join(' ');
 
-/** The host's network namespace becomes the cable between the machine and the switch. */
-const CABLE = `
-ip address flush dev eth0
-ip link add cable up type bridge
-for tap in tap0 tap1; do ip tuntap add $tap mode tap; ip link set $tap up; done
-for end in eth0 tap0; do ip link set $end master cable; done
-ip address add 203.0.113.2/24 dev tap1
-`;
-
-export interface MachineOptions {
-  readonly name: string;
-  readonly network: TestNetwork;
+export interface MachineOptions extends LoginOptions {
   readonly kernel: string;
   readonly initrd: string;
   readonly disk: string;
-  /** Root's private ssh key. */
-  readonly key: string;
-  /** For its logs and sockets. */
-  readonly folder: string;
 }
 
 export class Machine {
@@ -65,19 +46,19 @@ export class Machine {
   readonly #qemu: ChildProcessWithoutNullStreams;
   readonly #answers: ((error: unknown) => void)[] = [];
   #complaints = '';
-  #login: ChildProcessWithoutNullStreams | undefined;
+  readonly #login: MachineLogin;
 
   /** Switches the machine on. */
   constructor(options: MachineOptions) {
-    const { name, network, kernel, initrd, disk, folder } = options;
+    const { name, kernel, initrd, disk, folder } = options;
     this.name = name;
     this.#options = options;
-    network.run(name, 'sh', '-ec', CABLE);
+    this.#login = new MachineLogin(options);
     const interfaces = [0, 1].flatMap((n) => [
       ...['-netdev', `tap,id=eth${n},ifname=tap${n},script=no,downscript=no`],
       ...['-device', `virtio-net-pci,netdev=eth${n},romfile=`],
     ]);
-    this.#qemu = this.#spawn([
+    this.#qemu = this.#login.spawn([
       ...FAVOURED,
       ...'qemu-system-x86_64 -accel tcg -cpu Nehalem -smp 1 -nodefaults -display none'.split(' '),
       ...['-m', `${MEGABYTES}`, '-qmp', 'stdio', '-serial', `file:${join(folder, 'kernel.log')}`],
@@ -102,37 +83,20 @@ export class Machine {
 
   /** Waits until it takes commands. */
   async untilBooted(): Promise<void> {
-    const takesCommands = async () => {
+    const takesCommands = () => {
       if (this.#qemu.exitCode !== null) throw new Error(`QEMU has ended: ${this.#complaints}`);
-      if (this.#login?.exitCode !== null || this.#login.killed) {
-        rmSync(this.#socket, { force: true });
-        this.#login = this.#ssh('-M', '-N', CONTROL_ADDRESS);
-      }
-      return (await this.attempt('true')).code === 0;
+      return this.#login.works();
     };
     const [what, explain] = [`${this.name} has booted`, () => this.tell()];
     await until(takesCommands, { what, limit: BOOT_MAX, every: 1_000, explain });
   }
 
-  /** Types a line as root. Throws if it fails. */
-  async type(line: string): Promise<string> {
-    const { code, out, err } = await this.attempt(line);
-    if (code !== 0) throw new Error(`${this.name}# ${line}\nended with ${code}:\n${out}${err}`);
-    return out;
+  type(line: string): Promise<string> {
+    return this.#login.type(line);
   }
 
-  /** Types a line that may fail. All commands share one login, since a new one takes seconds. */
-  async attempt(line: string): Promise<Spoken> {
-    const child = this.#ssh('-o', 'ProxyCommand=false', CONTROL_ADDRESS, line);
-    child.stdin.end();
-    const limit = setTimeout(() => child.kill('SIGKILL'), RUN_MAX);
-    const [out, err] = await Promise.all([
-      text(child.stdout),
-      text(child.stderr),
-      once(child, 'exit'),
-    ]);
-    clearTimeout(limit);
-    return { out, err, code: child.exitCode ?? 128 };
+  attempt(line: string): Promise<Spoken> {
+    return this.#login.attempt(line);
   }
 
   async reset(): Promise<void> {
@@ -162,32 +126,8 @@ export class Machine {
   }
 
   close(): void {
-    this.#login?.kill('SIGKILL');
+    this.#login.close();
     this.#qemu.kill('SIGKILL');
-  }
-
-  get #socket(): string {
-    return join(this.#options.folder, 'ssh');
-  }
-
-  #ssh(...words: readonly string[]): ChildProcessWithoutNullStreams {
-    const options = [
-      'BatchMode=yes',
-      'ConnectTimeout=30',
-      'KexAlgorithms=curve25519-sha256',
-      `HostKeyAlias=${this.name}`,
-      `UserKnownHostsFile=${join(this.#options.key, '../known_hosts')}`,
-      `IdentityFile=${this.#options.key}`,
-      'IdentitiesOnly=yes',
-      `ControlPath=${this.#socket}`,
-    ].flatMap((option) => ['-o', option]);
-    return this.#spawn(['ssh', '-F', '/dev/null', ...options, ...words]);
-  }
-
-  /** Starts a process in the machine's cable, which ends with this one. */
-  #spawn(words: readonly string[]): ChildProcessWithoutNullStreams {
-    const enter = this.#options.network.enter(this.name);
-    return spawn('setpriv', ['--pdeathsig', 'KILL', ...enter, ...words]);
   }
 
   /** Sends a command in QEMU's machine protocol. */
@@ -208,6 +148,6 @@ export class Machine {
     if (message.event !== 'RESET') return;
     const isByFirmware = sinceBoot() < (this.resets.at(-1) ?? 0) + FIRMWARE_MAX;
     if (!isByFirmware) this.resets.push(sinceBoot());
-    this.#login?.kill('SIGKILL');
+    this.#login.close();
   }
 }

@@ -9,7 +9,8 @@ import { writesAtOnce } from '../databases/common/confirmations.ts';
 import { Writer } from '../databases/common/writer.ts';
 import { BIN } from '../databases/postgresql/postgres-files.ts';
 import { GRACE, KernelCluster, writing } from './kernel-cluster.ts';
-import { DEBIAN, missingForKernel } from './kernel-layer.ts';
+import { missingForKernel } from './kernel-layer.ts';
+import { DEBIAN } from './package-layers.ts';
 import { sinceBoot } from './sightings.ts';
 import { assertNoReset } from './watchdog-checks.ts';
 

@@ -31,7 +31,9 @@ export function objectionByConfig(path: string, { file, elector, runner, tls }: 
 export function orderToFiles(agent: string, setting: (name: string) => string) {
   if (WITHOUT_FILES.includes(agent)) return undefined;
   const isMount =
-    setting('unit').endsWith('.mount') || setting('resource-agent').endsWith('/Filesystem');
+    agent === 'drbd' ||
+    setting('unit').endsWith('.mount') ||
+    setting('resource-agent').endsWith('/Filesystem');
   return isMount || isDatabase(agent) ? 'before' : 'after';
 }
 

@@ -3,7 +3,7 @@ import { agentNameOf } from '../settings/agent-folders.ts';
 import { isDatabase } from '../settings/databases.ts';
 import type { FolderEntry } from './service-place.ts';
 
-const WITHOUT_CLIENTS = ['virtual-ip', 'dns', 'files'];
+const WITHOUT_CLIENTS = ['virtual-ip', 'dns', 'files', 'drbd'];
 
 /**
  * Returns the configured ports of the databases among a group's services. Empty if the group has any service besides

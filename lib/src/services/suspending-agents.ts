@@ -24,7 +24,8 @@ export function partInSuspension(
   own: ReadonlySet<string>,
 ): Part {
   const name = isLocalAgent ? '' : basename(agent);
-  const part = NEEDLESS.includes(name) ? 'needless' : databaseOf(name)?.inSuspension;
+  const ofData = name === 'drbd' ? 'demoted' : databaseOf(name)?.inSuspension;
+  const part = NEEDLESS.includes(name) ? 'needless' : ofData;
   if (!CHANGES_OF_ROLE.some((action) => own.has(action))) return part;
   return part === 'frozen' ? 'replaced' : undefined;
 }

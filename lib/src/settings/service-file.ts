@@ -47,7 +47,7 @@ const ANSWERS_MAX = 1_000;
 const RESTARTS_MAX = 100;
 
 /** The shipped agents whose services replicate their data. */
-const REPLICATING_AGENTS: readonly string[] = [...DATABASE_AGENTS, 'files'];
+const REPLICATING_AGENTS: readonly string[] = [...DATABASE_AGENTS, 'files', 'drbd'];
 
 export interface ServiceSettings {
   /** The directory of its agent; empty: the service uses only the scripts in its own directory. */

@@ -4,6 +4,7 @@ import { hasCode } from '@koi/lib/base/caught-error';
 import type { Decisions } from './core/decisions.ts';
 import type { CallMemory } from './core/facts/call-memory.ts';
 import type { AnyStep } from './core/facts/move.ts';
+import { DRBD_DECISIONS } from './drbd/core/decisions.ts';
 import { FILES_DECISIONS } from './files/core/decisions.ts';
 import { CallServer } from './io/call-server.ts';
 import type { Agent, Database } from './io/database.ts';
@@ -31,6 +32,7 @@ const DATABASES: Readonly<Record<string, () => Promise<void>>> = {
     serve(POOLER_DECISIONS, (await import('./pgbouncer/database.ts')).PgBouncer),
   redis: async () => serve(REDIS_DECISIONS, (await import('./redis/database.ts')).Redis),
   files: async () => serve(FILES_DECISIONS, (await import('./files/database.ts')).Files),
+  drbd: async () => serve(DRBD_DECISIONS, (await import('./drbd/database.ts')).Drbd),
   // One step of a major upgrade. koi-setup starts this process, and waits for its end.
   'postgresql-upgrade': async () => {
     const { answerRequest } = await import('./postgresql/upgrade/upgrade-request.ts');

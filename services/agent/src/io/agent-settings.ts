@@ -2,6 +2,17 @@
 // Durations are in milliseconds. A text or a list without a value is empty, and a number is undefined.
 import * as v from 'valibot';
 
+export const DRBD_SETTINGS = v.object({
+  device: v.optional(v.string(), ''),
+  directory: v.optional(v.string(), ''),
+  hosts: v.optional(v.array(v.string()), []),
+  volume: v.optional(v.string(), ''),
+  passwordFile: v.optional(v.string(), ''),
+  port: v.number(),
+  minor: v.number(),
+});
+export type DrbdSettings = Readonly<v.InferOutput<typeof DRBD_SETTINGS>>;
+
 export const FILES_SETTINGS = v.object({
   directory: v.optional(v.array(v.string()), []),
   exclude: v.optional(v.array(v.string()), []),

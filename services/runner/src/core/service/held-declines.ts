@@ -105,6 +105,10 @@ export function withElectableRedis(
     if (replication?.position !== '0') return report;
     const isRedis =
       services.find((one) => one.name === name)?.definition.inSuspension === 'demoted';
-    return isRedis ? { ...report, replication: { ...replication, position: '0.0' } } : report;
+    // A volume of DRBD is demoted too, but its position 0 is final.
+    const isLossy = inSync.find(({ service }) => service === name)?.commits !== 'available';
+    return isRedis && isLossy
+      ? { ...report, replication: { ...replication, position: '0.0' } }
+      : report;
   });
 }

@@ -1,0 +1,69 @@
+// Writes the text of DRBD's configuration for a volume. It is the service's own, and is not in /etc/drbd.d.
+import { createHmac } from 'node:crypto';
+import { isIPv6 } from 'node:net';
+import { quotePath } from '@koi/lib/base/quote-path';
+import { resourceOf } from '@koi/lib/services/drbd-volume';
+import type { DrbdSettings } from '../io/agent-settings.ts';
+
+/** How the two hosts reach and recognise each other. */
+export interface Link {
+  readonly own: string;
+  readonly peer: string;
+  readonly secret: string;
+}
+
+/** DRBD wants addresses even for a resource that does not connect. */
+export const NO_LINK: Link = { own: '127.0.0.1', peer: '127.0.0.2', secret: 'none' };
+
+/** V5: each generation of the data has its own secret, so only a standby that has read the invitation can connect. */
+export function secretOf(password: string, volume: string, generation: string): string {
+  const digest = createHmac('sha256', password).update(`${volume} ${generation}`).digest('hex');
+  return digest.slice(0, 48);
+}
+
+/** Returns an address with its family, as two words. */
+export function endpointOf(address: string, port: number): readonly [string, string] {
+  return isIPv6(address) ? ['ipv6', `[${address}]:${port}`] : ['ipv4', `${address}:${port}`];
+}
+
+function quoted(text: string): string {
+  return `"${text.replace(/["\\]/g, '\\$&')}"`;
+}
+
+/**
+ * A silent peer is dropped after two seconds, and one whose disk hangs after nine. The limits for copies let DRBD
+ * use a fast link, and give way to the application.
+ */
+export function configurationText(
+  { volume, device, minor, port }: DrbdSettings,
+  { own, peer, secret }: Link,
+  { hostname, handler }: { readonly hostname: string; readonly handler: string },
+): string {
+  const call = (event: string) => quoted(`/bin/bash ${quotePath(handler)} ${minor} ${event}`);
+  return `# Written by koi, which also starts and stops this resource.
+global { usage-count no; }
+resource ${resourceOf(volume)} {
+  device minor ${minor};
+  disk ${quoted(device)};
+  meta-disk internal;
+  net {
+    protocol C;
+    cram-hmac-alg sha256; shared-secret ${quoted(secret)};
+    csums-alg sha256; verify-alg sha256;
+    ping-int 1; ping-timeout 10; connect-int 1; timeout 9; ko-count 10;
+    max-buffers 8000;
+  }
+  disk {
+    fencing resource-and-stonith;
+    on-io-error call-local-io-error;
+    c-fill-target 2M; c-min-rate 10M; c-max-rate 1000M;
+  }
+  handlers {
+    fence-peer ${call('fence-peer')};
+    local-io-error ${call('local-io-error')};
+  }
+  on ${quoted(hostname)} { address ${endpointOf(own, port).join(' ')}; }
+  on koi-peer { address ${endpointOf(peer, port).join(' ')}; }
+}
+`;
+}

@@ -1,0 +1,62 @@
+// The value that the master stores in the cluster: on which terms the standby may connect (V5).
+import { JUST_CREATED } from '@koi/lib/services/drbd-volume';
+import { type DeviceState, type Generation, isWhole, NO_BASE } from './device-state.ts';
+
+/** A counter on the volume, which the master raises each second (V4). */
+export interface Stamp {
+  /** The epoch of the master that wrote it. */
+  readonly epoch: number;
+  readonly count: number;
+}
+
+export interface Invitation extends Generation {
+  /** The epoch of the master that invites. */
+  readonly epoch: number;
+  /** The stamp's count when this generation began. */
+  readonly count: number;
+  /** The block of the volume that holds the stamp. */
+  readonly block: number;
+}
+
+export function invitationText({ epoch, current, base, count, block }: Invitation): string {
+  return `epoch ${epoch} generation ${current} base ${base} count ${count} block ${block}`;
+}
+
+/** Returns undefined if no master has stored a value yet. A later release may append words. */
+export function invitationIn(value: string): Invitation | undefined {
+  const [, epoch, current, base, count, block] =
+    /^epoch (\d+) generation (\w+) base (\w+) count (\d+) block (\d+)/.exec(value) ?? [];
+  if (current === undefined || base === undefined) return undefined;
+  return { epoch: Number(epoch), current, base, count: Number(count), block: Number(block) };
+}
+
+/** What a disconnected standby knows about its own copy. */
+export interface Copy {
+  readonly device: DeviceState;
+  readonly generation: Generation;
+  readonly stamp: Stamp;
+  readonly isStale: boolean;
+}
+
+/** `wait`: the master has not yet noticed that it is alone. A text: why all blocks have to be compared. */
+export type Answer = 'connect' | 'wait' | { readonly whyAnew: string };
+
+/** Decides whether DRBD's notes of the changed blocks are enough to bring this copy up to date. */
+export function answerTo(invitation: Invitation, copy: Copy): Answer {
+  const { device, generation, stamp, isStale } = copy;
+  if (invitation.base === NO_BASE) {
+    // A disk is only `Consistent` after it was attached, and anything may have happened to it before that.
+    const isUntouched = device.disk === 'UpToDate' && generation.base === NO_BASE && !isStale;
+    return isUntouched && generation.current === invitation.current ? 'connect' : 'wait';
+  }
+  if (isStale) return { whyAnew: 'its disk has failed, or differs from that of the master' };
+  if (generation.current === JUST_CREATED) return 'connect';
+  if (generation.base !== NO_BASE && isWhole(device))
+    return { whyAnew: 'it has writes that the master lacks, which are now discarded' };
+  if (generation.current !== invitation.base)
+    return { whyAnew: 'it is not the copy from which the master has parted' };
+  // One stamp may have been on its way when the hosts parted.
+  if (isWhole(device) && Math.abs(stamp.count - invitation.count) > 1)
+    return { whyAnew: 'one of the disks was set back, as to a snapshot' };
+  return 'connect';
+}

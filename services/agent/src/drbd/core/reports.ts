@@ -1,0 +1,135 @@
+// What the agent `drbd` reports to koi: positions, the standby's progress, and checks.
+import type { Duration } from '@koi/lib/base/time';
+import type { Repair } from '../../core/facts/check.ts';
+import type { Reports } from '../../core/facts/move.ts';
+import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
+import { isAttached, isComparing, isPaired } from './device-state.ts';
+import { type DrbdSituation, hasCopy, hasData, isAlone, peerOf, positionOf } from './snapshot.ts';
+
+/** Shorter interruptions are part of ordinary work. */
+const APART_MAX: Duration = 10_000;
+const FROZEN_MAX: Duration = 5_000;
+const READ_MAX: Duration = 10_000;
+
+/** Returns why this host cannot be master, or undefined if it can. */
+export function whyWithoutData(situation: DrbdSituation): string | undefined {
+  const { volume, refusal } = situation;
+  if (!hasCopy(situation)) return `only ${volume.hosts.join(' and ')} have the volume`;
+  const fault = refusal ?? diskFault(situation);
+  return fault ?? (hasData(situation) ? undefined : 'its copy of the volume is not complete');
+}
+
+function diskFault(situation: DrbdSituation): string | undefined {
+  const { device, volume, memory, isCutOff, stamp } = situation;
+  if (isCutOff && device?.role === 'Primary')
+    return (
+      `something still holds /dev/drbd${volume.minor}, such as a loop device, an NFS export, a container or a disk ` +
+      'that hangs: end that, or reboot this host'
+    );
+  if (device === undefined || !isAttached(device))
+    return (
+      memory.attempts.attach?.failure ??
+      `the disk ${volume.device} has failed: see the kernel's log, and repair or replace the disk`
+    );
+  return stamp.readsFor > READ_MAX ? `the disk ${volume.device} does not answer` : undefined;
+}
+
+function linkFault(situation: DrbdSituation): string | undefined {
+  const { hasPassword, memory, now, volume } = situation;
+  if (!hasPassword)
+    return 'the file in password-file is missing or empty: copy it from the other host';
+  const { connect, 'start-anew': anew } = memory.attempts;
+  if (connect?.failure ?? anew?.failure) return connect?.failure ?? anew?.failure;
+  if (now - (memory.apartSince ?? now) < APART_MAX) return undefined;
+  return (
+    `DRBD has no connection to ${peerOf(situation).name}: open the TCP port ${volume.port} between both hosts, and ` +
+    "give both the same password-file. The kernel's log may name another cause"
+  );
+}
+
+function writeFault({ memory, now, stamp, volume }: DrbdSituation): string | undefined {
+  if (now - (memory.frozenSince ?? now) > FROZEN_MAX)
+    return `all writes to ${volume.directory} wait, since the standby is away: see the kernel's log`;
+  return stamp.failure && `koi cannot write to ${volume.directory}: ${stamp.failure}`;
+}
+
+const isServing = ({ invocation, isMounted }: DrbdSituation) => invocation.isPromoted && isMounted;
+
+const CHECKS: readonly CheckRule<DrbdSituation>[] = [
+  { name: 'volume', failure: (situation) => situation.refusal ?? diskFault(situation) },
+  { name: 'reaches-peer', failure: linkFault },
+  { name: 'disk-takes-writes', applies: isServing, failure: writeFault },
+  {
+    name: 'same-data',
+    applies: (situation) => !isServing(situation) && isPaired(situation.device),
+    failure: ({ isUnverified, memory }) =>
+      isUnverified
+        ? (memory.attempts.compare?.failure ??
+          'its disk was not shut down in order, so koi compares it with that of the master. It would take over meanwhile')
+        : undefined,
+  },
+  {
+    name: 'size',
+    isWarning: true,
+    failure: ({ memory: { attempts } }) =>
+      attempts['grow-volume']?.failure ?? attempts['grow-file-system']?.failure,
+  },
+  {
+    name: 'usage-count',
+    isWarning: true,
+    failure: ({ countsUsage }) =>
+      countsUsage
+        ? "drbdadm reports this host to DRBD's makers: write `usage-count no;` in /etc/drbd.d/global_common.conf"
+        : undefined,
+  },
+];
+
+function checksOf(situation: DrbdSituation) {
+  return hasCopy(situation) ? evaluateChecks(CHECKS, situation, situation.now) : [];
+}
+
+/** `keepsUp`: the standby may join the hosts in sync, or stay there. */
+export function masterReports(situation: DrbdSituation, keepsUp: boolean): Reports {
+  const { name: host } = peerOf(situation);
+  const position = positionOf(situation);
+  const unflushed = BigInt(situation.device?.differingBytes ?? 0);
+  return {
+    ...(position && { data: position, durable: position }),
+    replicas: { commits: 'available', hosts: keepsUp ? [host] : [] },
+    // V2: koi-runner has withdrawn the permission to write alone before this call began.
+    isSetInForce: situation.invocation.inSync !== undefined && (keepsUp || isAlone(situation)),
+    lags: [{ host, unflushed, unreplayed: 0n }],
+    checks: checksOf(situation),
+  };
+}
+
+function progressOf(situation: DrbdSituation): Repair | undefined {
+  const { device, volumeBytes: total } = situation;
+  const { name } = peerOf(situation);
+  if (device === undefined) return undefined;
+  if (isComparing(device)) {
+    const bytes = { done: total * (device.compared ?? 0), total };
+    return { activity: `compares its disk with that of ${name}`, bytes, trouble: undefined };
+  }
+  if (device.disk !== 'Inconsistent' || device.peerDisk !== 'UpToDate') return undefined;
+  const bytes = { done: Math.max(0, total - device.differingBytes), total };
+  return { activity: `copies the data of ${name}`, bytes, trouble: undefined };
+}
+
+export function standbyReports(situation: DrbdSituation): Reports {
+  const { invocation, device } = situation;
+  const position = hasData(situation) ? positionOf(situation) : '0';
+  const progress = progressOf(situation);
+  // With two hosts, the last write that the master has confirmed is here whenever the connection ends. So the
+  // standby can seal without disconnecting, and only its promotion does that.
+  return {
+    ...(position && { data: position }),
+    ...(position && invocation.isSealing && { position }),
+    ...(position &&
+      position !== '0' &&
+      isPaired(device) &&
+      !invocation.isSealing && { durable: position }),
+    ...(progress && { progress }),
+    checks: checksOf(situation),
+  };
+}

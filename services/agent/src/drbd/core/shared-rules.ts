@@ -1,0 +1,66 @@
+// The rules that a master and a standby have in common: the connection, the comparison of the disks, and growth.
+import type { Duration } from '@koi/lib/base/time';
+import type { Move } from '../../core/facts/move.ts';
+import { once } from '../../core/rules/rule-moves.ts';
+import { isComparing, isMirroring, isPaired } from './device-state.ts';
+import { type DrbdRule, type DrbdSituation, type DrbdStep, peerOf } from './snapshot.ts';
+
+/** How long a step that has failed waits for its next attempt. */
+const RETRIES_AFTER: Duration = 5_000;
+
+/** Returns a move that takes a step, unless this call has taken it, or its last attempt is more recent than `pause`. */
+export function atMostEvery(
+  pause: Duration,
+  situation: DrbdSituation,
+  step: DrbdStep,
+  say?: string,
+): Move<DrbdStep> | undefined {
+  const last = situation.memory.attempts[step.kind];
+  return last !== undefined && situation.now - last.at < pause
+    ? undefined
+    : once(situation, step, say);
+}
+
+/** Returns a move that takes a step, unless this call has taken it, or it has failed a moment ago. */
+export function attempt(situation: DrbdSituation, step: DrbdStep, say?: string) {
+  const hasFailed = situation.memory.attempts[step.kind]?.failure !== undefined;
+  return atMostEvery(hasFailed ? RETRIES_AFTER : 0, situation, step, say);
+}
+
+/** Returns the move that makes DRBD wait for the peer with the secret of a generation, if it does not yet. */
+export function connectAs(situation: DrbdSituation, generation: string) {
+  const { device, connectsAs, hasPassword } = situation;
+  if (device?.connection === 'WFConnection' && connectsAs !== generation)
+    return attempt(situation, { kind: 'disconnect' });
+  if (device?.connection !== 'StandAlone' || !hasPassword || peerOf(situation).address === '')
+    return undefined;
+  return attempt(situation, { kind: 'connect', generation });
+}
+
+export const COMPARE: DrbdRule = {
+  name: 'compare',
+  about:
+    'A disk that was not detached in order is compared with the other one, since a recent snapshot would look the same.',
+  move: (situation) => {
+    const { device, isUnverified, link, memory } = situation;
+    if (!isUnverified || device === undefined || !isPaired(device) || isComparing(device))
+      return undefined;
+    if (link !== '' && memory.comparesOn === link)
+      return attempt(situation, { kind: 'mark-verified' }, 'both disks are equal');
+    return attempt(situation, { kind: 'compare' });
+  },
+};
+
+export const GROW_VOLUME: DrbdRule = {
+  name: 'grow-volume',
+  about: 'DRBD learns that the device under it has grown. The volume grows when both devices have.',
+  move: (situation) => {
+    const { device, hasDeviceGrown } = situation;
+    if (!hasDeviceGrown || device === undefined) return undefined;
+    // DRBD refuses that during a copy or a comparison, and without a primary.
+    const isQuiet = isMirroring(device) ? !isComparing(device) : device.peerRole === 'Unknown';
+    const hasPrimary = device.role === 'Primary' || device.peerRole === 'Primary';
+    if (!isQuiet || !hasPrimary) return undefined;
+    return attempt(situation, { kind: 'grow-volume' }, `${situation.volume.device} has grown`);
+  },
+};

@@ -1,0 +1,124 @@
+// What the rules of the agent `drbd` see, remember and order.
+import type { Duration, Instant } from '@koi/lib/base/time';
+import type { CallFacts, CallMemory, Outcome } from '../../core/facts/call-memory.ts';
+import type { Member } from '../../core/facts/invocation.ts';
+import type { Rule } from '../../core/rules/rule-table.ts';
+import { type DeviceState, type Generation, isWhole } from './device-state.ts';
+import { type Invitation, invitationIn, type Stamp } from './invitation.ts';
+
+export interface Volume {
+  readonly device: string;
+  readonly directory: string;
+  readonly hosts: readonly string[];
+  readonly port: number;
+  readonly minor: number;
+}
+
+export interface StampFacts {
+  /** As last read from this host's disk. Undefined: it has not been read since the disk was attached. */
+  readonly last: Stamp | undefined;
+  /** For how long the present read has waited for the disk. */
+  readonly readsFor: Duration;
+  /** Where the master has found it in the file system. */
+  readonly block: number | undefined;
+  readonly isWriting: boolean;
+  readonly failure: string | undefined;
+}
+
+export interface DrbdSnapshot {
+  readonly volume: Volume;
+  readonly isStarted: boolean;
+  /** Why this host cannot use the volume with these settings, and the remedy. */
+  readonly refusal: string | undefined;
+  /** Undefined: the service has no device in the kernel. */
+  readonly device: DeviceState | undefined;
+  readonly generation: Generation | undefined;
+  readonly isMounted: boolean;
+  /** D16: koi-runner has noted that only this host is in sync. Unlike the invocation, this changes within a call. */
+  readonly mayWriteAlone: boolean;
+  /** V7: a demotion has cut the device off from its disks. */
+  readonly isCutOff: boolean;
+  readonly stamp: StampFacts;
+  /** V3: the peer may have confirmed writes that this disk lacks. */
+  readonly isStale: boolean;
+  /** V6: the disk was not detached in order, and has not been compared with the other one since. */
+  readonly isUnverified: boolean;
+  /** Identifies the TCP connections to the peer. Only known while the disk is unverified. */
+  readonly link: string;
+  /** The generation with whose secret DRBD connects. Empty if the addresses or the password have changed since. */
+  readonly connectsAs: string;
+  readonly hasPassword: boolean;
+  readonly volumeBytes: number;
+  /** The device under DRBD is larger than DRBD knows. */
+  readonly hasDeviceGrown: boolean;
+  /** DRBD's device may be larger than the file system. */
+  readonly hasVolumeGrown: boolean;
+  /** DRBD's own configuration lets its tools report to their makers. */
+  readonly countsUsage: boolean;
+  /** In `before-demote`: the host that will take over, or empty. */
+  readonly successor: string;
+}
+
+export type DrbdStep =
+  | { readonly kind: 'start' | 'attach' | 'disconnect' | 'mount' | 'stall' }
+  | { readonly kind: 'connect'; readonly generation: string }
+  | { readonly kind: 'become-primary'; readonly isAlone: boolean }
+  | { readonly kind: 'take-down'; readonly action: 'demote' | 'stop' }
+  | { readonly kind: 'find-stamp' | 'raise-stamp' }
+  | { readonly kind: 'compare' | 'mark-verified' | 'mark-stale' | 'start-anew' }
+  | { readonly kind: 'grow-volume' | 'grow-file-system' };
+
+export interface Attempt {
+  readonly at: Instant;
+  readonly failure: string | undefined;
+}
+
+export interface DrbdMemory extends CallMemory<Outcome<DrbdStep>> {
+  /** The last attempt of each step, also in earlier calls. */
+  readonly attempts: Readonly<Partial<Record<DrbdStep['kind'], Attempt>>>;
+  readonly frozenSince?: Instant | undefined;
+  /** Since when a standby has had a master, but no connection. */
+  readonly apartSince?: Instant | undefined;
+  /** The link on which a comparison has begun. It ends when the link does. */
+  readonly comparesOn?: string | undefined;
+}
+
+export type DrbdSituation = DrbdSnapshot & CallFacts<DrbdMemory>;
+
+export type DrbdRule = Rule<DrbdSituation, DrbdStep>;
+
+/** Whether this is one of the two hosts with a copy. */
+export function hasCopy({ volume, invocation }: DrbdSituation): boolean {
+  return volume.hosts.includes(invocation.host);
+}
+
+/** Whether this host's disk has a file system that lacks no write of its time in sync. */
+export function hasData({ device, isStale, isCutOff }: DrbdSituation): boolean {
+  return device !== undefined && isWhole(device) && !isStale && !isCutOff;
+}
+
+/** Returns the other host with a copy. Its address is empty while koi does not know it. */
+export function peerOf({
+  volume,
+  invocation,
+}: Pick<DrbdSituation, 'volume' | 'invocation'>): Member {
+  const name = volume.hosts.find((host) => host !== invocation.host) ?? '';
+  return invocation.members.find((one) => one.name === name) ?? { name, address: '' };
+}
+
+/** Whether the electors have recorded that only this host is in sync, and have proposed no other. */
+export function isAlone({ invocation: { inSync, host } }: DrbdSituation): boolean {
+  return inSync?.next.length === 0 && inSync.members.join() === host;
+}
+
+/** Returns the stored invitation if the present master has written it. */
+export function presentInvitation({ invocation }: DrbdSituation): Invitation | undefined {
+  const { isPromoted, epoch, master, value } = invocation;
+  const invitation = invitationIn(value);
+  return invitation?.epoch === (isPromoted ? epoch : master?.epoch) ? invitation : undefined;
+}
+
+/** Returns the stamp in the form of koi's positions. A whole disk never has the position 0, which means no data. */
+export function positionOf({ stamp: { last } }: DrbdSituation): string | undefined {
+  return last && `${last.epoch}.${Math.max(1, last.count)}`;
+}

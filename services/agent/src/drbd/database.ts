@@ -1,0 +1,276 @@
+// The agent `drbd` as the resident loop sees it: observes the volume, and performs the steps of the rules.
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { isIP } from 'node:net';
+import { basename, dirname, isAbsolute } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { deepEqual } from '@koi/lib/base/deep-equal';
+import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
+import { isVolumeId } from '@koi/lib/services/drbd-volume';
+import { tidyPath } from '@koi/lib/services/file-directories';
+import type { Invocation } from '../core/facts/invocation.ts';
+import { DRBD_SETTINGS, type DrbdSettings } from '../io/agent-settings.ts';
+import { type CallSettings, settingsOf } from '../io/call-settings.ts';
+import type { Agent, Database, Task } from '../io/database.ts';
+import { replaceDurably, textOf } from '../io/owned-files.ts';
+import { outputOf, runProgram } from '../io/programs.ts';
+import { now, waitAtMost } from '../io/waiting.ts';
+import { type Link, secretOf } from './configuration.ts';
+import type { DrbdFindings } from './core/decisions.ts';
+import { type DeviceState, type Generation, isAttached, isPaired } from './core/device-state.ts';
+import { invitationIn } from './core/invitation.ts';
+import { type DrbdSnapshot, type DrbdStep, peerOf } from './core/snapshot.ts';
+import { guardMountPoint, isMounted, mount, objectionToMountPoint } from './mount-point.ts';
+import { Resource } from './resource.ts';
+import { StampFile } from './stamp-file.ts';
+
+const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
+
+function objectionTo({ hosts, volume, device, directory }: DrbdSettings): string | undefined {
+  if (new Set(hosts).size !== 2 || hosts.length !== 2)
+    return `hosts names ${hosts.join(', ')}, but DRBD 8.4 keeps exactly two copies: name two hosts`;
+  if (!isVolumeId(volume))
+    return `volume is not a UUID: restore the one that koi-setup has written`;
+  if (!isAbsolute(device) || !isAbsolute(directory))
+    return 'device and directory need absolute paths';
+  return undefined;
+}
+
+export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
+  readonly runningFile: string;
+  readonly #agent: Agent;
+  #invocation!: Invocation;
+  #call!: CallSettings;
+  #settings!: DrbdSettings;
+  #resource!: Resource;
+  #stamp!: StampFile;
+  /** DRBD's last answer, and the state for which it holds. */
+  #generation: { readonly key: string; readonly value: Generation } | undefined;
+  /** The size of the volume when the file system was last fitted to it. */
+  #fittedBytes = 0;
+  #askedAt: Instant = LONG_AGO;
+
+  constructor(agent: Agent, directory: string) {
+    this.#agent = agent;
+    this.runningFile = `${directory}/started`;
+  }
+
+  async assign(invocation: Invocation, call: CallSettings): Promise<void> {
+    [this.#invocation, this.#call] = [invocation, call];
+    const written = settingsOf(DRBD_SETTINGS, call.values);
+    const settings = { ...written, directory: tidyPath(written.directory) };
+    if (deepEqual(settings, this.#settings)) return;
+    this.#settings = settings;
+    this.#resource = new Resource(settings);
+    this.#stamp = new StampFile(settings, (text) => this.#agent.log(text));
+  }
+
+  async observe(timeout: Duration): Promise<DrbdSnapshot> {
+    const [settings, resource] = [this.#settings, this.#resource];
+    const isStarted = existsSync(this.runningFile);
+    const before = this.#device;
+    if (before !== undefined && isAttached(before)) {
+      const isKnown = this.#stamp.facts.last !== undefined;
+      await this.#stamp.read(await this.#knownBlock(), Math.min(timeout, isKnown ? 100 : 1_000));
+    }
+    const device = this.#device;
+    const generation = await this.#generationOf(device, timeout);
+    const mounted = device?.role === 'Primary' && isMounted(settings.minor, settings.directory);
+    const isUnverified = resource.has('unverified');
+    const { volumeBytes } = resource;
+    const hasCopy = settings.hosts.includes(this.#invocation.host);
+    if (isStarted && hasCopy && !isPaired(device)) this.#askForNews();
+    const invited = invitationIn(this.#invocation.value)?.current ?? '';
+    return {
+      volume: settings,
+      isStarted,
+      refusal:
+        objectionTo(settings) ??
+        (device?.role === 'Primary' ? undefined : objectionToMountPoint(settings.directory)),
+      device,
+      generation,
+      isMounted: mounted,
+      mayWriteAlone: existsSync(`${KOI_TELL}/alone`),
+      isCutOff: device !== undefined && existsSync(`${resource.place}/cut-off`),
+      stamp: this.#stamp.facts,
+      isStale: resource.has('stale'),
+      isUnverified,
+      link: isUnverified ? resource.sockets : '',
+      connectsAs: resource.link === JSON.stringify(this.#linkOf(invited)) ? invited : '',
+      hasPassword: this.#call.password !== '',
+      volumeBytes,
+      hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,
+      hasVolumeGrown: mounted && volumeBytes > this.#fittedBytes,
+      countsUsage: /^[^#]*usage-count\s+(yes|ask)/m.test(
+        textOf('/etc/drbd.d/global_common.conf') ?? '',
+      ),
+      successor: this.#call.successor,
+    };
+  }
+
+  async perform(step: DrbdStep, task: Task): Promise<DrbdFindings | undefined> {
+    const [resource, { minor, directory }] = [this.#resource, this.#settings];
+    if (!['raise-stamp', 'stall'].includes(step.kind)) this.#generation = undefined;
+    switch (step.kind) {
+      case 'start':
+        return void writeFileSync(this.runningFile, '');
+      case 'attach':
+      case 'start-anew':
+        this.#stamp.forget();
+        await guardMountPoint(directory);
+        return void (await resource.attach(step.kind === 'start-anew'));
+      case 'connect':
+        return void (await this.#connect(step.generation));
+      case 'disconnect':
+        return void (await resource.disconnect());
+      case 'stall':
+        writeFileSync(`${KOI_TELL}/stalled`, '', { mode: 0o600 });
+        return void writeFileSync(`${dirname(KOI_TELL)}/ask/${basename(KOI_TELL)}`, '', {
+          mode: 0o600,
+        });
+      case 'become-primary':
+        await this.#requireLease(task);
+        return void (await resource.becomePrimary(
+          step.isAlone && this.#device?.disk === 'Outdated',
+        ));
+      case 'mount':
+        await this.#requireLease(task);
+        return void (await mount(minor, directory));
+      case 'take-down':
+        return void (await this.#takeDown(step.action, task));
+      case 'find-stamp':
+        return void (await this.#stamp.find(this.#invocation.epoch));
+      case 'raise-stamp':
+        return void (await this.#stamp.raise(this.#invocation.epoch));
+      case 'compare': {
+        const comparesOn = resource.sockets;
+        await resource.compare();
+        return { comparesOn };
+      }
+      case 'mark-verified':
+        return void (await resource.mark('unverified', false));
+      case 'mark-stale':
+        return void (await resource.mark('stale', true));
+      case 'grow-volume':
+        return void (await resource.grow());
+      case 'grow-file-system':
+        return void (await this.#growFileSystem());
+    }
+  }
+
+  async dryRun(task: Task): Promise<void> {
+    const { hosts, device, directory } = this.#settings;
+    const refusal = objectionTo(this.#settings);
+    if (refusal !== undefined) throw new Error(refusal);
+    task.say(
+      hosts.includes(this.#invocation.host)
+        ? `koi mirrors ${device} between ${hosts.join(' and ')}, and the master mounts it on ${directory}`
+        : `this host has no copy of ${directory}, and cannot become master`,
+    );
+  }
+
+  get #device(): DeviceState | undefined {
+    const { device, isOurs } = this.#resource.look();
+    return isOurs ? device : undefined;
+  }
+
+  /** The generation changes only with the device's state. A short time alone also changes the in-sync set. */
+  async #generationOf(device: DeviceState | undefined, timeout: Duration) {
+    if (device === undefined || !isAttached(device)) return undefined;
+    const { connection, role, disk, peerDisk, isFrozen } = device;
+    const key = JSON.stringify([
+      connection,
+      role,
+      disk,
+      peerDisk,
+      isFrozen,
+      this.#invocation.inSync,
+    ]);
+    if (this.#generation?.key === key && isPaired(device)) return this.#generation.value;
+    this.#generation = undefined;
+    const asking = this.#resource.generation().then(({ current, base }) => {
+      this.#generation = { key, value: { current, base } };
+    });
+    // The disk may fail at this moment, which the next observation shows.
+    await waitAtMost(
+      timeout,
+      asking.catch(() => {}),
+      () => {},
+    );
+    return this.#known(key);
+  }
+
+  #known(key: string): Generation | undefined {
+    return this.#generation?.key === key ? this.#generation.value : undefined;
+  }
+
+  /** The host keeps the stamp's block too, since the cluster has no value after the service was renamed. */
+  async #knownBlock(): Promise<number | undefined> {
+    const file = `${this.#resource.state}/block`;
+    const [stored, kept] = [invitationIn(this.#invocation.value)?.block, textOf(file)];
+    if (stored === undefined) return kept === undefined ? undefined : Number(kept);
+    if (kept !== `${stored}\n`)
+      await replaceDurably(file, `${stored}\n`).catch((error) => this.#agent.log(messageOf(error)));
+    return stored;
+  }
+
+  /** Only a status brings a new invitation, and nothing else would ask for one. */
+  #askForNews(): void {
+    if (now() - this.#askedAt < 900) return;
+    this.#askedAt = now();
+    this.#agent.askStatus();
+  }
+
+  #linkOf(generation: string): Link {
+    const [invocation, volume] = [this.#invocation, this.#settings];
+    return {
+      own: invocation.members.find(({ name }) => name === invocation.host)?.address ?? '',
+      peer: peerOf({ volume, invocation }).address,
+      secret: secretOf(this.#call.password, volume.volume, generation),
+    };
+  }
+
+  async #connect(generation: string): Promise<void> {
+    const link = this.#linkOf(generation);
+    if (isIP(link.own) === 0 || isIP(link.own) !== isIP(link.peer))
+      throw new Error(
+        `DRBD needs two IP addresses of one family, but the hosts have "${link.own}" and "${link.peer}": set runner.address`,
+      );
+    await this.#resource.connect(link);
+  }
+
+  async #requireLease(task: Task): Promise<void> {
+    if (!(await task.hasLease())) throw new Error('the lease has ended');
+  }
+
+  async #takeDown(action: 'demote' | 'stop', task: Task): Promise<void> {
+    await this.#stamp.settle(200);
+    const { reason, timeLimit } = this.#invocation;
+    const { minor, volume, directory } = this.#settings;
+    const environment = {
+      KOI_REASON: reason,
+      KOI_TIME: `${Math.round(timeLimit)}`,
+      KOI_SET_MINOR: `${minor}`,
+      KOI_SET_VOLUME: volume,
+      KOI_SET_DIRECTORY: directory,
+    };
+    const words = [`${KOI_AGENT}/take-down`, action];
+    const { succeeded, out, errors } = await runProgram('/bin/bash', words, { environment });
+    if (out.trim() !== '') task.say(out.trim());
+    this.#stamp.forget();
+    if (!succeeded) throw new Error(`${directory} cannot be released: ${errors}`);
+    if (action === 'stop') rmSync(this.runningFile, { force: true });
+  }
+
+  /** A large file system takes minutes, so the work goes on after the call. */
+  async #growFileSystem(): Promise<void> {
+    const before = this.#fittedBytes;
+    this.#fittedBytes = this.#resource.volumeBytes;
+    const growing = outputOf('resize2fs', [`/dev/drbd${this.#settings.minor}`]).catch(
+      (error: Error) => {
+        this.#fittedBytes = before;
+        throw new Error(`the file system cannot grow: ${error.message}`);
+      },
+    );
+    await waitAtMost(1_000, growing, (error) => this.#agent.log(messageOf(error)));
+  }
+}

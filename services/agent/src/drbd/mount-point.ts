@@ -1,0 +1,44 @@
+// The directory on which the master mounts the volume.
+import { readdirSync, readFileSync, realpathSync } from 'node:fs';
+import { messageOf } from '@koi/lib/base/caught-error';
+import { outputOf } from '../io/programs.ts';
+
+/** Whether /dev/drbd`minor` is mounted on a directory. */
+export function isMounted(minor: number, directory: string): boolean {
+  const escaped = directory.replace(
+    /[ \t\n\\]/g,
+    (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`,
+  );
+  const lines = readFileSync('/proc/mounts', 'utf8').split('\n');
+  return lines.some((line) => line.startsWith(`/dev/drbd${minor} ${escaped} `));
+}
+
+/** Returns why the volume cannot be mounted on a directory, or undefined if it can. */
+export function objectionToMountPoint(directory: string): string | undefined {
+  try {
+    if (realpathSync(directory) !== directory)
+      return `${directory} leads through a symbolic link: name the directory itself`;
+    if (readdirSync(directory).length === 0) return undefined;
+    return `${directory} has files, which the volume would hide: move them away`;
+  } catch (error) {
+    return `the volume needs the empty directory ${directory}: ${messageOf(error)}`;
+  }
+}
+
+/** V9: not even root can create files in the empty directory, so no application starts there with no data. */
+export async function guardMountPoint(directory: string): Promise<void> {
+  await outputOf('chattr', ['+i', directory]).catch((error: Error) => {
+    throw new Error(`koi cannot keep applications out of the empty ${directory}: ${error.message}`);
+  });
+}
+
+export async function mount(minor: number, directory: string): Promise<void> {
+  await outputOf('mount', [
+    '-t',
+    'ext4',
+    '-o',
+    'errors=remount-ro',
+    `/dev/drbd${minor}`,
+    directory,
+  ]);
+}

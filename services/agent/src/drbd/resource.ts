@@ -1,0 +1,201 @@
+// A volume's resource in the kernel, and its metadata on this host's disk. Every command of DRBD's tools is here.
+import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { hostname } from 'node:os';
+import { ESTABLISHED, parseSocketRow } from '@koi/lib/base/tcp-socket';
+import {
+  JUST_CREATED,
+  labelOf,
+  metadataWords,
+  resourceOf,
+  volumeStateOf,
+} from '@koi/lib/services/drbd-volume';
+import type { DrbdSettings } from '../io/agent-settings.ts';
+import { createDurably, removeDurably, replaceText, textOf } from '../io/owned-files.ts';
+import { outputOf, runProgram } from '../io/programs.ts';
+import { configurationText, endpointOf, type Link, NO_LINK } from './configuration.ts';
+import { type DeviceState, deviceIn, generationIn, versionIn } from './core/device-state.ts';
+import { readBlock } from './stamp-file.ts';
+
+const { KOI_AGENT = '', KOI_TELL = '', KOI_LEASE = '' } = process.env;
+
+/** The notes that outlast a boot. */
+export type Mark = 'stale' | 'unverified';
+
+export class Resource {
+  /** Has the configuration and notes for the scripts, until the host boots. */
+  readonly place: string;
+  readonly state: string;
+  readonly #settings: DrbdSettings;
+  readonly #name: string;
+
+  constructor(settings: DrbdSettings) {
+    this.#settings = settings;
+    this.#name = resourceOf(settings.volume);
+    this.place = `/run/koi-drbd/${settings.minor}`;
+    this.state = volumeStateOf(settings.volume);
+  }
+
+  /** Returns the state of the minor, and whether this service has configured it. */
+  look(): { readonly device: DeviceState | undefined; readonly isOurs: boolean } {
+    const device = deviceIn(textOf('/proc/drbd') ?? '', this.#settings.minor);
+    return { device, isOurs: textOf(`${this.place}/volume`) === this.#identity };
+  }
+
+  has(mark: Mark): boolean {
+    return existsSync(`${this.state}/${mark}`);
+  }
+
+  async mark(mark: Mark, isSet: boolean): Promise<void> {
+    await (isSet ? createDurably : removeDurably)(`${this.state}/${mark}`);
+  }
+
+  /** The link with which DRBD was last told to connect, as text. */
+  get link(): string {
+    return textOf(`${this.place}/link`) ?? '';
+  }
+
+  /** The ports of the TCP connections to the peer, which change when it reconnects. */
+  get sockets(): string {
+    const { port } = this.#settings;
+    return ['tcp', 'tcp6']
+      .flatMap((table) => (textOf(`/proc/net/${table}`) ?? '').split('\n').map(parseSocketRow))
+      .filter((one) => one.state === ESTABLISHED && [one.port, one.remotePort].includes(port))
+      .map((one) => `${one.port}-${one.remotePort}`)
+      .toSorted()
+      .join();
+  }
+
+  get volumeBytes(): number {
+    return 512 * Number(textOf(`/sys/block/drbd${this.#settings.minor}/size`) ?? 0);
+  }
+
+  get hasDeviceGrown(): boolean {
+    return (
+      this.#deviceSectors > Number(textOf(`${this.place}/sectors`) ?? Number.POSITIVE_INFINITY)
+    );
+  }
+
+  async generation() {
+    return generationIn(await outputOf('drbdsetup', ['get-gi', `${this.#settings.minor}`]));
+  }
+
+  /** Attaches the disk. `isAnew`: DRBD forgets what is on it, and so compares and copies all blocks. */
+  async attach(isAnew: boolean): Promise<void> {
+    await this.#loadModule();
+    const { device, isOurs } = this.look();
+    if (device !== undefined && !isOurs)
+      throw new Error(`another resource has /dev/drbd${this.#settings.minor}: choose a free minor`);
+    if (device !== undefined) {
+      if (device.connection !== 'StandAlone') await this.disconnect();
+      await outputOf('drbdsetup', ['down', this.#name]);
+    }
+    const { wasInUse } = await this.#inspect();
+    for (const folder of [this.state, this.place])
+      mkdirSync(folder, { recursive: true, mode: 0o700 });
+    if (isAnew) {
+      await this.#metadata('set-gi', `${JUST_CREATED}:0:0:0:0:0:0:0`);
+      for (const mark of ['stale', 'unverified'] as const) await this.mark(mark, false);
+    } else if (wasInUse && device === undefined) {
+      // Attaching clears DRBD's own flags. A disk that koi has just cut off cannot have been exchanged.
+      await this.mark('unverified', true);
+    }
+    rmSync(`${this.place}/cut-off`, { force: true });
+    this.#note('paths', [KOI_TELL, KOI_LEASE, this.state, ''].join('\n'));
+    this.#note('sectors', `${this.#deviceSectors}`);
+    this.#note('volume', this.#identity);
+    this.#configure(NO_LINK);
+    for (const command of ['new-resource', 'new-minor', 'attach']) await this.#administer(command);
+  }
+
+  async connect(link: Link): Promise<void> {
+    this.#configure(link);
+    await this.#administer('connect');
+  }
+
+  /** Only a forced disconnection leaves a primary frozen. After an orderly one it would write alone without asking. */
+  async disconnect(): Promise<void> {
+    const addresses = readFileSync(`${this.place}/addresses`, 'utf8').trim().split(' ');
+    await outputOf('drbdsetup', ['disconnect', ...addresses, '--force']);
+  }
+
+  /** DRBD calls a disk outdated as soon as a copy to it is about to begin. Only an accepted loss promotes such a one. */
+  async becomePrimary(isOutdated: boolean): Promise<void> {
+    const force = isOutdated ? ['--force'] : [];
+    await outputOf('drbdsetup', ['primary', `${this.#settings.minor}`, ...force]);
+  }
+
+  async compare(): Promise<void> {
+    await outputOf('drbdsetup', ['verify', `${this.#settings.minor}`, '--start=0']);
+  }
+
+  /** The new blocks hold nothing yet. Copying them would only leave the standby unfit for that time. */
+  async grow(): Promise<void> {
+    const sectors = this.#deviceSectors;
+    await this.#administer('--', '--assume-clean', 'resize');
+    this.#note('sectors', `${sectors}`);
+  }
+
+  get #identity(): string {
+    return `${this.#settings.volume} ${this.#name}\n`;
+  }
+
+  get #deviceSectors(): number {
+    const { rdev = 0 } = statSync(this.#settings.device, { throwIfNoEntry: false }) ?? {};
+    const [major, minor] = [(rdev >> 8) & 0xfff, (rdev & 0xff) | ((rdev >>> 12) & 0xfff00)];
+    return Number(textOf(`/sys/dev/block/${major}:${minor}/size`) ?? 0);
+  }
+
+  async #loadModule(): Promise<void> {
+    if (!existsSync('/proc/drbd')) {
+      const { succeeded, errors } = await runProgram('modprobe', ['drbd']);
+      if (!succeeded) throw new Error(`this kernel has no DRBD: boot one that has (${errors})`);
+    }
+    const version = versionIn(readFileSync('/proc/drbd', 'utf8'));
+    if (!version.startsWith('8.4.'))
+      throw new Error(`this host has DRBD ${version}, and koi supports only the kernel's own 8.4`);
+  }
+
+  /** V8: throws unless the device is a copy of this volume. Returns its generation. */
+  async #inspect() {
+    const { device, volume } = this.#settings;
+    if (statSync(device, { throwIfNoEntry: false })?.isBlockDevice() !== true)
+      throw new Error(`${device} is missing, or is no block device: activate or replace the disk`);
+    const remedy = 'If this is a new disk, type the same `koi-setup add-service drbd` as at first';
+    const label = await this.#metadata('read-dev-uuid').catch((error: Error) => {
+      throw new Error(`${device} has no usable metadata of DRBD (${error.message}). ${remedy}`);
+    });
+    if (label.trim() !== labelOf(volume))
+      throw new Error(`${device} belongs to another volume, so koi leaves it alone. ${remedy}`);
+    const text = await this.#metadata('get-gi');
+    const uuid = (await readBlock(device, 0)).toString('hex', 0x468, 0x478);
+    const isWhole = /^(\w{16}:){4}1/m.test(text);
+    if (isWhole && uuid !== volume.replaceAll('-', ''))
+      throw new Error(`${device} has another file system than ${volume}, so koi leaves it alone`);
+    // A device that has grown while it was detached still has the metadata at its old end.
+    await this.#metadata('check-resize');
+    return generationIn(text);
+  }
+
+  #metadata(...command: readonly string[]): Promise<string> {
+    const { minor, device } = this.#settings;
+    return outputOf('drbdmeta', metadataWords(minor, device, ...command));
+  }
+
+  #administer(...words: readonly string[]): Promise<string> {
+    return outputOf('drbdadm', ['-c', `${this.place}/resource.conf`, ...words, this.#name]);
+  }
+
+  #configure(link: Link): void {
+    const host = { hostname: hostname(), handler: `${KOI_AGENT}/handler` };
+    const addresses = [link.own, link.peer].map((one) =>
+      endpointOf(one, this.#settings.port).join(':'),
+    );
+    this.#note('resource.conf', configurationText(this.#settings, link, host));
+    this.#note('addresses', `${addresses.join(' ')}\n`);
+    this.#note('link', JSON.stringify(link));
+  }
+
+  #note(name: string, text: string): void {
+    replaceText(`${this.place}/${name}`, text, 0o600);
+  }
+}

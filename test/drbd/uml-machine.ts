@@ -1,0 +1,180 @@
+// A host under User-Mode Linux: a real kernel with DRBD, which boots in seconds. Killing it is a real power cut, since
+// its page cache is lost.
+import type { ChildProcessWithoutNullStreams } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import type { Duration } from '@koi/lib/base/time';
+import { until } from '@koi/lib/base/until.fixture';
+import type { Spoken } from '../booted/guest.ts';
+import { type LoginOptions, MachineLogin } from '../kernel/machine-login.ts';
+
+const BOOT_MAX: Duration = 120_000;
+
+/**
+ * $1: the layers, $2: the machine's folder; then the kernel's options. The kernel is a program of Debian 13, and needs
+ * the libraries of that release.
+ */
+const START = `
+layers=$1 folder=$2
+shift 2
+mount -t overlay overlay -o "lowerdir=$layers" "$folder/root"
+mount --rbind /dev "$folder/root/dev"
+mount -t tmpfs shm "$folder/root/dev/shm"
+mount -t proc proc "$folder/root/proc"
+mount --bind "$folder/.." "$folder/root/mnt"
+chroot "$folder/root" env -i TMPDIR=/dev/shm HOME=/dev/shm linux.uml "$@" >>"$folder/console.log" 2>&1
+`;
+
+/** What a host needs besides `makeDisk`'s changes. Its data disk is /dev/mapper/data, so that a test can break it. */
+export const PREPARE_FOR_UML = `set -e
+  cd /etc/systemd
+  mkdir -p journald.conf.d
+  printf '[Journal]\\nTTYPath=/dev/console\\nMaxLevelConsole=info\\n' >journald.conf.d/uml.conf
+  cat >system/hardware.service <<'END'
+[Unit]
+DefaultDependencies=no
+Before=interfaces.service sysinit.target
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=sh -ec 'ip link set vec0 name eth0; ip link set vec1 name eth1; modprobe dm-mod; \\
+  dmsetup create data --noudevsync --table "0 $$(blockdev --getsz /dev/ubdb) linear /dev/ubdb 0"; dmsetup mknodes'
+[Install]
+WantedBy=sysinit.target
+END
+  systemctl enable --no-reload hardware.service
+  systemctl mask --no-reload console-getty.service serial-getty@.service`;
+
+export interface UmlOptions extends LoginOptions {
+  readonly layers: readonly string[];
+  /** Files in the parent of `folder`: the system's disk, and the one for DRBD. */
+  readonly disks: readonly [string, string];
+}
+
+export class UmlMachine {
+  readonly name: string;
+  readonly #options: UmlOptions;
+  readonly #login: MachineLogin;
+  #kernel: ChildProcessWithoutNullStreams | undefined;
+
+  constructor(options: UmlOptions) {
+    this.name = options.name;
+    this.#options = options;
+    this.#login = new MachineLogin(options);
+    mkdirSync(join(options.folder, 'root'));
+  }
+
+  get runs(): boolean {
+    return this.#kernel?.exitCode === null && this.#kernel.signalCode === null;
+  }
+
+  /** The file of the disk for DRBD. */
+  get dataDisk(): string {
+    return join(this.#options.folder, '..', this.#options.disks[1]);
+  }
+
+  /** Switches the machine on, and waits until it takes commands. */
+  async boot(): Promise<void> {
+    const { layers, folder, disks, network, name } = this.#options;
+    const number = network.addressOf(name).split('.').at(-1);
+    const options = [
+      'mem=1G root=/dev/ubda rw loglevel=7 con=null con0=null,fd:1 systemd.show_status=no systemd.ssh_auto=no',
+      ...disks.map((disk, n) => `ubd${n}=/mnt/${disk}`),
+      ...[0, 1].map(
+        (n) => `vec${n}:transport=tap,ifname=tap${n},gro=1,mac=02:00:00:00:0${n}:0${number}`,
+      ),
+    ].flatMap((words) => words.split(' '));
+    const own = ['unshare', '--mount', '--pid', '--fork', '--kill-child'];
+    const start = ['sh', '-ec', START];
+    this.#kernel = this.#login.spawn([
+      ...own,
+      ...start,
+      'sh',
+      layers.join(':'),
+      folder,
+      ...options,
+    ]);
+    const takesCommands = () => {
+      if (!this.runs) throw new Error(`the kernel has ended:\n${this.tell()}`);
+      return this.#login.works();
+    };
+    const [what, explain] = [`${name} has booted`, () => this.tell()];
+    await until(takesCommands, { what, limit: BOOT_MAX, every: 500, explain });
+  }
+
+  /** Resolves when no process of the machine is left. */
+  async cutPower(): Promise<void> {
+    this.#signal('SIGKILL');
+    const { network, name } = this.#options;
+    await until(() => network.processesOf(name).length === 0, {
+      what: `${name} is off`,
+      every: 20,
+    });
+  }
+
+  /** Shuts the machine down in order. */
+  async shutDown(): Promise<void> {
+    if (this.#kernel === undefined) throw new Error(`${this.name} is off`);
+    const ended = once(this.#kernel, 'exit');
+    await this.attempt('systemctl --no-block poweroff');
+    await ended;
+    await this.cutPower();
+  }
+
+  /** Stops the whole machine, as a hypervisor can. Returns a function that lets it continue. */
+  pause(): () => void {
+    const { network, name } = this.#options;
+    const kernels = network.processesOf(name).filter((id) => isKernel(id));
+    for (const id of kernels) process.kill(id, 'SIGSTOP');
+    return () => {
+      for (const id of kernels) process.kill(id, 'SIGCONT');
+    };
+  }
+
+  type(line: string): Promise<string> {
+    return this.#login.type(line);
+  }
+
+  attempt(line: string): Promise<Spoken> {
+    return this.#login.attempt(line);
+  }
+
+  /** The kernel's messages and the journal, of all boots. */
+  get log(): string {
+    return readFileSync(join(this.#options.folder, 'console.log'), 'utf8');
+  }
+
+  /** Its last messages, for the message of a failed test. */
+  tell(): string {
+    return [`--- ${this.name}`, ...this.log.trimEnd().split(/\r?\n/).slice(-80)].join('\n');
+  }
+
+  close(): void {
+    this.#signal('SIGKILL');
+  }
+
+  #signal(signal: NodeJS.Signals): void {
+    const { network, name } = this.#options;
+    for (const id of network.processesOf(name)) unlessGone(() => process.kill(id, signal));
+    this.#login.close();
+  }
+}
+
+/** Whether a process is the kernel itself. Its children are the machine's processes, and only run when it lets them. */
+function isKernel(id: number): boolean {
+  const nameOf = (one: number | string) => readFileSync(`/proc/${one}/comm`, 'utf8');
+  const parentOf = () =>
+    /^PPid:\s*(\d+)/m.exec(readFileSync(`/proc/${id}/status`, 'utf8'))?.[1] ?? 0;
+  return unlessGone(() => nameOf(id) === 'linux.uml\n' && nameOf(parentOf()) === 'sh\n') === true;
+}
+
+function unlessGone<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch (error) {
+    if (error instanceof Error && 'code' in error && ['ESRCH', 'ENOENT'].includes(`${error.code}`))
+      return undefined;
+    throw error;
+  }
+}
