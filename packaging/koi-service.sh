@@ -106,6 +106,20 @@ koi_accept_loss() {
   koi_tell_replication koi_accept_loss accept-loss
 }
 
+# In any program of a promoted service, also during `promote`, `demote` and maintenance: reports that this primary has
+# every confirmed commit, has lost all its standbys, and that its writes wait. Repeat it about once a second, until
+# koi_may_write_alone is true or a standby is back.
+koi_tell_stalled() {
+  koi_can_tell koi_tell_stalled || return 0
+  (umask 077 && printf '' >"$KOI_TELL/stalled") && koi_ask_status
+}
+
+# In any program of a service: whether the electors have recorded that this host alone is in sync. Only then may a
+# primary confirm commits without a standby. False if KOI_TELL is not set.
+koi_may_write_alone() {
+  [ -n "${KOI_TELL:-}" ] && [ -e "$KOI_TELL/alone" ]
+}
+
 # In `status`: reports that this host is a read replica. Commits do not wait for it, and it is not chosen as master.
 koi_tell_read_replica() { # unready, serving, delayed or paused
   koi_tell_replication koi_tell_read_replica "read-replica $1"

@@ -34,6 +34,7 @@ const replication = fc.record({
   durableEpoch: fc.constantFrom(undefined, 4),
   incarnation: fc.constantFrom(undefined, '9d6e-41.812.3301'),
   acceptsLoss: fc.boolean(),
+  stalled: fc.constantFrom(undefined, true),
   readReplica: fc.constantFrom(undefined, 'unready', 'serving', 'delayed', 'paused'),
 });
 

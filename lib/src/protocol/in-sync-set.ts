@@ -78,10 +78,17 @@ export interface ReplicationReport {
   readonly acceptsLoss: boolean;
   /** D10: its settings make this host a read replica. Absent: they do not. */
   readonly readReplica?: ReadReplicaState | undefined;
+  /** D16: this primary has every confirmed commit, has lost all its standbys, and its writes wait. Absent: no. */
+  readonly stalled?: boolean | undefined;
 }
 
 /** How many services may have a set. */
 export const IN_SYNC_SETS_MAX = 32;
+
+/** D16: whether this host is the only member of the set, and no other hosts are proposed. */
+export function isAloneIn({ members, next }: InSyncSet, host: string): boolean {
+  return members.length === 1 && members[0] === host && next.length === 0;
+}
 
 /**
  * Returns the words for what a failure may lose, for messages: "confirmed commits", or "writes" under the policy `off`,

@@ -287,6 +287,7 @@ export class SimRunner {
           );
         },
         reconfigure: () => {},
+        alone: () => {},
         record: (effect) => does('record', () => this.#keep(effect.record, feed)),
         lease: (update) =>
           does('lease', () => {

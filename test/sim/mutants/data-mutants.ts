@@ -156,7 +156,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
   {
     name: "a seal counts as a master's report for the first set",
     rule: 'D2',
-    edits: [keeper("if (told.position !== '') continue;", '')],
+    edits: [keeper("if (told.position !== '') return set;", '')],
     story: 'a-seal-does-not-make-the-first-set',
     promise,
   },

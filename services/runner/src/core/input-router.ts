@@ -80,7 +80,8 @@ export class InputRouter {
       this.#parts.supervision.kills.onKilled(service, reach);
       this.#parts.lostLease.onKilled(service, reach);
     },
-    'status-wanted': ({ service }, now) => {
+    'status-wanted': ({ service, isStalled }, now) => {
+      if (isStalled) this.#onStalled(service);
       this.#parts.supervision.demandStatusOf(service);
       this.#parts.checks.onStatusWanted(service, now);
     },
@@ -93,6 +94,15 @@ export class InputRouter {
     surveyed: ({ begunAt, digest }) => this.#parts.checks.onSurveyed(begunAt, digest),
     'past-failures': ({ failures }, now) => this.#parts.checks.recall(failures, now),
   };
+
+  /** D16: accepts a report of stalled writes from a promoted service, unless it may already write alone. */
+  #onStalled(name: string): void {
+    const { supervision, servicesAlone, say } = this.#parts;
+    const isPromoted = supervision.services.some((one) => one.name === name && one.promoted);
+    if (!isPromoted || servicesAlone.includes(name)) return;
+    if (supervision.replicas.stall(name))
+      say('warn', `${name}: writes are waiting, because it has lost all its standbys`);
+  }
 
   #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {
     const { supervision, reporting, subscriber, lostLease } = this.#parts;

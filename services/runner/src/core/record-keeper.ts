@@ -1,4 +1,5 @@
 // M6: finds out what has to be stored for the next process after a step: the lease, the record, or both.
+// D16: also finds out when the list of services that may write alone has changed.
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Effect, LeaseUpdate } from './facts/effect.ts';
 import type { RunnerRecord } from './facts/record.ts';
@@ -7,6 +8,7 @@ import type { RunnerParts } from './runner-parts.ts';
 export class RecordKeeper {
   #keptLease: LeaseUpdate | undefined;
   #keptRecord: RunnerRecord | undefined;
+  #keptAlone: readonly string[] | undefined;
 
   /** Returns the effects that store the changes since the last call. */
   changes(parts: RunnerParts): readonly Effect[] {
@@ -23,12 +25,19 @@ export class RecordKeeper {
     };
     // The end of the lease is stored by an effect of its own, since it changes with each renewal.
     const lasting = { ...record, lease: { ...lease, leaseEnd: 0 } };
-    const kept: Effect[] = [];
-    // The lease comes first, so that no stored promotion is without its lease.
+    const kept = [...this.#aloneChanges(parts)];
+    // The lease comes before the record, so that no stored promotion is without its lease.
     if (!deepEqual(update, this.#keptLease) && epoch > 0) kept.push({ kind: 'lease', ...update });
     if (!deepEqual(lasting, this.#keptRecord)) kept.push({ kind: 'record', record });
     this.#keptLease = update;
     this.#keptRecord = lasting;
     return kept;
+  }
+
+  /** D16: until the first bulletin arrives, the files of the previous process stay as they are. */
+  #aloneChanges({ subscriber, servicesAlone: services }: RunnerParts): readonly Effect[] {
+    if (subscriber.bulletin === undefined || deepEqual(services, this.#keptAlone)) return [];
+    this.#keptAlone = services;
+    return [{ kind: 'alone', services }];
   }
 }

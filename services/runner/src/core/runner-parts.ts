@@ -1,5 +1,6 @@
 // Creates the parts of koi-runner's core, and has the few facts and actions that need several of them.
 import type { Instant } from '@koi/lib/base/time';
+import { isAloneIn } from '@koi/lib/protocol/in-sync-set';
 import type { ProxyOrders, RunnerState, SwitchoverOrders } from '@koi/lib/protocol/report';
 import type { Effect, Say } from './facts/effect.ts';
 import type { RunnerOptions } from './facts/options.ts';
@@ -95,6 +96,12 @@ export class RunnerParts {
   /** M2: whether anything is or may be promoted. */
   get promoted(): boolean {
     return this.supervision.promoted || this.lostRecord.unread;
+  }
+
+  /** D16: the services for which this host alone is in sync, according to the last bulletin. */
+  get servicesAlone(): readonly string[] {
+    const sets = this.subscriber.inSync.filter((set) => isAloneIn(set, this.options.name));
+    return sets.map(({ service }) => service);
   }
 
   get maintenance(): boolean {

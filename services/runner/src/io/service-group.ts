@@ -239,6 +239,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     },
     run: (order) => scripts.run(order),
     'cut-short': ({ run }) => scripts.cutShort(run),
+    alone: ({ services }) => scripts.keepAlone(services),
     check: (order) => void checks.run(order).catch(onFault),
     'cancel-check': ({ run }) => checks.cancel(run),
     kill: ({ service, reason }) => scripts.kill(service, reason),

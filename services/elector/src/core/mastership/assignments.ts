@@ -148,7 +148,8 @@ export class Assignments {
       told.orders.seal !== this.#seal.number ||
       !deepEqual(told.orders.proxies, this.#announcement.ordersFor(entry.name, charter));
     if (same && told.charter === charter && entry.name !== charter.master && !asked) return;
-    if (same && deepEqual(told.orders, this.#ordersFor(entry, charter, now))) return;
+    const isUpToDate = same && !awaitsSets(entry, told.charter, charter);
+    if (isUpToDate && deepEqual(told.orders, this.#ordersFor(entry, charter, now))) return;
     this.assign(entry, now);
   }
 
@@ -262,6 +263,13 @@ export class Assignments {
 export function mayHold(entry: RosterEntry | undefined, charter: Charter): boolean {
   if (entry === undefined) return false;
   return entry.session === charter.masterSession || entry.report?.epoch === charter.epoch;
+}
+
+/** D16: whether a runner has stalled writes, and the in-sync sets have changed since its last assignment. */
+function awaitsSets({ report }: RosterEntry, sent: Charter, charter: Charter): boolean {
+  if (sent === charter || !report?.services.some(({ replication }) => replication?.stalled))
+    return false;
+  return !deepEqual(sent.inSync, charter.inSync);
 }
 
 /** Returns why a master must step down according to its own report, or undefined if it may stay. */

@@ -1,14 +1,15 @@
 // Keeps the charter's in-sync sets up to date with the replicas that keep up with the master, one change at a time
 // (D2). First the master makes its commits wait for majorities of the present members and of the proposed ones. Once
 // it has proved that, and a majority of the proposed ones has everything, they become the members. So the members
-// always know every confirmed commit.
+// always know every confirmed commit. A primary whose writes have stalled becomes the only member at once (D16).
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Duration, Instant } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
-import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
+import { type InSyncSet, isAloneIn, type ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import { isReadReplica } from '@koi/lib/protocol/report';
 import { isLeaving } from '../choice/leaving-members.ts';
 import { emptySet, nextSetNumber } from '../choice/sealed-data.ts';
+import { withUnproven } from '../choice/unproven-standbys.ts';
 import type { Charter } from '../facts/charter.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
@@ -44,7 +45,7 @@ export class InSyncKeeper {
     const { replication, roster, timeline, peers } = this.#dependencies;
     const { draft, committed } = replication;
     const holder = roster.get(draft.master);
-    if (this.#isChanging || committed?.epoch !== draft.epoch || draft.maintenance) return;
+    if (this.#isChanging || committed?.epoch !== draft.epoch) return;
     if (!roster.heard(holder, now) || !mayHold(holder, committed)) return;
     const { epoch, promoted, services, values = [] } = holder.report;
     if (epoch !== draft.epoch || !promoted) return;
@@ -53,18 +54,18 @@ export class InSyncKeeper {
     this.#epoch = epoch;
     const inSync = [...draft.inSync];
     for (const { name, replication: told } of services) {
-      if (told?.commits === undefined) continue;
-      // A report with a position is a seal from before the promotion, which may yet be declined.
-      if (told.position !== '') continue;
+      if (told === undefined) continue;
       const index = inSync.findIndex(({ service }) => service === name);
       // A service that finds no value starts anew, and would never seal. The master's next report stores it.
       const isOwn = ({ service }: KeptValue) => service === name;
       if (index < 0 && values.some(isOwn) && !draft.values.some(isOwn)) continue;
       // The master itself has every commit that it confirmed before there was a set.
       const set = inSync[index] ?? emptySet(name, [holder.name]);
-      const next = this.#nextOf(set, told, draft, holder.heardAt);
+      const next =
+        setAfterStall(set, told, draft) ?? this.#nextOf(set, told, draft, holder.heardAt);
+      if (next === set) continue;
       inSync.splice(index < 0 ? inSync.length : index, 1, next);
-      if (next !== set) this.#note(set, next, draft, now);
+      this.#note(set, next, draft, now);
     }
     if (deepEqual(inSync, draft.inSync)) return;
     this.#isChanging = true;
@@ -75,7 +76,11 @@ export class InSyncKeeper {
 
   /** Returns the set after its next change, or the same object if nothing changes. */
   #nextOf(set: InSyncSet, told: ReplicationReport, charter: Charter, toldAt: Instant): InSyncSet {
-    const { commits = set.commits, inForce } = told;
+    const { commits, inForce } = told;
+    // M8: no status runs in maintenance, so the report is an old one.
+    if (commits === undefined || charter.maintenance) return set;
+    // A report with a position is a seal from before the promotion, which may yet be declined.
+    if (told.position !== '') return set;
     const { master = '' } = charter;
     const change = (part: Partial<InSyncSet>) => ({
       ...set,
@@ -173,4 +178,25 @@ export class InSyncKeeper {
         : `${service}: ${others.join(' and ')} ${others.length === 1 ? 'keeps' : 'keep'} up with ${master}`;
     this.#dependencies.timeline.note({ subject: '', rule: CHANGE.inSync, text, service }, now);
   }
+}
+
+/**
+ * D16: returns the set with the master as its only member, if the master's writes have stalled. Undefined if the rule
+ * does not apply, or has nothing to change.
+ */
+function setAfterStall(
+  set: InSyncSet,
+  { stalled, commits = set.commits }: ReplicationReport,
+  charter: Charter,
+): InSyncSet | undefined {
+  const { master = '' } = charter;
+  if (!stalled || commits !== 'available' || set.commits !== 'available') return undefined;
+  // D6: a host outside the set may have old data, whatever its service believes.
+  if (!set.members.includes(master)) return undefined;
+  if (set.number > 0 && isAloneIn(set, master)) return undefined;
+  const alone = { ...set, members: [master], next: [], number: nextSetNumber(charter) };
+  // D15: an entry ends when its host leaves the set.
+  const { primary = master, standbys = [] } = set.unproven ?? {};
+  const left = standbys.filter(({ host }) => host === master);
+  return withUnproven(alone, primary, left);
 }

@@ -70,8 +70,8 @@ export type ScriptEvent =
       readonly end: ScriptEnd;
       readonly reported?: ScriptReport | undefined;
     }
-  /** A service asks koi-runner to run its status script now. */
-  | { readonly kind: 'status-wanted'; readonly service: string }
+  /** A service asks koi-runner to run its status script now. `isStalled`: its writes wait for a lost standby (D16). */
+  | { readonly kind: 'status-wanted'; readonly service: string; readonly isStalled?: boolean }
   /** A killed service has no processes left, as far as the host can tell. */
   | { readonly kind: 'killed'; readonly service: string; readonly reach?: KillReach | undefined };
 

@@ -17,7 +17,12 @@ interface ScriptContext {
   readonly masterEpoch: number;
   /** D15: maintenance has ended since the script began. */
   readonly isOutdated?: boolean;
+  /** D16: the service has reported stalled writes since the script began. */
+  readonly predatesStall?: boolean;
 }
+
+/** D16: the part of a report that a stall overrides. */
+const NO_STANDBYS = { replicas: [], inForce: 0 };
 
 const NOTHING: ReplicationReport = {
   sealed: 0,
@@ -38,6 +43,8 @@ export class Replicas {
   readonly #answered = new Map<string, number>();
   /** The newest set for which each service was asked for its status, and whether it was promoted then. */
   readonly #notifiedSets = new Map<string, string>();
+  /** D16: the promoted services whose writes wait, because they have lost all their standbys. */
+  readonly #stalled = new Set<string>();
 
   /**
    * D15: the incarnation that each service's first status after maintenance has found. Undefined until that status.
@@ -74,8 +81,30 @@ export class Replicas {
    */
   reportOf({ name, data }: Pick<Service, 'name' | 'data'>): ReplicationReport | undefined {
     const report = this.#reports.get(name);
+    if (report && this.#stalled.has(name)) return { ...report, ...NO_STANDBYS, stalled: true };
     if (report !== undefined || data === '') return report;
     return { ...NOTHING, sealed: this.#answered.get(name) ?? 0 };
+  }
+
+  /**
+   * D16: records that the writes of a promoted service wait, and returns true if that is news. The standbys of its
+   * earlier statuses are forgotten, since the leader would propose them again as soon as the stall is over.
+   */
+  stall(service: string): boolean {
+    this.#reports.set(service, { ...(this.#reports.get(service) ?? NOTHING), ...NO_STANDBYS });
+    const context = this.#scriptContexts.get(service);
+    if (context) this.#scriptContexts.set(service, { ...context, predatesStall: true });
+    const isNews = !this.#stalled.has(service);
+    this.#stalled.add(service);
+    return isNews;
+  }
+
+  /** D16: ends the stall of each service that may write alone, or is no longer promoted. */
+  reviewStalls(services: readonly Service[], alone: readonly string[]): void {
+    for (const name of this.#stalled) {
+      const isPromoted = services.some((one) => one.name === name && one.promoted);
+      if (!isPromoted || alone.includes(name)) this.#stalled.delete(name);
+    }
   }
 
   /** Applies the leader's request to seal. With 0 the request ends, and services follow the master again. */
@@ -147,6 +176,8 @@ export class Replicas {
    * standby, and the leader would take that for news of the new epoch. A seal stays: the promotion may be declined.
    */
   #outdate(service: string): void {
+    // D16: a stall says nothing about the data of a later promotion.
+    this.#stalled.delete(service);
     const report = this.#reports.get(service);
     if (report?.position === '') this.#reports.set(service, { ...report, commits: undefined });
   }
@@ -206,7 +237,8 @@ export class Replicas {
       replicas = [],
       commits,
       acceptsLoss = false,
-    } = reported ?? {};
+    } = { ...reported, ...(occasion.predatesStall && NO_STANDBYS) };
+    if (action === 'status' && replicas.length > 0) this.#stalled.delete(service);
     const before = this.#reports.get(service) ?? NOTHING;
     const durable = action === 'status' ? reported?.durable : before.durable;
     const incarnation = action === 'status' ? found : before.incarnation;

@@ -99,6 +99,7 @@ const world: ByKind<Effect> = {
   report: ({ report }) => setImmediate(() => answer(report)),
   run: (order) => scripts.run(order),
   'cut-short': ({ run }) => scripts.cutShort(run),
+  alone: ({ services }) => scripts.keepAlone(services),
   check: () => {},
   'cancel-check': () => {},
   kill: ({ service, reason }) => scripts.kill(service, reason),

@@ -9,6 +9,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  unlinkSync,
   watch,
   writeFileSync,
 } from 'node:fs';
@@ -26,6 +27,12 @@ import { parseReportTexts } from '../reports/report-texts.ts';
  */
 const HEALTH = 'health';
 
+/** D16: a service creates this file when its writes wait for a lost standby. */
+const STALLED = 'stalled';
+
+/** D16: koi-runner keeps this file while the electors have recorded that this host alone is in sync. */
+const ALONE = 'alone';
+
 /** The largest report file that is read. koi-runner parses it on the thread that renews the lease. */
 export const REPORT_BYTES_MAX = 64 * 1024;
 
@@ -39,6 +46,8 @@ export class ScriptReportFiles {
   readonly #directory: string;
   readonly #names = new Map<string, string>();
   #watcher: FSWatcher | undefined;
+  /** D16: the services that should have the file `alone`. */
+  #alone: readonly string[] = [];
 
   constructor(stateDirectory: string) {
     this.#directory = join(stateDirectory, 'tell');
@@ -71,6 +80,44 @@ export class ScriptReportFiles {
   /** M4: whether a suspension in this epoch has found all processes of the server in the service's cgroup. */
   isServerInCgroup(service: string, epoch: number): boolean {
     return readText(join(this.directoryOf(service), 'in-cgroup')) === `${epoch}\n`;
+  }
+
+  /** D16: returns whether the service has reported that its writes wait, and removes that report. */
+  takeStall(service: string): boolean {
+    const file = join(this.directoryOf(service), STALLED);
+    try {
+      unlinkSync(file);
+    } catch {
+      // Usually there is none. One that cannot be removed does not count, since it may be from an earlier promotion.
+      return false;
+    }
+    // The service may be waiting because the file could not be created earlier.
+    if (this.#alone.includes(service)) this.#createAlone(service);
+    return true;
+  }
+
+  /**
+   * D16: removes the file `alone` of all other services, and creates it for these. Throws if a file cannot be removed,
+   * since that service could then confirm commits that its standby lacks. Returns the services whose file could not be
+   * created.
+   */
+  keepAlone(services: readonly string[]): readonly string[] {
+    this.#alone = services;
+    const kept = [ASK, ...services.map(fileNameOf)];
+    // Any other error must not be taken for an empty directory.
+    const isGone = lstatSync(this.#directory, { throwIfNoEntry: false }) === undefined;
+    for (const entry of isGone ? [] : readdirSync(this.#directory, { withFileTypes: true })) {
+      if (entry.isDirectory() && !kept.includes(entry.name))
+        rmSync(join(this.#directory, entry.name, ALONE), { force: true });
+    }
+    return services.filter((service) => !this.#createAlone(service));
+  }
+
+  /** Creates the file `alone` if it is missing. Returns whether it exists now. */
+  #createAlone(service: string): boolean {
+    const file = join(this.directoryOf(service), ALONE);
+    if (!existsSync(file)) ensureFile(file, 'a');
+    return existsSync(file);
   }
 
   /** Until when the script asks for time, in milliseconds since the host's boot. 0: it has not asked for more. */

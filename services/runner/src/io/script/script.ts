@@ -60,7 +60,7 @@ export class ScriptRunner {
     this.state = openScriptState(options);
     this.plans = new ScriptPlans(options, this.state);
     const onAsk = (service: string) => {
-      if (!this.#closed) options.tell({ kind: 'status-wanted', service });
+      if (!this.#closed) this.#askStatus(service);
     };
     this.#agents = new ResidentAgents(this.state.reportFiles, {
       onAsk,
@@ -94,6 +94,8 @@ export class ScriptRunner {
       const plan = this.plans.planOf(service, action, environment);
       if (plan === undefined) throw new Error('it is not in the services directory');
       this.#refuseUnsafe({ service, action });
+      // D16: a report that is left over from an earlier promotion must not count for this one.
+      if (action === 'promote') this.state.reportFiles.takeStall(service);
       const place = { kind: plan.kind, directory: plan.directory, file: plan.file };
       const order = { run, service, action, timeout, deadline: uptime() + timeout, ...place };
       // What daemons of earlier scripts have printed meanwhile is not this script's output.
@@ -107,6 +109,14 @@ export class ScriptRunner {
         this.#call(order, plan, connection, environment);
       else this.#begin(this.#follow(this.state.runs.create(order, plan), true), isUrgent);
     });
+  }
+
+  /** D16: lets exactly these services write alone. Throws if that permission cannot be withdrawn from another one. */
+  keepAlone(services: readonly string[]): void {
+    for (const service of this.state.reportFiles.keepAlone(services)) {
+      const text = `its writes may have to wait, because the file "alone" cannot be created in ${this.state.reportFiles.directoryOf(service)}`;
+      this.#options.log.error(text, { service });
+    }
   }
 
   /** Ends a script early: its whole group gets SIGTERM, and SIGKILL after a moment. A call is cancelled. */
@@ -292,7 +302,13 @@ export class ScriptRunner {
     if (data !== undefined) writeDataFile(this.state.reportFiles.directoryOf(service), data);
     if (declined !== undefined) this.state.output.say(service, action, declined);
     this.#emitEnd(order, { kind: 'exited', code: answer.code }, true, answer);
-    if (answer.asksStatus) this.#options.tell({ kind: 'status-wanted', service });
+    if (answer.asksStatus) this.#askStatus(service);
+  }
+
+  /** Passes a request for a status to the core, together with a report of stalled writes if there is one (D16). */
+  #askStatus(service: string): void {
+    const isStalled = this.state.reportFiles.takeStall(service);
+    this.#options.tell({ kind: 'status-wanted', service, ...(isStalled && { isStalled }) });
   }
 
   /** Starts tracking a script. `isKnown`: the core waits for it, and gets its events. */
