@@ -110,6 +110,7 @@ const DIRECTORY_ORDER = {
     'database',
     'redis',
     'pgbouncer',
+    'mirror',
     'hosts',
     'cluster',
     'checkers',

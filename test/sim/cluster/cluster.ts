@@ -4,6 +4,7 @@ import { ServerCluster } from '../database/server-cluster.ts';
 import type { SimElector } from '../hosts/sim-elector.ts';
 import { type HostKit, SimHost } from '../hosts/sim-host.ts';
 import type { SimRunner } from '../hosts/sim-runner.ts';
+import { MirrorPair } from '../mirror/mirror-pair.ts';
 import type { AnyConnection } from '../network/connection.ts';
 import { drawFlowControl, UNLIMITED } from '../network/flow-control.ts';
 import { Network } from '../network/network.ts';
@@ -58,6 +59,7 @@ export class Cluster {
   readonly movedIntoGroup = new Set<string>();
   readonly redis: RedisCluster | undefined;
   readonly poolers: PoolerCluster | undefined;
+  readonly mirror: MirrorPair | undefined;
   readonly #kit: HostKit;
   /** Additional hosts that are not in the plan. */
   #twins: SimHost[] = [];
@@ -81,6 +83,7 @@ export class Cluster {
       this.servers && plan.hasPoolers
         ? new PoolerCluster(this.servers, sim, this.network)
         : undefined;
+    this.mirror = plan.hasMirror ? new MirrorPair(sim, this.network) : undefined;
     const kit: HostKit = {
       plan,
       sim,
@@ -92,6 +95,7 @@ export class Cluster {
       secondServers,
       redis: this.redis,
       poolers: this.poolers,
+      mirror: this.mirror,
       draw,
       electorNamed: (name) => this.electorNamed(name),
       keep: (connection) => this.#keep(connection),

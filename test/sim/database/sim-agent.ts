@@ -38,7 +38,10 @@ export type OnEnd = (code: number, reported: ScriptReport) => void;
 
 /** What the scripts of a host need of a service that has an agent. */
 export interface ServiceAgent {
-  askStatus: () => void;
+  /** `isStalled`: its writes wait for a lost standby (D16). */
+  askStatus: (isStalled?: boolean) => void;
+  /** D16: koi-runner creates or removes the file `alone`. */
+  keepAlone?(exists: boolean): void;
   /** Whether the server accepts writes, or is about to. */
   readonly isWritable: boolean;
   /** S1: whether the server is frozen. */

@@ -31,7 +31,7 @@ function redisServiceOf({ commits }: Plan): string {
 
 function agentsOf(
   { name, goesBy, group, host, services }: DatabaseHost,
-  { plan, servers, secondServers, redis, poolers, draw }: RunnerKit<never>,
+  { plan, servers, secondServers, redis, poolers, mirror, draw }: RunnerKit<never>,
 ): ReadonlyMap<string, ServiceAgent> {
   const agents = new Map<string, ServiceAgent>();
   if (group !== undefined) return agents;
@@ -39,6 +39,7 @@ function agentsOf(
   if (secondServers)
     agents.set(SECOND_DATABASE, secondServers.add(goesBy, host, draw(`second server ${name}`)));
   if (redis) agents.set(redisServiceOf(plan), redis.add(goesBy, host, draw(`server ${name}`)));
+  if (mirror) agents.set(DATABASE, mirror.add(goesBy, host));
   if (poolers && services.some((service) => service.name === PROXY.name))
     agents.set(PROXY.name, poolers.add(goesBy, host, draw(`pooler ${name}`)));
   return agents;
@@ -95,6 +96,12 @@ export function definitionsOf(
     ...(plan.redis &&
       service.name === redisServiceOf(plan) && {
         inSuspension: 'demoted' as const,
+        extra: TALKING,
+        status: { ...service.status, every },
+        timeouts: PRODUCTION_TIMEOUTS,
+      }),
+    ...(plan.hasMirror &&
+      service.name === DATABASE && {
         extra: TALKING,
         status: { ...service.status, every },
         timeouts: PRODUCTION_TIMEOUTS,

@@ -2,6 +2,7 @@
 // observers that receive their events.
 
 import type { ServerCluster } from '../database/server-cluster.ts';
+import type { MirrorPair } from '../mirror/mirror-pair.ts';
 import type { AnyConnection, Station } from '../network/connection.ts';
 import type { FlowControl } from '../network/flow-control.ts';
 import type { Network } from '../network/network.ts';
@@ -25,6 +26,7 @@ export interface SimKit {
   readonly secondServers?: ServerCluster | undefined;
   readonly redis?: RedisCluster | undefined;
   readonly poolers?: PoolerCluster | undefined;
+  readonly mirror?: MirrorPair | undefined;
   readonly flow: FlowControl;
   readonly draw: (name: string) => Random;
   readonly keep: (connection: AnyConnection) => void;

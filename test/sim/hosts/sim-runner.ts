@@ -287,7 +287,7 @@ export class SimRunner {
           );
         },
         reconfigure: () => {},
-        alone: () => {},
+        alone: ({ services }) => this.scripts.keepAlone(services),
         record: (effect) => does('record', () => this.#keep(effect.record, feed)),
         lease: (update) =>
           does('lease', () => {

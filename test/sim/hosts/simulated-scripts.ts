@@ -79,7 +79,8 @@ export class SimulatedScripts {
     this.#random = random;
     this.speech = speech;
     this.#agents = new Map(agents);
-    for (const [service, agent] of agents) agent.askStatus = () => this.askStatus(service);
+    for (const [service, agent] of agents)
+      agent.askStatus = (isStalled) => this.askStatus(service, isStalled);
     this.#manners = manners;
     this.#scale = scale;
     this.#events = events;
@@ -106,7 +107,7 @@ export class SimulatedScripts {
     const agent = this.#agents.get(service);
     if (agent === undefined) return;
     other.#agents.set(service, agent);
-    agent.askStatus = () => other.askStatus(service);
+    agent.askStatus = (isStalled) => other.askStatus(service, isStalled);
   }
 
   /** Notes that a service has come up in the group that has its directory, which ends its move. */
@@ -176,8 +177,13 @@ export class SimulatedScripts {
   }
 
   /** A service asks for its status to be checked now. */
-  askStatus(service: string): void {
-    this.#events.tell({ kind: 'status-wanted', service });
+  askStatus(service: string, isStalled = false): void {
+    this.#events.tell({ kind: 'status-wanted', service, isStalled });
+  }
+
+  /** D16: keeps the file `alone` for exactly these services. */
+  keepAlone(services: readonly string[]): void {
+    for (const [service, agent] of this.#agents) agent.keepAlone?.(services.includes(service));
   }
 
   /** The host dies, with everything on it. */

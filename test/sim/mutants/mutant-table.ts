@@ -21,6 +21,7 @@ import { RARITY_MUTANTS } from './rarity-mutants.ts';
 import { REDIS_MUTANTS } from './redis-mutants.ts';
 import { REPAIR_MUTANTS } from './repair-mutants.ts';
 import { RUNNER_MUTANTS } from './runner-mutants.ts';
+import { STALL_MUTANTS } from './stall-mutants.ts';
 import { SUSPENSION_MUTANTS } from './suspension-mutants.ts';
 import { SWITCHOVER_MUTANTS } from './switchover-mutants.ts';
 import { TAKEDOWN_MUTANTS } from './takedown-mutants.ts';
@@ -32,6 +33,7 @@ export const MUTANTS: readonly Mutant[] = [
   ...MASTERSHIP_MUTANTS,
   ...GROUP_MUTANTS,
   ...DATA_MUTANTS,
+  ...STALL_MUTANTS,
   ...LOSS_MUTANTS,
   ...PAUSE_MUTANTS,
   ...SUSPENSION_MUTANTS,

@@ -221,6 +221,8 @@ export interface Plan {
   readonly stack?: StackKind;
   /** Whether the proxy is PgBouncer, in front of that service. */
   readonly hasPoolers?: boolean;
+  /** D16: whether the first service is a disk that two hosts mirror. */
+  readonly hasMirror?: boolean;
   /** F1, F2: whether a storm's services have keys for their failures. */
   readonly hasApplications?: boolean;
   /** W1: whether a watchdog resets a host whose services are not down in time. */

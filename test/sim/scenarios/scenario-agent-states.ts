@@ -1,4 +1,4 @@
-// Defines the states of databases and of PgBouncer's clients that a story can name.
+// Defines the states of databases, of a mirrored disk and of PgBouncer's clients that a story can name.
 import { MysqlServer } from '../database/sim-mysql-server.ts';
 import { firstMissing } from '../redis/redis-keys.ts';
 import type { ScenarioStage } from './scenario-stage.ts';
@@ -51,6 +51,12 @@ export const AGENT_STATES = [
   state('the Redis of r-a has the noted data', (stage, name) => {
     const noted = stage.cluster.redis?.noted;
     return noted !== undefined && firstMissing(redisOf(stage, name)?.keys, noted) === undefined;
+  }),
+  state('the mirror of r-a confirms writes', ({ cluster }, name) => {
+    return cluster.mirror?.mirrors.get(name)?.isConfirming === true;
+  }),
+  state('the mirror of r-a confirms nothing', ({ cluster }, name) => {
+    return cluster.mirror?.mirrors.get(name)?.isConfirming === false;
   }),
   state('the clients of r-a write to r-b', (stage, name, primary) => {
     return clientsOf(stage, name)?.servedBy === primary;
