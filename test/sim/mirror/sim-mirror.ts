@@ -119,6 +119,8 @@ export class SimMirror implements ServiceAgent {
     }
     this.#become('primary', epoch);
     this.#world.checkPromotion(this);
+    // A stall may make this host the only member. With position 0 it could never seal after that (D8).
+    if (this.records.length === 0) this.records.push(`${epoch}.1`);
     this.#onCommit = () => onEnd(EXIT.ok, {});
     this.#writeLater();
   }

@@ -2,6 +2,7 @@
 // shorter storm. The remaining faults draw the same random numbers as in the whole run.
 import { withApplications } from './application-plan.ts';
 import { isDatabaseStorm, withDatabase } from './database-plan.ts';
+import { isMirrorStorm, mirrorStorm } from './mirror-plan.ts';
 import { drawPlan, type Plan } from './plan.ts';
 import { vary, withProxies } from './plan-variety.ts';
 import { isRedisStorm, redisStorm } from './redis-plan.ts';
@@ -68,6 +69,7 @@ function variedPlanOf(seed: number, without: readonly Trouble[]): Plan {
   if (without.includes('variety')) return drawn;
   const stack = stackKindOf(seed);
   if (stack !== undefined) return stackStorm(drawn, stack);
+  if (isMirrorStorm(seed) && !without.includes('database')) return mirrorStorm(drawn);
   const complete = (plan: Plan) =>
     without.includes('applications') ? plan : withApplications(plan);
   if (isRedisStorm(seed) && !without.includes('database')) return complete(redisStorm(drawn));
