@@ -1,6 +1,6 @@
 // Provides Debian packages for guests, which have no internet access, so that they can use `apt install`.
 import { execFileSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Debian } from './debian-release.ts';
 import { CACHE, guestBase } from './guest-base.ts';
@@ -36,6 +36,20 @@ export function archiveLine({ shared }: Pick<GuestCluster, 'shared'>): string {
 /** Downloads these packages into the directory `debs`, with all that they need and that a guest lacks. */
 export function downloadPackages(debian: Debian, debs: string, names: readonly string[]): void {
   const base = guestBase(debian);
+  const words = ['install', '-y', '--download-only', ...names];
+  runApt(debian, join(base, 'etc/apt/sources.list'), base, debs, words);
+}
+
+/** Downloads a single package of another release of Debian than the guests'. */
+export function downloadForeignPackage(guests: Debian, from: Debian, debs: string, name: string) {
+  const base = guestBase(guests);
+  const sources = join(CACHE, `sources-${from}.list`);
+  const own = readFileSync(join(base, 'etc/apt/sources.list'), 'utf8');
+  writeFileSync(sources, own.replaceAll(guests, from));
+  runApt(from, sources, base, debs, ['download', name]);
+}
+
+function runApt(debian: Debian, sources: string, base: string, debs: string, words: string[]) {
   // All tests share Debian's list, so apt only fetches it again if it has changed.
   const lists = join(CACHE, `apt-${debian}`);
   for (const path of [join(lists, 'lists/partial'), join(debs, 'partial')]) {
@@ -48,15 +62,15 @@ export function downloadPackages(debian: Debian, debs: string, names: readonly s
     'Dir::Cache::srcpkgcache=srcpkgcache.bin',
     `Dir::Cache::archives=${debs}`,
     `Dir::State::status=${join(base, 'var/lib/dpkg/status')}`,
-    `Dir::Etc::sourcelist=${join(base, 'etc/apt/sources.list')}`,
+    `Dir::Etc::sourcelist=${sources}`,
     'Dir::Etc::sourceparts=/dev/null',
     'APT::Sandbox::User=root',
     'Acquire::Languages=none',
   ].flatMap((option) => ['-o', option]);
-  const apt = (...words: string[]) =>
-    execFileSync('apt-get', [...options, ...words], { stdio: 'pipe' });
+  const apt = (...command: string[]) =>
+    execFileSync('apt-get', [...options, ...command], { cwd: debs, stdio: 'pipe' });
   alone(lists, () => {
     apt('update');
-    apt('install', '-y', '--download-only', ...names);
+    apt(...words);
   });
 }

@@ -14,12 +14,11 @@ import { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { writing } from '../kernel/kernel-cluster.ts';
 import { makeDisk } from '../kernel/machine-disk.ts';
 import { drbdLayers } from './drbd-layer.ts';
-import { PREPARE_FOR_UML, UmlMachine } from './uml-machine.ts';
+import { DISK_BYTES, PREPARE_FOR_UML, UmlMachine } from './uml-machine.ts';
 
 const HOSTS = ['a', 'b', 'c'];
 
 export const DEVICE = '/dev/mapper/data';
-export const DISK_BYTES = 256 * 2 ** 20;
 
 /** Starting a program takes ten times as long in these kernels, so the grace is long. */
 const TIMES =
@@ -161,7 +160,7 @@ export class DrbdCluster {
         disks: ['disk', 'data'],
       });
       writeFileSync(machine.dataDisk, '');
-      truncateSync(machine.dataDisk, DISK_BYTES);
+      truncateSync(machine.dataDisk, 2 * DISK_BYTES);
       this.#machines.set(name, machine);
     }
   }

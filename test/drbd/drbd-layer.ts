@@ -1,10 +1,11 @@
 // Makes the layer that adds User-Mode Linux, DRBD's tools and the applications of these tests to the guests' Debian 13.
 import { type Missing, missingProgram } from '@koi/lib/base/needs.fixture';
 import { missingForGuests } from '../booted/guest-base.ts';
-import { packageLayers } from '../kernel/package-layers.ts';
+import { downloadForeignPackage } from '../booted/guest-packages.ts';
+import { DEBIAN, packageLayers } from '../kernel/package-layers.ts';
 
 const PACKAGES = [
-  ...['user-mode-linux', 'kmod', 'dmsetup'],
+  ...['kmod', 'dmsetup'],
   ...['drbd-utils', 'psmisc', 'e2fsprogs'],
   ...['sqlite3', 'git', 'dovecot-imapd'],
 ];
@@ -33,5 +34,8 @@ export function missingForDrbd(): Missing {
 
 /** Returns the directories of the file system, the uppermost first. */
 export function drbdLayers(): readonly string[] {
-  return packageLayers('drbd', PACKAGES, INSTALL);
+  // Debian 13's own User-Mode Linux, 6.12, corrupts its page tables under Node, and panics within seconds.
+  return packageLayers('drbd', PACKAGES, INSTALL, (debs) =>
+    downloadForeignPackage(DEBIAN, 'bookworm', debs, 'user-mode-linux'),
+  );
 }

@@ -9,6 +9,9 @@ import { until } from '@koi/lib/base/until.fixture';
 import type { Spoken } from '../booted/guest.ts';
 import { type LoginOptions, MachineLogin } from '../kernel/machine-login.ts';
 
+/** The data disk uses only half of its file at first, so that it can grow. */
+export const DISK_BYTES = 128 * 2 ** 20;
+
 const BOOT_MAX: Duration = 120_000;
 
 /**
@@ -28,6 +31,7 @@ chroot "$folder/root" env -i TMPDIR=/dev/shm HOME=/dev/shm linux.uml "$@" >>"$fo
 
 /** What a host needs besides `makeDisk`'s changes. Its data disk is /dev/mapper/data, so that a test can break it. */
 export const PREPARE_FOR_UML = `set -e
+  echo ${DISK_BYTES / 512} >/etc/data-sectors
   cd /etc/systemd
   mkdir -p journald.conf.d
   printf '[Journal]\\nTTYPath=/dev/console\\nMaxLevelConsole=info\\n' >journald.conf.d/uml.conf
@@ -39,7 +43,7 @@ Before=interfaces.service sysinit.target
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=sh -ec 'ip link set vec0 name eth0; ip link set vec1 name eth1; modprobe dm-mod; \\
-  dmsetup create data --noudevsync --table "0 $$(blockdev --getsz /dev/ubdb) linear /dev/ubdb 0"; dmsetup mknodes'
+  dmsetup create data --noudevsync --table "0 $$(cat /etc/data-sectors) linear /dev/ubdb 0"; dmsetup mknodes'
 [Install]
 WantedBy=sysinit.target
 END
@@ -120,6 +124,17 @@ export class UmlMachine {
     await this.attempt('systemctl --no-block poweroff');
     await ended;
     await this.cutPower();
+  }
+
+  /** Replaces what the data disk leads to, such as `error`. */
+  async mapDisk(target = 'linear /dev/ubdb 0'): Promise<void> {
+    await this.type(`dmsetup load data --table "0 $(cat /etc/data-sectors) ${target}" &&
+      dmsetup resume --noudevsync --nolockfs data`);
+  }
+
+  /** Doubles the data disk from the next boot or `mapDisk` on. */
+  async enlargeDisk(): Promise<void> {
+    await this.type(`echo ${(2 * DISK_BYTES) / 512} >/etc/data-sectors && sync`);
   }
 
   /** Stops the whole machine, as a hypervisor can. Returns a function that lets it continue. */

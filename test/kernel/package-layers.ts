@@ -22,7 +22,7 @@ exec chroot "$2/root" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteract
  * Returns the directories of the file system, the uppermost first. `install` is the script that makes the layer. It
  * finds the packages in /mnt.
  */
-export function packageLayers(name: string, packages: readonly string[], install: string) {
+export function packageLayers(name: string, packages: readonly string[], install: string, downloadMore?: (debs: string) => void) {
   const base = guestBase(DEBIAN);
   const recipe = createHash('sha256').update([base, install, ...packages].join('\n'));
   const folder = join(CACHE, name);
@@ -33,6 +33,7 @@ export function packageLayers(name: string, packages: readonly string[], install
     rmSync(place, { recursive: true, force: true });
     for (const part of ['upper', 'work', 'root']) mkdirSync(join(place, part), { recursive: true });
     downloadPackages(DEBIAN, join(place, 'packages'), ['--no-install-recommends', ...packages]);
+    downloadMore?.(join(place, 'packages'));
     const own = ['unshare', '--mount', '--net', '--pid', '--fork', '--kill-child'];
     const words = ['--pdeathsig', 'KILL', ...own, 'sh', '-ec', ENTER, 'sh', base, place, install];
     execFileSync('setpriv', words, { stdio: 'pipe' });

@@ -202,6 +202,11 @@ export const OUTSIDE_THE_GATE: readonly Part[] = [
     'a lack of memory, the watchdog and a reset, on an emulated host with its own kernel',
     lane('alone', 'test/kernel/*'),
   ),
+  part(
+    'drbd',
+    'a mirrored disk under writers, on hosts with kernels of their own',
+    lane('alone', 'test/drbd/*'),
+  ),
 ];
 
 export const PARTS: readonly Part[] = [...GATE, ...OUTSIDE_THE_GATE];

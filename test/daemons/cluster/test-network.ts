@@ -181,6 +181,11 @@ export class TestNetwork implements HostNetwork {
     this.#filter(`${this.#way(one, other)} drop`, `${this.#way(other, one)} drop`);
   }
 
+  /** Drops all packets from and to a TCP port, as a firewall does. */
+  dropPort(port: number): void {
+    this.#filter(`tcp sport ${port} drop`, `tcp dport ${port} drop`);
+  }
+
   /** Drops the packets from one host to another that are larger than this, as a tunnel with a wrong MTU does. */
   dropLarge(from: string, to: string, bytes: number): void {
     this.#filter(`${this.#way(from, to)} meta length > ${bytes} drop`);

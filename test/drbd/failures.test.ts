@@ -1,0 +1,131 @@
+// Tests that a mirrored volume loses no confirmed write of SQLite, Git and Dovecot when hosts, disks and links fail.
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ACCIDENTS, cutPower, PORT, snapshot } from './accidents.ts';
+import { volumeTrials } from './volume-trials.ts';
+import { DIRECTORY } from './written-volume.ts';
+
+const trial = volumeTrials();
+
+for (const [name, accident] of Object.entries(ACCIDENTS))
+  trial(`V1: nothing is lost in ${name}`, (_, scene) => accident(scene));
+
+trial('D16: writes go on if the standby dies in maintenance', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const { c, network } = volume.cluster;
+  await c.type('koi-admin maintenance on');
+  network.unplug(standby.name);
+  try {
+    await volume.untilAlone(master);
+    await volume.untilWrites(master);
+    t.regex(await c.type('koi-admin events'), /drbd: no standby keeps up/);
+  } finally {
+    network.plug(standby.name);
+    await c.type('koi-admin maintenance off');
+  }
+});
+
+trial('a switchover over a link that has just been cut is given up', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const { c, network } = volume.cluster;
+  for (const force of ['', '--force']) {
+    await volume.check();
+    network.dropPort(PORT);
+    const { code, out, err } = await c.attempt(`koi-admin promote ${standby.name} --wait ${force}`);
+    t.not(code, 0, `${out}${err}`);
+    await volume.untilAlone(master);
+    await volume.untilWrites(master);
+    network.passAll();
+  }
+});
+
+trial('V7: a busy or frozen mount holds up no switchover', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const { cluster } = volume;
+  await master.type(`cd ${DIRECTORY} && (setsid sleep 600 >/dev/null 2>&1 &) &&
+    truncate -s 1M image && losetup /dev/loop0 image`);
+  await cluster.c.type(`koi-admin promote ${standby.name} --wait`);
+  await volume.untilWrites(standby);
+  const late = await master.attempt('echo late | dd of=/dev/loop0 conv=fsync');
+  t.not(late.code, 0, 'the user in the kernel can confirm nothing');
+  await volume.untilVerdict(/something still holds \/dev\/drbd0/);
+  await master.type('losetup -d /dev/loop0');
+  await volume.check();
+  await standby.type(`fsfreeze -f ${DIRECTORY}`);
+  await cluster.c.type(`koi-admin promote ${master.name} --wait`);
+});
+
+trial('V5: a disk that was set back to a snapshot is copied anew', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const setBack = snapshot(standby);
+  await sleep(8_000);
+  await standby.cutPower();
+  setBack();
+  await volume.untilWrites(master);
+  const before = standby.log.length;
+  await standby.boot();
+  await volume.check();
+  t.regex(standby.log.slice(before), /one of the disks was set back/);
+});
+
+trial('V6: a snapshot from the last moment is found before READY', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  // Maintenance stops the stamp, so this snapshot has the last one.
+  await volume.cluster.c.type('koi-admin maintenance on');
+  const setBack = snapshot(standby);
+  await master.type(`dd if=/dev/urandom of=${DIRECTORY}/late bs=1M count=1 conv=fsync`);
+  await standby.cutPower();
+  setBack();
+  await volume.cluster.c.type('koi-admin maintenance off');
+  const before = master.log.length;
+  await standby.boot();
+  await volume.check();
+  t.regex(master.log.slice(before), /differs from this one, and is copied again/);
+});
+
+trial('D9: a disk that was set back does not take over', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const setBack = snapshot(standby);
+  await sleep(8_000);
+  await cutPower(master, standby);
+  setBack();
+  await standby.boot();
+  t.truthy(await volume.untilVerdict(/as after a return to a snapshot/));
+  await master.boot();
+});
+
+trial('V3: a standby whose disk has failed does not take over', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  await standby.mapDisk('error');
+  await standby.type('for n in $(seq 200); do ! ls /var/lib/koi-drbd/*/stale || exit 0; sleep 0.05; done; false');
+  await standby.type('sync');
+  await cutPower(master, standby);
+  await standby.boot();
+  t.truthy(await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}`)));
+  await master.boot();
+});
+
+trial('after a power cut of both hosts, the standby can continue alone', async (_, scene) => {
+  const { volume, master, standby } = scene;
+  await cutPower(master, standby);
+  await standby.boot();
+  await volume.untilWrites(standby);
+  await master.boot();
+});
+
+trial('D7: a stale standby waits, and after an accepted loss the old master follows', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const before = volume.confirmedBy(master).length;
+  await standby.cutPower();
+  await volume.untilAlone(master);
+  await volume.untilWrites(master);
+  await master.cutPower();
+  await standby.boot();
+  await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}`));
+  const { out, err } = await volume.cluster.c.attempt(`koi-admin promote ${standby.name} --accept-loss --wait`);
+  t.log(`${out}${err}`);
+  volume.giveUp(volume.confirmedBy(master).slice(before));
+  await volume.untilWrites(standby);
+  await master.boot();
+  await volume.check();
+  t.regex(master.log, /it has writes that the master lacks, which are now discarded/);
+});
