@@ -35,7 +35,10 @@ export function registerAddService(program: KoiCommand): void {
     .option('--group <group>', 'put it into this group, which has its own master', readGroup)
     .option('--priority <number>', 'lower numbers start first (default: usually 50)', readPriority)
     .option('--keep-config', "new standbys keep their own configuration, not the primary's")
-    .option('--yes', 'do not ask before clients are locked out or accounts are discarded')
+    .option(
+      '--yes',
+      'do not ask before clients are locked out, accounts are discarded or a device is written',
+    )
     .addOptions(STEPS)
     .details(`
 For a database, it finds the host with the data, installs missing packages, and
@@ -46,6 +49,10 @@ For a unit or for files, it proposes the packages and the paths in /etc that
 must be the same on all hosts. same.packages=NAME and same.paths=PATH add to
 these, and same=none declines them.
 
+For drbd, it creates a volume on an empty device of two hosts, and moves the
+master's directory onto it while the application is stopped. Run the same
+command again to prepare a standby's replaced disk.
+
 Each unit= begins a service of its own, with the settings that follow it.`)
     .examples(
       'add-service postgresql --dry-run',
@@ -54,9 +61,13 @@ Each unit= begins a service of its own, with the settings that follow it.`)
       'add-service systemd-unit unit=nginx',
       'add-service systemd-unit unit=php8.4-fpm unit=apache2',
       'add-service systemd-timer unit=certbot',
+      'add-service drbd device=/dev/vg0/app directory=/var/lib/app',
     )
     .runs(() => import('./add-service.ts'));
   program
     .command('add-service-step <request>', { hidden: true })
     .runs(() => import('./add-service-step.ts'));
+  program
+    .command('volume-step <request>', { hidden: true })
+    .runs(() => import('../volumes/volume-step.ts'));
 }

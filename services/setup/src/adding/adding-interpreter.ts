@@ -13,6 +13,7 @@ import {
   waitOutcome,
 } from '../hosts/setup-steps.ts';
 import { lineOf } from '../hosts/shell-lines.ts';
+import { volumeRequest } from '../volumes/volume-request.ts';
 import { delayOf } from './adding-waits.ts';
 import {
   type AddingAction,
@@ -29,6 +30,8 @@ function commandOf(action: AddingAction): string {
   switch (action.kind) {
     case 'request':
       return requestLine(requestOf(action));
+    case 'volume':
+      return requestLine(volumeRequest(action));
     case 'pipe':
       return pipeLine(requestOf(action.from), requestOf(action.to));
     case 'together':
@@ -44,6 +47,8 @@ async function take(executor: AddingExecutor, action: AddingAction): Promise<Out
   switch (action.kind) {
     case 'request':
       return outcomeOf(await executor.request(requestOf(action)), true);
+    case 'volume':
+      return outcomeOf(await executor.request(volumeRequest(action)), true);
     case 'pipe':
       return outcomeOf(await executor.pipe(requestOf(action.from), requestOf(action.to)), true);
     case 'together': {

@@ -13,7 +13,13 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import type { NewStandby } from '../configuration/configuration-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import { agentStagingDirectory } from '../own-host/staging.ts';
-import { type AddingSurvey, canBeMaster, groupOf, passwordFilesOf } from './adding-survey.ts';
+import {
+  type AddingSurvey,
+  canBeMaster,
+  groupOf,
+  holdsData,
+  passwordFilesOf,
+} from './adding-survey.ts';
 import { failureOn } from './adding-waits.ts';
 import { type AddingStep, type FirstPrimary, requestStep } from './adding-work.ts';
 import { addressRecipe } from './address-recipe.ts';
@@ -39,6 +45,7 @@ import { ADDRESS_AGENTS } from './start-order.ts';
 import { storageRemarks } from './storage-remarks.ts';
 import { timerRecipe } from './timer-recipe.ts';
 import { unitRecipe } from './unit-recipe.ts';
+import { volumeRecipe } from './volume-recipe.ts';
 
 /** A copy may take days. The wait ends much earlier if nothing happens. */
 const COPY_MAX: Duration = 7 * 86_400_000;
@@ -52,6 +59,7 @@ const RECIPES: Readonly<Record<string, (situation: Situation, obstacles: Obstacl
   'virtual-ip': addressRecipe,
   dns: dnsRecipe,
   files: filesRecipe,
+  drbd: volumeRecipe,
   'systemd-unit': unitRecipe,
   'systemd-timer': timerRecipe,
 };
@@ -120,10 +128,10 @@ function recipeFor(situation: Situation, obstacles: Obstacles): Recipe {
 }
 
 /** Throws if the new service could not be promoted on its first host. */
-function requireStart({ draft, cluster, first, newcomers }: PlanContext): void {
+function requireStart({ draft, cluster, first, newcomers, recipe }: PlanContext): void {
   const group = groupOf(cluster, draft.group);
   if (newcomers.length === 0) return;
-  if (group?.manual) {
+  if (group?.manual && !recipe.volume?.isDemoted) {
     const command = `koi-admin elect${groupOption(draft.group)}`;
     throw refused(
       'somebody has demoted the master, so nobody is elected',
@@ -197,7 +205,7 @@ function passwordSteps(file: string, work: PlanContext): readonly AddingStep[] {
  * the test could take the port from its server.
  */
 function portSteps({ recipe, targets, draft }: PlanContext): readonly AddingStep[] {
-  const hosts = targets.filter(({ address }) => address !== '');
+  const hosts = targets.filter((host) => host.address !== '' && holdsData(host, draft));
   const { port } = recipe.database ?? recipe;
   if (port === undefined || draft.existing !== undefined || hosts.length < 2) return [];
   const requests = hosts.map((host) => {
@@ -326,7 +334,8 @@ function liveSteps(work: PlanContext): Stages {
   const { name: service, group } = draft;
   const others = targets.filter((host) => host !== first);
   if (maintenance) return [[first, ...others].flatMap((host) => startSteps(host, work))];
-  const wait = { host: via, service, group, names: targets.map(({ name }) => name) };
+  const names = targets.filter((host) => holdsData(host, draft)).map(({ name }) => name);
+  const wait = { host: via, service, group, names };
   const view = groupOf(cluster, group);
   const isStarting = newcomers.length > 0 && promoted === undefined;
   const moves = view?.runners.some(({ services }) => services.some(({ name }) => name !== service));
@@ -354,12 +363,33 @@ function liveSteps(work: PlanContext): Stages {
   };
   const hasOtherMaster =
     view !== undefined && view.runners.length > 0 && view.master !== first.name;
-  return [
+  const { isDemoted = false, closing = [] } = work.recipe.volume ?? {};
+  const leaves = 'the services stay stopped until this command has finished';
+  // All hosts get a volume's service before the application starts again, so that none can run it without the volume.
+  const resumption: Stages = [
+    [first, ...others].flatMap((host) => startSteps(host, work)),
+    [
+      {
+        ...wait,
+        kind: 'await-start',
+        names: [first.name],
+        title: `waits until ${first.name} has started ${service}`,
+        leaves,
+      },
+      { ...promote, title: `makes ${first.name} master, which starts the services again`, leaves },
+      { ...awaitPromotion, leaves: `koi tries ${service} again by itself` },
+    ],
+  ];
+  const beginning: Stages = [
     isStarting && hasOtherMaster ? [promote] : [],
     startSteps(first, work),
     isStarting ? [awaitPromotion] : [],
     lateCheckSteps(work),
     others.flatMap((host) => startSteps(host, work)),
+  ];
+  return [
+    ...(isDemoted ? resumption : beginning),
+    closing,
     [
       {
         ...wait,

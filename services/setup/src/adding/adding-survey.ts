@@ -1,5 +1,6 @@
 // Asks the cluster and its hosts for all that the plan of `add-service` needs. It changes nothing.
 
+import { randomUUID } from 'node:crypto';
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import { messageOf } from '@koi/lib/base/caught-error';
@@ -20,6 +21,8 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
+import { placeIn } from '../volumes/standby-steps.ts';
+import { askVolume } from '../volumes/volume-request.ts';
 import { type AddingExecutor, askCatalog, askInventory } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
 import { dependsOnFailureKeys, withFailureKeys } from './application-defaults.ts';
@@ -27,6 +30,8 @@ import { DATABASE_KINDS } from './database-kinds.ts';
 import { Obstacles } from './obstacles.ts';
 import { type Draft, draftService, pooledService, type ServiceArguments } from './service-draft.ts';
 import { namesOf, type Situation, type Target } from './service-recipe.ts';
+import { volumeHosts } from './volume-draft.ts';
+import type { VolumeSurvey } from './volume-recipe.ts';
 
 export interface AddingSurvey extends Situation {
   readonly via: Member;
@@ -75,6 +80,45 @@ function withFullNames(words: readonly string[], names: readonly string[]): read
   });
 }
 
+/** Turns `hosts=a,b` of a volume into one word for each host, with its full name. */
+function withVolumeHosts({ agent, words }: ServiceArguments, names: readonly string[]) {
+  return words.flatMap((word) => {
+    const list = agent === 'drbd' ? /^hosts?=\[?(.*?)\]?$/.exec(word)?.[1] : undefined;
+    return list?.split(',').map((one) => `hosts=${fullName(one.trim(), names)}`) ?? word;
+  });
+}
+
+/** Gives the draft of a new volume its two hosts. Other drafts are returned as they are. */
+function withHolders(draft: Draft, runners: readonly Member[]): Draft {
+  if (draft.agent.name !== 'drbd' || draft.existing !== undefined) return draft;
+  const candidates = runners.filter(
+    (host) => getsService(host, draft) && canBeMaster(host, { settings: {} }),
+  );
+  const hosts = volumeHosts(
+    draft.settings,
+    candidates.map(({ name }) => name),
+  );
+  return { ...draft, settings: { ...draft.settings, hosts } };
+}
+
+async function surveyVolume(
+  executor: AddingExecutor,
+  targets: readonly Target[],
+  cluster: Cluster,
+  draft: Draft,
+): Promise<VolumeSurvey | undefined> {
+  if (draft.agent.name !== 'drbd') return undefined;
+  const holders = targets
+    .filter((host) => holdsData(host, draft))
+    .map(async (host) => ({
+      host,
+      name: host.name,
+      facts: await askVolume(executor, host, placeIn(draft.settings)),
+    }));
+  const { master = '', manual = false } = groupOf(cluster, draft.group) ?? {};
+  return { holders: await Promise.all(holders), newId: randomUUID(), master, isManual: manual };
+}
+
 function questionFor({ agent, settings, others }: Draft): InventoryQuestion {
   return {
     kind: 'inventory',
@@ -90,15 +134,21 @@ export function passwordFilesOf({ agent, settings }: Pick<Draft, 'agent' | 'sett
   return agent.passwords.map((name) => textIn(settings, name)).filter((one) => one.startsWith('/'));
 }
 
+type Described = Pick<Draft, 'settings'> & Partial<Pick<Draft, 'agent'>>;
+
+/** False only for a host that has the service of a volume, but no copy of it. */
+export function holdsData({ name }: Pick<Member, 'name'>, { agent, settings }: Described): boolean {
+  return agent?.name !== 'drbd' || listIn(settings, 'hosts').includes(name);
+}
+
 /**
- * Whether a host may be the service's master: it is not passive, and not listed as a read replica or a delayed replica.
+ * Whether a host may be the service's master: it can have the data, is not passive, and is not listed as a read replica
+ * or a delayed replica.
  */
-export function canBeMaster(
-  { name, config }: Member,
-  { settings }: Pick<Draft, 'settings'>,
-): boolean {
+export function canBeMaster({ name, config }: Member, draft: Described): boolean {
+  const { settings } = draft;
   const replicas = ['read-replicas', 'delayed-replicas'].flatMap((one) => listIn(settings, one));
-  return config.runner.mode !== 'passive' && !replicas.includes(name);
+  return config.runner.mode !== 'passive' && !replicas.includes(name) && holdsData({ name }, draft);
 }
 
 /**
@@ -213,13 +263,13 @@ export async function surveyForService(
   );
   const names = runners.map(({ name }) => name);
   const wished = draftService(
-    { ...wish, words: withFullNames(wish.words, names) },
+    { ...wish, words: withFullNames(withVolumeHosts(wish, names), names) },
     asked.map(({ catalog }) => catalog),
   );
   const catalogOn = (host: Member) =>
     asked.find((one) => one.host === host)?.catalog ?? askCatalog(executor, host, wish.agent);
   const keyDoubts = dependsOnFailureKeys(wished) ? await keyDoubtsIn(seen, catalogOn) : [];
-  const draft = withFailureKeys(wished, keyDoubts);
+  const draft = withHolders(withFailureKeys(wished, keyDoubts), runners);
   const hosts = runners.filter((host) => getsService(host, draft));
   requireFirstHost(hosts, draft);
   const answers = await Promise.allSettled(
@@ -243,6 +293,7 @@ export async function surveyForService(
     targets,
     ...(await listenersFor(executor, hosts, draft)),
     ...mastersAmong(targets, cluster, draft),
+    volume: await surveyVolume(executor, targets, cluster, draft),
     maintenance: cluster.maintenance,
     isDryRun: options.dryRun === true,
     keyDoubts,

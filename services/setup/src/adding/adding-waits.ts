@@ -139,6 +139,20 @@ function whyUnpromoted(group: Group, wait: AddingWait, waited: Duration): Delay 
   return unproved ?? { missing: `${service} is not promoted yet` };
 }
 
+/** Returns why the first host of a group without a master could not be promoted with the service yet. */
+function whyUnstarted(
+  group: Group,
+  { service, names: [first = ''] }: AddingWait,
+  waited: Duration,
+): Delay | undefined {
+  const found = serviceOn(group, first, service);
+  if (found?.state === ServiceState.PROMOTED) return undefined;
+  // If it does not become promotable, the refusal of the promotion names the cause.
+  const isReady =
+    found?.state === ServiceState.STARTED && (found.promotable || waited > CHECK_AGE_MAX);
+  return isReady ? undefined : { missing: `${service} starts on ${first}` };
+}
+
 function whyHostsUnready(cluster: Cluster, { group: name, service, names }: AddingWait) {
   const group = groupOf(cluster, name);
   const failures = names.map((host) => failedCopyOn(group, host, service));
@@ -200,6 +214,7 @@ export function delayOf(
   if (cluster === undefined || cluster.leader === '') return { missing: 'nobody leads' };
   const group = groupOf(cluster, wait.group);
   if (waited > VIEW_AGE_MAX) requireNoFailure(group, wait);
+  if (wait.kind === 'await-start') return whyUnstarted(group, wait, waited);
   if (wait.kind === 'await-promotion') return whyUnpromoted(group, wait, waited);
   const delay =
     wait.kind === 'await-hosts' ? whyHostsUnready(cluster, wait) : whyBlocked(group, wait);

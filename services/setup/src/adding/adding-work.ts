@@ -7,6 +7,7 @@ import { answerTo, type Request, type Requester } from '../hosts/host-request.ts
 import type { Action, Executor } from '../hosts/host-work.ts';
 import type { StepOf } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
+import type { VolumeWork } from '../volumes/volume-request.ts';
 
 type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind } & Fields>;
 
@@ -20,11 +21,13 @@ type SharedKind =
   | 'take-agents'
   | 'write-without'
   | 'promote'
+  | 'demote'
   | 'reconfigure'
   | 'recover';
 
 export type AddingAction =
   | Extract<Action, { kind: SharedKind }>
+  | VolumeWork
   | Of<'request', HostRequest>
   /** The output of one request is the input of the other. */
   | Of<'pipe', { from: HostRequest; to: HostRequest }>
@@ -34,7 +37,7 @@ export type AddingAction =
 
 /** A wait for a state in the leader's view, which is fetched from `host`. `names`: the hosts that have the service. */
 export type AddingWait = Of<
-  'await-promotion' | 'await-hosts' | 'await-ready',
+  'await-start' | 'await-promotion' | 'await-hosts' | 'await-ready',
   { host: Host; service: string; group: string; names: Names }
 >;
 

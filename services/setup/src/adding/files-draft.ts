@@ -31,7 +31,9 @@ export function requireFilesSettings(typed: Written, others: readonly InstalledS
   for (const [index, path] of paths.entries()) {
     const objection = objectionToDirectory(path, paths.slice(0, index));
     if (objection !== undefined) throw misused(`directory: ${path} ${objection}`);
-    const owner = others.find((one) => directoriesOf(one).some((other) => overlap(path, other)));
+    const owner = others
+      .filter(({ written }) => written['agent'] === 'files' || written['agent'] === 'drbd')
+      .find(({ written }) => listIn(written, 'directory').some((other) => overlap(path, other)));
     if (owner !== undefined)
       throw refused(
         `${path} overlaps with a directory of the service ${owner.name}`,

@@ -4,6 +4,7 @@
 import { basename } from 'node:path';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { folderOfGroup } from '@koi/lib/base/group-name';
+import { tidyPath } from '@koi/lib/services/file-directories';
 import {
   type AgentFacts,
   type Catalog,
@@ -20,6 +21,7 @@ import { Document, isCollection, visit } from 'yaml';
 import { filesName, requireFilesSettings } from './files-draft.ts';
 import { usualPriority } from './start-order.ts';
 import { differingSettings, missingSetting, readTypedSettings } from './typed-settings.ts';
+import { requireVolumeSettings, volumeName } from './volume-draft.ts';
 
 export const HOW_TO_CHANGE = '`koi-setup fetch-services DIR`, edit, `koi-setup copy-services DIR`';
 
@@ -153,14 +155,19 @@ function usualPasswords({ settings, passwords }: AgentFacts, service: string): W
  */
 export function draftService(wish: ServiceArguments, catalogs: readonly Catalog[]): Draft {
   const agent = agentIn(catalogs, wish.agent);
-  const typed = withUnitSuffixes(agent.name, readTypedSettings(wish.words, agent));
+  let typed = withUnitSuffixes(agent.name, readTypedSettings(wish.words, agent));
   const all = catalogs.flatMap(({ services }) => services);
   const isFiles = agent.name === 'files';
-  const name = wish.name ?? (isFiles ? filesName(typed, all) : usualName(agent, typed));
+  const isVolume = agent.name === 'drbd';
+  const name =
+    wish.name ??
+    (isFiles ? filesName(typed, all) : isVolume ? volumeName(typed, all) : usualName(agent, typed));
   const copies = all.filter((one) => one.name === name);
   const others = [...new Map(all.map((one) => [one.name, one])).values()].filter(
     (one) => one.name !== name,
   );
+  if (isVolume && 'directory' in typed)
+    typed = { ...typed, directory: tidyPath(textIn(typed, 'directory')) };
   requireSame(wish, agent, typed, copies);
   const [existing] = copies;
   if (existing !== undefined) {
@@ -168,6 +175,7 @@ export function draftService(wish: ServiceArguments, catalogs: readonly Catalog[
     return { agent, name, group, priority, settings: { ...typed, ...written }, existing, others };
   }
   if (isFiles) requireFilesSettings(typed, others);
+  if (isVolume) requireVolumeSettings(agent, typed, others);
   const pooled = agent.name === 'pgbouncer' ? pooledService(typed, others) : undefined;
   const group = wish.group ?? pooled?.group ?? '';
   if (pooled !== undefined && pooled.group !== group)

@@ -6,6 +6,7 @@ import type { Member } from '../hosts/cluster-survey.ts';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
 import type { Draft } from './service-draft.ts';
+import type { VolumeSurvey } from './volume-recipe.ts';
 
 /** A host that gets the service, or has it already. */
 export interface Target extends Member {
@@ -29,6 +30,8 @@ export interface Situation {
   /** Only for a virtual address: the database servers of its group, and why others could not be asked. */
   readonly listeners: readonly Listener[];
   readonly unasked: readonly string[];
+  /** Only for the agent `drbd`. */
+  readonly volume?: VolumeSurvey | undefined;
   readonly maintenance: boolean;
   readonly isDryRun: boolean;
 }
@@ -55,6 +58,12 @@ export interface Recipe {
   readonly tried?: readonly Target[];
   /** The port on which the hosts reach each other, if the service is no database. */
   readonly port?: number;
+  readonly volume?: {
+    /** Whether the group has no master after `takeover`, so that the plan has to promote the first host. */
+    readonly isDemoted: boolean;
+    /** The steps that run once the service works on the first host. */
+    readonly closing: readonly AddingStep[];
+  };
   readonly database?: {
     /** The port on which the servers reach each other. */
     readonly port: number;

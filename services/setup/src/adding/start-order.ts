@@ -53,6 +53,7 @@ function addressPriority(neighbours: readonly GroupMember[]): number {
 
 /** Whether a service with these settings has to start before the `files` of its group, or after them. */
 export function orderOf(written: Written) {
+  if (written['agent'] === 'drbd') return 'before';
   return orderToFiles(textIn(written, 'agent'), (name) => textIn(written, name));
 }
 
@@ -79,7 +80,22 @@ export function usualPriority(
   if (agent === 'pgbouncer') return undefined;
   // A job may need any other service, and none needs a timer.
   if (agent === 'systemd-timer') return PRIORITY_MAX;
-  const neighbours = group.filter(({ written }) => written['agent'] !== 'systemd-timer');
+  const volumes = group.filter(({ written }) => written['agent'] === 'drbd');
+  const neighbours = group.filter(
+    (one) => one.written['agent'] !== 'systemd-timer' && !volumes.includes(one),
+  );
+  // Any other service may keep its files on a volume.
+  if (agent === 'drbd')
+    return Math.max(0, Math.min(USUAL_PRIORITY, ...prioritiesOf(neighbours)) - PRIORITY_STEP);
+  const earliest = Math.min(PRIORITY_MAX, Math.max(-1, ...prioritiesOf(volumes)) + 1);
+  return Math.max(earliest, priorityWithoutVolumes(agent, neighbours, settings));
+}
+
+function priorityWithoutVolumes(
+  agent: string,
+  neighbours: readonly GroupMember[],
+  settings: Written,
+): number {
   if (ADDRESS_AGENTS.includes(agent)) return addressPriority(neighbours);
   if (agent === 'files') return filesPriority(neighbours);
   const files = prioritiesOf(neighbours.filter(({ written }) => written['agent'] === 'files'));

@@ -13,6 +13,7 @@ import type {
   Inventory,
 } from '@koi/lib/services/host-inventory';
 import { parseWrittenSettings } from '../../../../services/setup/src/adding/own-inventory.ts';
+import type { VolumeFacts } from '../../../../services/setup/src/volumes/volume-request.ts';
 import type { Moments } from '../memory/interruptions.ts';
 
 export const MIB = 1_024 ** 2;
@@ -48,6 +49,8 @@ export interface HostSketch
   readonly mistakes?: readonly string[];
   /** What differs for single systemd units. */
   readonly units?: Readonly<Record<string, AgentInventory>>;
+  /** Its part of a DRBD volume, as far as it differs from a blank device and an empty directory. */
+  readonly volume?: Partial<VolumeFacts>;
   readonly lacksAgent?: boolean;
   readonly isOff?: boolean;
 }
@@ -209,7 +212,7 @@ export class AddingWorld {
           .map((one) => this.#serviceView(host, one, master)),
       };
     });
-    return { master, runners, blocked: [this.sketch.blocked ?? []].flat() };
+    return { master, manual: master === '', runners, blocked: [this.sketch.blocked ?? []].flat() };
   }
 
   #serviceView(

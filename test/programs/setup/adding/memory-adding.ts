@@ -17,8 +17,10 @@ import { catalogOf } from '../../../../services/setup/src/adding/own-inventory.t
 import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import type { Host, ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
+import type { VolumeRequest } from '../../../../services/setup/src/volumes/volume-request.ts';
 import { basicsOn, failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import { Moments, quietSession } from '../memory/interruptions.ts';
+import { takeVolumeStep, volumeFactsOf } from '../volumes/memory-volume.ts';
 import {
   type AddingHost,
   AddingWorld,
@@ -99,6 +101,7 @@ function perform(world: AddingWorld, action: Action & { host: Host }, effect: Ef
   const host = { ...action.host, ...('name' in action && { name: action.name }) };
   effect(host, action.kind, (machine) => {
     if (action.kind === 'promote') world.masters.set(action.group, action.name);
+    if (action.kind === 'demote') world.masters.set(action.group ?? '', '');
     if (action.kind === 'take-agents') machine.change({ lacksAgent: false });
     if (action.kind === 'copy-passwords') {
       const sent = world.host(action.from.name).has.passwords;
@@ -170,6 +173,11 @@ function executorOn(world: AddingWorld): AddingExecutor {
   async function twin({ host, command: [name], body }: Request) {
     if (name === 'compare-config') return findingsOf(reach(host));
     if (name === 'take-config') return effect(host, 'configure-standby');
+    if (name === 'volume-step') {
+      const step = body as VolumeRequest;
+      if (step.kind === 'inspect') return volumeFactsOf(reach(host));
+      return effect(host, step.kind, (machine) => takeVolumeStep(machine, step));
+    }
     const request = body as AddingRequest;
     if (host.name === 'w' && request.kind === 'catalog')
       return catalogOn(world, 'w', request.agent);

@@ -1,0 +1,107 @@
+// Examines a block device without writing to it. This needs none of DRBD's tools, so it works before their installation.
+import {
+  closeSync,
+  constants,
+  existsSync,
+  openSync,
+  readdirSync,
+  readFileSync,
+  readSync,
+  realpathSync,
+  statSync,
+} from 'node:fs';
+import { BLOCK_BYTES, JUST_CREATED } from '@koi/lib/services/drbd-volume';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
+import { unless } from '../own-host/user-files.ts';
+import { mountsOf, usersOf } from './directory-users.ts';
+import type { DeviceFacts } from './volume-request.ts';
+
+/** The offsets in DRBD's superblock, which is the last whole block of the device. */
+const AT = { currentUuid: 8, deviceUuid: 40, flags: 56, magic: 60 };
+
+/** The magic numbers of the format v08: after a clean detach, and otherwise. */
+const MAGICS = [0x8374026b, 0x8374026c];
+const CONSISTENT = 1;
+
+/** The exit code of `blkid` if it recognises nothing. */
+const NOTHING_FOUND = 2;
+
+function metadataOf(device: string, bytes: number): DeviceFacts['metadata'] {
+  const block = Buffer.alloc(BLOCK_BYTES);
+  const descriptor = openSync(device, 'r');
+  try {
+    // An unreadable device must not pass for a blank one, so read its first block too.
+    for (const index of [0, Math.floor(bytes / BLOCK_BYTES) - 1])
+      readSync(descriptor, block, 0, BLOCK_BYTES, index * BLOCK_BYTES);
+  } finally {
+    closeSync(descriptor);
+  }
+  if (!MAGICS.includes(block.readUInt32BE(AT.magic))) return undefined;
+  const uuidAt = (offset: number) => block.toString('hex', offset, offset + 8).toUpperCase();
+  return {
+    label: uuidAt(AT.deviceUuid),
+    hasData: uuidAt(AT.currentUuid) !== JUST_CREATED,
+    isConsistent: (block.readUInt32BE(AT.flags) & CONSISTENT) !== 0,
+  };
+}
+
+function signaturesOf(device: string): DeviceFacts['signatures'] {
+  const lines = runOrThrow(['wipefs', '--no-act', '--noheadings', '--output', 'TYPE,UUID', device]);
+  const found = lines
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => {
+      const [type = '', uuid = ''] = line.trim().split(/\s+/);
+      return { type, uuid };
+    });
+  if (found.length > 0) return found;
+  const { code, out, errors } = tryProgram(['blkid', '--probe', '--output', 'export', device]);
+  if (errors !== '') throw refused(`blkid cannot examine ${device}: ${errors}`);
+  // For an empty partition, blkid succeeds and prints only its entry in the disk's table.
+  const isEmpty = code === NOTHING_FOUND || (code === 0 && !/^(PT)?TYPE=/m.test(out));
+  return isEmpty
+    ? []
+    : [{ type: /^(?:PT)?TYPE=(.*)/m.exec(out)?.[1] ?? 'an unknown kind', uuid: '' }];
+}
+
+/** Returns the major and minor number of a block device, as in mountinfo. */
+export function numberOf(device: string): string {
+  return runOrThrow(['mountpoint', '--devno', device]);
+}
+
+function useOf(device: string, number: string): string | undefined {
+  const folder = `/sys/dev/block/${number}`;
+  const mount = mountsOf().find((one) => one.number === number);
+  if (mount !== undefined) return `is mounted at ${mount.target}`;
+  const holders = readdirSync(`${folder}/holders`);
+  if (holders.length > 0) return `is in use by ${holders.join(', ')}`;
+  if (readdirSync(folder).some((name) => existsSync(`${folder}/${name}/partition`)))
+    return 'has partitions';
+  const descriptor = unless(['EBUSY'], () =>
+    openSync(device, constants.O_RDONLY | constants.O_EXCL),
+  );
+  if (descriptor === undefined) return 'is in use, for example as swap, by DRBD or in a container';
+  closeSync(descriptor);
+  // A virtual machine does not open its disk exclusively. udev reads each device for a moment after a write.
+  const user = usersOf(realpathSync(device)).find(({ name, unit }) => !/udev/.test(name + unit));
+  return user && `is open in ${user.name} (PID ${user.pid})`;
+}
+
+export function deviceFacts(device: string): DeviceFacts {
+  const unusable = (fault: string) => ({ fault, bytes: 0, signatures: [] });
+  if (!existsSync(device)) return unusable('does not exist');
+  if (!statSync(device).isBlockDevice()) return unusable('is not a block device');
+  const number = numberOf(device);
+  const property = (name: string) =>
+    Number(readFileSync(`/sys/dev/block/${number}/${name}`, 'utf8'));
+  if (property('ro') !== 0) return unusable('is read-only');
+  const bytes = property('size') * 512;
+  if (bytes < 2 * BLOCK_BYTES) return unusable('has no space');
+  return {
+    use: useOf(device, number),
+    bytes,
+    metadata: metadataOf(device, bytes),
+    signatures: signaturesOf(device),
+  };
+}

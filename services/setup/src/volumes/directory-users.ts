@@ -1,0 +1,62 @@
+// Finds the mounts and the processes that use a path on this host.
+import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
+import { join, relative } from 'node:path';
+import { isWithin } from '@koi/lib/services/file-directories';
+import { unless } from '../own-host/user-files.ts';
+import type { User } from './volume-request.ts';
+
+/** A process may end at any moment, and a kernel thread lacks most entries. */
+function ofProcess<Result>(read: () => Result): Result | undefined {
+  return unless(['ENOENT', 'ESRCH', 'EINVAL', 'EACCES', 'EPERM'], read);
+}
+
+function textOf(pid: string, name: string): string {
+  return ofProcess(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? '';
+}
+
+/** Decodes a field of mountinfo or fstab, in which a space is written as \040. */
+export function unescapeField(field: string): string {
+  return field.replaceAll(/\\([0-7]{3})/g, (_, code) =>
+    String.fromCharCode(Number.parseInt(code, 8)),
+  );
+}
+
+/** Returns the mounts that a process sees. `root`: the directory of the file system that appears at `target`. */
+export function mountsOf(pid = 'self') {
+  return textOf(pid, 'mountinfo')
+    .split('\n')
+    .filter(Boolean)
+    .map((line) => {
+      const [, , number = '', root = '', target = ''] = line.split(' ').map(unescapeField);
+      return { number, root, target };
+    });
+}
+
+function openPathsOf(pid: string): readonly string[] {
+  const descriptors = ofProcess(() => readdirSync(`/proc/${pid}/fd`)) ?? [];
+  const links = ['cwd', 'root', 'exe', ...descriptors.map((one) => `fd/${one}`)];
+  return [
+    ...links.flatMap((link) => ofProcess(() => readlinkSync(`/proc/${pid}/${link}`)) ?? []),
+    ...(textOf(pid, 'maps').match(/(?<= )\/.*/g) ?? []),
+  ];
+}
+
+/** Returns the processes that have something at or below `path` open, mapped, or mounted as in a container. */
+export function usersOf(path: string): readonly User[] {
+  const home = mountsOf()
+    .filter(({ target }) => isWithin(path, target))
+    .toSorted((one, other) => one.target.length - other.target.length)
+    .at(-1);
+  const inner = home && join(home.root, relative(home.target, path));
+  const hasMounted = (pid: string) =>
+    inner !== undefined &&
+    mountsOf(pid).some(({ number, root }) => number === home?.number && isWithin(root, inner));
+  return readdirSync('/proc')
+    .filter((pid) => /^\d+$/.test(pid) && Number(pid) !== process.pid)
+    .filter((pid) => openPathsOf(pid).some((one) => isWithin(one, path)) || hasMounted(pid))
+    .map((pid) => ({
+      pid: Number(pid),
+      name: textOf(pid, 'comm').trim(),
+      unit: /[^/\n]+\.(service|scope)(?=\/|$)/m.exec(textOf(pid, 'cgroup'))?.[0] ?? '',
+    }));
+}

@@ -1,0 +1,71 @@
+// Finds this host's DRBD and installs its tools. Nothing here runs drbdadm, whose usage counter contacts a web server.
+import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
+import { replaceFile } from '@koi/lib/base/replace-file';
+import { installPackages, unfinishedPackages } from '../adding/package-installer.ts';
+import { findProgram, tryProgram } from '../own-host/local-programs.ts';
+
+const CONFIGURATION = '/etc/drbd.d';
+export const GLOBAL_FILE = `${CONFIGURATION}/global_common.conf`;
+
+/** A program of each package that a volume needs. */
+const PACKAGES = { 'drbd-utils': 'drbdmeta', psmisc: 'fuser', e2fsprogs: 'mkfs.ext4' };
+
+function textOf(file: string): string {
+  return existsSync(file) && statSync(file).isFile() ? readFileSync(file, 'utf8') : '';
+}
+
+/** Returns the text of global_common.conf with the usage counter turned off. */
+export function withoutUsageCount(text: string): string {
+  const setting = /^([^#\n]*\busage-count\s+)"?\w+"?/gm;
+  if (text.match(setting)) return text.replaceAll(setting, '$1no');
+  const section = /^\s*global\s*\{/m;
+  return section.test(text)
+    ? text.replace(section, '$&\n\tusage-count no;')
+    : `global {\n\tusage-count no;\n}\n${text}`;
+}
+
+/** Returns the ports and minors that DRBD's configuration files, or the output of `drbdsetup show`, mention. */
+export function numbersIn(configuration: string) {
+  const text = configuration.replaceAll(/#.*/g, '');
+  const all = (pattern: RegExp) => [...text.matchAll(pattern)].map(([, number]) => Number(number));
+  return {
+    ports: all(/(?::|\bport\s+)(\d+)\s*;/g),
+    minors: all(/(?:\/dev\/drbd|\bminor\s+)(\d+)/g),
+  };
+}
+
+function missingPackages(): readonly string[] {
+  const missing = Object.entries(PACKAGES).flatMap(([name, program]) =>
+    findProgram(program) ? [] : name,
+  );
+  return [...new Set([...missing, ...unfinishedPackages()])];
+}
+
+/** Returns the version of the loaded module, or else of the one that would be loaded. Empty: there is none. */
+export function moduleVersion(): string {
+  const loaded = /^version: (\S+)/.exec(textOf('/proc/drbd'))?.[1];
+  return loaded ?? tryProgram(['modinfo', '--field', 'version', 'drbd']).out.trim();
+}
+
+export function toolFacts() {
+  const names = existsSync(CONFIGURATION) ? readdirSync(CONFIGURATION) : [];
+  const texts = [
+    ...['/etc/drbd.conf', ...names.map((name) => `${CONFIGURATION}/${name}`)].map(textOf),
+    ...readdirSync('/sys/block').map((name) => `/dev/${name}`),
+    existsSync('/proc/drbd') ? tryProgram(['drbdsetup', 'show', 'all']).out : '',
+  ];
+  return {
+    module: moduleVersion(),
+    packages: missingPackages(),
+    countsUsage: withoutUsageCount(textOf(GLOBAL_FILE)) !== textOf(GLOBAL_FILE),
+    ...numbersIn(texts.join('\n')),
+  };
+}
+
+export async function installTools(): Promise<void> {
+  const packages = missingPackages();
+  if (packages.length > 0) await installPackages(packages, '');
+  const text = textOf(GLOBAL_FILE);
+  if (withoutUsageCount(text) !== text)
+    await replaceFile(GLOBAL_FILE, withoutUsageCount(text), { mode: 0o644 });
+}

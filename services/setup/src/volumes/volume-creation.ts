@@ -1,0 +1,175 @@
+// Writes to a device: its metadata, its file system and the original files. Each function examines the device first,
+// and continues where an interrupted one has stopped.
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, rmdirSync, rmSync } from 'node:fs';
+import {
+  BLOCK_BYTES,
+  labelOf,
+  metadataWords,
+  usableBytes,
+  volumeStateOf,
+} from '@koi/lib/services/drbd-volume';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { runOrThrow } from '../own-host/local-programs.ts';
+import { deviceFacts } from './device-facts.ts';
+import { usersOf } from './directory-users.ts';
+import {
+  directoryFacts,
+  faultOf,
+  hasEntries,
+  isPresent,
+  keepOriginal,
+  protectMountPoint,
+} from './mount-point.ts';
+import { readNote, removeNote, writeNote } from './volume-note.ts';
+import type { Volume } from './volume-request.ts';
+import {
+  type DeviceState,
+  howToStartAgain,
+  judgeFirstDevice,
+  judgeStandbyDevice,
+  keptPathOf,
+  needsLabel,
+  requireNoUsers,
+  requireRoom,
+  sourceOf,
+} from './volume-rules.ts';
+
+/** The volume is mounted here during the copy, in a mount namespace that ends with the copying process. */
+const PRIVATE_PLACE = '/run/koi-drbd-copy';
+
+/**
+ * Its arguments are the device, the private place and the source. What an interrupted copy has left is removed first,
+ * since the application may have deleted those files meanwhile. Without a source, they may be the only copy.
+ */
+const COPY = `
+mount -t ext4 "$1" "$2"
+if [ -z "$(ls -A "$3" 2>/dev/null)" ] && [ -n "$(ls -A -I lost+found "$2")" ]; then
+  echo "$3 has no files any more, so koi keeps those of the earlier copy on $1. Put the original files back" >&2
+  exit 1
+fi
+find "$2" -xdev -mindepth 1 ! -path "$2/lost+found" -delete
+# New files must not inherit the setgid bit or the default ACL that an earlier copy has given to the top directory.
+mkdir -p -m 755 "$2.empty"
+cp --archive --no-target-directory "$2.empty" "$2"
+rmdir "$2.empty"
+if [ -d "$3" ]; then cp --archive --preserve=xattr --no-target-directory "$3" "$2"; fi
+rm -f "$2/lost+found/koi-stamp"
+sync --file-system "$2"
+umount "$2"`;
+
+export function look(subject: Volume) {
+  return { note: readNote(subject), device: deviceFacts(subject.device) };
+}
+
+export function changeMetadata({ minor, device }: Volume, ...command: readonly string[]): void {
+  runOrThrow(['drbdmeta', ...metadataWords(minor, device, ...command)]);
+  runOrThrow(['sync', device]);
+}
+
+function label(subject: Volume, state: DeviceState): void {
+  if (state === 'blank') changeMetadata(subject, 'create-md');
+  if (needsLabel(state)) changeMetadata(subject, 'write-dev-uuid', labelOf(subject.volume));
+}
+
+/** Gives a standby's blank device its metadata and label. `bytes`: the size of the master's device. */
+export async function labelStandby(subject: Volume, bytes: number): Promise<void> {
+  if (needsLabel(judgeStandbyDevice(look(subject), subject, bytes))) {
+    await writeNote(subject, 'labelling');
+    label(subject, judgeStandbyDevice(look(subject), subject, bytes));
+  }
+  const { note, device } = look(subject);
+  if (note?.stage !== 'labelling' || note.volume !== subject.volume) return;
+  // The agent's notes describe the previous disk, unless it has filled this one since an interruption.
+  if (!device.metadata?.hasData) {
+    rmSync(volumeStateOf(subject.volume), { recursive: true, force: true });
+    runOrThrow(['sync', '--file-system', '/var/lib']);
+  }
+  await removeNote(subject);
+}
+
+/** Gives the master's blank device its metadata, its label and its file system. */
+export async function formatFirst(subject: Volume): Promise<void> {
+  const { device, volume } = subject;
+  const judge = () => judgeFirstDevice(look(subject), subject);
+  if (judge() === 'blank') await writeNote(subject, 'begun');
+  label(subject, judge());
+  // mkfs.ext4 writes the superblock last, so a device without that signature has never had the file system.
+  if (judge() === 'labelled') {
+    const blocks = Math.floor(usableBytes(deviceFacts(device).bytes) / BLOCK_BYTES);
+    const options = ['-q', '-U', volume, '-b', `${BLOCK_BYTES}`, '-E', 'nodiscard'];
+    runOrThrow(['mkfs.ext4', ...options, device, `${blocks}`]);
+    runOrThrow(['sync', device]);
+  }
+  if (judge() === 'formatted' && readNote(subject)?.stage === 'begun')
+    await writeNote(subject, 'formatted');
+}
+
+/** Returns a digest that changes whenever something below the directory is written, created or removed. */
+function fingerprintOf(directory: string): string {
+  if (!isPresent(directory)) return '';
+  const script = String.raw`find "$1" -mindepth 1 -printf '%i %C@ %s %P\0' | sha256sum`;
+  return runOrThrow(['bash', '-o', 'pipefail', '-c', script, 'bash', directory]);
+}
+
+/** Throws if somebody has mounted the unfinished volume, since it may then have files that exist nowhere else. */
+function requireUntouched(subject: Volume): void {
+  const superblock = runOrThrow(['dumpe2fs', '-h', subject.device]);
+  const place = /^Last mounted on:\s*(\/.*)/m.exec(superblock)?.[1] ?? PRIVATE_PLACE;
+  if (place === PRIVATE_PLACE) return;
+  throw refused(
+    `${subject.device} was mounted at ${place} after koi formatted it, and a new copy would delete what was written there`,
+    ...howToStartAgain(subject),
+  );
+}
+
+/** Copies the files, and leaves the original at DIRECTORY.before-koi. Throws if they were used meanwhile. */
+async function moveFiles(subject: Volume, source: string): Promise<void> {
+  const { device, directory } = subject;
+  const fault = faultOf(source);
+  if (fault !== undefined) throw refused(`${source} ${fault}`);
+  requireNoUsers(usersOf(source), source);
+  requireUntouched(subject);
+  const before = fingerprintOf(source);
+  const requireUnchanged = (path: string) => {
+    requireNoUsers(usersOf(path), path);
+    if (fingerprintOf(path) !== before)
+      throw refused(
+        `files in ${path} have changed during the copy, so koi has not put the volume into service`,
+        'stop whatever writes there, such as a cron job or a timer',
+      );
+  };
+  mkdirSync(PRIVATE_PLACE, { recursive: true, mode: 0o700 });
+  runOrThrow(['unshare', '--mount', 'sh', '-ec', COPY, 'sh', device, PRIVATE_PLACE, source]);
+  requireUnchanged(source);
+  await writeNote(subject, 'copied');
+  const renames = source === directory && isPresent(directory);
+  if (renames) keepOriginal(directory);
+  protectMountPoint(directory);
+  if (renames) requireUnchanged(keptPathOf(directory));
+}
+
+/**
+ * Moves the original files onto the volume, and declares it up to date. The directory is renamed before that
+ * declaration, so no application can write to the original once the volume is live. Until then each attempt copies anew.
+ */
+export async function fillFirst(subject: Volume): Promise<void> {
+  const { directory } = subject;
+  const seen = { ...look(subject), directory: directoryFacts(directory) };
+  const state = judgeFirstDevice(seen, subject);
+  if (state !== 'formatted' && state !== 'live')
+    throw refused(`${subject.device} does not have the volume's file system yet`);
+  const source = sourceOf(seen, subject);
+  if (source !== undefined) {
+    requireRoom(seen.device, seen.directory, subject);
+    await moveFiles(subject, source);
+    judgeFirstDevice(look(subject), subject);
+    // The lowest bit of a UUID would say that the host is primary.
+    const uuid = (randomBytes(8).readBigUInt64BE() | (1n << 63n)) & ~1n;
+    changeMetadata(subject, 'set-gi', `${uuid.toString(16).toUpperCase()}:0:0:0:1:1`);
+  }
+  await writeNote(subject, 'live');
+  protectMountPoint(directory);
+  const kept = keptPathOf(directory);
+  if (faultOf(kept) === undefined && isPresent(kept) && !hasEntries(kept)) rmdirSync(kept);
+}

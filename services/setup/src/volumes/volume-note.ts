@@ -1,0 +1,36 @@
+// Stores what this host has begun to do to a device, so that an interrupted command can continue.
+import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
+import { replaceFile } from '@koi/lib/base/replace-file';
+import { syncPath } from '@koi/lib/base/sync-path';
+import { parseMessage } from '@koi/lib/terminal/json-message';
+import { runOrThrow } from '../own-host/local-programs.ts';
+import { type Place, type Volume, VolumeNote } from './volume-request.ts';
+
+const NOTES = '/var/lib/koi-drbd/unfinished';
+
+function fileOf({ device }: Place): string {
+  return `${NOTES}/${encodeURIComponent(device)}.json`;
+}
+
+/** Returns the note about the device, unless it was written for another directory. */
+export function readNote(place: Place): VolumeNote | undefined {
+  const file = fileOf(place);
+  if (!existsSync(file)) return undefined;
+  const note = parseMessage(VolumeNote, readFileSync(file, 'utf8'), file);
+  return note.directory === place.directory ? note : undefined;
+}
+
+export async function writeNote(subject: Volume, stage: VolumeNote['stage']): Promise<void> {
+  const { volume, directory } = subject;
+  const isNew = mkdirSync(NOTES, { recursive: true, mode: 0o700 }) !== undefined;
+  if (isNew) runOrThrow(['sync', '--file-system', NOTES]);
+  await replaceFile(fileOf(subject), `${JSON.stringify({ volume, directory, stage })}\n`, {
+    mode: 0o600,
+  });
+}
+
+export async function removeNote(subject: Volume): Promise<void> {
+  if (readNote(subject)?.volume !== subject.volume) return;
+  rmSync(fileOf(subject));
+  await syncPath(NOTES);
+}
