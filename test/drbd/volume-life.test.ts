@@ -7,23 +7,29 @@ import { DIRECTORY } from './written-volume.ts';
 
 const trial = volumeTrials();
 
-trial('V9: the original stays, and nobody can write into the empty mount point', async (t, scene) => {
-  const { master, standby } = scene;
-  await master.type(`test -s ${DIRECTORY}.before-koi/rows.db`);
-  t.regex((await standby.attempt(`touch ${DIRECTORY}/new`)).err, /Operation not permitted/);
-});
+trial(
+  'V9: the original stays, and nobody can write into the empty mount point',
+  async (t, scene) => {
+    const { master, standby } = scene;
+    await master.type(`test -s ${DIRECTORY}.before-koi/rows.db`);
+    t.regex((await standby.attempt(`touch ${DIRECTORY}/new`)).err, /Operation not permitted/);
+  },
+);
 
-trial('a reboot of the standby copies only what has changed, and compares nothing', async (t, scene) => {
-  const { volume, master, standby } = scene;
-  await standby.shutDown();
-  await volume.untilWrites(master);
-  const before = standby.log.length;
-  await standby.boot();
-  await volume.check();
-  const log = standby.log.slice(before);
-  t.true(1_024 * Number(/will sync (\d+) KB/.exec(log)?.[1]) < DISK_BYTES / 10, log);
-  t.notRegex(log, /Online Verify/i);
-});
+trial(
+  'a reboot of the standby copies only what has changed, and compares nothing',
+  async (t, scene) => {
+    const { volume, master, standby } = scene;
+    await standby.shutDown();
+    await volume.untilWrites(master);
+    const before = standby.log.length;
+    await standby.boot();
+    await volume.check();
+    const log = standby.log.slice(before);
+    t.true(1_024 * Number(/will sync (\d+) KB/.exec(log)?.[1]) < DISK_BYTES / 10, log);
+    t.notRegex(log, /Online Verify/i);
+  },
+);
 
 trial('a reboot of the master hands the volume over', async (_, { volume, master, standby }) => {
   await master.shutDown();
@@ -39,17 +45,24 @@ trial('a restart of koi and of its agent touches no volume', async (t, { volume,
   t.notRegex(master.log.slice(before), /role\( |conn\( /);
 });
 
-trial('the volume grows with its devices, also if one grows while its host is off', async (t, scene) => {
-  const { volume, master, standby } = scene;
-  const size = async () => Number(await master.type(`df -B1 --output=size ${DIRECTORY} | tail -1`));
-  const before = await size();
-  await Promise.all([master, standby].map((host) => host.enlargeDisk()));
-  await standby.shutDown();
-  await master.mapDisk();
-  await standby.boot();
-  await volume.cluster.untilTrue('the file system has grown', async () => (await size()) > 1.3 * before);
-  t.true((await size()) > DISK_BYTES);
-});
+trial(
+  'the volume grows with its devices, also if one grows while its host is off',
+  async (t, scene) => {
+    const { volume, master, standby } = scene;
+    const size = async () =>
+      Number(await master.type(`df -B1 --output=size ${DIRECTORY} | tail -1`));
+    const before = await size();
+    await Promise.all([master, standby].map((host) => host.enlargeDisk()));
+    await standby.shutDown();
+    await master.mapDisk();
+    await standby.boot();
+    await volume.cluster.untilTrue(
+      'the file system has grown',
+      async () => (await size()) > 1.3 * before,
+    );
+    t.true((await size()) > DISK_BYTES);
+  },
+);
 
 trial('V8: a new disk is left alone until the same command labels it', async (t, scene) => {
   const { volume, standby } = scene;

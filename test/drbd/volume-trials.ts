@@ -1,5 +1,5 @@
 // Runs the tests of a file one after the other on one cluster with a written volume.
-import { needing } from '@koi/lib/base/needs.fixture';
+import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import ava, { type ExecutionContext } from 'ava';
 import type { Scene } from './accidents.ts';
 import { missingForDrbd } from './drbd-layer.ts';
@@ -9,11 +9,11 @@ type Trial = (t: ExecutionContext, scene: Scene) => Promise<void>;
 
 /** Returns a function that declares a trial. After each one, koi has to be READY, with all writes on two equal disks. */
 export function volumeTrials(): (title: string, trial: Trial) => void {
-  const test = needing(ava, missingForDrbd());
+  const test = skipIfMissing(ava.serial, missingForDrbd());
   let opening: Promise<WrittenVolume> | undefined;
   ava.after.always(async () => await (await opening?.catch(() => undefined))?.cluster.close());
   return (title, trial) =>
-    test.serial(title, async (t) => {
+    test(title, async (t) => {
       t.timeout(900_000);
       opening ??= WrittenVolume.open();
       const volume = await opening;

@@ -88,15 +88,17 @@ export class WrittenVolume {
   async untilWrites(host: UmlMachine): Promise<void> {
     const before = this.confirmedBy(host).length;
     await this.cluster.untilTrue(`${host.name} confirms writes`, () => {
-      const kinds = this.confirmedBy(host).slice(before).map((write) => write.split(' ')[0]);
+      const kinds = this.confirmedBy(host)
+        .slice(before)
+        .map((write) => write.split(' ')[0]);
       return new Set(kinds).size === 3;
     });
   }
 
   /** Waits until the electors have recorded that only this host is in sync. */
   async untilAlone({ name }: UmlMachine): Promise<void> {
-    await this.cluster.until(`${name} is alone in sync`, ({ inSync }) =>
-      inSync.some(({ members }) => members.join() === name),
+    await this.cluster.until(`${name} is alone in sync`, ({ replicated }) =>
+      replicated.some(({ inSync }) => inSync.join() === name),
     );
   }
 
@@ -121,7 +123,9 @@ export class WrittenVolume {
     const roles = await this.cluster.untilTrue('READY, and the master writes', async () => {
       const { master, standby } = await this.cluster.untilReady();
       // The verdict may be from before the last accident.
-      const { code } = await master.attempt('grep -q "cs:Connected ro:Primary.*UpToDate/UpToDate" /proc/drbd');
+      const { code } = await master.attempt(
+        'grep -q "cs:Connected ro:Primary.*UpToDate/UpToDate" /proc/drbd',
+      );
       if (code !== 0 || !standby.runs) return false;
       const { out } = await standby.attempt('ls /var/lib/koi-drbd/*');
       return !/unverified|stale/.test(out) && { master, standby };
@@ -142,7 +146,9 @@ export class WrittenVolume {
       throw new Error(`${master.name} lacks ${lost.length} writes, such as ${lost.slice(0, 5)}`);
     for (const { name, log } of pair)
       if (/split-brain|Unrelated data|Kernel panic/i.test(log))
-        throw new Error(`${name} has seen a split brain, or has crashed\n${await this.cluster.tell()}`);
+        throw new Error(
+          `${name} has seen a split brain, or has crashed\n${await this.cluster.tell()}`,
+        );
   }
 
   /** Throws unless the file systems on both disks are equal, block by block. */

@@ -20,6 +20,7 @@ import {
   NO_ACTIVITY,
   requireServices,
 } from './change-goal.ts';
+import { describeDiscardedVolumes } from './discarded-volumes.ts';
 
 /** How long to wait for a change, unless --timeout is given. Scripts can take minutes. */
 const FOLLOW_MAX: Duration = 600_000;
@@ -149,7 +150,9 @@ async function confirm(session: CommandRun, danger: Danger, group: string): Prom
 /** Returns lines that show which data each host last reported, and which hosts have reported none. */
 async function dataPositions(session: CommandRun, group: string): Promise<readonly string[]> {
   const { cluster } = await askElector(session, 'getCluster', {});
-  const runners = cluster === undefined ? [] : clusterOf(cluster, group).runners;
+  if (cluster === undefined) return [];
+  const own = clusterOf(cluster, group);
+  const { runners } = own;
   const positions = runners.flatMap(({ name, services, reportAge }) => {
     const heard = reportAge === undefined ? '' : `, heard ${formatAge(reportAge)} ago`;
     return services
@@ -159,7 +162,7 @@ async function dataPositions(session: CommandRun, group: string): Promise<readon
   const unknown = runners
     .filter(({ services }) => services.every(({ data }) => data === ''))
     .map(({ name }) => `  ${name} has reported no data to this leader, and may have more`);
-  return [...positions, ...unknown];
+  return [...positions, ...unknown, ...describeDiscardedVolumes(own)];
 }
 
 /** Prints how long there was no master before an epoch, if the cluster records that in time. */

@@ -76,7 +76,7 @@ function describeRisk(fragile: readonly string[]): string | undefined {
   const more = fragile.length - named.length;
   const names = `${named.join(', ')}${more > 0 ? ` and ${more} more, which koi-runner's log names,` : ''}`;
   const copies = fragile.length === 1 ? 'copy' : 'copies';
-  return `the ${copies} of ${names} can be inconsistent after a power cut. Such data need DRBD or shared storage`;
+  return `the ${copies} of ${names} can be inconsistent after a power cut. Put such data on a mirrored disk: see guides/drbd.md in the manual`;
 }
 
 /** Returns the lines of a dry run about one directory. */

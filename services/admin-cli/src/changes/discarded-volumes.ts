@@ -1,0 +1,21 @@
+// Says what an accepted loss does to the volumes of the agent `drbd`, of which koi sets nothing aside.
+import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { hasAgent } from '@koi/lib/settings/setting-digests';
+
+/** Returns a warning for each such volume of a group. */
+export function describeDiscardedVolumes({
+  runners,
+  replicated,
+}: Pick<Cluster, 'runners' | 'replicated'>): readonly string[] {
+  const isVolume = (service: string) =>
+    runners.some(({ services }) =>
+      services.some(({ name, digests = '' }) => name === service && hasAgent(digests, 'drbd')),
+    );
+  return replicated
+    .filter(({ service }) => isVolume(service))
+    .flatMap(({ text }) => [
+      text,
+      "  When the other host returns, koi overwrites its disk with the new master's, and keeps nothing of what only",
+      '  that host has. To save that, copy its device before koi-runner starts there.',
+    ]);
+}

@@ -1,0 +1,385 @@
+// Tests the rules of the agent `drbd` by a table of calls.
+import { JUST_CREATED } from '@koi/lib/services/drbd-volume';
+import test from 'ava';
+import type { Invocation } from '../../core/facts/invocation.ts';
+import { ON_A } from '../../core/synchronous/snapshots.fixture.ts';
+import { DRBD_DECISIONS } from './decisions.ts';
+import { type DeviceState, NO_BASE } from './device-state.ts';
+import { type Invitation, invitationText } from './invitation.ts';
+import type { DrbdMemory, DrbdSnapshot, StampFacts } from './snapshot.ts';
+
+const B = { name: 'b', address: '192.0.2.2', epoch: 5 };
+const INVITATION: Invitation = { epoch: 5, current: 'X', base: NO_BASE, count: 7, block: 9 };
+const PAIRED: DeviceState = {
+  connection: 'Connected',
+  role: 'Primary',
+  peerRole: 'Secondary',
+  disk: 'UpToDate',
+  peerDisk: 'UpToDate',
+  isFrozen: false,
+  differingBytes: 0,
+  compared: undefined,
+};
+const STAMP: StampFacts = {
+  last: { epoch: 5, count: 50 },
+  readsFor: 0,
+  block: 9,
+  isWriting: false,
+  failure: undefined,
+};
+const SERVING: DrbdSnapshot = {
+  volume: { device: '/dev/vg0/app', directory: '/app', hosts: ['a', 'b'], port: 7_788, minor: 0 },
+  isStarted: true,
+  refusal: undefined,
+  device: PAIRED,
+  generation: { current: 'X', base: NO_BASE },
+  isMounted: true,
+  mayWriteAlone: false,
+  isCutOff: false,
+  stamp: STAMP,
+  isStale: false,
+  isUnverified: false,
+  link: '',
+  connectsAs: 'X',
+  hasPassword: true,
+  volumeBytes: 1_000,
+  hasDeviceGrown: false,
+  hasVolumeGrown: false,
+  countsUsage: false,
+  successor: '',
+};
+
+type Given = Partial<Invocation>;
+type Seen = Partial<DrbdSnapshot>;
+
+const setOf = (members: string, next = ''): Given => ({
+  inSync: { commits: 'available', members: [...members], next: [...next] },
+});
+const inviting = (terms: Partial<Invitation>): Given => ({
+  value: invitationText({ ...INVITATION, ...terms }),
+});
+const device = (state: Partial<DeviceState>): Seen => ({ device: { ...PAIRED, ...state } });
+const stamp = (facts: Partial<StampFacts>): Seen => ({ stamp: { ...STAMP, ...facts } });
+const secondary = (state: Partial<DeviceState> = {}): Seen => ({
+  ...device({ role: 'Secondary', peerRole: 'Primary', ...state }),
+  isMounted: false,
+});
+
+const APART = { connection: 'StandAlone', peerRole: 'Unknown', peerDisk: 'DUnknown' };
+const WAITING = { ...APART, connection: 'WFConnection' };
+const ALONE = { generation: { current: 'Y', base: 'X' } };
+const BOOTED = secondary({ ...APART, disk: 'Consistent' });
+const ON_STANDBY: Given = { isPromoted: false, master: B };
+/** b has gone on alone from the stamp 50. */
+const LEFT: Given = {
+  ...ON_STANDBY,
+  ...setOf('b'),
+  ...inviting({ ...ALONE.generation, count: 50 }),
+};
+const PROMOTE: Given = { action: 'promote' };
+const PREPARE: Given = { action: 'before-demote' };
+const needing = (offset: bigint): Given => ({
+  ...PROMOTE,
+  needed: { host: 'b', position: { history: 5, offset }, isLast: false },
+});
+
+/** Plays a call. Only becoming primary and mounting change what the agent sees. */
+function play(given: Given, seen: Seen, before: Partial<DrbdMemory> = {}, failing = '') {
+  const usual: Given = {
+    action: 'status',
+    epoch: 5,
+    isPromoted: true,
+    master: undefined,
+    isKept: true,
+  };
+  const members = [{ name: 'a', address: '192.0.2.1' }, B];
+  const invocation = { ...ON_A, ...usual, members, ...setOf('ab'), ...inviting({}), ...given };
+  let snapshot = { ...SERVING, ...seen };
+  let memory: DrbdMemory = { attempts: {}, ...before, startedAt: 60_000, outcomes: [] };
+  for (let now = 60_000; now < 200_000; ) {
+    const { move, ...decision } = DRBD_DECISIONS.decide(snapshot, invocation, memory, now);
+    memory = decision.memory;
+    if (move.kind === 'wait') now += 500;
+    if (move.kind === 'step') {
+      const fails = move.step.kind === failing;
+      memory = DRBD_DECISIONS.withOutcome(memory, {
+        ...move,
+        ...(fails && { failure: 'it fails' }),
+      });
+      if (move.step.kind === 'become-primary' && !fails) snapshot = { ...snapshot, device: PAIRED };
+      if (move.step.kind === 'mount' && !fails) snapshot = { ...snapshot, isMounted: true };
+    }
+    if (move.kind !== 'end') continue;
+    const { checks = [], ...reports } = move.reports ?? {};
+    const failed = checks.filter(({ result }) => result !== 'passed').map(({ name }) => name);
+    const steps = [...new Set(memory.outcomes.map(({ step }) => step.kind))].join();
+    const standbys = reports.replicas?.hosts.join();
+    return { ...reports, ending: move.ending, steps, standbys, failed: failed.join() };
+  }
+  throw new Error('the call does not end');
+}
+
+type Row = readonly [Given, Seen, object, Partial<DrbdMemory>?, string?];
+
+const ROWS: Readonly<Record<string, Row>> = {
+  'it starts and attaches': [{ action: 'start' }, { device: undefined }, { steps: 'start,attach' }],
+  'a start without a disk succeeds': [
+    { action: 'start' },
+    { device: undefined },
+    { ending: 'ok' },
+    {},
+    'attach',
+  ],
+  'it stops': [{ action: 'stop' }, {}, { steps: 'take-down', ending: 'ok' }],
+  'a failed stop is reported': [{ action: 'stop' }, {}, { ending: 'failed' }, {}, 'take-down'],
+  'a stopped one does nothing': [
+    ON_STANDBY,
+    { isStarted: false, device: undefined },
+    { ending: 'stopped', steps: '' },
+  ],
+  'a primary by hand is reported': [ON_STANDBY, {}, { ending: 'promoted', steps: '' }],
+  'a third host has no data, and no fault': [
+    { ...ON_STANDBY, host: 'c', isSealing: true },
+    { device: undefined },
+    { ending: 'live', steps: '', position: '0', failed: '' },
+  ],
+  'V9: a mount point with files is refused': [
+    ON_STANDBY,
+    { device: undefined, refusal: 'it has files' },
+    { ending: 'live', steps: '', failed: 'volume' },
+  ],
+
+  'a paired host takes over without leaving its peer': [
+    PROMOTE,
+    secondary({ peerRole: 'Secondary' }),
+    { steps: 'become-primary,mount', ending: 'ok' },
+  ],
+  'V2: otherwise it waits for the electors, and declines without them': [
+    PROMOTE,
+    secondary(),
+    { steps: 'disconnect,stall', ending: 'declined' },
+  ],
+  'V2: with their permission it writes alone': [
+    PROMOTE,
+    { ...BOOTED, mayWriteAlone: true },
+    { steps: 'become-primary,mount', ending: 'ok' },
+  ],
+  'a failed mount fails the promotion': [
+    PROMOTE,
+    { isMounted: false },
+    { ending: 'failed' },
+    {},
+    'mount',
+  ],
+  'V3: a stale disk declines': [
+    PROMOTE,
+    { ...BOOTED, isStale: true },
+    { ending: 'declined', steps: '' },
+  ],
+  'an unfinished copy declines': [
+    PROMOTE,
+    secondary({ disk: 'Inconsistent' }),
+    { ending: 'declined', steps: '' },
+  ],
+  'D4: a disk that lacks two stamps declines': [
+    needing(52n),
+    BOOTED,
+    { ending: 'declined', steps: '' },
+  ],
+  'D4: one stamp may have been on its way': [
+    needing(51n),
+    { ...BOOTED, mayWriteAlone: true },
+    { ending: 'ok' },
+  ],
+
+  'a master reports its paired standby': [
+    {},
+    {},
+    {
+      ending: 'promoted',
+      steps: 'raise-stamp',
+      standbys: 'b',
+      isSetInForce: true,
+      durable: '5.50',
+    },
+  ],
+  'D2: it confirms no larger set without the standby': [
+    setOf('a', 'ab'),
+    device(WAITING),
+    { standbys: '', isSetInForce: false },
+  ],
+  'V5: a new generation ends the old terms, and the stamp rests': [
+    setOf('a'),
+    { ...ALONE, ...device(WAITING) },
+    {
+      steps: 'disconnect',
+      keep: invitationText({ ...INVITATION, ...ALONE.generation, count: 50 }),
+    },
+  ],
+  'V5: the master does not connect before the cluster has the invitation': [
+    { ...inviting(ALONE.generation), isKept: false },
+    { ...ALONE, ...device(APART) },
+    { steps: '' },
+  ],
+  'V5: then it connects': [
+    inviting(ALONE.generation),
+    { ...ALONE, ...device(APART) },
+    { steps: 'connect,raise-stamp' },
+  ],
+  'V5: the standby joins only when the invitation is withdrawn': [
+    inviting({ base: 'W' }),
+    {},
+    { standbys: '', keep: invitationText(INVITATION) },
+  ],
+  'V4: a stamp that has moved is found again': [
+    {},
+    stamp({ block: undefined }),
+    { steps: 'find-stamp' },
+  ],
+  'V6: disks that differ are parted': [
+    {},
+    device({ differingBytes: 4_096 }),
+    { standbys: '', steps: 'disconnect,raise-stamp' },
+  ],
+  'V3: a master without its disk fails': [{}, device({ disk: 'Diskless' }), { ending: 'failed' }],
+  'so does one whose disk hangs': [{}, stamp({ readsFor: 31_000 }), { ending: 'failed' }],
+  'so does one that was unmounted': [{}, { isMounted: false }, { ending: 'failed' }],
+  'frozen writes are reported': [
+    {},
+    device({ ...WAITING, isFrozen: true }),
+    { steps: '', failed: 'disk-takes-writes' },
+    { frozenSince: 0 },
+  ],
+  'a handler that has failed is called again': [
+    setOf('a'),
+    device({ ...WAITING, isFrozen: true }),
+    { steps: 'disconnect' },
+    { frozenSince: 0 },
+  ],
+  'the volume and its file system grow': [
+    {},
+    { hasDeviceGrown: true, hasVolumeGrown: true },
+    { steps: 'raise-stamp,grow-volume,grow-file-system' },
+  ],
+
+  'a shutdown needs no preparation': [PREPARE, device(APART), { ending: 'ok', steps: '' }],
+  'a switchover proves the link': [
+    PREPARE,
+    { successor: 'b' },
+    { ending: 'ok', steps: 'raise-stamp' },
+  ],
+  'and is declined without it': [
+    PREPARE,
+    { successor: 'b', ...device(APART) },
+    { ending: 'declined' },
+  ],
+  'D5: a paired demotion names its position': [
+    { action: 'demote' },
+    secondary({ peerRole: 'Secondary' }),
+    { position: '5.50' },
+  ],
+  'D5: one that was cut off does not': [
+    { action: 'demote' },
+    device(APART),
+    { ending: 'ok', position: undefined },
+  ],
+  'V7: a device that is still held is named': [
+    ON_STANDBY,
+    { ...device({ ...APART, disk: 'Diskless' }), isCutOff: true },
+    { ending: 'live', steps: 'take-down', failed: 'volume' },
+  ],
+
+  'a standby reports what is on its disk': [
+    ON_STANDBY,
+    secondary(),
+    { ending: 'standby', durable: '5.50', steps: '' },
+  ],
+  'D3: and seals with it': [
+    { isPromoted: false, isSealing: true },
+    BOOTED,
+    { position: '5.50', steps: '' },
+  ],
+  'V3: a stale disk does not seal': [
+    { isPromoted: false, isSealing: true },
+    { ...BOOTED, isStale: true },
+    { position: '0' },
+  ],
+  'V5: a disk that was attached waits until the master has left it': [
+    ON_STANDBY,
+    BOOTED,
+    { steps: '' },
+  ],
+  'one that was only disconnected does not': [ON_STANDBY, secondary(APART), { steps: 'connect' }],
+  'V5: the copy that the master has left connects': [LEFT, BOOTED, { steps: 'connect' }],
+  'a new disk connects': [
+    LEFT,
+    {
+      ...secondary({ ...APART, disk: 'Inconsistent' }),
+      generation: { current: JUST_CREATED, base: NO_BASE },
+    },
+    { steps: 'connect', ending: 'live' },
+  ],
+  'V5: an old secret is given up': [LEFT, secondary(WAITING), { steps: 'disconnect' }],
+  'V5: an older stamp means a new copy': [
+    LEFT,
+    { ...BOOTED, ...stamp({ last: { epoch: 5, count: 48 } }) },
+    { steps: 'start-anew' },
+  ],
+  'V5: so does a later one': [
+    LEFT,
+    { ...BOOTED, ...stamp({ last: { epoch: 5, count: 52 } }) },
+    { steps: 'start-anew' },
+  ],
+  'V5: and another generation': [
+    LEFT,
+    { ...BOOTED, generation: { current: 'W', base: NO_BASE } },
+    { steps: 'start-anew' },
+  ],
+  'D7: and writes of its own': [
+    LEFT,
+    { ...BOOTED, generation: { current: 'Z', base: 'X' } },
+    { steps: 'start-anew' },
+  ],
+  'V8: a copy in sync is never given up': [
+    { ...LEFT, ...setOf('ab') },
+    { ...BOOTED, isStale: true },
+    { steps: '' },
+  ],
+  "V8: nor is one for an earlier master's invitation": [
+    { ...LEFT, master: { ...B, epoch: 6 } },
+    { ...BOOTED, isStale: true },
+    { steps: '' },
+  ],
+  'a standby that cannot connect says so': [
+    { ...ON_STANDBY, ...inviting({}) },
+    secondary(WAITING),
+    { failed: 'reaches-peer' },
+    { apartSince: 0 },
+  ],
+  'V6: an unverified disk is compared, and is not ready': [
+    ON_STANDBY,
+    { ...secondary(), isUnverified: true, link: 'new' },
+    { steps: 'compare', failed: 'same-data', ending: 'standby' },
+    { comparesOn: 'old' },
+  ],
+  'V6: a comparison counts if its link has lasted': [
+    ON_STANDBY,
+    { ...secondary(), isUnverified: true, link: 'one' },
+    { steps: 'mark-verified' },
+    { comparesOn: 'one' },
+  ],
+  'V6: a difference makes the copy stale': [
+    ON_STANDBY,
+    { ...secondary({ differingBytes: 4_096 }), isUnverified: true, link: 'one' },
+    { steps: 'mark-stale' },
+    { comparesOn: 'one' },
+  ],
+  'the usage counter is a warning': [
+    ON_STANDBY,
+    { ...secondary(), countsUsage: true },
+    { failed: 'usage-count' },
+  ],
+};
+
+for (const [title, [given, seen, expected, before, failing]] of Object.entries(ROWS))
+  test(title, (t) => t.like(play(given, seen, before, failing), expected));
