@@ -22,7 +22,7 @@ export const STALL_MUTANTS: readonly Mutant[] = [
     edits: [
       router(
         'if (isStalled) this.#onStalled(service);',
-        "if (isStalled) this.#parts.emit({ kind: 'alone', services: [service] });\nif (isStalled) this.#onStalled(service);",
+        "if (isStalled) this.#parts.emit({ kind: 'alone', services: [service] });",
       ),
     ],
     story: 'a-stalled-mirror-is-cut-off',

@@ -114,7 +114,8 @@ export class ScriptRunner {
   /** D16: lets exactly these services write alone. Throws if that permission cannot be withdrawn from another one. */
   keepAlone(services: readonly string[]): void {
     for (const service of this.state.reportFiles.keepAlone(services)) {
-      const text = `its writes may have to wait, because the file "alone" cannot be created in ${this.state.reportFiles.directoryOf(service)}`;
+      const directory = this.state.reportFiles.directoryOf(service);
+      const text = `its writes may have to wait, because the file "alone" cannot be created in ${directory}`;
       this.#options.log.error(text, { service });
     }
   }
