@@ -48,12 +48,14 @@ test('a stall is reported at once, also in maintenance, and ends when the host i
   const maintenance = { on: true, change: 1 };
   trial.promote(1, 1_600, { maintenance });
   t.is(reports(stall(trial)).length, 1);
-  t.like(replicationOf(trial), { stalled: true, replicas: [], inForce: 0 });
+  t.like(replicationOf(trial), { stalled: true, inForce: 0 });
+  t.deepEqual(replicationOf(trial)?.replicas, []);
   t.deepEqual(trial.scripts, []);
   trial.promote(1, 1_600, { maintenance, ...bulletinWith(2, ['a'], ['a', 'b']) });
   t.true(replicationOf(trial)?.stalled, 'there is a proposal');
   trial.promote(1, 1_600, { maintenance, ...bulletinWith(3, ['a']) });
-  t.like(replicationOf(trial), { stalled: undefined, replicas: [] });
+  t.is(replicationOf(trial)?.stalled, undefined);
+  t.deepEqual(replicationOf(trial)?.replicas, [], 'the old status does not count again');
   t.deepEqual(reports(stall(trial)), [], 'it may already write alone');
 });
 
@@ -79,7 +81,8 @@ test('only a status that began after the stall ends it by reporting a standby', 
   trial.feed({ kind: 'status-wanted', service: 'disk' });
   stall(trial);
   endStatus(trial, ['b']);
-  t.like(replicationOf(trial), { stalled: true, replicas: [], inForce: 0 });
+  t.like(replicationOf(trial), { stalled: true, inForce: 0 });
+  t.deepEqual(replicationOf(trial)?.replicas, []);
   endStatus(trial, ['b']);
   t.like(replicationOf(trial), { stalled: undefined, replicas: ['b'], inForce: 1 });
 });

@@ -1,4 +1,5 @@
 // D16: the leader makes a master whose writes have stalled the only member of the in-sync set.
+import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { InSyncSet, ReplicationReport } from '@koi/lib/protocol/in-sync-set';
 import type { Report } from '@koi/lib/protocol/report';
 import test from 'ava';
@@ -15,8 +16,6 @@ const SET: InSyncSet = {
   needed: undefined,
   end: undefined,
 };
-
-const ALONE = { members: ['r'], next: [], commits: 'available' };
 
 const MAINTENANCE = { maintenance: true, maintenanceChange: 1 };
 
@@ -39,6 +38,11 @@ function afterReport(charter: Partial<Charter>, report = stalled()): Driver {
 
 const setOf = (driver: Driver) => driver.disk.charter?.inSync[0];
 
+/** `t.like` would accept a longer list of members, so this compares the whole set, apart from its number. */
+function isAlone(set: InSyncSet | undefined): boolean {
+  return deepEqual({ ...set, number: SET.number }, { ...SET, members: ['r'] });
+}
+
 const cases: Readonly<Record<string, readonly [Partial<Charter>, Partial<Report>?]>> = {
   'while it serves': [{}, stalled({ commits: 'available' })],
   'in maintenance': [MAINTENANCE],
@@ -51,8 +55,8 @@ const cases: Readonly<Record<string, readonly [Partial<Charter>, Partial<Report>
 for (const [when, [charter, report]] of Object.entries(cases)) {
   test(`a master that stalls ${when} becomes the only member, and is told at once`, (t) => {
     const driver = afterReport(charter, report);
-    t.like(setOf(driver), ALONE);
-    t.like(driver.assigned('r')?.bulletin?.inSync[0], ALONE);
+    t.true(isAlone(setOf(driver)));
+    t.true(isAlone(driver.assigned('r')?.bulletin?.inSync[0]));
   });
 }
 
@@ -84,5 +88,6 @@ test('nothing but a stall changes a set in maintenance', (t) => {
 test('D15: a standby that leaves the set in maintenance is no longer listed as unproven', (t) => {
   const unproven = { primary: 'r', standbys: [{ host: 's', incarnation: '1' }] };
   const driver = afterReport({ ...MAINTENANCE, inSync: [{ ...SET, unproven }] });
-  t.like(setOf(driver), { ...ALONE, unproven: undefined });
+  t.true(isAlone(setOf(driver)));
+  t.is(setOf(driver)?.unproven, undefined);
 });
