@@ -6,7 +6,6 @@ import {
   openSync,
   readdirSync,
   readFileSync,
-  readSync,
   realpathSync,
   statSync,
 } from 'node:fs';
@@ -27,16 +26,19 @@ const CONSISTENT = 1;
 /** The exit code of `blkid` if it recognises nothing. */
 const NOTHING_FOUND = 2;
 
+/** Reads a block past the page cache, which does not see what an attached DRBD writes. */
+function readBlock(device: string, index: number): Buffer {
+  const script = `dd if="$1" bs=${BLOCK_BYTES} skip=${index} count=1 iflag=direct status=none | base64`;
+  return Buffer.from(
+    runOrThrow(['bash', '-o', 'pipefail', '-c', script, 'bash', device]),
+    'base64',
+  );
+}
+
 function metadataOf(device: string, bytes: number): DeviceFacts['metadata'] {
-  const block = Buffer.alloc(BLOCK_BYTES);
-  const descriptor = openSync(device, 'r');
-  try {
-    // An unreadable device must not pass for a blank one, so read its first block too.
-    for (const index of [0, Math.floor(bytes / BLOCK_BYTES) - 1])
-      readSync(descriptor, block, 0, BLOCK_BYTES, index * BLOCK_BYTES);
-  } finally {
-    closeSync(descriptor);
-  }
+  // An unreadable device must not pass for a blank one.
+  readBlock(device, 0);
+  const block = readBlock(device, Math.floor(bytes / BLOCK_BYTES) - 1);
   if (!MAGICS.includes(block.readUInt32BE(AT.magic))) return undefined;
   const uuidAt = (offset: number) => block.toString('hex', offset, offset + 8).toUpperCase();
   return {
