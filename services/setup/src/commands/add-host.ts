@@ -58,6 +58,7 @@ import { type JoiningOptions, type JoiningSteps, planJoining } from '../joining/
 import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
 import type { WantedNode } from '../pki/node-address.ts';
 import { isHostSpecificAddress } from '../pki/pki-config.ts';
+import { volumeServicesIn } from '../volumes/member-volumes.ts';
 
 interface AddOptions extends SurveyOptions, JoiningOptions {
   readonly package?: string;
@@ -450,6 +451,7 @@ function configureStandby(
       ({ name, data, replication, proxy }) =>
         (data !== '' || replication !== undefined || proxy) &&
         !filesServicesIn(cluster).includes(name) &&
+        !volumeServicesIn(cluster).includes(name) &&
         !config.runner.differs.includes(name),
     );
     return databases.map(({ name: service }) => ({

@@ -32,6 +32,7 @@ import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { overSsh, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { requireName } from '../pki/node-address.ts';
+import { removalRemarks, volumesOn } from '../volumes/member-volumes.ts';
 
 interface RemoveOptions extends SurveyOptions {
   readonly voteOnly?: boolean;
@@ -44,6 +45,8 @@ interface Removal {
   /** The host to remove. Undefined: it does not answer. */
   readonly leaving: Member | undefined;
   readonly unfinished: ChangeNote | undefined;
+  /** The warnings about volumes that lose a copy. */
+  readonly volumeRemarks: readonly Step[];
 }
 
 /** Surveys the cluster, and returns the steps that remove a host or its vote. Throws if that is not safe. */
@@ -80,11 +83,17 @@ async function surveyRemoval(
   const leaving =
     whole.members.find((one) => one.name === name) ??
     (await forgottenHost(executor, name, whole, unfinished));
-  return { name, whole, leaving, unfinished };
+  const volumes = options.voteOnly ? [] : await volumesOn(executor, whole, name);
+  const volumeRemarks = removalRemarks(
+    volumes,
+    name,
+    leaving !== undefined && unfinished === undefined,
+  );
+  return { name, whole, leaving, unfinished, volumeRemarks };
 }
 
 function planRemoval(
-  { name, whole, leaving, unfinished }: Removal,
+  { name, whole, leaving, unfinished, volumeRemarks }: Removal,
   voteOnly: boolean,
 ): readonly Step[] {
   const { cluster } = whole;
@@ -121,6 +130,7 @@ function planRemoval(
       : undefined;
   return [
     ...(voteOnly ? [] : asideWarnings(cluster, name).map(remark)),
+    ...volumeRemarks,
     ...(changesList ? [] : [noteChange(seen.via, note)]),
     ...(voteOnly
       ? []

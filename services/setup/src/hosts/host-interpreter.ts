@@ -7,6 +7,7 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 import { isOrder, isRepeatable } from '../own-host/admin-orders.ts';
 import { isEarlierRelease } from '../own-host/earlier-release.ts';
+import { volumeRequest } from '../volumes/volume-request.ts';
 import { copyRequests, copyToNewHost } from './application-files.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
 import { pipeLine, type Request, type Requester, requestLine } from './host-request.ts';
@@ -81,11 +82,14 @@ export function interpreterOn(executor: Executor): Interpreter<HostWork> {
   return {
     clock: executor.clock,
     commandOf(work) {
+      if (work.kind === 'volume') return requestLine(volumeRequest(work));
       if (work.kind === 'prepare-host') return requestLine(joiningRequest(work));
       if (work.kind === 'copy-application') return pipeLine(...copyRequests(work));
       return isWait(work) || work.kind === 'try-ports' ? undefined : lineOf(work);
     },
     attempt(work, waited) {
+      if (work.kind === 'volume')
+        return executor.request(volumeRequest(work)).then((said) => outcomeOf(said, true));
       if (work.kind === 'prepare-host') return prepareHost(executor, work);
       if (work.kind === 'copy-application') return copyToNewHost(executor, work);
       if (work.kind === 'try-ports') return tryPorts(executor, work);

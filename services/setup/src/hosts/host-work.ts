@@ -6,6 +6,7 @@ import type { Order } from '../own-host/admin-orders.ts';
 import type { ServiceTree } from '../own-host/service-tree.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
+import type { VolumeWork } from '../volumes/volume-request.ts';
 import type { FilesTransfer } from './application-files.ts';
 import type { ChangeNote } from './change-note.ts';
 import type { ElectorList, Member } from './cluster-survey.ts';
@@ -165,7 +166,7 @@ export type JoiningWork = On<'prepare-host', { body: JoiningRequest }>;
 
 export type ApplicationWork = { readonly kind: 'copy-application' } & FilesTransfer;
 
-export type HostWork = Action | Wait | PortsWork | JoiningWork | ApplicationWork;
+export type HostWork = Action | Wait | PortsWork | JoiningWork | ApplicationWork | VolumeWork;
 
 export type Step = StepOf<HostWork>;
 

@@ -21,6 +21,7 @@ import type { ServiceCopy } from '../hosts/service-copy.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import { isEarlierRelease } from '../own-host/earlier-release.ts';
+import { joiningVolumeSteps } from '../volumes/member-volumes.ts';
 import { NO_OFFER, offerFor, type PackageOffer } from './package-offer.ts';
 
 export interface JoiningOptions {
@@ -193,8 +194,13 @@ export async function planJoining(
   if (copy !== undefined && seen.cluster !== undefined)
     for (const model of modelsFor(copy, seen, seen.cluster))
       all.push(await stepsFor(executor, session, copy, model, options));
+  const volumes =
+    copy === undefined
+      ? []
+      : await joiningVolumeSteps(executor, seen, copy.host, copy.config.runner.differs);
   return {
     packages: all.flatMap(({ packages }) => packages),
-    files: all.flatMap(({ files }) => files),
+    // The application's packages may have put files into a volume's directory, so its mount point comes last.
+    files: [...all.flatMap(({ files }) => files), ...volumes],
   };
 }

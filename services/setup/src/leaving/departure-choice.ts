@@ -14,6 +14,7 @@ import { groupsIn } from '../hosts/cluster-survey.ts';
 
 /** The agents whose services can leave koi, in the order of their start. */
 export const AGENTS = [
+  'drbd',
   'virtual-ip',
   ...DATABASE_AGENTS,
   'systemd-unit',
@@ -109,6 +110,7 @@ export function chooseDepartures(situation: HandBackSituation): DepartureChoice 
   const isBegun = open.flat().some(({ note }) => note?.stage === 'noted');
   if (open.length > 0) requireCalm(cluster, open.flat());
   requirePoolersTogether(open.flat(), staying);
+  requireVolumesTogether(open.flat(), staying, cluster);
   const departures = open
     .map((copies) => departureOf(copies, situation))
     .toSorted((one, other) => AGENTS.indexOf(one.agent) - AGENTS.indexOf(other.agent));
@@ -174,6 +176,32 @@ function requirePoolersTogether(leaving: readonly Copy[], staying: readonly Host
     `${pooler.name} sends its clients to the primary of ${pooler.pooled}, so they can only leave together`,
     `name both: koi-setup hand-back ${pooler.pooled} ${pooler.name}`,
   );
+}
+
+/**
+ * Throws if only one of a volume and a unit of its group would leave. koi mounts a volume only on its master, and after
+ * the hand-back it would start the unit on a host without the data.
+ */
+function requireVolumesTogether(
+  leaving: readonly Copy[],
+  staying: readonly HostService[],
+  cluster: Cluster,
+): void {
+  const isPair = (volume: HostService, unit: HostService) =>
+    volume.agent === 'drbd' &&
+    ['systemd-unit', 'systemd-timer'].includes(unit.agent) &&
+    groupOf(volume.name, cluster)?.group === groupOf(unit.name, cluster)?.group;
+  for (const one of leaving.filter(({ isInstalled }) => isInstalled)) {
+    const others = staying
+      .filter((other) => isPair(one, other) || isPair(other, one))
+      .map(({ name }) => name);
+    if (others.length === 0) continue;
+    const all = new Set([...leaving.map(({ name }) => name), ...others]);
+    throw refused(
+      `${one.name} cannot leave without ${others.join(', ')}, since an application has to run where its volume is mounted`,
+      `name them together: koi-setup hand-back ${[...all].join(' ')}`,
+    );
+  }
 }
 
 function departureOf(copies: readonly Copy[], situation: HandBackSituation): Departure {

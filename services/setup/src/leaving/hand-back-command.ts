@@ -73,6 +73,11 @@ export async function handBack(
           'risk: an application that stays with koi finds outdated files after a change of the master',
         ]
       : []),
+    ...(staying.length > 0 && departures.some(({ agent }) => agent === 'drbd')
+      ? [
+          "risk: a service that stays with koi does not find the volume's files after a change of the master",
+        ]
+      : []),
     ...staying.map(describeStaying),
   ]);
   if (!options.yes && !options.dryRun)

@@ -124,7 +124,7 @@ function releaseStep(share: HostDepartures): Step {
 function runsOn(host: string, { agent, handover }: Departure): boolean {
   if (agent === 'dns' || agent === 'files') return false;
   if (host === handover.primary || agent === 'pgbouncer') return true;
-  return handover.keepsStandbys && agent !== 'virtual-ip' && agent !== 'systemd-timer';
+  return handover.keepsStandbys && !['virtual-ip', 'systemd-timer', 'drbd'].includes(agent);
 }
 
 function forgetStep({ handover: { service } }: Departure): Step {
@@ -177,6 +177,11 @@ export function describeDeparture(departure: Departure): readonly string[] {
     return [
       `${service}: the files stay on all hosts, and are no longer copied. Those on ${primary} are the right ones`,
     ];
+  if (agent === 'drbd')
+    return [
+      `${service}: koi removes DRBD's metadata on ${primary}, and mounts the device there by a new line in /etc/fstab`,
+      `${service}: the copy on the other host stays as it is, and is no longer updated`,
+    ];
   if (agent === 'systemd-timer')
     return [
       `${service}: the timer is enabled on ${primary}, and keeps its schedule`,
@@ -203,5 +208,6 @@ export function describeStaying({ name, agent }: HostService): string {
     return `risk: ${name} stays with koi, and moves with its master, even away from a server that has left koi`;
   if (agent === 'files')
     return `risk: ${name} stays with koi. If its master moves, koi sets aside what is written on the former one`;
+  if (agent === 'drbd') return `${name} stays with koi, which mounts it only on its master`;
   return `${name} stays with koi, and stops when you uninstall koi`;
 }

@@ -30,11 +30,13 @@ import { FILES } from './files-release.ts';
 import type { LeavingService, Release } from './service-release.ts';
 import { SYSTEMD_TIMER } from './timer-release.ts';
 import { SYSTEMD_UNIT, VIRTUAL_IP } from './unit-release.ts';
+import { VOLUME } from './volume-release.ts';
 
 const RELEASES: Readonly<Record<LeavingAgent, Release>> = {
   'virtual-ip': VIRTUAL_IP,
   dns: DNS,
   files: FILES,
+  drbd: VOLUME,
   postgresql: new DatabaseRelease('postgresql'),
   mariadb: new DatabaseRelease('mariadb'),
   mysql: new DatabaseRelease('mysql'),
@@ -264,7 +266,9 @@ async function releaseAll(notes: readonly HandBackNote[], config: Config): Promi
   const starts = new Map<HandBackNote, Promise<readonly string[]>>();
   for (const note of notes) {
     starts.set(note, release(note, config));
-    await Promise.allSettled(starts.values());
+    const results = await Promise.allSettled(starts.values());
+    // The services that follow may keep their data on the volume.
+    if (note.agent === 'drbd' && results.at(-1)?.status === 'rejected') break;
   }
   const answer = await forEach([...starts], async ([note, start]) => {
     const said = await start;

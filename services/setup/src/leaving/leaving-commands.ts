@@ -14,7 +14,7 @@ export function registerHandBack(program: KoiCommand): void {
     .details(`
 The command checks, shows its plan and asks. Each server restarts once. The
 primary then starts at each boot, and its commits wait for no standby. Nothing
-takes over if it fails.`)
+takes over if it fails. A DRBD volume stays mounted there, without DRBD.`)
     .examples('hand-back --dry-run', 'hand-back', 'hand-back postgresql --keep-standbys')
     .runs(() => import('./hand-back-command.ts'));
   program

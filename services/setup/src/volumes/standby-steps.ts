@@ -5,7 +5,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import type { Host } from '../hosts/shell-host.ts';
 import { GLOBAL_FILE } from './drbd-tools.ts';
 import { type Place, type Volume, type VolumeFacts, volumeStep } from './volume-request.ts';
-import { stateOf } from './volume-rules.ts';
+import { stateOf, withoutMaster } from './volume-rules.ts';
 
 export function placeIn(settings: Written): Place {
   return { device: textIn(settings, 'device'), directory: tidyPath(textIn(settings, 'directory')) };
@@ -22,7 +22,7 @@ export function toolsStep(host: Host, packages: readonly string[]) {
   return volumeStep(host, { kind: 'install' }, title);
 }
 
-export function labelStep(host: Host, subject: Volume, bytes: number) {
+export function labelStep(host: Host, subject: Volume, bytes: number | undefined) {
   const title = `writes DRBD's metadata to ${subject.device} on ${host.name}, unless it has the volume's label`;
   return volumeStep(host, { kind: 'label', ...subject, bytes }, title);
 }
@@ -37,11 +37,7 @@ export function sizeOnMaster(
   master: { readonly name: string; readonly facts: VolumeFacts } | undefined,
   { device, volume }: Volume,
 ): number {
-  if (master === undefined)
-    throw refused(
-      `no master has the volume on ${device} mounted, so a new disk could not get its data`,
-      'make the host that has the data master first. `koi-admin why` shows what prevents that',
-    );
+  if (master === undefined) throw withoutMaster(device);
   if (stateOf(master.facts, volume) === 'live') return master.facts.device.bytes;
   throw refused(
     `${device} on the master ${master.name} does not have the volume's data, and koi never prepares a master's disk`,

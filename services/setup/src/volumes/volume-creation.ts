@@ -53,6 +53,7 @@ find "$2" -xdev -mindepth 1 ! -path "$2/lost+found" -delete
 mkdir -p -m 755 "$2.empty"
 cp --archive --no-target-directory "$2.empty" "$2"
 rmdir "$2.empty"
+chmod g-s "$2"
 if [ -d "$3" ]; then cp --archive --preserve=xattr --no-target-directory "$3" "$2"; fi
 rm -f "$2/lost+found/koi-stamp"
 sync --file-system "$2"
@@ -73,7 +74,7 @@ function label(subject: Volume, state: DeviceState): void {
 }
 
 /** Gives a standby's blank device its metadata and label. `bytes`: the size of the master's device. */
-export async function labelStandby(subject: Volume, bytes: number): Promise<void> {
+export async function labelStandby(subject: Volume, bytes: number | undefined): Promise<void> {
   if (needsLabel(judgeStandbyDevice(look(subject), subject, bytes))) {
     await writeNote(subject, 'labelling');
     label(subject, judgeStandbyDevice(look(subject), subject, bytes));

@@ -77,8 +77,12 @@ export type VolumeFacts = v.InferOutput<typeof VolumeFacts>;
 export const VolumeRequest = v.variant('kind', [
   v.object({ kind: v.literal('inspect'), ...Place.entries }),
   v.object({ kind: v.literal('install') }),
-  // For a standby. `bytes`: the size of the master's device.
-  v.object({ kind: v.picklist(['check', 'label']), ...Volume.entries, bytes: v.number() }),
+  // For a standby. `bytes`: the size of the master's device. Absent: there is no master.
+  v.object({
+    kind: v.picklist(['check', 'label']),
+    ...Volume.entries,
+    bytes: v.optional(v.number()),
+  }),
   // `mount-point` is for a standby, and the others are for the host with the original files.
   v.object({ kind: v.picklist(['format', 'fill', 'finish', 'mount-point']), ...Volume.entries }),
 ]);

@@ -2,7 +2,7 @@
 // host applies them again right before it writes.
 import { BLOCK_BYTES, labelOf, usableBytes } from '@koi/lib/services/drbd-volume';
 import { formatBytes } from '@koi/lib/terminal/byte-size';
-import { refused } from '@koi/lib/terminal/command-failure';
+import { type Failure, refused } from '@koi/lib/terminal/command-failure';
 import type { DeviceFacts, DirectoryFacts, Place, User, VolumeNote } from './volume-request.ts';
 
 const NO_LABEL = '0000000000000000';
@@ -85,6 +85,13 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
   );
 }
 
+export function withoutMaster(device: string): Failure {
+  return refused(
+    `no master has the volume on ${device} mounted, so a new disk could not get its data`,
+    'make the host that has the data master first. `koi-admin why` shows what prevents that',
+  );
+}
+
 export function requireIdle({ use }: DeviceFacts, device: string): void {
   if (use !== undefined)
     throw refused(
@@ -94,10 +101,15 @@ export function requireIdle({ use }: DeviceFacts, device: string): void {
 }
 
 /** Returns the state of a standby's device. Throws unless it has the label or may get it. `bytes`: the master's size. */
-export function judgeStandbyDevice(seen: Seen, subject: Subject, bytes: number): DeviceState {
+export function judgeStandbyDevice(
+  seen: Seen,
+  subject: Subject,
+  bytes: number | undefined,
+): DeviceState {
   const state = requireOwn(seen, subject);
   if (!needsLabel(state)) return state;
   requireIdle(seen.device, subject.device);
+  if (bytes === undefined) throw withoutMaster(subject.device);
   if (seen.device.bytes >= bytes) return state;
   throw refused(
     `${subject.device} has ${seen.device.bytes} bytes, which is less than the ${bytes} bytes of the master's device`,

@@ -1,10 +1,12 @@
 // The steps that write to a device or move a directory, on loop devices.
 import { spawn } from 'node:child_process';
+import { randomUUID } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { labelOf, usableBytes, volumeStateOf } from '@koi/lib/services/drbd-volume';
 import anyTest from 'ava';
+import { mountWithoutDrbd } from '../../../../services/setup/src/leaving/volume-release.ts';
 import { prepareMountPoint } from '../../../../services/setup/src/volumes/mount-point.ts';
 import {
   fillFirst,
@@ -14,11 +16,11 @@ import {
 import { removeNote } from '../../../../services/setup/src/volumes/volume-note.ts';
 import { BYTES, LoopVolume, NEEDS } from './loop-volume.ts';
 
-const test = skipIfMissing(anyTest, ...NEEDS);
+const test = skipIfMissing(anyTest.serial, ...NEEDS);
 
 const META = 'drbdmeta --force 899 v08 $DEVICE internal';
 
-test.serial('the volume gets all that the directory has, and is never written again', async (t) => {
+test('the volume gets all that the directory has, and is never written again', async (t) => {
   const host = new LoopVolume(t).withFiles();
   const { volume, directory } = host.subject;
   const original = host.listing('app');
@@ -42,23 +44,20 @@ test.serial('the volume gets all that the directory has, and is never written ag
 });
 
 for (const count of [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11])
-  test.serial(
-    `no write is lost if the application runs after an interruption at change ${count}`,
-    async (t) => {
-      const host = new LoopVolume(t).withFiles();
-      await t.throwsAsync(host.watched(() => host.create(), `[ $COUNT != ${count} ]`));
-      const isInPlace = existsSync(`${host.subject.directory}/db`);
-      if (isInPlace) host.shell('echo more >>app/db; rm app/db-wal');
-      const wanted = host.listing(isInPlace ? 'app' : 'app.before-koi');
-      await host.watched(() => host.create());
-      t.is(host.state, 'live');
-      t.is(host.volumeListing(), wanted);
-      for (const word of ['create-md', 'mkfs.ext4', 'set-gi'])
-        t.is(host.calls().filter((call) => call.includes(word)).length, 1, word);
-    },
-  );
+  test(`no write is lost if the application runs after an interruption at change ${count}`, async (t) => {
+    const host = new LoopVolume(t).withFiles();
+    await t.throwsAsync(host.watched(() => host.create(), `[ $COUNT != ${count} ]`));
+    const isInPlace = existsSync(`${host.subject.directory}/db`);
+    if (isInPlace) host.shell('echo more >>app/db; rm app/db-wal');
+    const wanted = host.listing(isInPlace ? 'app' : 'app.before-koi');
+    await host.watched(() => host.create());
+    t.is(host.state, 'live');
+    t.is(host.volumeListing(), wanted);
+    for (const word of ['create-md', 'mkfs.ext4', 'set-gi'])
+      t.is(host.calls().filter((call) => call.includes(word)).length, 1, word);
+  });
 
-test.serial('an empty directory gives its owner to the volume, and is not kept', async (t) => {
+test('an empty directory gives its owner to the volume, and is not kept', async (t) => {
   const host = new LoopVolume(t);
   host.shell('mkdir -m 700 app; chown 33:34 app');
   const original = host.listing('app');
@@ -87,7 +86,7 @@ const DEVICES: Readonly<Record<string, readonly [string, RegExp]>> = {
 };
 
 for (const [title, [script, message]] of Object.entries(DEVICES))
-  test.serial(`a device with ${title} is refused`, async (t) => {
+  test(`a device with ${title} is refused`, async (t) => {
     const host = new LoopVolume(t).withFiles();
     host.shell(script);
     const digest = host.digest();
@@ -96,7 +95,7 @@ for (const [title, [script, message]] of Object.entries(DEVICES))
     t.is(host.digest(), digest);
   });
 
-test.serial('a file, an open device and a small device are refused', async (t) => {
+test('a file, an open device and a small device are refused', async (t) => {
   const host = new LoopVolume(t);
   const { subject, folder } = host;
   await t.throwsAsync(formatFirst({ ...subject, device: `${folder}/image` }), {
@@ -122,7 +121,7 @@ const DIRECTORIES: Readonly<Record<string, readonly [string, RegExp]>> = {
 };
 
 for (const [title, [script, message]] of Object.entries(DIRECTORIES))
-  test.serial(`nothing is copied if the directory ${title}`, async (t) => {
+  test(`nothing is copied if the directory ${title}`, async (t) => {
     const host = new LoopVolume(t).withFiles();
     await formatFirst(host.subject);
     host.shell(script);
@@ -131,30 +130,27 @@ for (const [title, [script, message]] of Object.entries(DIRECTORIES))
     t.is(host.digest(), digest);
   });
 
-test.serial(
-  'a process, a mount or a write in the directory keeps the volume from going live',
-  async (t) => {
-    const host = new LoopVolume(t).withFiles();
-    const other = new LoopVolume(t);
-    const { directory } = host.subject;
-    other.shell(`mkfs.ext4 -q $DEVICE; mount $DEVICE ${directory}/mail`);
-    await t.throwsAsync(host.create(), { message: /contains the mount point/ });
-    other.shell('umount $DEVICE');
-    const user = spawn('sleep', ['60'], { cwd: directory });
-    await t.throwsAsync(host.create(), { message: /in use by sleep \(PID/ });
-    t.throws(() => prepareMountPoint(directory), { message: /in use by sleep/ });
-    user.kill();
-    await once(user, 'exit');
-    const writing = host.watched(() => host.create(), '[ $NAME != cp ] || date +%N >app/db');
-    await t.throwsAsync(writing, { message: /have changed during the copy/ });
-    t.is(host.state, 'formatted');
-    host.shell('rm -r app/*');
-    await t.throwsAsync(host.create(), { message: /keeps those of the earlier copy/ });
-  },
-);
+test('a process, a mount or a write in the directory keeps the volume from going live', async (t) => {
+  const host = new LoopVolume(t).withFiles();
+  const other = new LoopVolume(t);
+  const { directory } = host.subject;
+  other.shell(`mkfs.ext4 -q $DEVICE; mount $DEVICE ${directory}/mail`);
+  await t.throwsAsync(host.create(), { message: /contains the mount point/ });
+  other.shell('umount $DEVICE');
+  const user = spawn('sleep', ['60'], { cwd: directory });
+  await t.throwsAsync(host.create(), { message: /in use by sleep \(PID/ });
+  t.throws(() => prepareMountPoint(directory), { message: /in use by sleep/ });
+  user.kill();
+  await once(user, 'exit');
+  const writing = host.watched(() => host.create(), '[ $NAME != cp ] || date +%N >app/db');
+  await t.throwsAsync(writing, { message: /have changed during the copy/ });
+  t.is(host.state, 'formatted');
+  host.shell('rm -r app/*');
+  await t.throwsAsync(host.create(), { message: /keeps those of the earlier copy/ });
+});
 
 for (const count of [1, 2])
-  test.serial(`a standby gets its label after an interruption at change ${count}`, async (t) => {
+  test(`a standby gets its label after an interruption at change ${count}`, async (t) => {
     const host = new LoopVolume(t).withFiles();
     const { subject } = host;
     const state = volumeStateOf(subject.volume);
@@ -173,4 +169,25 @@ for (const count of [1, 2])
     prepareMountPoint(subject.directory);
     prepareMountPoint(subject.directory);
     t.is(host.listing('app.before-koi'), original);
+  });
+
+for (const count of [1, 2])
+  test(`a hand-back mounts the files without DRBD after an interruption at change ${count}`, async (t) => {
+    const host = new LoopVolume(t).withFiles();
+    const { subject, folder } = host;
+    const release = (volume = subject.volume) =>
+      mountWithoutDrbd({ ...subject, volume }, `${folder}/fstab`);
+    await formatFirst(subject);
+    await t.throwsAsync(release(), { message: /does not have a complete copy/ });
+    await fillFirst(subject);
+    const digest = host.digest();
+    await t.throwsAsync(release(randomUUID()), { message: /does not have a complete copy/ });
+    t.is(host.digest(), digest);
+    await t.throwsAsync(host.watched(release, `[ $COUNT != ${count} ]`));
+    await release();
+    await release();
+    t.is(host.listing('app'), host.listing('app.before-koi'));
+    t.is(host.shell('cat fstab'), `${subject.device} ${subject.directory} ext4 defaults 0 2\n`);
+    host.shell('umount app; e2fsck -fn $DEVICE; mount --fstab fstab --all; test -f app/db');
+    t.is(host.shell('blkid -p -o value -s TYPE $DEVICE'), 'ext4\n');
   });

@@ -1,0 +1,117 @@
+// Hands a DRBD volume back. The last master mounts its copy as a plain ext4, and the other copy stays as it is.
+import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { replaceFile } from '@koi/lib/base/replace-file';
+import { tidyPath } from '@koi/lib/services/file-directories';
+import { refused } from '@koi/lib/terminal/command-failure';
+import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
+import { deviceFacts, numberOf } from '../volumes/device-facts.ts';
+import { mountsOf, unescapeField } from '../volumes/directory-users.ts';
+import { faultOf, hasEntries } from '../volumes/mount-point.ts';
+import { volumeIn } from '../volumes/standby-steps.ts';
+import { changeMetadata } from '../volumes/volume-creation.ts';
+import type { DeviceFacts, Place, Volume } from '../volumes/volume-request.ts';
+import { requireIdle, stateOf } from '../volumes/volume-rules.ts';
+import type { LeavingService, Release } from './service-release.ts';
+
+const FSTAB = '/etc/fstab';
+
+function subjectOf({ setting }: LeavingService): Volume {
+  const names = ['device', 'directory', 'volume', 'minor'];
+  return volumeIn(Object.fromEntries(names.map((name) => [name, setting(name)])));
+}
+
+function textOf(file: string): string {
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
+/** Returns the text of fstab with a line for the volume. Throws if another line has its device or its directory. */
+export function fstabWith(text: string, { device, directory }: Place): string {
+  const entries = text
+    .split('\n')
+    .filter((line) => !/^\s*#/.test(line))
+    .map((line) => line.trim().split(/\s+/).map(unescapeField))
+    .filter(([source, target = '']) => source === device || tidyPath(target) === directory);
+  const rival = entries.find(
+    ([source, target = '', type]) =>
+      source !== device || tidyPath(target) !== directory || type !== 'ext4',
+  );
+  if (rival !== undefined)
+    throw refused(
+      `${FSTAB} has a line for ${rival[0]} at ${rival[1]} already`,
+      'remove that line, so that koi can add the one for the volume',
+    );
+  if (entries.length > 0) return text;
+  const target = directory.replaceAll(
+    /[ \t\n\\]/g,
+    (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`,
+  );
+  return `${text.replace(/(?<=[^\n])$/, '\n')}${device} ${target} ext4 defaults 0 2\n`;
+}
+
+/** Throws unless the device has this volume's file system and, if it still has metadata, a complete copy. */
+function requireOwnCopy(facts: DeviceFacts, { device, volume }: Volume): void {
+  const { signatures, metadata, fault } = facts;
+  const hasFiles = signatures.some(({ type, uuid }) => type === 'ext4' && uuid === volume);
+  const isOwn =
+    metadata === undefined
+      ? signatures.length === 1
+      : stateOf({ device: facts }, volume) === 'live' && metadata.isConsistent;
+  if (hasFiles && isOwn) return;
+  throw refused(
+    `${device} ${fault ?? 'does not have a complete copy of this volume'}, so koi leaves it as it is`,
+    `\`wipefs --no-act ${device}\` shows what it has. If this disk has failed, use the copy on the other host`,
+  );
+}
+
+/** Removes DRBD's metadata from the device, and mounts it now and at each boot. */
+export async function mountWithoutDrbd(subject: Volume, fstab = FSTAB): Promise<void> {
+  const { device, directory } = subject;
+  const facts = deviceFacts(device);
+  requireOwnCopy(facts, subject);
+  const text = fstabWith(textOf(fstab), subject);
+  const isMounted = mountsOf().some(
+    ({ number, target }) => target === directory && number === numberOf(device),
+  );
+  if (!isMounted || facts.metadata !== undefined) {
+    requireIdle(facts, device);
+    const fault =
+      faultOf(directory) ??
+      (hasEntries(directory) ? 'has files that the volume would hide: move them away' : undefined);
+    if (fault !== undefined) throw refused(`${directory} ${fault}`);
+  }
+  if (facts.metadata !== undefined) changeMetadata(subject, 'wipe-md');
+  const file = existsSync(fstab) ? realpathSync(fstab) : fstab;
+  await replaceFile(file, text, { mode: statSync(file, { throwIfNoEntry: false })?.mode ?? 0o644 });
+  if (isMounted) return;
+  runOrThrow(['chattr', '-i', directory]);
+  try {
+    runOrThrow(['mount', '-t', 'ext4', device, directory]);
+  } catch (error) {
+    // The application must not start on the empty directory.
+    tryProgram(['chattr', '+i', directory]);
+    throw error;
+  }
+}
+
+export const VOLUME: Release = {
+  inspect(leaver) {
+    if (leaver.role === 'primary') fstabWith(textOf(FSTAB), subjectOf(leaver));
+    return { units: [], places: {}, settings: {} };
+  },
+  async release(leaver) {
+    const subject = subjectOf(leaver);
+    const { device, directory } = subject;
+    if (leaver.role === 'primary') {
+      await mountWithoutDrbd(subject);
+      tryProgram(['systemctl', 'daemon-reload']);
+      return [
+        `${device} is mounted at ${directory} without DRBD, and ${FSTAB} mounts it at each boot`,
+      ];
+    }
+    if (!leaver.setting('hosts').split('\n').includes(leaver.host)) return [];
+    return [
+      `${device} on ${leaver.host} keeps its copy, which is no longer updated. To free the device, run there: wipefs --all ${device}`,
+      `${directory} stays empty and immutable on ${leaver.host}. To use it again, run there: chattr -i ${directory}`,
+    ];
+  },
+};
