@@ -1,36 +1,36 @@
 // The accidents of a cluster with a mirrored disk. Each one begins while koi is READY, and leaves all hosts running.
 import { copyFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { UmlMachine } from './uml-machine.ts';
+import type { DiskMachine } from './disk-machine.ts';
 import type { WrittenVolume } from './written-volume.ts';
 
 export const PORT = 7_788;
 
 export interface Scene {
   readonly volume: WrittenVolume;
-  readonly master: UmlMachine;
-  readonly standby: UmlMachine;
+  readonly master: DiskMachine;
+  readonly standby: DiskMachine;
 }
 
 /** Takes a snapshot of a host's data disk. Returns a function that sets the disk back while the host is off. */
-export function snapshot(host: UmlMachine): () => void {
+export function snapshot(host: DiskMachine): () => void {
   const resume = host.pause();
   copyFileSync(host.dataDisk, `${host.dataDisk}.old`);
   resume();
   return () => copyFileSync(`${host.dataDisk}.old`, host.dataDisk);
 }
 
-export async function cutPower(...hosts: readonly UmlMachine[]): Promise<void> {
+export async function cutPower(...hosts: readonly DiskMachine[]): Promise<void> {
   await Promise.all(hosts.map((host) => host.cutPower()));
 }
 
-async function losePower({ volume }: Scene, lost: UmlMachine, survivor: UmlMachine) {
+async function losePower({ volume }: Scene, lost: DiskMachine, survivor: DiskMachine) {
   await lost.cutPower();
   await volume.untilWrites(survivor);
   await lost.boot();
 }
 
-async function loseDisk({ volume }: Scene, lost: UmlMachine, survivor: UmlMachine) {
+async function loseDisk({ volume }: Scene, lost: DiskMachine, survivor: DiskMachine) {
   await lost.mapDisk('error');
   await volume.untilAlone(survivor);
   await volume.untilWrites(survivor);

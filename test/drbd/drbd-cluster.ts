@@ -12,9 +12,10 @@ import { trialPackage } from '../booted/trial-package.ts';
 import { TestAdmin } from '../daemons/cluster/test-admin.ts';
 import { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { writing } from '../kernel/kernel-cluster.ts';
+import { kernelLayer } from '../kernel/kernel-layer.ts';
 import { makeDisk } from '../kernel/machine-disk.ts';
+import { DISK_BYTES, DiskMachine, PREPARE_MACHINE } from './disk-machine.ts';
 import { drbdLayers } from './drbd-layer.ts';
-import { DISK_BYTES, PREPARE_FOR_UML, UmlMachine } from './uml-machine.ts';
 
 const HOSTS = ['a', 'b', 'c'];
 
@@ -24,7 +25,10 @@ export const DEVICE = '/dev/mapper/data';
 const TIMES =
   'heartbeat: 500ms, leaderLease: 2500ms, masterLease: 4500ms, demoteGrace: 4s, takeoverLimit: 60s';
 
-const WAIT_MAX: Duration = 120_000;
+const EMULATED_TIMES =
+  'heartbeat: 1500ms, leaderLease: 8s, masterLease: 14s, demoteGrace: 15s, status: 10s, takeoverLimit: 180s';
+
+const WAIT_MAX: Duration = 180_000;
 
 /** The witness has the highest priority and leads, so that a failure of the master needs no election. */
 const configuration = (times: string) => `cluster: koi
@@ -34,7 +38,8 @@ timing: { ${times} }
 recovery: { delay: 2s, promotionHold: 1s }`;
 
 export interface DrbdOptions {
-  readonly times?: string;
+  /** a runs Debian's ordinary kernel in an emulator. All times are longer. */
+  readonly hasDebianKernel?: boolean;
   /** Changes a and b before their first boot, while they are still containers. */
   prepare?(host: Guest): Promise<unknown>;
 }
@@ -44,7 +49,7 @@ export class DrbdCluster {
   readonly c: Guest;
   readonly #folder = new GuestFolder();
   readonly #layers: readonly string[];
-  readonly #machines = new Map<string, UmlMachine>();
+  readonly #machines = new Map<string, DiskMachine>();
   #admin: TestAdmin | undefined;
 
   private constructor(network: TestNetwork, layers: readonly string[], deb: string) {
@@ -56,7 +61,8 @@ export class DrbdCluster {
 
   /** Resolves when a or b is master. */
   static async open(options: DrbdOptions = {}): Promise<DrbdCluster> {
-    const [deb, layers] = [trialPackage(), drbdLayers()];
+    const [deb, own] = [trialPackage(), drbdLayers()];
+    const layers = options.hasDebianKernel ? own.toSpliced(1, 1, ...kernelLayer().layers) : own;
     const cluster = new DrbdCluster(await TestNetwork.open([...HOSTS, 'client']), layers, deb);
     try {
       await cluster.#install(options);
@@ -69,18 +75,18 @@ export class DrbdCluster {
     }
   }
 
-  get pair(): readonly UmlMachine[] {
+  get pair(): readonly DiskMachine[] {
     return [...this.#machines.values()];
   }
 
-  machine(name: string): UmlMachine {
+  machine(name: string): DiskMachine {
     const machine = this.#machines.get(name);
     if (machine === undefined) throw new Error(`there is no machine ${name}`);
     return machine;
   }
 
   /** Waits until koi is READY. Returns the hosts in their roles. */
-  async untilReady(): Promise<{ readonly master: UmlMachine; readonly standby: UmlMachine }> {
+  async untilReady(): Promise<{ readonly master: DiskMachine; readonly standby: DiskMachine }> {
     const isReady = ({ verdict }: Cluster) => verdict?.state === VerdictState.READY;
     const { master } = await this.until('koi is READY', isReady);
     return { master: this.machine(master), standby: this.machine(master === 'a' ? 'b' : 'a') };
@@ -125,7 +131,8 @@ export class DrbdCluster {
   }
 
   /** Installs koi on all hosts, starts the witness, and turns a and b into machines. */
-  async #install({ times = TIMES, prepare }: DrbdOptions): Promise<void> {
+  async #install({ hasDebianKernel, prepare }: DrbdOptions): Promise<void> {
+    const times = hasDebianKernel ? EMULATED_TIMES : TIMES;
     const pair = ['a', 'b'].map((name) => this.#container(name));
     await Promise.all(
       [...pair, this.c].map(async (host) => {
@@ -143,7 +150,7 @@ export class DrbdCluster {
     await Promise.all(
       pair.map(async (host) => {
         await prepare?.(host);
-        await host.type(`${PREPARE_FOR_UML}\nsystemctl enable koi-elector koi-runner`);
+        await host.type(`${PREPARE_MACHINE}\nsystemctl enable koi-elector koi-runner`);
         await makeDisk(host, this.#layers, this.network.addressOf(host.name));
       }),
     );
@@ -151,13 +158,14 @@ export class DrbdCluster {
     for (const { name } of pair) {
       const folder = this.#folder.makeFolder(name, 'machine');
       const [network, layers] = [this.network, this.#layers];
-      const machine = new UmlMachine({
+      const machine = new DiskMachine({
         name,
         network,
         key,
         folder,
         layers,
         disks: ['disk', 'data'],
+        emulated: hasDebianKernel && name === 'a' ? kernelLayer() : undefined,
       });
       writeFileSync(machine.dataDisk, '');
       truncateSync(machine.dataDisk, 2 * DISK_BYTES);

@@ -7,7 +7,7 @@ import { DEBIAN, packageLayers } from '../kernel/package-layers.ts';
 const PACKAGES = [
   ...['kmod', 'dmsetup'],
   ...['drbd-utils', 'psmisc', 'e2fsprogs'],
-  ...['sqlite3', 'git', 'dovecot-imapd'],
+  ...['sqlite3', 'git', 'dovecot-imapd', 'radicale', 'curl'],
 ];
 
 /** Runs in the layer. DRBD's usage counter is off before any of its programs runs. */
@@ -17,7 +17,7 @@ apt-get install -y --no-install-recommends /mnt/*.deb
 rm /usr/sbin/policy-rc.d
 sed -i 's/usage-count yes/usage-count no/' /etc/drbd.d/global_common.conf
 grep -q 'usage-count no' /etc/drbd.d/global_common.conf
-systemctl disable dovecot
+systemctl disable dovecot radicale
 mkdir -p /usr/lib/modules
 ln -s /usr/lib/uml/modules/* /usr/lib/modules/
 : >/etc/machine-id

@@ -1,13 +1,10 @@
-// Tests that a mirrored volume loses no confirmed write of SQLite, Git and Dovecot when hosts, disks and links fail.
+// Tests a mirrored volume under writers when several things go wrong at once, or a disk is not what it was.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { ACCIDENTS, cutPower, PORT, snapshot } from './accidents.ts';
+import { cutPower, PORT, snapshot } from './accidents.ts';
 import { volumeTrials } from './volume-trials.ts';
 import { DIRECTORY } from './written-volume.ts';
 
 const trial = volumeTrials();
-
-for (const [name, accident] of Object.entries(ACCIDENTS))
-  trial(`V1: nothing is lost in ${name}`, (_, scene) => accident(scene));
 
 trial('D16: writes go on if the standby dies in maintenance', async (t, scene) => {
   const { volume, master, standby } = scene;

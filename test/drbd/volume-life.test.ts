@@ -1,7 +1,7 @@
 // Tests the ordinary days of a mirrored volume: its creation, a reboot, a larger volume, a new disk, and the hand-back.
 import { truncateSync } from 'node:fs';
+import { DISK_BYTES } from './disk-machine.ts';
 import { DEVICE } from './drbd-cluster.ts';
-import { DISK_BYTES } from './uml-machine.ts';
 import { volumeTrials } from './volume-trials.ts';
 import { DIRECTORY } from './written-volume.ts';
 

@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Guest } from '../booted/guest.ts';
 import { writing } from '../kernel/kernel-cluster.ts';
-import { DEVICE, DrbdCluster } from './drbd-cluster.ts';
-import type { UmlMachine } from './uml-machine.ts';
+import type { DiskMachine } from './disk-machine.ts';
+import { DEVICE, DrbdCluster, type DrbdOptions } from './drbd-cluster.ts';
 
 export const DIRECTORY = '/var/lib/app';
 
@@ -57,8 +57,8 @@ export class WrittenVolume {
     this.cluster = cluster;
   }
 
-  static async open(): Promise<WrittenVolume> {
-    const cluster = await DrbdCluster.open({ prepare });
+  static async open(options: DrbdOptions = {}): Promise<WrittenVolume> {
+    const cluster = await DrbdCluster.open({ ...options, prepare });
     const volume = new WrittenVolume(cluster);
     try {
       await volume.add();
@@ -80,12 +80,12 @@ export class WrittenVolume {
   }
 
   /** The writes that a host has confirmed in all its boots. */
-  confirmedBy({ log }: UmlMachine): readonly string[] {
+  confirmedBy({ log }: DiskMachine): readonly string[] {
     return [...log.matchAll(/<confirmed ([\w -]+)>/g)].map(([, write = '']) => write);
   }
 
   /** Waits until a host confirms further rows, commits and mails. */
-  async untilWrites(host: UmlMachine): Promise<void> {
+  async untilWrites(host: DiskMachine): Promise<void> {
     const before = this.confirmedBy(host).length;
     await this.cluster.untilTrue(`${host.name} confirms writes`, () => {
       const kinds = this.confirmedBy(host)
@@ -96,7 +96,7 @@ export class WrittenVolume {
   }
 
   /** Waits until the electors have recorded that only this host is in sync. */
-  async untilAlone({ name }: UmlMachine): Promise<void> {
+  async untilAlone({ name }: DiskMachine): Promise<void> {
     await this.cluster.until(`${name} is alone in sync`, ({ replicated }) =>
       replicated.some(({ inSync }) => inSync.join() === name),
     );
@@ -135,7 +135,7 @@ export class WrittenVolume {
     return roles;
   }
 
-  async requireWrites(master: UmlMachine): Promise<void> {
+  async requireWrites(master: DiskMachine): Promise<void> {
     const { pair } = this.cluster;
     const confirmed = pair.flatMap((host) => this.confirmedBy(host));
     const found = new Set((await master.type(`${WRITERS} list`)).split('\n'));
@@ -152,7 +152,7 @@ export class WrittenVolume {
   }
 
   /** Throws unless the file systems on both disks are equal, block by block. */
-  async requireEqualDisks(master: UmlMachine): Promise<void> {
+  async requireEqualDisks(master: DiskMachine): Promise<void> {
     const blocks = await master.type(`blockdev --getsize64 /dev/drbd0 && fsfreeze -f ${DIRECTORY}`);
     const [one, other] = this.cluster.pair.map(({ dataDisk }) =>
       readFileSync(dataDisk).subarray(0, Number(blocks)),

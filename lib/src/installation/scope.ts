@@ -32,16 +32,20 @@ export function isLeftover(name: string, directory: string): boolean {
   return LEFTOVER_ENDING.test(name) || LEFTOVER_NAME.test(name);
 }
 
-/** Returns the directories that a service copies, if it has the agent `files`. */
+/** Returns the directories that a service copies, if it has the agent `files` or `drbd`. */
 export function copiedDirectoriesOf(
   settings: Pick<ScriptSettings, 'agent' | 'isLocalAgent' | 'variables'> | undefined,
 ): readonly string[] {
-  if (settings === undefined || settings.isLocalAgent || basename(settings.agent) !== 'files')
+  if (
+    settings === undefined ||
+    settings.isLocalAgent ||
+    !['files', 'drbd'].includes(basename(settings.agent))
+  )
     return [];
   return settings.variables['KOI_SET_DIRECTORY']?.split('\n').filter(Boolean) ?? [];
 }
 
-/** Returns a service's scope on a host with this `runner.differs`. `copied`: the directories of the agent `files`. */
+/** Returns a service's scope on a host with this `runner.differs`. `copied`: those of `files` and `drbd`. */
 export function scopeOf(
   service: string,
   { packages, paths }: SameSetting,

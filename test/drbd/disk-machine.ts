@@ -1,5 +1,5 @@
-// A host under User-Mode Linux: a real kernel with DRBD, which boots in seconds. Killing it is a real power cut, since
-// its page cache is lost.
+// A host with its own kernel and a second disk. Usually that is User-Mode Linux, which boots in seconds. Killing it is
+// a real power cut, since its page cache is lost.
 import type { ChildProcessWithoutNullStreams } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';
@@ -7,12 +7,15 @@ import { join } from 'node:path';
 import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import type { Spoken } from '../booted/guest.ts';
+import { FAVOURED } from '../kernel/machine.ts';
 import { type LoginOptions, MachineLogin } from '../kernel/machine-login.ts';
 
 /** The data disk uses only half of its file at first, so that it can grow. */
 export const DISK_BYTES = 128 * 2 ** 20;
 
-const BOOT_MAX: Duration = 120_000;
+const BOOT_MAX: Duration = 300_000;
+
+const KERNEL_OPTIONS = 'rw loglevel=7 systemd.show_status=no systemd.ssh_auto=no';
 
 /**
  * $1: the layers, $2: the machine's folder; then the kernel's options. The kernel is a program of Debian 13, and needs
@@ -30,11 +33,11 @@ chroot "$folder/root" env -i TMPDIR=/dev/shm HOME=/dev/shm linux.uml "$@" >>"$fo
 `;
 
 /** What a host needs besides `makeDisk`'s changes. Its data disk is /dev/mapper/data, so that a test can break it. */
-export const PREPARE_FOR_UML = `set -e
+export const PREPARE_MACHINE = `set -e
   echo ${DISK_BYTES / 512} >/etc/data-sectors
   cd /etc/systemd
   mkdir -p journald.conf.d
-  printf '[Journal]\\nTTYPath=/dev/console\\nMaxLevelConsole=info\\n' >journald.conf.d/uml.conf
+  printf '[Journal]\\nTTYPath=/dev/console\\nMaxLevelConsole=info\\n' >journald.conf.d/own-console.conf
   cat >system/hardware.service <<'END'
 [Unit]
 DefaultDependencies=no
@@ -42,27 +45,29 @@ Before=interfaces.service sysinit.target
 [Service]
 Type=oneshot
 RemainAfterExit=yes
-ExecStart=sh -ec 'ip link set vec0 name eth0; ip link set vec1 name eth1; modprobe dm-mod; \\
-  dmsetup create data --noudevsync --table "0 $$(cat /etc/data-sectors) linear /dev/ubdb 0"; dmsetup mknodes'
+ExecStart=sh -c 'ip link set vec0 name eth0; ip link set vec1 name eth1; modprobe dm-mod; \\
+  dmsetup create data --noudevsync --table "0 $$(cat /etc/data-sectors) linear $$(ls /dev/ubdb /dev/vdb) 0" && dmsetup mknodes'
 [Install]
 WantedBy=sysinit.target
 END
   systemctl enable --no-reload hardware.service
   systemctl mask --no-reload console-getty.service serial-getty@.service`;
 
-export interface UmlOptions extends LoginOptions {
+export interface DiskMachineOptions extends LoginOptions {
   readonly layers: readonly string[];
   /** Files in the parent of `folder`: the system's disk, and the one for DRBD. */
   readonly disks: readonly [string, string];
+  /** Debian's ordinary kernel, which QEMU then emulates. Absent: User-Mode Linux. */
+  readonly emulated?: { readonly kernel: string; readonly initrd: string } | undefined;
 }
 
-export class UmlMachine {
+export class DiskMachine {
   readonly name: string;
-  readonly #options: UmlOptions;
+  readonly #options: DiskMachineOptions;
   readonly #login: MachineLogin;
   #kernel: ChildProcessWithoutNullStreams | undefined;
 
-  constructor(options: UmlOptions) {
+  constructor(options: DiskMachineOptions) {
     this.name = options.name;
     this.#options = options;
     this.#login = new MachineLogin(options);
@@ -80,25 +85,8 @@ export class UmlMachine {
 
   /** Switches the machine on, and waits until it takes commands. */
   async boot(): Promise<void> {
-    const { layers, folder, disks, network, name } = this.#options;
-    const number = network.addressOf(name).split('.').at(-1);
-    const options = [
-      'mem=1G root=/dev/ubda rw loglevel=7 con=null con0=null,fd:1 systemd.show_status=no systemd.ssh_auto=no',
-      ...disks.map((disk, n) => `ubd${n}=/mnt/${disk}`),
-      ...[0, 1].map(
-        (n) => `vec${n}:transport=tap,ifname=tap${n},gro=1,mac=02:00:00:00:0${n}:0${number}`,
-      ),
-    ].flatMap((words) => words.split(' '));
-    const own = ['unshare', '--mount', '--pid', '--fork', '--kill-child'];
-    const start = ['sh', '-ec', START];
-    this.#kernel = this.#login.spawn([
-      ...own,
-      ...start,
-      'sh',
-      layers.join(':'),
-      folder,
-      ...options,
-    ]);
+    const { emulated, name } = this.#options;
+    this.#kernel = this.#login.spawn(emulated ? this.#underQemu(emulated) : this.#inUserMode());
     const takesCommands = () => {
       if (!this.runs) throw new Error(`the kernel has ended:\n${this.tell()}`);
       return this.#login.works();
@@ -167,6 +155,52 @@ export class UmlMachine {
 
   close(): void {
     this.#signal('SIGKILL');
+  }
+
+  #inUserMode(): readonly string[] {
+    const { layers, folder, disks, network, name } = this.#options;
+    const number = network.addressOf(name).split('.').at(-1);
+    const options = [
+      ...`${KERNEL_OPTIONS} mem=1G root=/dev/ubda con=null con0=null,fd:1`.split(' '),
+      ...disks.map((disk, n) => `ubd${n}=/mnt/${disk}`),
+      ...[0, 1].map(
+        (n) => `vec${n}:transport=tap,ifname=tap${n},gro=1,mac=02:00:00:00:0${n}:0${number}`,
+      ),
+    ];
+    const own = ['unshare', '--mount', '--pid', '--fork', '--kill-child'];
+    return [...FAVOURED, ...own, 'sh', '-ec', START, 'sh', layers.join(':'), folder, ...options];
+  }
+
+  #underQemu({ kernel, initrd }: NonNullable<DiskMachineOptions['emulated']>): readonly string[] {
+    const { folder, disks } = this.#options;
+    const options = `${KERNEL_OPTIONS} root=/dev/vda console=ttyS0 mitigations=off norandmaps cryptomgr.notests`;
+    return [
+      ...FAVOURED,
+      ...'qemu-system-x86_64 -accel tcg -cpu Nehalem -m 1024 -nodefaults -display none'.split(' '),
+      ...[
+        '-kernel',
+        kernel,
+        '-initrd',
+        initrd,
+        '-append',
+        `${options} no_timer_check tsc=reliable`,
+      ],
+      ...[
+        '-chardev',
+        `file,id=log,append=on,path=${join(folder, 'console.log')}`,
+        '-serial',
+        'chardev:log',
+      ],
+      ...disks.flatMap((disk) => [
+        '-drive',
+        `file=${join(folder, '..', disk)},format=raw,if=virtio,cache=unsafe`,
+      ]),
+      ...['-device', 'virtio-rng-pci'],
+      ...[0, 1].flatMap((n) => [
+        ...['-netdev', `tap,id=eth${n},ifname=tap${n},script=no,downscript=no`],
+        ...['-device', `virtio-net-pci,netdev=eth${n},romfile=,mac=02:00:00:01:0${n}:01`],
+      ]),
+    ];
   }
 
   #signal(signal: NodeJS.Signals): void {
