@@ -60,7 +60,9 @@ export function requireVolumeSettings(
 /** Returns the two hosts that get a copy. `candidates`: the hosts that get the service and can become master. */
 export function volumeHosts(settings: Written, candidates: readonly string[]): readonly string[] {
   const hosts = 'hosts' in settings ? listIn(settings, 'hosts') : candidates;
-  const example = `name the two hosts that get a copy, as in hosts=${[...candidates, 'HOST', 'HOST'].slice(0, 2).join(',')}`;
+  const example =
+    'name the two hosts that get a copy, as in ' +
+    `hosts=${[...candidates, 'HOST', 'HOST'].slice(0, 2).join(',')}`;
   if (candidates.length < 2)
     throw refused(
       'a volume needs two hosts that can become master',

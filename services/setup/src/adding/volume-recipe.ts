@@ -30,7 +30,7 @@ import {
 import type { AddingStep } from './adding-work.ts';
 import type { Obstacles } from './obstacles.ts';
 import { type Draft, withAgent } from './service-draft.ts';
-import type { Recipe, Situation, Target } from './service-recipe.ts';
+import { namesOf, type Recipe, type Situation, type Target } from './service-recipe.ts';
 import { orderOf, startsAfter } from './start-order.ts';
 import { textInForce } from './typed-settings.ts';
 
@@ -64,7 +64,10 @@ function checkOn<Value>({ name }: Holder, obstacles: Obstacles, check: () => Val
   }
 }
 
-/** Returns the host on which an interrupted command has begun the volume. A device that was erased since does not count. */
+/**
+ * Returns the host on which an interrupted command has begun the volume. A device that was erased since does not
+ * count.
+ */
 function begunOn({ holders }: VolumeSurvey): Holder | undefined {
   return holders.find(
     ({ facts }) =>
@@ -86,7 +89,8 @@ function chooseFirst(situation: VolumeSituation): Holder {
   if (begun !== undefined) {
     if (master === '' || master === begun.name) return begun;
     throw refused(
-      `an interrupted command began the volume with the files of ${begun.name}, but ${master} is master now and may have newer ones`,
+      `an interrupted command began the volume with the files of ${begun.name}, ` +
+        `but ${master} is master now and may have newer ones`,
       `to continue with the files of ${begun.name}, run \`koi-admin demote${option}\`, and then this command again`,
       ...howToStartAgain(volumeIn(draft.settings)),
     );
@@ -100,7 +104,8 @@ function chooseFirst(situation: VolumeSituation): Holder {
   const isClear = master === '' ? filled.length < 2 : filled.length === 0 || filled.includes(first);
   if (isClear || first.facts.directory.fault !== undefined) return first;
   throw refused(
-    `koi takes the master's files, but ${master || 'no host'} is master, and ${holders.map(describeFiles).join(' and ')}`,
+    `koi takes the master's files, but ${master || 'no host'} is master, ` +
+      `and ${holders.map(describeFiles).join(' and ')}`,
     remedy,
     'or move the files of the other host away',
   );
@@ -221,7 +226,9 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
   const { group } = draft;
   const stopped = draft.others.filter((one) => one.group === group);
   const leaves = isUsed
-    ? `the application stays stopped until this command has finished. If ${directory} on ${first.name} still has its files, \`koi-admin promote ${first.name}${groupOption(group)}\` starts it without the volume`
+    ? 'the application stays stopped until this command has finished. ' +
+      `If ${directory} on ${first.name} still has its files, ` +
+      `\`koi-admin promote ${first.name}${groupOption(group)}\` starts it without the volume`
     : `the original files are in ${directory} or in ${keptPathOf(directory)}`;
   const demote: AddingStep = {
     kind: 'demote',
@@ -240,10 +247,11 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
     ],
     losses: [
       `koi overwrites ${device} on ${listIn(draft.settings, 'hosts').join(' and ')}.`,
-      `The volume gets the files in ${directory} on ${first.name}. Each host keeps its original as ${keptPathOf(directory)}.`,
+      `The volume gets the files in ${directory} on ${first.name}. ` +
+        `Each host keeps its original as ${keptPathOf(directory)}.`,
       ...(stops
         ? [
-            `These services are down during the copy${hasDatabase ? ', and databases take no writes' : ''}: ${stopped.map(({ name }) => name).join(', ')}.`,
+            `These services are down during the copy${hasDatabase ? ', even databases' : ''}: ${namesOf(stopped)}.`,
           ]
         : []),
     ],

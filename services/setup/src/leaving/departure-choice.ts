@@ -198,7 +198,8 @@ function requireVolumesTogether(
     if (others.length === 0) continue;
     const all = new Set([...leaving.map(({ name }) => name), ...others]);
     throw refused(
-      `${one.name} cannot leave without ${others.join(', ')}, since an application has to run where its volume is mounted`,
+      `${one.name} cannot leave without ${others.join(', ')}, ` +
+        'since an application has to run where its volume is mounted',
       `name them together: koi-setup hand-back ${[...all].join(' ')}`,
     );
   }

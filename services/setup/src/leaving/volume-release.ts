@@ -110,7 +110,8 @@ export const VOLUME: Release = {
     }
     if (!leaver.setting('hosts').split('\n').includes(leaver.host)) return [];
     return [
-      `${device} on ${leaver.host} keeps its copy, which is no longer updated. To free the device, run there: wipefs --all ${device}`,
+      `${device} on ${leaver.host} keeps its copy, which is no longer updated. To free the device, ` +
+        `run there: wipefs --all ${device}`,
       `${directory} stays empty and immutable on ${leaver.host}. To use it again, run there: chattr -i ${directory}`,
     ];
   },

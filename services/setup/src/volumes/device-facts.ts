@@ -1,4 +1,4 @@
-// Examines a block device without writing to it. This needs none of DRBD's tools, so it works before their installation.
+// Examines a block device without writing to it. This needs none of DRBD's tools, so it works before they exist.
 import {
   closeSync,
   constants,

@@ -74,7 +74,9 @@ export async function joiningVolumeSteps(
     : [...checks, toolsStep(host, ['drbd-utils', 'psmisc', 'e2fsprogs']), ...changes];
 }
 
-/** Throws if a working host would take a copy away. For a lost host, it returns warnings, since it has to be replaced. */
+/**
+ * Throws if a working host would take a copy away. For a lost host, it returns warnings, since it has to be replaced.
+ */
 export function removalRemarks(
   volumes: readonly InstalledService[],
   name: string,

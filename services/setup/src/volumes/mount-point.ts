@@ -34,9 +34,9 @@ export function faultOf(directory: string): string | undefined {
   if (status?.isDirectory() === false) return 'is not a directory: name the one that contains it';
   const mount = mountsOf().find(({ target }) => isWithin(target, directory));
   if (mount !== undefined)
-    return `${mount.target === directory ? 'is a mount point' : `contains the mount point ${mount.target}`}: unmount it, or name another directory`;
+    return `is or contains the mount point ${mount.target}: unmount it, or name another directory`;
   if (findProgram('lsattr') && !tryProgram(['lsattr', '-d', parent]).succeeded)
-    return 'is on a file system without `chattr +i`, which koi needs to protect the empty mount point: name another directory';
+    return 'is on a file system without `chattr +i`, which must protect the mount point: name another directory';
   return objectionToDirectory(directory);
 }
 

@@ -32,7 +32,10 @@ export function mountPointStep(host: Host, subject: Volume) {
   return volumeStep(host, { kind: 'mount-point', ...subject }, title);
 }
 
-/** Returns the size of the master's device. Throws unless a master has the volume's data, from which a new disk is filled. */
+/**
+ * Returns the size of the master's device. Throws unless a master has the volume's data, from which a new disk is
+ * filled.
+ */
 export function sizeOnMaster(
   master: { readonly name: string; readonly facts: VolumeFacts } | undefined,
   { device, volume }: Volume,

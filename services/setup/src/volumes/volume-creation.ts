@@ -119,7 +119,8 @@ function requireUntouched(subject: Volume): void {
   const place = /^Last mounted on:\s*(\/.*)/m.exec(superblock)?.[1] ?? PRIVATE_PLACE;
   if (place === PRIVATE_PLACE) return;
   throw refused(
-    `${subject.device} was mounted at ${place} after koi formatted it, and a new copy would delete what was written there`,
+    `${subject.device} was mounted at ${place} after koi formatted it, ` +
+      'and a new copy would delete what was written there',
     ...howToStartAgain(subject),
   );
 }
@@ -152,7 +153,8 @@ async function moveFiles(subject: Volume, source: string): Promise<void> {
 
 /**
  * Moves the original files onto the volume, and declares it up to date. The directory is renamed before that
- * declaration, so no application can write to the original once the volume is live. Until then each attempt copies anew.
+ * declaration, so no application can write to the original once the volume is live. Until then each attempt
+ * copies anew.
  */
 export async function fillFirst(subject: Volume): Promise<void> {
   const { directory } = subject;

@@ -100,7 +100,9 @@ export function requireIdle({ use }: DeviceFacts, device: string): void {
     );
 }
 
-/** Returns the state of a standby's device. Throws unless it has the label or may get it. `bytes`: the master's size. */
+/**
+ * Returns the state of a standby's device. Throws unless it has the label or may get it. `bytes`: the master's size.
+ */
 export function judgeStandbyDevice(
   seen: Seen,
   subject: Subject,
@@ -138,7 +140,8 @@ export function judgeFirstDevice(seen: Seen, subject: Subject): DeviceState {
 
 export function howToStartAgain({ device, directory }: Place): readonly string[] {
   return [
-    `to start again, make sure that ${directory} has the right files. An empty mount point can be removed after \`chattr -i ${directory}\``,
+    `to start again, make sure that ${directory} has the right files. ` +
+      `An empty mount point can be removed after \`chattr -i ${directory}\``,
     `then erase the device on both hosts with \`wipefs --all ${device}\``,
   ];
 }
@@ -148,7 +151,8 @@ export function requireRoom({ bytes }: DeviceFacts, content: DirectoryFacts, pla
   const needed = Math.ceil(Math.max(DEVICE_MIN, forFiles, content.files * BYTES_PER_INODE * 1.1));
   if (usableBytes(bytes) >= needed) return;
   throw refused(
-    `${place.device} is too small: it has ${sizeText(bytes)}, and a volume for ${place.directory} needs more than ${sizeText(needed)}`,
+    `${place.device} is too small: it has ${sizeText(bytes)}, ` +
+      `and a volume for ${place.directory} needs more than ${sizeText(needed)}`,
     'enlarge the device on both hosts',
   );
 }
@@ -167,7 +171,9 @@ export function requireMovable(
     );
 }
 
-/** Returns the directory that has the original files, or undefined if the volume has them already. Throws if in doubt. */
+/**
+ * Returns the directory that has the original files, or undefined if the volume has them already. Throws if in doubt.
+ */
 export function sourceOf(
   seen: Seen & { readonly directory: DirectoryFacts },
   subject: Subject,

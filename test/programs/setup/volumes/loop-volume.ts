@@ -28,8 +28,10 @@ export const BYTES = 64 * 1_024 ** 2;
 const WRITERS = ['drbdmeta', 'mkfs.ext4', 'cp', 'mv', 'chattr'];
 
 /** Prints all that a copy of the working directory has to preserve. */
-const LISTING = String.raw`find . -name lost+found -prune -o -printf '%p %y %m %U %G %l\n' -type f -printf '%p %n %s %T@\n' -exec md5sum {} \; | sort
-python3 -c "import os; print([(p, [(n, os.getxattr(p, n)) for n in sorted(os.listxattr(p))]) for p in ['.', 'db', 'mail'] if os.path.exists(p)])"`;
+const LISTING = String.raw`find . -name lost+found -prune -o -printf '%p %y %m %U %G %l\n' \
+  -type f -printf '%p %n %s %T@\n' -exec md5sum {} \; | sort
+python3 -c "import os; print([(p, [(n, os.getxattr(p, n)) for n in sorted(os.listxattr(p))])
+  for p in ['.', 'db', 'mail'] if os.path.exists(p)])"`;
 
 /** An ACL that lets the user 7 read, in the form in which the kernel stores it. */
 const ACL =
@@ -71,7 +73,9 @@ export class LoopVolume {
   withFiles(): this {
     this.shell(`mkdir -p app/mail; cd app; echo rows >db; echo log >db-wal; ln db mail/link; ln -s db alias
       truncate --size 200M sparse; chown -hR 33:34 .; chmod 2750 .
-      python3 -c "import os; os.setxattr('db', 'user.a', b'1'); os.setxattr('.', 'user.b', b'2'); os.setxattr('db', 'system.posix_acl_access', bytes.fromhex('${ACL}')); os.setxattr('.', 'system.posix_acl_default', bytes.fromhex('${ACL}'))"`);
+      python3 -c "import os; os.setxattr('db', 'user.a', b'1'); os.setxattr('.', 'user.b', b'2')
+os.setxattr('db', 'system.posix_acl_access', bytes.fromhex('${ACL}'))
+os.setxattr('.', 'system.posix_acl_default', bytes.fromhex('${ACL}'))"`);
     return this;
   }
 
@@ -111,7 +115,9 @@ export class LoopVolume {
     mkdirSync(`${folder}/bin`, { recursive: true });
     writeFileSync(`${folder}/calls`, '', { flag: 'a' });
     for (const name of WRITERS) {
-      const script = `#!/bin/sh\n${findProgram(name)} "$@" || exit\ncd ${folder}; echo ${name} "$@" >>calls\nCOUNT=$(wc -l <calls) NAME=${name}\n${after}\n`;
+      const script =
+        `#!/bin/sh\n${findProgram(name)} "$@" || exit\ncd ${folder}; echo ${name} "$@" >>calls\nCOUNT=$(wc ` +
+        `-l <calls) NAME=${name}\n${after}\n`;
       writeFileSync(`${folder}/bin/${name}`, script, { mode: 0o755 });
     }
     process.env['PATH'] = `${folder}/bin:${path}`;

@@ -14,6 +14,7 @@ import {
   labelStandby,
 } from '../../../../services/setup/src/volumes/volume-creation.ts';
 import { removeNote } from '../../../../services/setup/src/volumes/volume-note.ts';
+import { HostDirectory } from '../host-directory.ts';
 import { BYTES, LoopVolume, NEEDS } from './loop-volume.ts';
 
 const test = skipIfMissing(anyTest.serial, ...NEEDS);
@@ -191,3 +192,16 @@ for (const count of [1, 2])
     host.shell('umount app; e2fsck -fn $DEVICE; mount --fstab fstab --all; test -f app/db');
     t.is(host.shell('blkid -p -o value -s TYPE $DEVICE'), 'ext4\n');
   });
+
+test('the hidden command takes the steps, and reports what they have done', (t) => {
+  const { subject } = new LoopVolume(t).withFiles();
+  const host = new HostDirectory(t);
+  const step = (kind: string) => host.setup(['volume-step', JSON.stringify({ kind, ...subject })]);
+  t.like(JSON.parse(step('inspect').out), { device: { bytes: BYTES }, directory: { files: 5 } });
+  t.like(step('format'), { exit: 0, err: '' });
+  t.regex(step('fill').out, /stay in .*app.before-koi until you remove them/);
+  t.like(JSON.parse(step('inspect').out), {
+    device: { metadata: { hasData: true } },
+    note: { stage: 'live' },
+  });
+});

@@ -14,7 +14,9 @@ const LINE = 'drbd device=/dev/vg0/app directory=/var/lib/app';
 const ID = '7b3f0c52-9d1e-4a68-b0c4-51e2f6a8d937';
 const APP = { '50-app': 'agent: systemd-unit\nunit: app\n' };
 const VOLUME = {
-  '40-drbd': `agent: drbd\ndevice: /dev/vg0/app\ndirectory: /var/lib/app\nhosts: [a, b]\nvolume: ${ID}\npassword-file: /etc/koi/drbd.password\n`,
+  '40-drbd':
+    'agent: drbd\ndevice: /dev/vg0/app\ndirectory: /var/lib/app\nhosts: [a, b]\nvolume: ' +
+    `${ID}\npassword-file: /etc/koi/drbd.password\n`,
 };
 const YES = { yes: true };
 
