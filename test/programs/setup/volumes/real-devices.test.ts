@@ -197,6 +197,7 @@ test('the hidden command takes the steps, and reports what they have done', (t) 
   const { subject } = new LoopVolume(t).withFiles();
   const host = new HostDirectory(t);
   const step = (kind: string) => host.setup(['volume-step', JSON.stringify({ kind, ...subject })]);
+  t.like(step('inspect'), { exit: 0, err: '' });
   t.like(JSON.parse(step('inspect').out), { device: { bytes: BYTES }, directory: { files: 5 } });
   t.like(step('format'), { exit: 0, err: '' });
   t.regex(step('fill').out, /stay in .*app.before-koi until you remove them/);
