@@ -31,7 +31,7 @@ const SHARED =
 const RESERVED: Readonly<Record<string, string>> = {
   [OF_THE_HOST]: `/bin /boot /dev /etc/network /etc/ssh /etc/systemd /lib /proc /run /sbin /sys /usr/bin /usr/sbin
     /usr/lib/systemd /var/lib/apt /var/lib/dpkg /var/lib/rpm /var/lib/systemd /var/log/journal`,
-  [OF_KOI]: `/etc/koi /usr/lib/koi /usr/share/koi /var/lib/koi ${STATE_ROOT}`,
+  [OF_KOI]: `/etc/koi /usr/lib/koi /usr/share/koi /var/lib/koi /var/lib/koi-drbd ${STATE_ROOT}`,
   [OF_A_DATABASE]:
     '/var/lib/mariadb /var/lib/mysql /var/lib/pgsql /var/lib/postgresql /var/lib/redis /var/lib/valkey',
 };
