@@ -44,6 +44,7 @@ jobs:
           - operation
           - first-weeks
           - kernel
+          - drbd
     uses: ./.github/workflows/tests.yml
     with:
       argument: ${{ matrix.part }}

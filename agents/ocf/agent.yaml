@@ -16,7 +16,7 @@ description: |
 
   A kill cannot end a mount, a volume group, an array or an export. So for `Filesystem`, `LVM-activate` and the like, koi
   warns of each host that has neither a fence hook nor a working watchdog: type `koi-setup watchdog`. koi does not protect
-  DRBD's data, and warns of that too: a stale secondary says UpToDate, and koi may promote it.
+  DRBD's data, and warns of that too: a stale secondary says UpToDate, and koi may promote it. Use the agent drbd.
 
   For addresses the agent `virtual-ip` is faster than IPaddr2, and for units `systemd-unit` is faster than any OCF
   agent.

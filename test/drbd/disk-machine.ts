@@ -46,7 +46,8 @@ Before=interfaces.service sysinit.target
 Type=oneshot
 RemainAfterExit=yes
 ExecStart=sh -c 'ip link set vec0 name eth0; ip link set vec1 name eth1; modprobe dm-mod; \\
-  dmsetup create data --noudevsync --table "0 $$(cat /etc/data-sectors) linear $$(ls /dev/ubdb /dev/vdb) 0" && dmsetup mknodes'
+  dmsetup create data --noudevsync --table "0 $$(cat /etc/data-sectors) linear $$(ls /dev/ubdb /dev/vdb) 0"; \\
+  dmsetup mknodes'
 [Install]
 WantedBy=sysinit.target
 END

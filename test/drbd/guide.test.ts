@@ -12,7 +12,8 @@ const page = new MarkedPage('guides/drbd.md');
 const CALENDAR = 'curl -fsS -u user:secret http://localhost:5232/user/calendar';
 
 const event = (name: string) =>
-  `BEGIN:VCALENDAR\nVERSION:2.0\nBEGIN:VEVENT\nUID:${name}\nDTSTART:20270101T100000Z\nSUMMARY:${name}\nEND:VEVENT\nEND:VCALENDAR`;
+  `BEGIN:VCALENDAR\nVERSION:2.0\nBEGIN:VEVENT\nUID:${name}\nDTSTART:20270101T100000Z\n` +
+  `SUMMARY:${name}\nEND:VEVENT\nEND:VCALENDAR`;
 
 let cluster: DrbdCluster;
 

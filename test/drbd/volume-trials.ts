@@ -8,7 +8,7 @@ import { WrittenVolume } from './written-volume.ts';
 
 type Trial = (t: ExecutionContext, scene: Scene) => Promise<void>;
 
-/** Returns a function that declares a trial. After each one, koi has to be READY, with all writes on two equal disks. */
+/** Returns a function that declares a trial. After each one, koi must be READY, with all writes on equal disks. */
 export function volumeTrials(
   options: DrbdOptions = {},
   missing?: Missing,

@@ -1,6 +1,6 @@
 #!/bin/bash
-# Writes to SQLite, Git and Dovecot in /var/lib/app without a pause. Each confirmed write is printed on the console, which
-# the test reads outside of the host. `writers.sh list` prints the same words for what the volume has.
+# Writes to SQLite, Git and Dovecot in /var/lib/app without a pause. Each confirmed write is printed on the console,
+# which the test reads outside of the host. `writers.sh list` prints the same words for what the volume has.
 cd /var/lib/app || exit
 read -r run </proc/sys/kernel/random/uuid
 run=${run%%-*}
@@ -29,7 +29,8 @@ write_commits() {
   for ((n = 0; n < 1000000; n++)); do
     echo "$run-$n" >file
     # Git syncs its files, but not the renaming of a branch's file.
-    git -c core.fsync=all -c gc.auto=0 -c maintenance.auto=false commit -q -m "$run-$n" file && sync .git/refs/heads || return
+    git -c core.fsync=all -c gc.auto=0 -c maintenance.auto=false commit -q -m "$run-$n" file &&
+      sync .git/refs/heads || return
     confirm commit "$run-$n"
     pause 2
   done
@@ -53,10 +54,13 @@ log_in() {
 }
 
 write_mails() {
+  # Dovecot would wait two minutes for the lock of a killed process on another host.
+  rm -f mail/*.lock
   log_in >/dev/null || return
   for ((n = 0; n < 1000000; n++)); do
     printf -v mail 'Subject: %s\r\n\r\nHello.\r\n' "$run-$n"
-    ask_imap "append inbox {${#mail}+}"$'\r\n'"$mail" >/dev/null && [[ $answer =~ APPENDUID\ ([0-9]+)\ ([0-9]+) ]] || return
+    ask_imap "append inbox {${#mail}+}"$'\r\n'"$mail" >/dev/null &&
+      [[ $answer =~ APPENDUID\ ([0-9]+)\ ([0-9]+) ]] || return
     confirm mail "${BASH_REMATCH[1]} ${BASH_REMATCH[2]} $run-$n"
     pause 1
   done

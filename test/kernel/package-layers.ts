@@ -22,7 +22,12 @@ exec chroot "$2/root" env -i PATH=/usr/sbin:/usr/bin DEBIAN_FRONTEND=noninteract
  * Returns the directories of the file system, the uppermost first. `install` is the script that makes the layer. It
  * finds the packages in /mnt.
  */
-export function packageLayers(name: string, packages: readonly string[], install: string, downloadMore?: (debs: string) => void) {
+export function packageLayers(
+  name: string,
+  packages: readonly string[],
+  install: string,
+  downloadMore?: (debs: string) => void,
+) {
   const base = guestBase(DEBIAN);
   const recipe = createHash('sha256').update([base, install, ...packages].join('\n'));
   const folder = join(CACHE, name);

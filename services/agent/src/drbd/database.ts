@@ -233,7 +233,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const link = this.#linkOf(generation);
     if (isIP(link.own) === 0 || isIP(link.own) !== isIP(link.peer))
       throw new Error(
-        `DRBD needs two IP addresses of one family, but the hosts have "${link.own}" and "${link.peer}": set runner.address`,
+        `DRBD needs IP addresses of one family instead of "${link.own}" and "${link.peer}": set runner.address`,
       );
     await this.#resource.connect(link);
   }

@@ -118,7 +118,7 @@ export class Resource {
     await outputOf('drbdsetup', ['disconnect', ...addresses, '--force']);
   }
 
-  /** DRBD calls a disk outdated as soon as a copy to it is about to begin. Only an accepted loss promotes such a one. */
+  /** DRBD calls a disk outdated when a copy to it is about to begin. Only an accepted loss promotes such a disk. */
   async becomePrimary(isOutdated: boolean): Promise<void> {
     const force = isOutdated ? ['--force'] : [];
     await outputOf('drbdsetup', ['primary', `${this.#settings.minor}`, ...force]);

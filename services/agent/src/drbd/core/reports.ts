@@ -65,7 +65,7 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
     failure: ({ isUnverified, memory }) =>
       isUnverified
         ? (memory.attempts.compare?.failure ??
-          'its disk was not shut down in order, so koi compares it with that of the master. It would take over meanwhile')
+          "its disk was not shut down in order, so koi compares it with the master's. It could take over meanwhile")
         : undefined,
   },
   {

@@ -40,7 +40,7 @@ export function connectAs(situation: DrbdSituation, generation: string) {
 export const COMPARE: DrbdRule = {
   name: 'compare',
   about:
-    'A disk that was not detached in order is compared with the other one, since a recent snapshot would look the same.',
+    'A disk that was not detached in order is compared with the other, since it may be a recent snapshot.',
   move: (situation) => {
     const { device, isUnverified, link, memory } = situation;
     if (!isUnverified || device === undefined || !isPaired(device) || isComparing(device))

@@ -45,7 +45,7 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
   {
     name: 'follow-the-master',
     about:
-      "A standby answers the master's invitation. If its disk is not the one that the master has parted from, all blocks are compared and copied.",
+      "A standby answers the master's invitation. If its disk does not fit that, it gets a new copy.",
     move: (situation) => {
       const { device, generation, stamp, isStale, invocation } = situation;
       const invitation = presentInvitation(situation);

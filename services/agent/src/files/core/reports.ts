@@ -76,7 +76,8 @@ function describeRisk(fragile: readonly string[]): string | undefined {
   const more = fragile.length - named.length;
   const names = `${named.join(', ')}${more > 0 ? ` and ${more} more, which koi-runner's log names,` : ''}`;
   const copies = fragile.length === 1 ? 'copy' : 'copies';
-  return `the ${copies} of ${names} can be inconsistent after a power cut. Put such data on a mirrored disk: see guides/drbd.md in the manual`;
+  const remedy = 'Such data need a mirrored disk: see guides/drbd.md in the manual';
+  return `the ${copies} of ${names} can be inconsistent after a power cut. ${remedy}`;
 }
 
 /** Returns the lines of a dry run about one directory. */
