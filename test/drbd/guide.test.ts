@@ -44,7 +44,10 @@ async function eventsOn(host: DiskMachine): Promise<readonly string[]> {
 test.before(async (t) => {
   t.timeout(900_000);
   cluster = await DrbdCluster.open({
-    prepare: (host) => host.type("printf '[auth]\\ntype = none\\n' >/etc/radicale/config"),
+    prepare: (host) =>
+      host.type(
+        "printf '[auth]\\ntype = none\\n' >/etc/radicale/config; chown -R radicale: /var/lib/radicale",
+      ),
   });
   const a = cluster.machine('a');
   await cluster.c.type('koi-admin promote a --wait');

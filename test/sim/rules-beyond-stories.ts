@@ -229,6 +229,7 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
       'standby',
       'compare',
       'grow-volume',
+      'leave-a-stranger',
       'step-failed',
     ],
     test: 'drbd/core/decisions.test.ts',

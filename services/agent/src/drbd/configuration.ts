@@ -9,16 +9,20 @@ import type { DrbdSettings } from '../io/agent-settings.ts';
 export interface Link {
   readonly own: string;
   readonly peer: string;
+  readonly peerName: string;
   readonly secret: string;
 }
 
 /** DRBD wants addresses even for a resource that does not connect. */
-export const NO_LINK: Link = { own: '127.0.0.1', peer: '127.0.0.2', secret: 'none' };
+export const NO_LINK: Link = { own: '127.0.0.1', peer: '127.0.0.2', peerName: '', secret: 'none' };
 
-/** V5: each generation of the data has its own secret, so only a standby that has read the invitation can connect. */
-export function secretOf(password: string, volume: string, generation: string): string {
-  const digest = createHmac('sha256', password).update(`${volume} ${generation}`).digest('hex');
-  return digest.slice(0, 48);
+/**
+ * V5: each generation of the data has its own secret, so only a standby that has read the invitation can connect. DRBD
+ * accepts any address, so the secret also depends on the names of the two hosts.
+ */
+export function secretOf(password: string, { volume, hosts }: DrbdSettings, generation: string) {
+  const terms = [volume, generation, ...hosts.toSorted()].join(' ');
+  return createHmac('sha256', password).update(terms).digest('hex').slice(0, 48);
 }
 
 /** Returns an address with its family, as two words. */

@@ -25,6 +25,9 @@ import { StampFile } from './stamp-file.ts';
 
 const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
+/** V10: hosts that get their power back together are usually up within this time of each other. */
+const YIELDS_FOR: Duration = 30_000;
+
 function objectionTo({ hosts, volume, device, directory }: DrbdSettings): string | undefined {
   if (new Set(hosts).size !== 2 || hosts.length !== 2)
     return `hosts names ${hosts.join(', ')}, but DRBD 8.4 keeps exactly two copies: name two hosts`;
@@ -48,6 +51,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
   /** The size of the volume when the file system was last fitted to it. */
   #fittedBytes = 0;
   #askedAt: Instant = LONG_AGO;
+  #yieldsUntil: Instant = LONG_AGO;
 
   constructor(agent: Agent, directory: string) {
     this.#agent = agent;
@@ -76,7 +80,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const generation = await this.#generationOf(device, timeout);
     const mounted = device?.role === 'Primary' && isMounted(settings.minor, settings.directory);
     const isUnverified = resource.has('unverified');
-    const { volumeBytes } = resource;
+    const { volumeBytes, link } = resource;
     const hasCopy = settings.hosts.includes(this.#invocation.host);
     if (isStarted && hasCopy && !isPaired(device)) this.#askForNews();
     const invited = invitationIn(this.#invocation.value)?.current ?? '';
@@ -95,7 +99,9 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       isStale: resource.has('stale'),
       isUnverified,
       link: isUnverified ? resource.sockets : '',
-      connectsAs: resource.link === JSON.stringify(this.#linkOf(invited)) ? invited : '',
+      connectsAs: deepEqual(link, this.#linkOf(invited)) ? invited : '',
+      connectsTo: link.peerName,
+      yields: now() < this.#yieldsUntil,
       hasPassword: this.#call.password !== '',
       volumeBytes,
       hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,
@@ -117,7 +123,9 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       case 'start-anew':
         this.#stamp.forget();
         await guardMountPoint(directory);
-        return void (await resource.attach(step.kind === 'start-anew'));
+        if ((await resource.attach(step.kind === 'start-anew')).hasCrashedAsStandby)
+          this.#yieldsUntil = now() + YIELDS_FOR;
+        return undefined;
       case 'connect':
         return void (await this.#connect(step.generation));
       case 'disconnect':
@@ -225,7 +233,8 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     return {
       own: invocation.members.find(({ name }) => name === invocation.host)?.address ?? '',
       peer: peerOf({ volume, invocation }).address,
-      secret: secretOf(this.#call.password, volume.volume, generation),
+      peerName: peerOf({ volume, invocation }).name,
+      secret: secretOf(this.#call.password, volume, generation),
     };
   }
 

@@ -49,9 +49,10 @@ export class Resource {
     await (isSet ? createDurably : removeDurably)(`${this.state}/${mark}`);
   }
 
-  /** The link with which DRBD was last told to connect, as text. */
-  get link(): string {
-    return textOf(`${this.place}/link`) ?? '';
+  /** The link with which DRBD was last told to connect. */
+  get link(): Link {
+    const text = textOf(`${this.place}/link`);
+    return text === undefined ? NO_LINK : JSON.parse(text);
   }
 
   /** The ports of the TCP connections to the peer, which change when it reconnects. */
@@ -80,7 +81,7 @@ export class Resource {
   }
 
   /** Attaches the disk. `isAnew`: DRBD forgets what is on it, and so compares and copies all blocks. */
-  async attach(isAnew: boolean): Promise<void> {
+  async attach(isAnew: boolean): Promise<{ readonly hasCrashedAsStandby: boolean }> {
     await this.#loadModule();
     const { device, isOurs } = this.look();
     if (device !== undefined && !isOurs)
@@ -89,7 +90,7 @@ export class Resource {
       if (device.connection !== 'StandAlone') await this.disconnect();
       await outputOf('drbdsetup', ['down', this.#name]);
     }
-    const { wasInUse } = await this.#inspect();
+    const { wasInUse, wasPrimary } = await this.#inspect();
     for (const folder of [this.state, this.place])
       mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (isAnew) {
@@ -105,6 +106,7 @@ export class Resource {
     this.#note('volume', this.#identity);
     this.#configure(NO_LINK);
     for (const command of ['new-resource', 'new-minor', 'attach']) await this.#administer(command);
+    return { hasCrashedAsStandby: wasInUse && !wasPrimary && device === undefined };
   }
 
   async connect(link: Link): Promise<void> {
@@ -118,7 +120,7 @@ export class Resource {
     await outputOf('drbdsetup', ['disconnect', ...addresses, '--force']);
   }
 
-  /** DRBD calls a disk outdated when a copy to it is about to begin. Only an accepted loss promotes such a disk. */
+  /** An outdated disk needs force. The rules promote one only after an accepted loss: see `hasData`. */
   async becomePrimary(isOutdated: boolean): Promise<void> {
     const force = isOutdated ? ['--force'] : [];
     await outputOf('drbdsetup', ['primary', `${this.#settings.minor}`, ...force]);

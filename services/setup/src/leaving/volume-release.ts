@@ -1,6 +1,8 @@
 // Hands a DRBD volume back. The last master mounts its copy as a plain ext4, and the other copy stays as it is.
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { replaceFile } from '@koi/lib/base/replace-file';
+import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { refused } from '@koi/lib/terminal/command-failure';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
@@ -25,12 +27,18 @@ function textOf(file: string): string {
 }
 
 /** Returns the text of fstab with a line for the volume. Throws if another line has its device or its directory. */
-export function fstabWith(text: string, { device, directory }: Place): string {
+export function fstabWith(text: string, subject: Place & Pick<Volume, 'volume'>): string {
+  const { directory } = subject;
+  // A name such as /dev/sdb can lead to another disk after a boot. A logical volume's snapshot has the same UUID.
+  const device = dirname(subject.device) === '/dev' ? `UUID=${subject.volume}` : subject.device;
   const entries = text
     .split('\n')
     .filter((line) => !/^\s*#/.test(line))
     .map((line) => line.trim().split(/\s+/).map(unescapeField))
-    .filter(([source, target = '']) => source === device || tidyPath(target) === directory);
+    .filter(
+      ([source = '', target = '']) =>
+        [device, subject.device].includes(source) || tidyPath(target) === directory,
+    );
   const rival = entries.find(
     ([source, target = '', type]) =>
       source !== device || tidyPath(target) !== directory || type !== 'ext4',
@@ -56,7 +64,7 @@ function requireOwnCopy(facts: DeviceFacts, { device, volume }: Volume): void {
     metadata === undefined
       ? signatures.length === 1
       : stateOf({ device: facts }, volume) === 'live' && metadata.isConsistent;
-  if (hasFiles && isOwn) return;
+  if (hasFiles && isOwn && !existsSync(`${volumeStateOf(volume)}/stale`)) return;
   throw refused(
     `${device} ${fault ?? 'does not have a complete copy of this volume'}, so koi leaves it as it is`,
     `\`wipefs --no-act ${device}\` shows what it has. If this disk has failed, use the copy on the other host`,
@@ -109,9 +117,10 @@ export const VOLUME: Release = {
       ];
     }
     if (!leaver.setting('hosts').split('\n').includes(leaver.host)) return [];
+    const isCopy = stateOf({ device: deviceFacts(device) }, subject.volume) === 'live';
+    const copy = `${device} on ${leaver.host} keeps its copy, which is no longer updated`;
     return [
-      `${device} on ${leaver.host} keeps its copy, which is no longer updated. To free the device, ` +
-        `run there: wipefs --all ${device}`,
+      ...(isCopy ? [`${copy}. To free the device, run there: wipefs --all ${device}`] : []),
       `${directory} stays empty and immutable on ${leaver.host}. To use it again, run there: chattr -i ${directory}`,
     ];
   },

@@ -69,7 +69,7 @@ export function requireModule(version: string): void {
 
 /** Returns the state of a device. Throws unless it is blank or belongs to this volume. */
 function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
-  const { fault, signatures } = seen.device;
+  const { fault, signatures, metadata } = seen.device;
   if (fault !== undefined)
     throw refused(
       `${device} ${fault}`,
@@ -78,6 +78,12 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
   const state = stateOf(seen, volume);
   if (state !== 'foreign') return state;
   requireIdle(seen.device, device);
+  const other = signatures.find(({ uuid }) => uuid !== '' && labelOf(uuid) === metadata?.label);
+  if (other !== undefined && metadata?.hasData)
+    throw refused(
+      `${device} has the data of koi's volume ${other.uuid}, which may be their only current copy`,
+      `to use them again, restore that service's file with \`volume: ${other.uuid}\`. Otherwise name another device`,
+    );
   const types = [...new Set(signatures.map(({ type }) => type))].join(', ') || 'drbd';
   throw refused(
     `${device} is not empty: it has a signature of ${types}`,

@@ -77,6 +77,11 @@ const DEVICES: Readonly<Record<string, readonly [string, RegExp]>> = {
     String.raw`printf '\125\252' | dd of=$DEVICE bs=1 seek=510`,
     /signature of dos/,
   ],
+  'a volume of a removed service': [
+    `${META} create-md; ${META} write-dev-uuid 1111111122224333; ${META} set-gi 8000000000000000:0:0:0:1:1;
+      mkfs.ext4 -qF -E nodiscard -U 11111111-2222-4333-8444-555555555555 $DEVICE 16M`,
+    /has the data of koi's volume 11111111-/,
+  ],
   'old metadata': [`${META} create-md`, /signature of drbd/],
   'the label of another volume': [
     `${META} create-md; ${META} write-dev-uuid 1234`,
@@ -188,7 +193,10 @@ for (const count of [1, 2])
     await release();
     await release();
     t.is(host.listing('app'), host.listing('app.before-koi'));
-    t.is(host.shell('cat fstab'), `${subject.device} ${subject.directory} ext4 defaults 0 2\n`);
+    t.is(
+      host.shell('cat fstab'),
+      `UUID=${subject.volume} ${subject.directory} ext4 defaults 0 2\n`,
+    );
     host.shell('umount app; e2fsck -fn $DEVICE; mount --fstab fstab --all; test -f app/db');
     t.is(host.shell('blkid -p -o value -s TYPE $DEVICE'), 'ext4\n');
   });

@@ -28,7 +28,14 @@ const STAMP: StampFacts = {
   failure: undefined,
 };
 const SERVING: DrbdSnapshot = {
-  volume: { device: '/dev/vg0/app', directory: '/app', hosts: ['a', 'b'], port: 7_788, minor: 0 },
+  volume: {
+    volume: 'id',
+    device: '/dev/vg0/app',
+    directory: '/app',
+    hosts: ['a', 'b'],
+    port: 7_788,
+    minor: 0,
+  },
   isStarted: true,
   refusal: undefined,
   device: PAIRED,
@@ -41,6 +48,8 @@ const SERVING: DrbdSnapshot = {
   isUnverified: false,
   link: '',
   connectsAs: 'X',
+  connectsTo: 'b',
+  yields: false,
   hasPassword: true,
   volumeBytes: 1_000,
   hasDeviceGrown: false,
@@ -373,6 +382,31 @@ const ROWS: Readonly<Record<string, Row>> = {
     { ...secondary({ differingBytes: 4_096 }), isUnverified: true, link: 'one' },
     { steps: 'mark-stale' },
     { comparesOn: 'one' },
+  ],
+  'V5: a master does not vouch for one host by its connection to another': [
+    {},
+    { connectsTo: 'c' },
+    { standbys: '', steps: 'disconnect,raise-stamp' },
+  ],
+  'V8: a host that hosts no longer names follows nobody': [
+    { ...LEFT, host: 'c' },
+    BOOTED,
+    { steps: '', ending: 'live' },
+  ],
+  'a disk that was disconnected by hand does not seal': [
+    { isPromoted: false, isSealing: true },
+    secondary({ ...APART, disk: 'Outdated' }),
+    { position: '0' },
+  ],
+  'D7: it does after an accepted loss': [
+    { isPromoted: false, isSealing: true, ...setOf('a') },
+    secondary({ ...APART, disk: 'Outdated' }),
+    { position: '5.50' },
+  ],
+  'V10: a standby that has crashed lets the last master go first': [
+    { isPromoted: false, isSealing: true },
+    { ...BOOTED, yields: true },
+    { position: undefined },
   ],
   'the usage counter is a warning': [
     ON_STANDBY,

@@ -39,6 +39,7 @@ test('a generation is the same on a primary, and V6: its flags show how the disk
     current: '2EA8C6D291FE3ACE',
     base: '1234567890ABCDE0',
     wasInUse: false,
+    wasPrimary: false,
   });
   for (const flags of ['1:1:1:0', '1:1:0:1'])
     t.true(generationIn(`${uuids}:${flags}:0:0:0`).wasInUse);

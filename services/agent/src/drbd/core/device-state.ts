@@ -53,13 +53,16 @@ export function deviceIn(text: string, minor: number): DeviceState | undefined {
  * Parses the output of `get-gi`. `wasInUse`: the metadata were last written by a primary or a connected host, so the
  * disk was not detached in order.
  */
-export function generationIn(text: string): Generation & { readonly wasInUse: boolean } {
+export function generationIn(
+  text: string,
+): Generation & Record<'wasInUse' | 'wasPrimary', boolean> {
   const [, current, base, isPrimary, isConnected] =
     /^([0-9A-F]{16}):([0-9A-F]{16}):\w{16}:\w{16}:\d:\d:(\d):(\d)/m.exec(text) ?? [];
   if (current === undefined || base === undefined)
     throw new Error(`DRBD names no generation of the data: ${text.trim()}`);
-  const wasInUse = isPrimary === '1' || isConnected === '1';
-  return { current: withoutRole(current), base: withoutRole(base), wasInUse };
+  const wasPrimary = isPrimary === '1';
+  const wasInUse = wasPrimary || isConnected === '1';
+  return { current: withoutRole(current), base: withoutRole(base), wasInUse, wasPrimary };
 }
 
 /** The lowest bit of a UUID only says whether the host is primary. */

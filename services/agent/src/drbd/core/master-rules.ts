@@ -5,10 +5,19 @@ import { end, once, stepFailed, waitUpTo } from '../../core/rules/rule-moves.ts'
 import { isMirroring, isPaired } from './device-state.ts';
 import { type Invitation, invitationIn, invitationText } from './invitation.ts';
 import { masterReports, whyWithoutData } from './reports.ts';
-import { atMostEvery, attempt, COMPARE, connectAs, GROW_VOLUME } from './shared-rules.ts';
+import {
+  atMostEvery,
+  attempt,
+  COMPARE,
+  connectAs,
+  GROW_VOLUME,
+  isLinkedToPeer,
+  LEAVE_A_STRANGER,
+} from './shared-rules.ts';
 import {
   type DrbdRule,
   type DrbdSituation,
+  hasCopy,
   hasData,
   isAlone,
   peerOf,
@@ -129,7 +138,10 @@ function keepsUp(situation: DrbdSituation): boolean {
   const { device, generation, invocation } = situation;
   const stored = invitationIn(invocation.value);
   return (
-    isPaired(device) && stored?.current === generation?.current && stored?.base === generation?.base
+    isPaired(device) &&
+    isLinkedToPeer(situation) &&
+    stored?.current === generation?.current &&
+    stored?.base === generation?.base
   );
 }
 
@@ -140,6 +152,7 @@ export const MASTER_RULES: readonly DrbdRule[] = [
     about: 'A master whose disk has failed or hangs, or whose volume is no longer mounted, fails.',
     move: (situation) => {
       const { volume, stamp, isMounted } = situation;
+      if (!hasCopy(situation)) return end('failed', 'the setting hosts no longer names this host');
       if (!hasData(situation)) return end('failed', `the disk ${volume.device} has failed`);
       if (stamp.readsFor > DISK_ANSWERS_WITHIN)
         return end('failed', `the disk ${volume.device} does not answer`);
@@ -156,6 +169,7 @@ export const MASTER_RULES: readonly DrbdRule[] = [
       return atMostEvery(THAWS_WITHIN, situation, { kind: 'disconnect' });
     },
   },
+  LEAVE_A_STRANGER,
   {
     name: 'new-generation',
     about: 'After it has written alone, the master lets nobody connect on the terms of before.',

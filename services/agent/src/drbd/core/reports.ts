@@ -1,5 +1,6 @@
 // What the agent `drbd` reports to koi: positions, the standby's progress, and checks.
 import type { Duration } from '@koi/lib/base/time';
+import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import type { Repair } from '../../core/facts/check.ts';
 import type { Reports } from '../../core/facts/move.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
@@ -30,6 +31,11 @@ function diskFault(situation: DrbdSituation): string | undefined {
     return (
       memory.attempts.attach?.failure ??
       `the disk ${volume.device} has failed: see the kernel's log, and repair or replace the disk`
+    );
+  if (situation.isStale && situation.invocation.master === undefined)
+    return (
+      'its disk has failed or was found to differ, so it may lack writes. If the other copy is lost for good, ' +
+      `remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
     );
   return stamp.readsFor > READ_MAX ? `the disk ${volume.device} does not answer` : undefined;
 }
@@ -103,10 +109,18 @@ export function masterReports(situation: DrbdSituation, keepsUp: boolean): Repor
   };
 }
 
+/** V10: whether this host holds back its seal. Its disk is only `Consistent` until it has been connected again. */
+function isYielding(situation: DrbdSituation): boolean {
+  const { yields, device, invocation } = situation;
+  return yields && invocation.isSealing && device?.disk === 'Consistent' && !isAlone(situation);
+}
+
 function progressOf(situation: DrbdSituation): Repair | undefined {
   const { device, volumeBytes: total } = situation;
   const { name } = peerOf(situation);
   if (device === undefined) return undefined;
+  if (isYielding(situation))
+    return { activity: `gives ${name} half a minute to return and go first`, trouble: undefined };
   if (isComparing(device)) {
     const bytes = { done: total * (device.compared ?? 0), total };
     return { activity: `compares its disk with that of ${name}`, bytes, trouble: undefined };
@@ -118,7 +132,8 @@ function progressOf(situation: DrbdSituation): Repair | undefined {
 
 export function standbyReports(situation: DrbdSituation): Reports {
   const { invocation, device } = situation;
-  const position = hasData(situation) ? positionOf(situation) : '0';
+  const own = isYielding(situation) ? undefined : positionOf(situation);
+  const position = hasData(situation) ? own : '0';
   const progress = progressOf(situation);
   // With two hosts, the last write that the master has confirmed is here whenever the connection ends. So the
   // standby can seal without disconnecting, and only its promotion does that.

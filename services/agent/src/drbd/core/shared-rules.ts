@@ -3,7 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { Move } from '../../core/facts/move.ts';
 import { once } from '../../core/rules/rule-moves.ts';
 import { isComparing, isMirroring, isPaired } from './device-state.ts';
-import { type DrbdRule, type DrbdSituation, type DrbdStep, peerOf } from './snapshot.ts';
+import { type DrbdRule, type DrbdSituation, type DrbdStep, hasCopy, peerOf } from './snapshot.ts';
 
 /** How long a step that has failed waits for its next attempt. */
 const RETRIES_AFTER: Duration = 5_000;
@@ -27,6 +27,11 @@ export function attempt(situation: DrbdSituation, step: DrbdStep, say?: string) 
   return atMostEvery(hasFailed ? RETRIES_AFTER : 0, situation, step, say);
 }
 
+/** Whether DRBD's connection is the one between the two hosts that the settings name now. */
+export function isLinkedToPeer(situation: DrbdSituation): boolean {
+  return hasCopy(situation) && situation.connectsTo === peerOf(situation).name;
+}
+
 /** Returns the move that makes DRBD wait for the peer with the secret of a generation, if it does not yet. */
 export function connectAs(situation: DrbdSituation, generation: string) {
   const { device, connectsAs, hasPassword } = situation;
@@ -36,6 +41,17 @@ export function connectAs(situation: DrbdSituation, generation: string) {
     return undefined;
   return attempt(situation, { kind: 'connect', generation });
 }
+
+export const LEAVE_A_STRANGER: DrbdRule = {
+  name: 'leave-a-stranger',
+  about: 'After a change of the setting hosts, a connection to the former host ends.',
+  move: (situation) =>
+    situation.device === undefined ||
+    situation.device.connection === 'StandAlone' ||
+    isLinkedToPeer(situation)
+      ? undefined
+      : attempt(situation, { kind: 'disconnect' }),
+};
 
 export const COMPARE: DrbdRule = {
   name: 'compare',

@@ -7,6 +7,7 @@ import { type DeviceState, type Generation, isWhole } from './device-state.ts';
 import { type Invitation, invitationIn, type Stamp } from './invitation.ts';
 
 export interface Volume {
+  readonly volume: string;
   readonly device: string;
   readonly directory: string;
   readonly hosts: readonly string[];
@@ -47,6 +48,10 @@ export interface DrbdSnapshot {
   readonly link: string;
   /** The generation with whose secret DRBD connects. Empty if the addresses or the password have changed since. */
   readonly connectsAs: string;
+  /** The host for which that connection was configured. */
+  readonly connectsTo: string;
+  /** V10: this standby has just come back from a crash, and lets the last master go first. */
+  readonly yields: boolean;
   readonly hasPassword: boolean;
   readonly volumeBytes: number;
   /** The device under DRBD is larger than DRBD knows. */
@@ -92,9 +97,14 @@ export function hasCopy({ volume, invocation }: DrbdSituation): boolean {
   return volume.hosts.includes(invocation.host);
 }
 
-/** Whether this host's disk has a file system that lacks no write of its time in sync. */
-export function hasData({ device, isStale, isCutOff }: DrbdSituation): boolean {
-  return device !== undefined && isWhole(device) && !isStale && !isCutOff;
+/**
+ * Whether this host's disk has a file system that lacks no write of its time in sync. DRBD calls a disk outdated if
+ * somebody has disconnected it by hand. Its host can then become the only one in sync only by an accepted loss.
+ */
+export function hasData(situation: DrbdSituation): boolean {
+  const { device, isStale, isCutOff } = situation;
+  if (device === undefined || !isWhole(device) || isStale || isCutOff) return false;
+  return hasCopy(situation) && (device.disk !== 'Outdated' || isAlone(situation));
 }
 
 /** Returns the other host with a copy. Its address is empty while koi does not know it. */

@@ -3,7 +3,14 @@ import { end } from '../../core/rules/rule-moves.ts';
 import { isAttached } from './device-state.ts';
 import { answerTo } from './invitation.ts';
 import { standbyReports } from './reports.ts';
-import { atMostEvery, attempt, COMPARE, connectAs, GROW_VOLUME } from './shared-rules.ts';
+import {
+  atMostEvery,
+  attempt,
+  COMPARE,
+  connectAs,
+  GROW_VOLUME,
+  LEAVE_A_STRANGER,
+} from './shared-rules.ts';
 import { type DrbdRule, hasCopy, hasData, presentInvitation } from './snapshot.ts';
 
 export const ATTACH: DrbdRule = {
@@ -32,6 +39,7 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
         : undefined,
   },
   ATTACH,
+  LEAVE_A_STRANGER,
   {
     name: 'differs',
     about: 'A copy in which the comparison has found differences is stale.',
@@ -48,7 +56,7 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
       "A standby answers the master's invitation. If its disk does not fit that, it gets a new copy.",
     move: (situation) => {
       const { device, generation, stamp, isStale, invocation } = situation;
-      const invitation = presentInvitation(situation);
+      const invitation = hasCopy(situation) && presentInvitation(situation);
       if (!invitation || !device || !generation || !stamp.last || invocation.isSealing)
         return undefined;
       if (device.connection !== 'StandAlone')
