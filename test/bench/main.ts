@@ -25,6 +25,7 @@ import { lastReleaseFigure } from './last-release.ts';
 import { leaderKilledFigure } from './leader-killed.ts';
 import { leaseEndFigure } from './lease-end.ts';
 import { manyServicesFigure } from './many-services.ts';
+import { mirroredDiskFigure } from './mirrored-disk.ts';
 import { mysqlAccidentFigures } from './mysql-accidents.ts';
 import { mysqlFamilyFigures } from './mysql-family.ts';
 import { overloadFigures } from './overload.ts';
@@ -64,6 +65,7 @@ const figures: readonly Figure[] = [
   filesFigure,
   uploadsFigure,
   comparedFilesFigure,
+  mirroredDiskFigure,
   leaderKilledFigure,
   scaleFigure,
   leaseEndFigure,

@@ -103,9 +103,11 @@ test('a volume and its application leave together, the volume first', (t) => {
 });
 
 test('fstab gets one line, and keeps the others', (t) => {
-  const place = { ...PLACE, directory: '/srv/my app' };
+  const place = { ...PLACE, directory: '/srv/my app', volume: 'id' };
   const text = fstabWith('/dev/vda / ext4 defaults 0 1', place);
   t.is(text, '/dev/vda / ext4 defaults 0 1\n/dev/vg0/app /srv/my\\040app ext4 defaults 0 2\n');
   t.is(fstabWith(text, place), text);
-  t.throws(() => fstabWith('/dev/vdc /var/lib/app/ xfs', PLACE), { message: /has a line for/ });
+  t.regex(fstabWith('', { ...place, device: '/dev/sdb' }), /^UUID=id /);
+  const rival = '/dev/vdc /srv/my\\040app/ xfs';
+  t.throws(() => fstabWith(rival, place), { message: /has a line for/ });
 });
