@@ -16,7 +16,7 @@ import { configurationText, endpointOf, type Link, NO_LINK } from './configurati
 import { type DeviceState, deviceIn, generationIn, versionIn } from './core/device-state.ts';
 import { readBlock } from './stamp-file.ts';
 
-const { KOI_AGENT = '', KOI_TELL = '', KOI_LEASE = '' } = process.env;
+const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
 /** The notes that outlast a boot. */
 export type Mark = 'stale' | 'unverified';
@@ -101,7 +101,7 @@ export class Resource {
       await this.mark('unverified', true);
     }
     rmSync(`${this.place}/cut-off`, { force: true });
-    this.#note('paths', [KOI_TELL, KOI_LEASE, this.state, ''].join('\n'));
+    this.#note('paths', [KOI_TELL, this.state, ''].join('\n'));
     this.#note('sectors', `${this.#deviceSectors}`);
     this.#note('volume', this.#identity);
     this.#configure(NO_LINK);
