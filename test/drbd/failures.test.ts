@@ -6,21 +6,6 @@ import { DIRECTORY } from './written-volume.ts';
 
 const trial = volumeTrials();
 
-trial('D16: writes go on if the standby dies in maintenance', async (t, scene) => {
-  const { volume, master, standby } = scene;
-  const { c, network } = volume.cluster;
-  await c.type('koi-admin maintenance on');
-  network.unplug(standby.name);
-  try {
-    await volume.untilAlone(master);
-    await volume.untilWrites(master);
-    t.regex(await c.type('koi-admin events'), /drbd: no standby keeps up/);
-  } finally {
-    network.plug(standby.name);
-    await c.type('koi-admin maintenance off');
-  }
-});
-
 trial('a switchover over a link that has just been cut is given up', async (t, scene) => {
   const { volume, master, standby } = scene;
   const { c, network } = volume.cluster;

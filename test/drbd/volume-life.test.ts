@@ -1,4 +1,4 @@
-// Tests the ordinary days of a mirrored volume: its creation, a reboot, a larger volume, a new disk, and the hand-back.
+// Tests the ordinary days of a mirrored volume: its creation, maintenance, a reboot, a larger volume and a new disk.
 import { truncateSync } from 'node:fs';
 import { DISK_BYTES } from './disk-machine.ts';
 import { DEVICE } from './drbd-cluster.ts';
@@ -15,6 +15,21 @@ trial(
     t.regex((await standby.attempt(`touch ${DIRECTORY}/new`)).err, /Operation not permitted/);
   },
 );
+
+trial('D16: writes go on if the standby dies in maintenance', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const { c, network } = volume.cluster;
+  await c.type('koi-admin maintenance on');
+  network.unplug(standby.name);
+  try {
+    await volume.untilAlone(master);
+    await volume.untilWrites(master);
+    t.regex(await c.type('koi-admin events'), /drbd: no standby keeps up/);
+  } finally {
+    network.plug(standby.name);
+    await c.type('koi-admin maintenance off');
+  }
+});
 
 trial(
   'a reboot of the standby copies only what has changed, and compares nothing',

@@ -55,8 +55,8 @@ function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, gr
 
 /** Returns a sentence and a command for those directories that overlap with none of a `files` service. */
 function directoryAdvice(found: readonly string[], { name, group, others, agent }: Draft) {
-  const copied = withAgent(others, 'files').flatMap(({ written }) =>
-    listIn(written, 'directory').map(tidyPath),
+  const copied = [...withAgent(others, 'files'), ...withAgent(others, 'drbd')].flatMap(
+    ({ written }) => listIn(written, 'directory').map(tidyPath),
   );
   const left = [...new Set(found)]
     .filter((path) => !found.some((other) => other !== path && isWithin(path, other)))
