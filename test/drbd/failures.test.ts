@@ -20,7 +20,7 @@ trial('a switchover over a link that has just been cut is given up', async (t, s
   }
 });
 
-trial('V7: a busy or frozen mount holds up no switchover', async (t, scene) => {
+trial('V7: a busy mount holds up no switchover', async (t, scene) => {
   const { volume, master, standby } = scene;
   const { cluster } = volume;
   await master.type(`cd ${DIRECTORY} && (setsid sleep 600 >/dev/null 2>&1 &) &&
@@ -31,9 +31,6 @@ trial('V7: a busy or frozen mount holds up no switchover', async (t, scene) => {
   t.not(late.code, 0, 'the user in the kernel can confirm nothing');
   await volume.untilVerdict(/something still holds \/dev\/drbd0/);
   await master.type('losetup -d /dev/loop0');
-  await volume.check();
-  await standby.type(`fsfreeze -f ${DIRECTORY}`);
-  await cluster.c.type(`koi-admin promote ${master.name} --wait`);
 });
 
 trial('V5: a disk that was set back to a snapshot is copied anew', async (t, scene) => {

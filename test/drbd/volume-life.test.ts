@@ -46,6 +46,11 @@ trial(
   },
 );
 
+trial('V7: a backup that has frozen the volume holds up no switchover', async (_, scene) => {
+  await scene.master.type(`fsfreeze -f ${DIRECTORY}`);
+  await scene.volume.cluster.c.type(`koi-admin promote ${scene.standby.name} --wait`);
+});
+
 trial('a reboot of the master hands the volume over', async (_, { volume, master, standby }) => {
   await master.shutDown();
   await volume.untilWrites(standby);

@@ -230,6 +230,7 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
       'compare',
       'grow-volume',
       'leave-a-stranger',
+      'thaw',
       'step-failed',
     ],
     test: 'drbd/core/decisions.test.ts',

@@ -19,7 +19,7 @@ import type { DrbdFindings } from './core/decisions.ts';
 import { type DeviceState, type Generation, isAttached, isPaired } from './core/device-state.ts';
 import { invitationIn } from './core/invitation.ts';
 import { type DrbdSnapshot, type DrbdStep, peerOf } from './core/snapshot.ts';
-import { guardMountPoint, isMounted, mount, objectionToMountPoint } from './mount-point.ts';
+import { guardMountPoint, isMounted, mount, objectionToMountPoint, thaw } from './mount-point.ts';
 import { Resource } from './resource.ts';
 import { StampFile } from './stamp-file.ts';
 
@@ -143,6 +143,8 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       case 'mount':
         await this.#requireLease(task);
         return void (await mount(minor, directory));
+      case 'thaw':
+        return void (await waitAtMost(1_000, thaw(directory), () => {}));
       case 'take-down':
         return void (await this.#takeDown(step.action, task));
       case 'find-stamp':

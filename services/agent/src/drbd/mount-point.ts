@@ -1,7 +1,7 @@
 // The directory on which the master mounts the volume.
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
-import { outputOf } from '../io/programs.ts';
+import { outputOf, runProgram } from '../io/programs.ts';
 
 /** Whether /dev/drbd`minor` is mounted on a directory. */
 export function isMounted(minor: number, directory: string): boolean {
@@ -41,4 +41,9 @@ export async function mount(minor: number, directory: string): Promise<void> {
     `/dev/drbd${minor}`,
     directory,
   ]);
+}
+
+/** Ends an `fsfreeze`. Usually there is none, and the command then fails. */
+export async function thaw(directory: string): Promise<void> {
+  await runProgram('fsfreeze', ['--unfreeze', directory]);
 }

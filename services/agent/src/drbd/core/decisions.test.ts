@@ -271,11 +271,15 @@ const ROWS: Readonly<Record<string, Row>> = {
     { steps: 'raise-stamp,grow-volume,grow-file-system' },
   ],
 
-  'a shutdown needs no preparation': [PREPARE, device(APART), { ending: 'ok', steps: '' }],
+  'V7: a shutdown only thaws the file system': [
+    PREPARE,
+    device(APART),
+    { ending: 'ok', steps: 'thaw' },
+  ],
   'a switchover proves the link': [
     PREPARE,
     { successor: 'b' },
-    { ending: 'ok', steps: 'raise-stamp' },
+    { ending: 'ok', steps: 'thaw,raise-stamp' },
   ],
   'and is declined without it': [
     PREPARE,

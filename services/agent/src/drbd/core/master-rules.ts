@@ -246,8 +246,13 @@ export const MASTER_RULES: readonly DrbdRule[] = [
 
 export const BEFORE_DEMOTE_RULES: readonly DrbdRule[] = [
   {
+    name: 'thaw',
+    about: 'A file system that a backup has frozen is thawed, or the applications could not end.',
+    move: (situation) => (situation.isMounted ? once(situation, { kind: 'thaw' }) : undefined),
+  },
+  {
     name: 'no-switchover',
-    about: 'Only a switchover needs preparation.',
+    about: 'Only a switchover needs further preparation.',
     move: ({ successor }) => (successor === '' ? end('ok') : undefined),
   },
   {
@@ -264,7 +269,7 @@ export const BEFORE_DEMOTE_RULES: readonly DrbdRule[] = [
       'A write shows whether the link still works, since DRBD notices a cut only after seconds.',
     move: (situation) => {
       const { stamp } = situation;
-      // A backup may have frozen the file system. By this time DRBD would have noticed a cut.
+      // The disk may only be slow. By this time DRBD would have noticed a cut.
       if (stamp.isWriting) return waitUpTo(situation, 4_000);
       return stamp.block === undefined ? undefined : once(situation, { kind: 'raise-stamp' });
     },

@@ -65,7 +65,7 @@ export interface DrbdSnapshot {
 }
 
 export type DrbdStep =
-  | { readonly kind: 'start' | 'attach' | 'disconnect' | 'mount' | 'stall' }
+  | { readonly kind: 'start' | 'attach' | 'disconnect' | 'mount' | 'stall' | 'thaw' }
   | { readonly kind: 'connect'; readonly generation: string }
   | { readonly kind: 'become-primary'; readonly isAlone: boolean }
   | { readonly kind: 'take-down'; readonly action: 'demote' | 'stop' }
