@@ -201,11 +201,8 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       this.#generation = { key, value: { current, base } };
     });
     // The disk may fail at this moment, which the next observation shows.
-    await waitAtMost(
-      timeout,
-      asking.catch(() => {}),
-      () => {},
-    );
+    const log = (error: unknown) => this.#agent.log(messageOf(error));
+    await waitAtMost(timeout, asking.catch(log), log);
     return this.#known(key);
   }
 

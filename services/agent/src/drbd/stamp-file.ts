@@ -53,6 +53,7 @@ export class StampFile {
   #written = NO_STAMP;
   #block: number | undefined;
   #failure: string | undefined;
+  #readFailure: string | undefined;
   #reading: { readonly since: Instant; readonly done: Promise<void> } | undefined;
   #writing: Promise<void> | undefined;
   /** Rises whenever what is under way no longer counts. */
@@ -70,6 +71,7 @@ export class StampFile {
       block: this.#block,
       isWriting: this.#writing !== undefined,
       failure: this.#failure,
+      readFailure: this.#readFailure,
     };
   }
 
@@ -139,9 +141,10 @@ export class StampFile {
 
   async #read(block: number | undefined): Promise<void> {
     const round = this.#round;
-    // DRBD notices a failed disk by itself. Until then the stamp stays unknown, or what it was.
-    const data = await readBlock(this.#place.device, block ?? 0).catch(() => undefined);
-    if (round !== this.#round || data === undefined) return;
+    const data = await readBlock(this.#place.device, block ?? 0).catch(messageOf);
+    if (round !== this.#round) return;
+    this.#readFailure = typeof data === 'string' ? data : undefined;
+    if (typeof data === 'string') return;
     const found = this.#stampIn(data);
     if (found.count >= this.#written.count) this.#last = found;
   }

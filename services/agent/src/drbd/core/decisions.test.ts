@@ -412,6 +412,11 @@ const ROWS: Readonly<Record<string, Row>> = {
     { ...BOOTED, yields: true },
     { position: undefined },
   ],
+  'a disk that cannot be read is named': [
+    ON_STANDBY,
+    { ...secondary(), ...stamp({ readFailure: 'EIO' }) },
+    { failed: 'volume' },
+  ],
   'the usage counter is a warning': [
     ON_STANDBY,
     { ...secondary(), countsUsage: true },

@@ -37,6 +37,8 @@ function diskFault(situation: DrbdSituation): string | undefined {
       'its disk has failed or was found to differ, so it may lack writes. If the other copy is lost for good, ' +
       `remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
     );
+  if (stamp.readFailure !== undefined)
+    return `${volume.device} cannot be read: ${stamp.readFailure}`;
   return stamp.readsFor > READ_MAX ? `the disk ${volume.device} does not answer` : undefined;
 }
 

@@ -23,7 +23,9 @@ export interface StampFacts {
   /** Where the master has found it in the file system. */
   readonly block: number | undefined;
   readonly isWriting: boolean;
+  /** Why the last write has failed, and why the last read. */
   readonly failure: string | undefined;
+  readonly readFailure?: string | undefined;
 }
 
 export interface DrbdSnapshot {
