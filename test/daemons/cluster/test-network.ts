@@ -220,6 +220,8 @@ export class TestNetwork implements HostNetwork {
 
   /** Removes all rules that drop packets. */
   passAll(): void {
+    // Only a chain that exists can be emptied.
+    this.#filter();
     this.run(switchName, nft, 'flush', 'chain', 'bridge', 'koi', 'forward');
   }
 
