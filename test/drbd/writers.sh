@@ -70,7 +70,8 @@ list() {
   set -e -o pipefail
   [ "$(sqlite3 -cmd '.timeout 30000' rows.db 'pragma integrity_check')" = ok ]
   sqlite3 -cmd '.timeout 30000' rows.db "select 'row ' || name from rows"
-  git -C repository fsck --no-dangling --no-progress >&2
+  # Without a fixed commit, fsck stumbles over those that the writer makes meanwhile.
+  git -C repository fsck --no-dangling --no-progress --no-reflogs "$(git -C repository rev-parse HEAD)" >&2
   git -C repository log --format='commit %s'
   log_in >/dev/null
   { ask_imap 'examine inbox' && ask_imap 'uid fetch 1:* body.peek[header.fields (subject)]'; } | awk '

@@ -3,6 +3,7 @@ import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { ESTABLISHED, parseSocketRow } from '@koi/lib/base/tcp-socket';
 import {
+  BLOCK_BYTES,
   JUST_CREATED,
   labelOf,
   metadataWords,
@@ -163,6 +164,7 @@ export class Resource {
     if (statSync(device, { throwIfNoEntry: false })?.isBlockDevice() !== true)
       throw new Error(`${device} is missing, or is no block device: activate or replace the disk`);
     const remedy = 'If this is a new disk, type the same `koi-setup add-service drbd` as at first';
+    if (await this.#hasLabelAtOldEnd()) await this.#metadata('check-resize');
     const label = await this.#metadata('read-dev-uuid').catch((error: Error) => {
       throw new Error(`${device} has no usable metadata of DRBD (${error.message}). ${remedy}`);
     });
@@ -173,9 +175,18 @@ export class Resource {
     const isWhole = /^(\w{16}:){4}1/m.test(text);
     if (isWhole && uuid !== volume.replaceAll('-', ''))
       throw new Error(`${device} has another file system than ${volume}, so koi leaves it alone`);
-    // A device that has grown while it was detached still has the metadata at its old end.
+    // This notes the device's size.
     await this.#metadata('check-resize');
     return generationIn(text);
+  }
+
+  /** A device that has grown while it was detached still has its metadata at the end that DRBD's tools have noted. */
+  async #hasLabelAtOldEnd(): Promise<boolean> {
+    const { minor, device, volume } = this.#settings;
+    const noted = Number.parseInt(textOf(`/var/lib/drbd/drbd-minor-${minor}.lkbd`) ?? '', 10);
+    if (!(noted >= BLOCK_BYTES && noted < 512 * this.#deviceSectors)) return false;
+    const superblock = await readBlock(device, Math.floor(noted / BLOCK_BYTES) - 1);
+    return superblock.toString('hex', 40, 48).toUpperCase() === labelOf(volume);
   }
 
   #metadata(...command: readonly string[]): Promise<string> {
