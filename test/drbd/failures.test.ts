@@ -92,26 +92,3 @@ trial('after a power cut of both hosts, the standby can continue alone', async (
   await volume.untilWrites(standby);
   await master.boot();
 });
-
-trial(
-  'D7: a stale standby waits, and after an accepted loss the old master follows',
-  async (t, scene) => {
-    const { volume, master, standby } = scene;
-    const before = volume.confirmedBy(master).length;
-    await standby.cutPower();
-    await volume.untilAlone(master);
-    await volume.untilWrites(master);
-    await master.cutPower();
-    await standby.boot();
-    await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}`));
-    const { out, err } = await volume.cluster.c.attempt(
-      `koi-admin promote ${standby.name} --accept-loss --yes --wait`,
-    );
-    t.log(`${out}${err}`);
-    volume.giveUp(volume.confirmedBy(master).slice(before));
-    await volume.untilWrites(standby);
-    await master.boot();
-    await volume.check();
-    t.regex(master.log, /it has writes that the master lacks, which are now discarded/);
-  },
-);

@@ -1,4 +1,5 @@
-// Tests the ordinary days of a mirrored volume: its creation, maintenance, a reboot, a larger volume and a new disk.
+// Tests the ordinary days of a mirrored volume: its creation, maintenance, a reboot, a larger volume, a new disk,
+// and an accepted loss.
 import { truncateSync } from 'node:fs';
 import { DISK_BYTES } from './disk-machine.ts';
 import { DEVICE } from './drbd-cluster.ts';
@@ -93,3 +94,24 @@ trial('V8: a new disk is left alone until the same command labels it', async (t,
   await standby.type(`cmp -n ${DISK_BYTES} ${DEVICE} /dev/zero`);
   t.log(await volume.add());
 });
+
+trial(
+  'D7: a stale standby waits, and after an accepted loss the old master follows',
+  async (t, scene) => {
+    const { volume, master, standby } = scene;
+    const before = volume.confirmedBy(master).length;
+    await standby.cutPower();
+    await volume.untilAlone(master);
+    await volume.untilWrites(master);
+    await master.cutPower();
+    await standby.boot();
+    await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}`));
+    await volume.untilVerdict(new RegExp(`${standby.name}  standby`));
+    await volume.cluster.c.type(`koi-admin promote ${standby.name} --accept-loss --yes --wait`);
+    volume.giveUp(volume.confirmedBy(master).slice(before));
+    await volume.untilWrites(standby);
+    await master.boot();
+    await volume.check();
+    t.regex(master.log, /it has writes that the master lacks, which are now discarded/);
+  },
+);

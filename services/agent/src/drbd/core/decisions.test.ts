@@ -400,7 +400,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'a disk that was disconnected by hand does not seal': [
     { isPromoted: false, isSealing: true },
     secondary({ ...APART, disk: 'Outdated' }),
-    { position: '0' },
+    { position: '0', ending: 'standby' },
   ],
   'D7: it does after an accepted loss': [
     { isPromoted: false, isSealing: true, ...setOf('a') },

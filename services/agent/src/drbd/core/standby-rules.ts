@@ -78,10 +78,13 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
   {
     name: 'no-whole-copy',
     about: 'A host without a whole copy cannot take over.',
-    move: (situation) =>
-      hasData(situation) && situation.refusal === undefined
-        ? undefined
-        : end('live', undefined, standbyReports(situation)),
+    move: (situation) => {
+      const { device, isStale, refusal } = situation;
+      // The leader accepts a loss only for a host that can be promoted.
+      const isOnlyOld = device?.disk === 'Outdated' && !isStale && hasCopy(situation);
+      if ((hasData(situation) || isOnlyOld) && refusal === undefined) return undefined;
+      return end('live', undefined, standbyReports(situation));
+    },
   },
   {
     name: 'standby',
