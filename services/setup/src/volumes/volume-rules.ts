@@ -78,7 +78,9 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
   const state = stateOf(seen, volume);
   if (state !== 'foreign') return state;
   requireIdle(seen.device, device);
-  const other = signatures.find(({ uuid }) => uuid !== '' && labelOf(uuid) === metadata?.label);
+  const other = signatures.find(
+    ({ type, uuid }) => type === 'ext4' && labelOf(uuid) === metadata?.label,
+  );
   if (other !== undefined && metadata?.hasData)
     throw refused(
       `${device} has the data of koi's volume ${other.uuid}, which may be their only current copy`,
