@@ -20,7 +20,13 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a host forgets that its check has failed as master',
     rule: 'K2',
-    edits: [checks('if (failsHost) check', 'if (false) check')],
+    edits: [
+      checks('if (failsHost) check', 'if (false) check'),
+      checks(
+        'if (check.problem && now - check.failingSince',
+        'if (false && now - check.failingSince',
+      ),
+    ],
     story: 'a-check-fails-on-all-hosts',
     promise: { mustHold: 'at most 2 epochs' },
   },
@@ -34,7 +40,7 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'the next koi-runner counts restarts anew',
     rule: 'F1',
-    edits: [restarts('return { stage, count,', 'return { stage, count: 0,')],
+    edits: [restarts('record = { stage, count,', 'record = { stage, count: 0,')],
     story: 'restarts-are-used-up',
     promise: HAS_MOVED,
   },
@@ -139,7 +145,7 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'the next koi-runner drops a restart on request',
     rule: 'F7',
-    edits: [restarts('return { stage, count,', "return { stage: 'none', count,")],
+    edits: [restarts('record = { stage, count,', "record = { stage: 'none', count,")],
     story: 'a-service-is-restarted-on-request',
     promise: { mustHold: 'r-c runs stop once' },
   },
