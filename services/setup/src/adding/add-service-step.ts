@@ -10,12 +10,12 @@ import { type CommandRun, outlastTerminal, type Run } from '@koi/lib/terminal/te
 import { proposalHere } from '../application/own-proposal.ts';
 import { pipedLine } from '../own-host/earlier-release.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
+import { installPackages } from '../own-host/package-installer.ts';
 import { tryPort } from '../own-host/port-trial.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { filesInventory } from './files-inventory.ts';
 import { makePassword } from './new-password.ts';
 import { catalogOf, inventoryOf } from './own-inventory.ts';
-import { installPackages } from './package-installer.ts';
 import {
   askInventory,
   configureServer,

@@ -13,7 +13,7 @@ import {
   waitOutcome,
 } from '../hosts/setup-steps.ts';
 import { lineOf } from '../hosts/shell-lines.ts';
-import { volumeRequest } from '../volumes/volume-request.ts';
+import { volumeRequest } from '../hosts/volume-request.ts';
 import { delayOf } from './adding-waits.ts';
 import {
   type AddingAction,

@@ -21,17 +21,17 @@ import {
   survey,
 } from '../hosts/cluster-survey.ts';
 import { runs } from '../hosts/host-facts.ts';
+import { askVolume } from '../hosts/volume-request.ts';
 import { placeIn } from '../volumes/standby-steps.ts';
-import { askVolume } from '../volumes/volume-request.ts';
 import { type AddingExecutor, askCatalog, askInventory } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
 import { dependsOnFailureKeys, withFailureKeys } from './application-defaults.ts';
 import { DATABASE_KINDS } from './database-kinds.ts';
 import { Obstacles } from './obstacles.ts';
 import { type Draft, draftService, pooledService, type ServiceArguments } from './service-draft.ts';
+import type { VolumeSurvey } from './service-recipe.ts';
 import { namesOf, type Situation, type Target } from './service-recipe.ts';
 import { volumeHosts } from './volume-draft.ts';
-import type { VolumeSurvey } from './volume-recipe.ts';
 
 export interface AddingSurvey extends Situation {
   readonly via: Member;

@@ -7,7 +7,7 @@ import { answerTo, type Request, type Requester } from '../hosts/host-request.ts
 import type { Action, Executor } from '../hosts/host-work.ts';
 import type { StepOf } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
-import type { VolumeWork } from '../volumes/volume-request.ts';
+import type { VolumeWork } from '../hosts/volume-request.ts';
 
 type Of<Kind extends string, Fields = unknown> = Readonly<{ kind: Kind } & Fields>;
 

@@ -3,10 +3,10 @@
 import type { Inventory, Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Member } from '../hosts/cluster-survey.ts';
+import type { VolumeFacts } from '../hosts/volume-request.ts';
 import { type AddingStep, requestStep } from './adding-work.ts';
 import type { Listener } from './address-listeners.ts';
 import type { Draft } from './service-draft.ts';
-import type { VolumeSurvey } from './volume-recipe.ts';
 
 /** A host that gets the service, or has it already. */
 export interface Target extends Member {
@@ -15,6 +15,23 @@ export interface Target extends Member {
   readonly hasService: boolean;
   /** Where the other hosts reach it. */
   readonly address: string;
+}
+
+/** What the survey has found for a volume. */
+export interface VolumeSurvey {
+  /** The hosts that have a copy, or will get one. */
+  readonly holders: readonly Holder[];
+  /** A random UUID, in case that no interrupted command has chosen one. */
+  readonly newId: string;
+  /** The master of the service's group. Empty: it has none. */
+  readonly master: string;
+  readonly isManual: boolean;
+}
+
+export interface Holder {
+  readonly host: Target;
+  readonly name: string;
+  readonly facts: VolumeFacts;
 }
 
 /** The input of a recipe: the drafted service and the state of its hosts. */

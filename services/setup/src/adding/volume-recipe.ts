@@ -1,10 +1,12 @@
 // The recipe for the agent `drbd`: it creates a volume from the master's directory, or prepares a replaced disk.
+
 import { groupOption } from '@koi/lib/base/group-name';
 import { listIn, textIn } from '@koi/lib/services/host-inventory';
 import { fullUnitName } from '@koi/lib/services/unit-name';
 import { isDatabase } from '@koi/lib/settings/databases';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { countOfFiles } from '../hosts/files-services.ts';
+import { type User, type Volume, volumeStep } from '../hosts/volume-request.ts';
 import {
   labelStep,
   mountPointStep,
@@ -12,7 +14,6 @@ import {
   toolsStep,
   volumeIn,
 } from '../volumes/standby-steps.ts';
-import { type User, type Volume, type VolumeFacts, volumeStep } from '../volumes/volume-request.ts';
 import {
   howToStartAgain,
   judgeFirstDevice,
@@ -30,26 +31,10 @@ import {
 import type { AddingStep } from './adding-work.ts';
 import type { Obstacles } from './obstacles.ts';
 import { type Draft, withAgent } from './service-draft.ts';
-import { namesOf, type Recipe, type Situation, type Target } from './service-recipe.ts';
+import type { Holder, VolumeSurvey } from './service-recipe.ts';
+import { namesOf, type Recipe, type Situation } from './service-recipe.ts';
 import { orderOf, startsAfter } from './start-order.ts';
 import { textInForce } from './typed-settings.ts';
-
-/** What the survey has found for a volume. */
-export interface VolumeSurvey {
-  /** The hosts that have a copy, or will get one. */
-  readonly holders: readonly Holder[];
-  /** A random UUID, in case that no interrupted command has chosen one. */
-  readonly newId: string;
-  /** The master of the service's group. Empty: it has none. */
-  readonly master: string;
-  readonly isManual: boolean;
-}
-
-interface Holder {
-  readonly host: Target;
-  readonly name: string;
-  readonly facts: VolumeFacts;
-}
 
 type VolumeSituation = Situation & VolumeSurvey;
 

@@ -55,10 +55,10 @@ import { type Host, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
 import { agentsIn, unitsIn } from '../hosts/tree-changes.ts';
 import { type JoiningOptions, type JoiningSteps, planJoining } from '../joining/joining-plan.ts';
+import { volumeServicesIn } from '../joining/member-volumes.ts';
 import { differingKeys, spellTimes } from '../own-host/wanted-times.ts';
 import type { WantedNode } from '../pki/node-address.ts';
 import { isHostSpecificAddress } from '../pki/pki-config.ts';
-import { volumeServicesIn } from '../volumes/member-volumes.ts';
 
 interface AddOptions extends SurveyOptions, JoiningOptions {
   readonly package?: string;

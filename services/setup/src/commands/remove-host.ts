@@ -31,8 +31,8 @@ import type { Executor, Step } from '../hosts/host-work.ts';
 import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { overSsh, words } from '../hosts/shell-host.ts';
 import { sshWith } from '../hosts/ssh-executor.ts';
+import { removalRemarks, volumesOn } from '../joining/member-volumes.ts';
 import { requireName } from '../pki/node-address.ts';
-import { removalRemarks, volumesOn } from '../volumes/member-volumes.ts';
 
 interface RemoveOptions extends SurveyOptions {
   readonly voteOnly?: boolean;

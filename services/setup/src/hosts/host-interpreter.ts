@@ -7,7 +7,6 @@ import type { CommandRun, Run } from '@koi/lib/terminal/terminal';
 import * as v from 'valibot';
 import { isOrder, isRepeatable } from '../own-host/admin-orders.ts';
 import { isEarlierRelease } from '../own-host/earlier-release.ts';
-import { volumeRequest } from '../volumes/volume-request.ts';
 import { copyRequests, copyToNewHost } from './application-files.ts';
 import { whyStillWaiting } from './cluster-waits.ts';
 import { pipeLine, type Request, type Requester, requestLine } from './host-request.ts';
@@ -26,6 +25,7 @@ import {
 } from './setup-steps.ts';
 import type { ShellResult } from './shell-host.ts';
 import { lineOf } from './shell-lines.ts';
+import { volumeRequest } from './volume-request.ts';
 
 /** The actions whose output is shown to the user. */
 const SHOWN: readonly Action['kind'][] = [

@@ -6,7 +6,6 @@ import type { Order } from '../own-host/admin-orders.ts';
 import type { ServiceTree } from '../own-host/service-tree.ts';
 import type { WantedTimes } from '../own-host/wanted-times.ts';
 import type { ResolvedNode, WantedNode } from '../pki/node-address.ts';
-import type { VolumeWork } from '../volumes/volume-request.ts';
 import type { FilesTransfer } from './application-files.ts';
 import type { ChangeNote } from './change-note.ts';
 import type { ElectorList, Member } from './cluster-survey.ts';
@@ -14,6 +13,7 @@ import type { Facts } from './host-facts.ts';
 import type { Requester } from './host-request.ts';
 import type { StepOf } from './setup-steps.ts';
 import type { Host, ShellResult } from './shell-host.ts';
+import type { VolumeWork } from './volume-request.ts';
 
 export type Daemon = 'elector' | 'runner';
 

@@ -21,7 +21,7 @@ import type { ServiceCopy } from '../hosts/service-copy.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
 import { isEarlierRelease } from '../own-host/earlier-release.ts';
-import { joiningVolumeSteps } from '../volumes/member-volumes.ts';
+import { joiningVolumeSteps } from './member-volumes.ts';
 import { NO_OFFER, offerFor, type PackageOffer } from './package-offer.ts';
 
 export interface JoiningOptions {

@@ -3,8 +3,8 @@
 import { installedPackages, packageManager } from '@koi/lib/installation/installed-packages';
 import type { WantedPackage } from '@koi/lib/services/joining-request';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { APT, runInstallation } from '../adding/package-installer.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
+import { APT, runInstallation } from '../own-host/package-installer.ts';
 
 /** The list of the master's packages has the recommended ones. A file that the host has already is kept. */
 const APT_INSTALL = [

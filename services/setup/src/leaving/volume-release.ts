@@ -5,13 +5,13 @@ import { replaceFile } from '@koi/lib/base/replace-file';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { refused } from '@koi/lib/terminal/command-failure';
+import type { DeviceFacts, Place, Volume } from '../hosts/volume-request.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { deviceFacts, numberOf } from '../volumes/device-facts.ts';
 import { mountsOf, unescapeField } from '../volumes/directory-users.ts';
 import { faultOf, hasEntries } from '../volumes/mount-point.ts';
 import { volumeIn } from '../volumes/standby-steps.ts';
 import { changeMetadata } from '../volumes/volume-creation.ts';
-import type { DeviceFacts, Place, Volume } from '../volumes/volume-request.ts';
 import { requireIdle, stateOf } from '../volumes/volume-rules.ts';
 import type { LeavingService, Release } from './service-release.ts';
 

@@ -11,10 +11,10 @@ import {
 } from 'node:fs';
 import { BLOCK_BYTES, JUST_CREATED } from '@koi/lib/services/drbd-volume';
 import { refused } from '@koi/lib/terminal/command-failure';
+import type { DeviceFacts } from '../hosts/volume-request.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { unless } from '../own-host/user-files.ts';
 import { mountsOf, usersOf } from './directory-users.ts';
-import type { DeviceFacts } from './volume-request.ts';
 
 /** The offsets in DRBD's superblock, which is the last whole block of the device. */
 const AT = { currentUuid: 8, deviceUuid: 40, flags: 56, magic: 60 };

@@ -2,8 +2,8 @@
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { isWithin } from '@koi/lib/services/file-directories';
+import type { User } from '../hosts/volume-request.ts';
 import { unless } from '../own-host/user-files.ts';
-import type { User } from './volume-request.ts';
 
 /** A process may end at any moment, and a kernel thread lacks most entries. */
 function ofProcess<Result>(read: () => Result): Result | undefined {

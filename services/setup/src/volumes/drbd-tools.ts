@@ -1,8 +1,8 @@
 // Finds this host's DRBD and installs its tools. Nothing here runs drbdadm, whose usage counter contacts a web server.
 import { existsSync, readdirSync, readFileSync, statSync } from 'node:fs';
 import { replaceFile } from '@koi/lib/base/replace-file';
-import { installPackages, unfinishedPackages } from '../adding/package-installer.ts';
 import { findProgram, tryProgram } from '../own-host/local-programs.ts';
+import { installPackages, unfinishedPackages } from '../own-host/package-installer.ts';
 
 const CONFIGURATION = '/etc/drbd.d';
 export const GLOBAL_FILE = `${CONFIGURATION}/global_common.conf`;

@@ -13,10 +13,10 @@ import { dirname } from 'node:path';
 import { rawOf } from '@koi/lib/base/raw-path';
 import { isWithin, objectionToDirectory } from '@koi/lib/services/file-directories';
 import { refused } from '@koi/lib/terminal/command-failure';
+import type { DirectoryFacts } from '../hosts/volume-request.ts';
 import { findProgram, runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { sizeOf } from '../own-host/user-files.ts';
 import { mountsOf, usersOf } from './directory-users.ts';
-import type { DirectoryFacts } from './volume-request.ts';
 import { keptPathOf, requireMovable, requireNoUsers } from './volume-rules.ts';
 
 export function isPresent(path: string): boolean {

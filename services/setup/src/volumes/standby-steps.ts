@@ -3,8 +3,8 @@ import { tidyPath } from '@koi/lib/services/file-directories';
 import { textIn, type Written } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
 import type { Host } from '../hosts/shell-host.ts';
+import { type Place, type Volume, type VolumeFacts, volumeStep } from '../hosts/volume-request.ts';
 import { GLOBAL_FILE } from './drbd-tools.ts';
-import { type Place, type Volume, type VolumeFacts, volumeStep } from './volume-request.ts';
 import { stateOf, withoutMaster } from './volume-rules.ts';
 
 export function placeIn(settings: Written): Place {

@@ -10,6 +10,7 @@ import {
   volumeStateOf,
 } from '@koi/lib/services/drbd-volume';
 import { refused } from '@koi/lib/terminal/command-failure';
+import type { Volume } from '../hosts/volume-request.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { deviceFacts } from './device-facts.ts';
 import { usersOf } from './directory-users.ts';
@@ -22,7 +23,6 @@ import {
   protectMountPoint,
 } from './mount-point.ts';
 import { readNote, removeNote, writeNote } from './volume-note.ts';
-import type { Volume } from './volume-request.ts';
 import {
   type DeviceState,
   howToStartAgain,

@@ -3,8 +3,8 @@ import { existsSync, mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { syncPath } from '@koi/lib/base/sync-path';
 import { parseMessage } from '@koi/lib/terminal/json-message';
+import { type Place, type Volume, VolumeNote } from '../hosts/volume-request.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
-import { type Place, type Volume, VolumeNote } from './volume-request.ts';
 
 const NOTES = '/var/lib/koi-drbd/unfinished';
 

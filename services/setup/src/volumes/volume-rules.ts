@@ -3,7 +3,13 @@
 import { BLOCK_BYTES, labelOf, usableBytes } from '@koi/lib/services/drbd-volume';
 import { formatBytes } from '@koi/lib/terminal/byte-size';
 import { type Failure, refused } from '@koi/lib/terminal/command-failure';
-import type { DeviceFacts, DirectoryFacts, Place, User, VolumeNote } from './volume-request.ts';
+import type {
+  DeviceFacts,
+  DirectoryFacts,
+  Place,
+  User,
+  VolumeNote,
+} from '../hosts/volume-request.ts';
 
 const NO_LABEL = '0000000000000000';
 const DEVICE_MIN = 16 * 1_024 ** 2;

@@ -6,12 +6,12 @@ import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import { type VolumeFacts, VolumeRequest } from '../hosts/volume-request.ts';
 import { deviceFacts } from './device-facts.ts';
 import { installTools, moduleVersion, toolFacts } from './drbd-tools.ts';
 import { directoryFacts, isPresent, prepareMountPoint } from './mount-point.ts';
 import { fillFirst, formatFirst, labelStandby, look } from './volume-creation.ts';
 import { readNote, removeNote } from './volume-note.ts';
-import { type VolumeFacts, VolumeRequest } from './volume-request.ts';
 import { judgeStandbyDevice, keptPathOf, requireModule, requireMovable } from './volume-rules.ts';
 
 function keptNotice(directory: string): string | undefined {

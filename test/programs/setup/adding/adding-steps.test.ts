@@ -16,8 +16,8 @@ import { configurationIn } from '../../../../services/agent/src/redis/configurat
 import { whyOtherPassword } from '../../../../services/agent/src/redis/filed-users.ts';
 import { answerInventory as askRedis } from '../../../../services/agent/src/redis/inventory.ts';
 import { makePassword } from '../../../../services/setup/src/adding/new-password.ts';
-import { whyNotOffered } from '../../../../services/setup/src/adding/package-installer.ts';
 import { draftedService } from '../../../../services/setup/src/adding/server-inventory.ts';
+import { whyNotOffered } from '../../../../services/setup/src/own-host/package-installer.ts';
 import { builtPrograms } from '../../../daemons/cluster/built-programs.ts';
 import { type Files, HostDirectory } from '../host-directory.ts';
 

@@ -13,7 +13,7 @@ import type {
   Inventory,
 } from '@koi/lib/services/host-inventory';
 import { parseWrittenSettings } from '../../../../services/setup/src/adding/own-inventory.ts';
-import type { VolumeFacts } from '../../../../services/setup/src/volumes/volume-request.ts';
+import type { VolumeFacts } from '../../../../services/setup/src/hosts/volume-request.ts';
 import type { Moments } from '../memory/interruptions.ts';
 
 export const MIB = 1_024 ** 2;

@@ -17,7 +17,7 @@ import { catalogOf } from '../../../../services/setup/src/adding/own-inventory.t
 import type { Request } from '../../../../services/setup/src/hosts/host-request.ts';
 import type { Action } from '../../../../services/setup/src/hosts/host-work.ts';
 import type { Host, ShellResult } from '../../../../services/setup/src/hosts/shell-host.ts';
-import type { VolumeRequest } from '../../../../services/setup/src/volumes/volume-request.ts';
+import type { VolumeRequest } from '../../../../services/setup/src/hosts/volume-request.ts';
 import { basicsOn, failed, memberFacts, printed } from '../memory/executor-basics.ts';
 import { Moments, quietSession } from '../memory/interruptions.ts';
 import { takeVolumeStep, volumeFactsOf } from '../volumes/memory-volume.ts';

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { missingNamespaces, missingProgram, missingRoot } from '@koi/lib/base/needs.fixture';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import type { ExecutionContext } from 'ava';
+import type { Volume } from '../../../../services/setup/src/hosts/volume-request.ts';
 import { findProgram } from '../../../../services/setup/src/own-host/local-programs.ts';
 import {
   fillFirst,
@@ -13,7 +14,6 @@ import {
   look,
 } from '../../../../services/setup/src/volumes/volume-creation.ts';
 import { removeNote } from '../../../../services/setup/src/volumes/volume-note.ts';
-import type { Volume } from '../../../../services/setup/src/volumes/volume-request.ts';
 import { stateOf } from '../../../../services/setup/src/volumes/volume-rules.ts';
 
 export const NEEDS = [

@@ -5,7 +5,7 @@ import type {
   DirectoryFacts,
   VolumeFacts,
   VolumeRequest,
-} from '../../../../services/setup/src/volumes/volume-request.ts';
+} from '../../../../services/setup/src/hosts/volume-request.ts';
 import {
   judgeFirstDevice,
   judgeStandbyDevice,

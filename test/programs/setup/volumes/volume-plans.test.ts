@@ -1,8 +1,8 @@
 // The plans of `add-service drbd` on hosts in memory.
 import assert from 'node:assert/strict';
 import test from 'ava';
+import type { VolumeFacts } from '../../../../services/setup/src/hosts/volume-request.ts';
 import { numbersIn, withoutUsageCount } from '../../../../services/setup/src/volumes/drbd-tools.ts';
-import type { VolumeFacts } from '../../../../services/setup/src/volumes/volume-request.ts';
 import { AddingWorld, type Sketch } from '../adding/adding-world.ts';
 import { addService, tryAdding } from '../adding/memory-adding.ts';
 import { interruptEverywhere, KILL } from '../memory/interruptions.ts';

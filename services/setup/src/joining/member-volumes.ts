@@ -10,8 +10,14 @@ import type { Requester } from '../hosts/host-request.ts';
 import type { Step } from '../hosts/host-work.ts';
 import { remark } from '../hosts/setup-steps.ts';
 import type { Host } from '../hosts/shell-host.ts';
-import { labelStep, mountPointStep, sizeOnMaster, toolsStep, volumeIn } from './standby-steps.ts';
-import { askVolume, volumeStep } from './volume-request.ts';
+import { askVolume, volumeStep } from '../hosts/volume-request.ts';
+import {
+  labelStep,
+  mountPointStep,
+  sizeOnMaster,
+  toolsStep,
+  volumeIn,
+} from '../volumes/standby-steps.ts';
 
 /** Returns the names of the `drbd` services that some host reports. */
 export function volumeServicesIn(cluster: Cluster | undefined): readonly string[] {

@@ -3,7 +3,7 @@ import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import type { Inventory } from '@koi/lib/services/host-inventory';
 import { refused } from '@koi/lib/terminal/command-failure';
-import { findProgram, runOrThrow, tryProgram } from '../own-host/local-programs.ts';
+import { findProgram, runOrThrow, tryProgram } from './local-programs.ts';
 
 /**
  * The file that names the packages while they are being installed. Without it, an interrupted installation would look

@@ -2,8 +2,8 @@
 import { isVolumeId } from '@koi/lib/services/drbd-volume';
 import { listOf, Names } from '@koi/lib/services/host-inventory';
 import * as v from 'valibot';
-import { answerTo, type Request, type Requester } from '../hosts/host-request.ts';
-import type { Host } from '../hosts/shell-host.ts';
+import { answerTo, type Request, type Requester } from './host-request.ts';
+import type { Host } from './shell-host.ts';
 
 const Path = v.pipe(v.string(), v.startsWith('/'));
 const VolumeId = v.pipe(v.string(), v.check(isVolumeId));
