@@ -231,7 +231,6 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
       'grow-volume',
       'leave-a-stranger',
       'thaw',
-      'step-failed',
     ],
     test: 'drbd/core/decisions.test.ts',
   },

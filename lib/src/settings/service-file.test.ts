@@ -165,8 +165,9 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a setting without its agent',
     'unit: web\n',
-    '1:1: unit: is not a known key: there are agent, status, start, stop, promote, demote, failed, before-demote, ' +
-      'master-changed, before-switchover, master-promoted. For the settings of an agent, name it: agent: NAME',
+    '1:1: unit: is not a known key: there are same, agent, status, start, stop, promote, demote, failed, ' +
+      'before-demote, master-changed, before-switchover, master-promoted. ' +
+      'For the settings of an agent, name it: agent: NAME',
   ],
   [
     'a misspelt setting, and so a missing one',
@@ -177,7 +178,7 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a key that no agent has',
     `${PROXIED}colour: red\n`,
-    '3:1: colour: is not a known key: there are unit, listen, peer, workers, max-lag, verbose, mode, rules, ' +
+    '3:1: colour: is not a known key: there are same, unit, listen, peer, workers, max-lag, verbose, mode, rules, ' +
       'agent, status, start, stop, promote, demote, failed, before-demote, master-changed, ' +
       'before-switchover, master-promoted',
   ],
