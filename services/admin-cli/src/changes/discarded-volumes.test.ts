@@ -13,10 +13,11 @@ test('D7: only a volume of DRBD is said to be overwritten, with the time since w
   }));
   const replicated = services.map(({ name }) => ({
     service: name,
-    text: `${name}: only on a (since noon)`,
+    text: `${name}: only on a`,
+    since: { seconds: 1_700_000_000n },
   }));
   const cluster = create(ClusterSchema, { runners: [{ name: 'b', services }], replicated });
   const said = describeDiscardedVolumes(cluster).join('\n');
-  t.regex(said, /^app: only on a \(since noon\)\n.*overwrites its disk/);
+  t.regex(said, /^app: only on a \(since 2023-11-1\d [^)]+\)\n.*overwrites its disk/);
   t.notRegex(said, /db:/);
 });

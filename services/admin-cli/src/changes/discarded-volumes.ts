@@ -1,6 +1,7 @@
 // Says what an accepted loss does to the volumes of the agent `drbd`, of which koi sets nothing aside.
 import type { Cluster } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { hasAgent } from '@koi/lib/settings/setting-digests';
+import { replicatedLines } from '../render/cluster-page.ts';
 
 /** Returns a warning for each such volume of a group. */
 export function describeDiscardedVolumes({
@@ -11,11 +12,10 @@ export function describeDiscardedVolumes({
     runners.some(({ services }) =>
       services.some(({ name, digests = '' }) => name === service && hasAgent(digests, 'drbd')),
     );
-  return replicated
-    .filter(({ service }) => isVolume(service))
-    .flatMap(({ text }) => [
-      text,
-      "  When the other host returns, koi overwrites its disk with the new master's, and keeps nothing of what only",
-      '  that host has. To save that, copy its device before koi-runner starts there.',
-    ]);
+  const volumes = replicated.filter(({ service }) => isVolume(service));
+  return replicatedLines({ replicated: volumes }).flatMap((line) => [
+    line,
+    "  When the other host returns, koi overwrites its disk with the new master's, and keeps nothing of what only",
+    '  that host has. To save that, copy its device before koi-runner starts there.',
+  ]);
 }

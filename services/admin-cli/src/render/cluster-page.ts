@@ -84,7 +84,7 @@ function warning(text: string): Span {
 /**
  * Returns a line for each service that replicates its data: which hosts have every confirmed commit, and since when.
  */
-export function replicatedLines({ replicated }: Pick<Cluster, 'replicated'>): Page {
+export function replicatedLines({ replicated }: Pick<Cluster, 'replicated'>): readonly string[] {
   return replicated.map(({ text, since }) =>
     since === undefined ? text : `${text} (since ${formatTimeToSecond(since)})`,
   );
