@@ -176,7 +176,11 @@ async function stepsFor(
     files: scopes
       .filter(({ scope }) => scope.paths.length > 0 && !options.keepConfig)
       .map(({ service, scope }) => ({
-        ...{ kind: 'copy-application', master, host, service, scope },
+        kind: 'copy-application',
+        master,
+        host,
+        service,
+        scope,
         title: `gives ${host.name} the files of ${service} on ${master.name}`,
       })),
   };
