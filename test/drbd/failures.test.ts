@@ -61,14 +61,14 @@ trial('V6: a snapshot from the last moment is found before READY', async (t, sce
   t.regex(master.log.slice(before), /differs from this one, and is copied again/);
 });
 
-trial('D9: a disk that was set back does not take over', async (t, scene) => {
+trial('V10: a disk that was set back does not take over', async (t, scene) => {
   const { volume, master, standby } = scene;
   const setBack = snapshot(standby);
   await sleep(8_000);
   await cutPower(master, standby);
   setBack();
   await standby.boot();
-  t.truthy(await volume.untilVerdict(/as after a return to a snapshot/));
+  t.log(await volume.untilVerdict(/has crashed as the standby/));
   await master.boot();
 });
 
@@ -85,10 +85,21 @@ trial('V3: a standby whose disk has failed does not take over', async (t, scene)
   await master.boot();
 });
 
-trial('after a power cut of both hosts, the standby can continue alone', async (_, scene) => {
+trial('V10: after a power cut of both hosts, the master can continue alone', async (_, scene) => {
+  const { volume, master, standby } = scene;
+  await cutPower(master, standby);
+  await master.boot();
+  await volume.untilWrites(master);
+  await standby.boot();
+});
+
+trial('V10: the standby waits for it, until a loss is accepted', async (t, scene) => {
   const { volume, master, standby } = scene;
   await cutPower(master, standby);
   await standby.boot();
+  const accepting = `koi-admin promote ${standby.name} --accept-loss`;
+  t.log(await volume.untilVerdict(new RegExp(`has crashed as the standby.*${accepting}`)));
+  await volume.cluster.c.type(`${accepting} --yes --wait`);
   await volume.untilWrites(standby);
   await master.boot();
 });

@@ -25,9 +25,6 @@ import { StampFile } from './stamp-file.ts';
 
 const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
-/** V10: hosts that get their power back together are usually up within this time of each other. */
-const YIELDS_FOR: Duration = 30_000;
-
 function objectionTo({ hosts, volume, device, directory }: DrbdSettings): string | undefined {
   if (new Set(hosts).size !== 2 || hosts.length !== 2)
     return `hosts names ${hosts.join(', ')}, but DRBD 8.4 keeps exactly two copies: name two hosts`;
@@ -51,7 +48,6 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
   /** The size of the volume when the file system was last fitted to it. */
   #fittedBytes = 0;
   #askedAt: Instant = LONG_AGO;
-  #yieldsUntil: Instant = LONG_AGO;
 
   constructor(agent: Agent, directory: string) {
     this.#agent = agent;
@@ -98,10 +94,10 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       stamp: this.#stamp.facts,
       isStale: resource.has('stale'),
       isUnverified,
+      hasCrashedAsStandby: isUnverified && resource.has('was-standby'),
       link: isUnverified ? resource.sockets : '',
       connectsAs: deepEqual(link, this.#linkOf(invited)) ? invited : '',
       connectsTo: link.peerName,
-      yields: now() < this.#yieldsUntil,
       hasPassword: this.#call.password !== '',
       volumeBytes,
       hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,
@@ -123,9 +119,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       case 'start-anew':
         this.#stamp.forget();
         await guardMountPoint(directory);
-        if ((await resource.attach(step.kind === 'start-anew')).hasCrashedAsStandby)
-          this.#yieldsUntil = now() + YIELDS_FOR;
-        return undefined;
+        return void (await resource.attach(step.kind === 'start-anew'));
       case 'connect':
         return void (await this.#connect(step.generation));
       case 'disconnect':

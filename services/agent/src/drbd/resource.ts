@@ -19,8 +19,8 @@ import { readBlock } from './stamp-file.ts';
 
 const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
-/** The notes that outlast a boot. */
-export type Mark = 'stale' | 'unverified';
+/** The notes that outlast a boot. `was-standby` counts only together with `unverified`. */
+export type Mark = 'stale' | 'unverified' | 'was-standby';
 
 export class Resource {
   /** Has the configuration and notes for the scripts, until the host boots. */
@@ -82,7 +82,7 @@ export class Resource {
   }
 
   /** Attaches the disk. `isAnew`: DRBD forgets what is on it, and so compares and copies all blocks. */
-  async attach(isAnew: boolean): Promise<{ readonly hasCrashedAsStandby: boolean }> {
+  async attach(isAnew: boolean): Promise<void> {
     await this.#loadModule();
     const { device, isOurs } = this.look();
     if (device !== undefined && !isOurs)
@@ -99,6 +99,7 @@ export class Resource {
       for (const mark of ['stale', 'unverified'] as const) await this.mark(mark, false);
     } else if (wasInUse && device === undefined) {
       // Attaching clears DRBD's own flags. A disk that koi has just cut off cannot have been exchanged.
+      await this.mark('was-standby', !wasPrimary);
       await this.mark('unverified', true);
     }
     rmSync(`${this.place}/cut-off`, { force: true });
@@ -107,7 +108,6 @@ export class Resource {
     this.#note('volume', this.#identity);
     this.#configure(NO_LINK);
     for (const command of ['new-resource', 'new-minor', 'attach']) await this.#administer(command);
-    return { hasCrashedAsStandby: wasInUse && !wasPrimary && device === undefined };
   }
 
   async connect(link: Link): Promise<void> {

@@ -49,7 +49,7 @@ const SERVING: DrbdSnapshot = {
   link: '',
   connectsAs: 'X',
   connectsTo: 'b',
-  yields: false,
+  hasCrashedAsStandby: false,
   hasPassword: true,
   volumeBytes: 1_000,
   hasDeviceGrown: false,
@@ -407,10 +407,25 @@ const ROWS: Readonly<Record<string, Row>> = {
     secondary({ ...APART, disk: 'Outdated' }),
     { position: '5.50' },
   ],
-  'V10: a standby that has crashed lets the last master go first': [
+  'V10: a standby that has crashed waits for the last master, and says so': [
     { isPromoted: false, isSealing: true },
-    { ...BOOTED, yields: true },
-    { position: undefined },
+    { ...BOOTED, hasCrashedAsStandby: true },
+    { position: '0', ending: 'standby', failed: 'volume' },
+  ],
+  'V10: it declines a promotion': [
+    PROMOTE,
+    { ...BOOTED, hasCrashedAsStandby: true },
+    { ending: 'declined', steps: '' },
+  ],
+  'V10: it takes over after an accepted loss': [
+    { ...PROMOTE, ...setOf('a') },
+    { ...BOOTED, hasCrashedAsStandby: true, mayWriteAlone: true },
+    { ending: 'ok' },
+  ],
+  'V10: and once the master has brought it up to date': [
+    { isPromoted: false, isSealing: true },
+    { ...secondary(APART), hasCrashedAsStandby: true },
+    { position: '5.50', failed: '' },
   ],
   'a disk that cannot be read is named': [
     ON_STANDBY,

@@ -2,10 +2,19 @@
 import type { Duration } from '@koi/lib/base/time';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import type { Repair } from '../../core/facts/check.ts';
+import { adminCommand } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { isAttached, isComparing, isPaired } from './device-state.ts';
-import { type DrbdSituation, hasCopy, hasData, isAlone, peerOf, positionOf } from './snapshot.ts';
+import {
+  type DrbdSituation,
+  hasCopy,
+  hasData,
+  isAlone,
+  mayLackLastWrites,
+  peerOf,
+  positionOf,
+} from './snapshot.ts';
 
 /** Shorter interruptions are part of ordinary work. */
 const APART_MAX: Duration = 10_000;
@@ -21,7 +30,8 @@ export function whyWithoutData(situation: DrbdSituation): string | undefined {
 }
 
 function diskFault(situation: DrbdSituation): string | undefined {
-  const { device, volume, memory, isCutOff, stamp } = situation;
+  const { device, volume, memory, isCutOff, stamp, invocation } = situation;
+  const accepting = adminCommand(invocation, `promote ${invocation.host} --accept-loss`);
   if (isCutOff && device?.role === 'Primary')
     return (
       `something still holds /dev/drbd${volume.minor}, such as a loop device, an NFS export, a container or a disk ` +
@@ -32,10 +42,15 @@ function diskFault(situation: DrbdSituation): string | undefined {
       memory.attempts.attach?.failure ??
       `the disk ${volume.device} has failed: see the kernel's log, and repair or replace the disk`
     );
-  if (situation.isStale && situation.invocation.master === undefined)
+  if (situation.isStale && invocation.master === undefined)
     return (
       'its disk has failed or was found to differ, so it may lack writes. If the other copy is lost for good, ' +
       `remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
+    );
+  if (mayLackLastWrites(situation) && invocation.master === undefined)
+    return (
+      'it has crashed as the standby, and may lack the writes of the last moment. Start ' +
+      `${peerOf(situation).name}. If that host is lost for good, run \`${accepting}\``
     );
   if (stamp.readFailure !== undefined)
     return `${volume.device} cannot be read: ${stamp.readFailure}`;
@@ -111,18 +126,10 @@ export function masterReports(situation: DrbdSituation, keepsUp: boolean): Repor
   };
 }
 
-/** V10: whether this host holds back its seal. Its disk is only `Consistent` until it has been connected again. */
-function isYielding(situation: DrbdSituation): boolean {
-  const { yields, device, invocation } = situation;
-  return yields && invocation.isSealing && device?.disk === 'Consistent' && !isAlone(situation);
-}
-
 function progressOf(situation: DrbdSituation): Repair | undefined {
   const { device, volumeBytes: total } = situation;
   const { name } = peerOf(situation);
   if (device === undefined) return undefined;
-  if (isYielding(situation))
-    return { activity: `gives ${name} half a minute to return and go first`, trouble: undefined };
   if (isComparing(device)) {
     const bytes = { done: total * (device.compared ?? 0), total };
     return { activity: `compares its disk with that of ${name}`, bytes, trouble: undefined };
@@ -134,8 +141,7 @@ function progressOf(situation: DrbdSituation): Repair | undefined {
 
 export function standbyReports(situation: DrbdSituation): Reports {
   const { invocation, device } = situation;
-  const own = isYielding(situation) ? undefined : positionOf(situation);
-  const position = hasData(situation) ? own : '0';
+  const position = hasData(situation) ? positionOf(situation) : '0';
   const progress = progressOf(situation);
   // With two hosts, the last write that the master has confirmed is here whenever the connection ends. So the
   // standby can seal without disconnecting, and only its promotion does that.

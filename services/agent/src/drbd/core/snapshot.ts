@@ -46,14 +46,14 @@ export interface DrbdSnapshot {
   readonly isStale: boolean;
   /** V6: the disk was not detached in order, and has not been compared with the other one since. */
   readonly isUnverified: boolean;
+  /** V10: the disk is unverified, and the other host was the one that wrote to it. */
+  readonly hasCrashedAsStandby: boolean;
   /** Identifies the TCP connections to the peer. Only known while the disk is unverified. */
   readonly link: string;
   /** The generation with whose secret DRBD connects. Empty if the addresses or the password have changed since. */
   readonly connectsAs: string;
   /** The host for which that connection was configured. */
   readonly connectsTo: string;
-  /** V10: this standby has just come back from a crash, and lets the last master go first. */
-  readonly yields: boolean;
   readonly hasPassword: boolean;
   readonly volumeBytes: number;
   /** The device under DRBD is larger than DRBD knows. */
@@ -99,14 +99,25 @@ export function hasCopy({ volume, invocation }: DrbdSituation): boolean {
   return volume.hosts.includes(invocation.host);
 }
 
+/** Whether this host's disk has a file system that could be mounted, although it may be old. */
+export function hasWholeCopy(situation: DrbdSituation): boolean {
+  const { device, isStale, isCutOff } = situation;
+  return hasCopy(situation) && device !== undefined && isWhole(device) && !isStale && !isCutOff;
+}
+
+/** V10: whether the crash may have taken the last writes. A disk is `Consistent` until it has been connected again. */
+export function mayLackLastWrites(situation: DrbdSituation): boolean {
+  const { hasCrashedAsStandby, device } = situation;
+  return hasCrashedAsStandby && device?.disk === 'Consistent' && !isAlone(situation);
+}
+
 /**
- * Whether this host's disk has a file system that lacks no write of its time in sync. DRBD calls a disk outdated if
- * somebody has disconnected it by hand. Its host can then become the only one in sync only by an accepted loss.
+ * Whether this host's copy lacks no write of its time in sync. DRBD calls a disk outdated if somebody has disconnected
+ * it by hand. A host with such a doubt can become the only one in sync only by an accepted loss.
  */
 export function hasData(situation: DrbdSituation): boolean {
-  const { device, isStale, isCutOff } = situation;
-  if (device === undefined || !isWhole(device) || isStale || isCutOff) return false;
-  return hasCopy(situation) && (device.disk !== 'Outdated' || isAlone(situation));
+  const isOutdated = situation.device?.disk === 'Outdated' && !isAlone(situation);
+  return hasWholeCopy(situation) && !isOutdated && !mayLackLastWrites(situation);
 }
 
 /** Returns the other host with a copy. Its address is empty while koi does not know it. */

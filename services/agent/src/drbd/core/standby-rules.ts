@@ -11,7 +11,7 @@ import {
   GROW_VOLUME,
   LEAVE_A_STRANGER,
 } from './shared-rules.ts';
-import { type DrbdRule, hasCopy, hasData, presentInvitation } from './snapshot.ts';
+import { type DrbdRule, hasCopy, hasWholeCopy, presentInvitation } from './snapshot.ts';
 
 export const ATTACH: DrbdRule = {
   name: 'attach',
@@ -77,14 +77,11 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
   GROW_VOLUME,
   {
     name: 'no-whole-copy',
-    about: 'A host without a whole copy cannot take over.',
-    move: (situation) => {
-      const { device, isStale, refusal } = situation;
-      // The leader accepts a loss only for a host that can be promoted.
-      const isOnlyOld = device?.disk === 'Outdated' && !isStale && hasCopy(situation);
-      if ((hasData(situation) || isOnlyOld) && refusal === undefined) return undefined;
-      return end('live', undefined, standbyReports(situation));
-    },
+    about: 'A host without a whole copy cannot take over, not even after an accepted loss.',
+    move: (situation) =>
+      hasWholeCopy(situation) && situation.refusal === undefined
+        ? undefined
+        : end('live', undefined, standbyReports(situation)),
   },
   {
     name: 'standby',
