@@ -1,15 +1,12 @@
 // A user of Redmine who reports issues with attachments through its REST API, and remembers what was confirmed.
 import { writeFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { keepText } from '@koi/lib/base/kept-logs.fixture';
 import { quotePath } from '@koi/lib/base/quote-path';
-import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import type { Guest } from './guest.ts';
 import { API_KEY, PROJECT, SITE_NAME } from './redmine-site.ts';
+import { SteadyWork } from './steady-work.ts';
 
 const SITE = `http://${SITE_NAME}`;
-const PAUSE: Duration = 300;
 
 /** The most issues that Redmine lists at once. */
 const PAGE_SIZE = 100;
@@ -20,10 +17,7 @@ export class RedmineReporter {
   /** The URL of each confirmed issue's attachment, by the issue's subject. */
   readonly issues = new Map<string, string>();
   readonly #guest: Guest;
-  #number = 0;
-  #lastError = '';
-  #isWorking = false;
-  #work: Promise<unknown> = Promise.resolve();
+  readonly #work = new SteadyWork('reporter.log', (number) => this.#report(`Issue${number}`));
 
   /** The guest needs curl. */
   constructor(guest: Guest, server: string) {
@@ -32,20 +26,18 @@ export class RedmineReporter {
   }
 
   start(): void {
-    this.#isWorking = true;
-    this.#work = this.#keepWorking();
+    this.#work.start();
   }
 
   async stop(): Promise<void> {
-    this.#isWorking = false;
-    await this.#work;
+    await this.#work.stop();
   }
 
   /** Waits until Redmine has confirmed an issue that began after this call. */
   async untilWorks(): Promise<void> {
     const wanted = this.issues.size + 2;
     const what = 'Redmine confirms issues';
-    await until(() => this.issues.size >= wanted, { what, explain: () => this.#lastError });
+    await until(() => this.issues.size >= wanted, { what, explain: () => this.#work.lastError });
   }
 
   /** The subjects of the confirmed issues that the server lacks. */
@@ -66,17 +58,6 @@ export class RedmineReporter {
     writeFileSync(this.#guest.path('/root/urls'), issues.map(([, url]) => `url ${url}\n`).join(''));
     const served = (await this.#curl(['--write-out', '\\n', '--config', 'urls'])).split('\n');
     return issues.map(([subject]) => subject).filter((one) => !served.includes(contentOf(one)));
-  }
-
-  async #keepWorking(): Promise<void> {
-    while (this.#isWorking) {
-      this.#number += 1;
-      await this.#report(`Issue${this.#number}`).catch((error) => {
-        this.#lastError = String(error);
-        keepText('reporter.log', `${new Date().toISOString()} ${error}\n`);
-      });
-      await sleep(PAUSE);
-    }
   }
 
   async #report(subject: string): Promise<void> {

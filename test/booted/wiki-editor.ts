@@ -1,15 +1,12 @@
 // A user of MediaWiki who logs in once, edits and uploads through its API, and remembers what was confirmed.
 import { writeFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
-import { keepText } from '@koi/lib/base/kept-logs.fixture';
 import { quotePath } from '@koi/lib/base/quote-path';
-import type { Duration } from '@koi/lib/base/time';
 import { until } from '@koi/lib/base/until.fixture';
 import type { Guest } from './guest.ts';
+import { SteadyWork } from './steady-work.ts';
 
 const SITE = 'http://wiki.example.org';
 const PASSWORD = 'a-long-test-password';
-const PAUSE: Duration = 300;
 
 /** Makes a wiki on a host that has its packages. Only its job runner runs jobs. */
 export const MAKE_WIKI = `set -e
@@ -34,11 +31,8 @@ export class WikiEditor {
   /** The content of each confirmed file, by its URL. */
   readonly uploads = new Map<string, string>();
   readonly #guest: Guest;
+  readonly #work = new SteadyWork('editor.log', (number) => this.#contribute(`Note${number}`));
   #token = '';
-  #number = 0;
-  #lastError = '';
-  #isWorking = false;
-  #work: Promise<unknown> = Promise.resolve();
 
   constructor(guest: Guest, server: string) {
     this.#guest = guest;
@@ -53,20 +47,18 @@ export class WikiEditor {
   }
 
   start(): void {
-    this.#isWorking = true;
-    this.#work = this.#keepWorking();
+    this.#work.start();
   }
 
   async stop(): Promise<void> {
-    this.#isWorking = false;
-    await this.#work;
+    await this.#work.stop();
   }
 
   /** Waits until the wiki has confirmed an edit and an upload that began after this call. */
   async untilWorks(): Promise<void> {
     const wanted = this.uploads.size + 2;
     const what = 'the wiki confirms edits and uploads';
-    await until(() => this.uploads.size >= wanted, { what, explain: () => this.#lastError });
+    await until(() => this.uploads.size >= wanted, { what, explain: () => this.#work.lastError });
   }
 
   /** The confirmed pages that the wiki lacks. */
@@ -84,17 +76,6 @@ export class WikiEditor {
     writeFileSync(this.#guest.path('/root/urls'), urls.map((url) => `url ${url}\n`).join(''));
     const served = (await this.#curl(['--write-out', '\\n', '--config', 'urls'])).split('\n');
     return urls.filter((url) => !served.includes(this.uploads.get(url) ?? url));
-  }
-
-  async #keepWorking(): Promise<void> {
-    while (this.#isWorking) {
-      this.#number += 1;
-      await this.#contribute(`Note${this.#number}`).catch((error) => {
-        this.#lastError = String(error);
-        keepText('editor.log', `${new Date().toISOString()} ${error}\n`);
-      });
-      await sleep(PAUSE);
-    }
   }
 
   async #contribute(title: string): Promise<void> {

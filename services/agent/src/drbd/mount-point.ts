@@ -1,16 +1,13 @@
 // The directory on which the master mounts the volume.
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { escapeField } from '@koi/lib/base/mount-field';
 import { outputOf, runProgram } from '../io/programs.ts';
 
 /** Whether /dev/drbd`minor` is mounted on a directory. */
 export function isMounted(minor: number, directory: string): boolean {
-  const escaped = directory.replace(
-    /[ \t\n\\]/g,
-    (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`,
-  );
   const lines = readFileSync('/proc/mounts', 'utf8').split('\n');
-  return lines.some((line) => line.startsWith(`/dev/drbd${minor} ${escaped} `));
+  return lines.some((line) => line.startsWith(`/dev/drbd${minor} ${escapeField(directory)} `));
 }
 
 /** Returns why the volume cannot be mounted on a directory, or undefined if it can. */

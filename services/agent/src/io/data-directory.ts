@@ -4,6 +4,7 @@ import { existsSync, lstatSync, realpathSync, statfsSync } from 'node:fs';
 import { chmod, mkdir, rename, rm, rmdir } from 'node:fs/promises';
 import { dirname, join, relative } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import { unescapeField } from '@koi/lib/base/mount-field';
 import type { Task } from './database.ts';
 import { namesIn, syncPath } from './owned-files.ts';
 import { outputOf, runProgram } from './programs.ts';
@@ -76,10 +77,7 @@ export async function requireMounted(data: string): Promise<void> {
 
 /** Returns the paths of the mount points in `table`, the text of /proc/self/mountinfo. */
 export function mountPointsIn(table: string): readonly string[] {
-  const letterOf = (_: string, octal: string) => String.fromCharCode(Number.parseInt(octal, 8));
-  return table
-    .split('\n')
-    .map((line) => (line.split(' ')[4] ?? '').replace(/\\(\d{3})/g, letterOf));
+  return table.split('\n').map((line) => unescapeField(line.split(' ')[4] ?? ''));
 }
 
 /**

@@ -1,6 +1,7 @@
 // Hands a DRBD volume back. The last master mounts its copy as a plain ext4, and the other copy stays as it is.
 import { existsSync, readFileSync, realpathSync, statSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { escapeField, unescapeField } from '@koi/lib/base/mount-field';
 import { replaceFile } from '@koi/lib/base/replace-file';
 import { volumeStateOf } from '@koi/lib/services/drbd-volume';
 import { tidyPath } from '@koi/lib/services/file-directories';
@@ -8,7 +9,7 @@ import { refused } from '@koi/lib/terminal/command-failure';
 import type { DeviceFacts, Place, Volume } from '../hosts/volume-request.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { deviceFacts, numberOf } from '../volumes/device-facts.ts';
-import { mountsOf, unescapeField } from '../volumes/directory-users.ts';
+import { mountsOf } from '../volumes/directory-users.ts';
 import { faultOf, hasEntries } from '../volumes/mount-point.ts';
 import { volumeIn } from '../volumes/standby-steps.ts';
 import { changeMetadata } from '../volumes/volume-creation.ts';
@@ -49,11 +50,7 @@ export function fstabWith(text: string, subject: Place & Pick<Volume, 'volume'>)
       'remove that line, so that koi can add the one for the volume',
     );
   if (entries.length > 0) return text;
-  const target = directory.replaceAll(
-    /[ \t\n\\]/g,
-    (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, '0')}`,
-  );
-  return `${text.replace(/(?<=[^\n])$/, '\n')}${device} ${target} ext4 defaults 0 2\n`;
+  return `${text.replace(/(?<=[^\n])$/, '\n')}${device} ${escapeField(directory)} ext4 defaults 0 2\n`;
 }
 
 /** Throws unless the device has this volume's file system and, if it still has metadata, a complete copy. */

@@ -1,6 +1,7 @@
 // Finds the mounts and the processes that use a path on this host.
 import { readdirSync, readFileSync, readlinkSync } from 'node:fs';
 import { join, relative } from 'node:path';
+import { unescapeField } from '@koi/lib/base/mount-field';
 import { isWithin } from '@koi/lib/services/file-directories';
 import type { User } from '../hosts/volume-request.ts';
 import { unless } from '../own-host/user-files.ts';
@@ -12,13 +13,6 @@ function ofProcess<Result>(read: () => Result): Result | undefined {
 
 function textOf(pid: string, name: string): string {
   return ofProcess(() => readFileSync(`/proc/${pid}/${name}`, 'utf8')) ?? '';
-}
-
-/** Decodes a field of mountinfo or fstab, in which a space is written as \040. */
-export function unescapeField(field: string): string {
-  return field.replaceAll(/\\([0-7]{3})/g, (_, code) =>
-    String.fromCharCode(Number.parseInt(code, 8)),
-  );
 }
 
 /** Returns the mounts that a process sees. `root`: the directory of the file system that appears at `target`. */
