@@ -33,6 +33,18 @@ trial('V7: a busy mount holds up no switchover', async (t, scene) => {
   await master.type('losetup -d /dev/loop0');
 });
 
+trial('V7: a frozen volume is cut off without fuser, and confirms nothing', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const { network } = volume.cluster;
+  const write = `dd if=/dev/zero of=${DIRECTORY}/direct bs=4k count=1 oflag=direct,dsync conv=notrunc`;
+  // The real one hangs like this if a user of the volume is stuck in a page fault.
+  await master.type(`echo 'exec sleep 30' | install /dev/stdin /usr/local/bin/fuser && ${write}`);
+  network.unplug(master.name);
+  t.not((await master.attempt(write)).code, 0);
+  await volume.untilWrites(standby);
+  await master.type('! grep " s[-a-z]*$" /proc/drbd && rm /usr/local/bin/fuser');
+});
+
 trial('V5: a disk that was set back to a snapshot is copied anew', async (t, scene) => {
   const { volume, master, standby } = scene;
   const setBack = snapshot(standby);
