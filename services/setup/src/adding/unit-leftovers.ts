@@ -62,9 +62,14 @@ function directoryAdvice(found: readonly string[], { name, group, others, agent 
     .filter((path) => !found.some((other) => other !== path && isWithin(path, other)))
     .filter((path) => !copied.some((other) => isWithin(path, other) || isWithin(other, path)));
   const command = '  koi-setup add-service files';
+  const mirror = [
+    'If the application uses SQLite, Git or a maildir, a copy can be corrupt. Mirror that directory instead:',
+    `  koi-setup add-service drbd device=DEVICE directory=DIRECTORY${groupOption(group)}`,
+  ];
   const hint = [
     'If the application keeps files that the next master needs, name their directories:',
     `${command} directory=DIRECTORY${groupOption(group)}`,
+    ...mirror,
   ];
   if (left.length === 0) return copied.length === 0 && agent.name === 'systemd-unit' ? hint : [];
   const settings = left.map((path) => `directory=${quotePath(path)}`).join(' ');
@@ -72,6 +77,7 @@ function directoryAdvice(found: readonly string[], { name, group, others, agent 
   return [
     `koi does not copy ${left.join(', ')}, and may have missed others. If the next master needs these files:`,
     `${command} ${settings}${rename}${groupOption(group)}`,
+    ...mirror,
   ];
 }
 

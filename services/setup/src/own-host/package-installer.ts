@@ -57,16 +57,20 @@ function requireOffers(packages: readonly string[], version: string): void {
 
 /**
  * Installs packages on this host with apt-get or dnf, and throws if that fails. `version`: the required version of the
- * first package. Empty: any.
+ * first package. Empty: any. `aptOptions`: further options of `apt-get install`.
  */
-export async function installPackages(packages: readonly string[], version: string): Promise<void> {
+export async function installPackages(
+  packages: readonly string[],
+  version: string,
+  ...aptOptions: readonly string[]
+): Promise<void> {
   const odd = packages.find((name) => !/^[A-Za-z0-9][\w.+-]*[\w+]$/.test(name));
   if (odd !== undefined) throw refused(`${odd} is not the name of a package`);
   const isApt = installerHere() === 'apt-get';
   if (isApt) requireOffers(packages, version);
   const [first, ...more] = packages;
   const command = isApt
-    ? [...APT, 'install', '-y', '--no-remove', ...packages]
+    ? [...APT, 'install', '-y', '--no-remove', ...aptOptions, ...packages]
     : ['dnf', 'install', '-y', version === '' ? `${first}` : `${first}-${version}.*`, ...more];
   await runInstallation(packages, command);
 }

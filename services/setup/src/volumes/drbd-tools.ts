@@ -64,7 +64,8 @@ export function toolFacts() {
 
 export async function installTools(): Promise<void> {
   const packages = missingPackages();
-  if (packages.length > 0) await installPackages(packages, '');
+  // drbd-utils recommends a mail client, which would bring a mail server.
+  if (packages.length > 0) await installPackages(packages, '', '--no-install-recommends');
   const text = textOf(GLOBAL_FILE);
   if (withoutUsageCount(text) !== text)
     await replaceFile(GLOBAL_FILE, withoutUsageCount(text), { mode: 0o644 });

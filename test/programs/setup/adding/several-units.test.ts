@@ -112,5 +112,8 @@ test('what stays behind is named once, with its command', async (t) => {
 });
 
 test('without a known directory, add-service says that it copies no files', async (t) => {
-  t.regex((await add(WIKI, { unit: RUNS })).said, /add-service files directory=DIRECTORY/);
+  t.regex(
+    (await add(WIKI, { unit: RUNS })).said,
+    /add-service files directory=DIRECTORY\n.*SQLite.*\n.*add-service drbd /,
+  );
 });
