@@ -17,6 +17,14 @@ trial(
   },
 );
 
+trial('V11: a standby on which the owner has another number is not ready', async (t, scene) => {
+  const { volume, standby } = scene;
+  await standby.type('usermod -u 808 mail');
+  const said = await volume.untilVerdict(/BLOCKED.*the user mail is 8\b/s);
+  t.log(said);
+  await standby.type(/`(usermod [^`]+)`/.exec(said)?.[1] ?? 'false');
+});
+
 trial('D16: writes go on if the standby dies in maintenance', async (t, scene) => {
   const { volume, master, standby } = scene;
   const { c, network } = volume.cluster;
@@ -74,6 +82,10 @@ trial(
       Number(await master.type(`df -B1 --output=size ${DIRECTORY} | tail -1`));
     const before = await size();
     await Promise.all([master, standby].map((host) => host.enlargeDisk()));
+    // New blocks seldom have the same contents on both hosts.
+    await standby.type(
+      `echo old | dd of=/dev/ubdb bs=1M seek=${(1.5 * DISK_BYTES) / 2 ** 20} conv=fsync`,
+    );
     await standby.shutDown();
     await master.mapDisk();
     await standby.boot();

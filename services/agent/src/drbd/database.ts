@@ -20,6 +20,7 @@ import { type DeviceState, type Generation, isAttached, isPaired } from './core/
 import { invitationIn } from './core/invitation.ts';
 import { type DrbdSnapshot, type DrbdStep, peerOf } from './core/snapshot.ts';
 import { guardMountPoint, isMounted, mount, objectionToMountPoint, thaw } from './mount-point.ts';
+import { OwnerSurvey } from './owner-survey.ts';
 import { Resource } from './resource.ts';
 import { StampFile } from './stamp-file.ts';
 
@@ -43,6 +44,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
   #settings!: DrbdSettings;
   #resource!: Resource;
   #stamp!: StampFile;
+  #survey!: OwnerSurvey;
   /** DRBD's last answer, and the state for which it holds. */
   #generation: { readonly key: string; readonly value: Generation } | undefined;
   /** The size of the volume when the file system was last fitted to it. */
@@ -62,6 +64,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     this.#settings = settings;
     this.#resource = new Resource(settings);
     this.#stamp = new StampFile(settings, (text) => this.#agent.log(text));
+    this.#survey = new OwnerSurvey((text) => this.#agent.log(text));
   }
 
   async observe(timeout: Duration): Promise<DrbdSnapshot> {
@@ -79,7 +82,8 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const { volumeBytes, link } = resource;
     const hasCopy = settings.hosts.includes(this.#invocation.host);
     if (isStarted && hasCopy && !isPaired(device)) this.#askForNews();
-    const invited = invitationIn(this.#invocation.value)?.current ?? '';
+    const { epoch, value } = this.#invocation;
+    const { current: invited = '', owners = [] } = invitationIn(value) ?? {};
     return {
       volume: settings,
       isStarted,
@@ -98,6 +102,8 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       link: isUnverified ? resource.sockets : '',
       connectsAs: deepEqual(link, this.#linkOf(invited)) ? invited : '',
       connectsTo: link.peerName,
+      owners: mounted ? this.#survey.ownersOf(settings.directory, epoch) : undefined,
+      strangers: hasCopy && !mounted ? this.#survey.strangersAmong(owners) : [],
       hasPassword: this.#call.password !== '',
       volumeBytes,
       hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,

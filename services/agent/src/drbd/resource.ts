@@ -131,10 +131,10 @@ export class Resource {
     await outputOf('drbdsetup', ['verify', `${this.#settings.minor}`, '--start=0']);
   }
 
-  /** The new blocks hold nothing yet. Copying them would only leave the standby unfit for that time. */
+  /** DRBD copies the new blocks although they hold nothing yet, or the next comparison would find them different. */
   async grow(): Promise<void> {
     const sectors = this.#deviceSectors;
-    await this.#administer('--', '--assume-clean', 'resize');
+    await this.#administer('resize');
     this.#note('sectors', `${sectors}`);
   }
 
@@ -194,8 +194,8 @@ export class Resource {
     return outputOf('drbdmeta', metadataWords(minor, device, ...command));
   }
 
-  #administer(...words: readonly string[]): Promise<string> {
-    return outputOf('drbdadm', ['-c', `${this.place}/resource.conf`, ...words, this.#name]);
+  #administer(command: string): Promise<string> {
+    return outputOf('drbdadm', ['-c', `${this.place}/resource.conf`, command, this.#name]);
   }
 
   #configure(link: Link): void {

@@ -9,7 +9,15 @@ import { type Invitation, invitationText } from './invitation.ts';
 import type { DrbdMemory, DrbdSnapshot, StampFacts } from './snapshot.ts';
 
 const B = { name: 'b', address: '192.0.2.2', epoch: 5 };
-const INVITATION: Invitation = { epoch: 5, current: 'X', base: NO_BASE, count: 7, block: 9 };
+const INVITATION: Invitation = {
+  epoch: 5,
+  current: 'X',
+  base: NO_BASE,
+  count: 7,
+  block: 9,
+  owners: [],
+};
+const GIT = { table: 'passwd', name: 'git', number: 104 } as const;
 const PAIRED: DeviceState = {
   connection: 'Connected',
   role: 'Primary',
@@ -50,6 +58,8 @@ const SERVING: DrbdSnapshot = {
   connectsAs: 'X',
   connectsTo: 'b',
   hasCrashedAsStandby: false,
+  owners: undefined,
+  strangers: [],
   hasPassword: true,
   volumeBytes: 1_000,
   hasDeviceGrown: false,
@@ -426,6 +436,21 @@ const ROWS: Readonly<Record<string, Row>> = {
     { isPromoted: false, isSealing: true },
     { ...secondary(APART), hasCrashedAsStandby: true },
     { position: '5.50', failed: '' },
+  ],
+  'V11: the master stores the owners of its files': [
+    {},
+    { owners: [GIT] },
+    { keep: `${invitationText(INVITATION)} passwd:git:104` },
+  ],
+  'V11: it keeps them until it has looked itself': [
+    inviting({ owners: [GIT] }),
+    {},
+    { keep: undefined },
+  ],
+  'V11: a standby with other numbers is not ready': [
+    ON_STANDBY,
+    { ...secondary(), strangers: [GIT] },
+    { ending: 'standby', failed: 'same-owners' },
   ],
   'a disk that cannot be read is named': [
     ON_STANDBY,

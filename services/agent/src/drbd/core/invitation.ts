@@ -1,6 +1,7 @@
 // The value that the master stores in the cluster: on which terms the standby may connect (V5).
 import { JUST_CREATED } from '@koi/lib/services/drbd-volume';
 import { type DeviceState, type Generation, isWhole, NO_BASE } from './device-state.ts';
+import { type Owner, ownersIn, ownerText } from './owners.ts';
 
 /** A counter on the volume, which the master raises each second (V4). */
 export interface Stamp {
@@ -16,10 +17,12 @@ export interface Invitation extends Generation {
   readonly count: number;
   /** The block of the volume that holds the stamp. */
   readonly block: number;
+  readonly owners: readonly Owner[];
 }
 
-export function invitationText({ epoch, current, base, count, block }: Invitation): string {
-  return `epoch ${epoch} generation ${current} base ${base} count ${count} block ${block}`;
+export function invitationText({ epoch, current, base, count, block, owners }: Invitation): string {
+  const terms = `epoch ${epoch} generation ${current} base ${base} count ${count} block ${block}`;
+  return [terms, ...owners.map(ownerText)].join(' ');
 }
 
 /** Returns undefined if no master has stored a value yet. A later release may append words. */
@@ -27,7 +30,8 @@ export function invitationIn(value: string): Invitation | undefined {
   const [, epoch, current, base, count, block] =
     /^epoch (\d+) generation (\w+) base (\w+) count (\d+) block (\d+)/.exec(value) ?? [];
   if (current === undefined || base === undefined) return undefined;
-  return { epoch: Number(epoch), current, base, count: Number(count), block: Number(block) };
+  const numbers = { epoch: Number(epoch), count: Number(count), block: Number(block) };
+  return { ...numbers, current, base, owners: ownersIn(value) };
 }
 
 /** What a disconnected standby knows about its own copy. */

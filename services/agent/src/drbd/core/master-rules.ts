@@ -125,7 +125,8 @@ function wantedInvitation(situation: DrbdSituation): Invitation | undefined {
     return undefined;
   const stored = invitationIn(invocation.value);
   const count = stored?.current === generation.current ? stored.count : stamp.last.count;
-  return { ...generation, epoch: invocation.epoch, count, block: stamp.block };
+  const owners = situation.owners ?? stored?.owners ?? [];
+  return { ...generation, epoch: invocation.epoch, count, block: stamp.block, owners };
 }
 
 /** Whether the cluster has an invitation for the present generation of the data. */

@@ -6,6 +6,7 @@ import { adminCommand } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { isAttached, isComparing, isPaired } from './device-state.ts';
+import { ownerFault } from './owners.ts';
 import {
   type DrbdSituation,
   hasCopy,
@@ -90,6 +91,12 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
         ? (memory.attempts.compare?.failure ??
           "its disk was not shut down in order, so koi compares it with the master's. It could take over meanwhile")
         : undefined,
+  },
+  {
+    name: 'same-owners',
+    prevents: 'serving',
+    applies: (situation) => !isServing(situation),
+    failure: (situation) => ownerFault(situation.strangers, peerOf(situation).name),
   },
   {
     name: 'size',

@@ -5,6 +5,7 @@ import type { Member } from '../../core/facts/invocation.ts';
 import type { Rule } from '../../core/rules/rule-table.ts';
 import { type DeviceState, type Generation, isWhole } from './device-state.ts';
 import { type Invitation, invitationIn, type Stamp } from './invitation.ts';
+import type { Owner } from './owners.ts';
 
 export interface Volume {
   readonly volume: string;
@@ -54,6 +55,10 @@ export interface DrbdSnapshot {
   readonly connectsAs: string;
   /** The host for which that connection was configured. */
   readonly connectsTo: string;
+  /** V11: on the master, the owners of the files. Undefined: they are not known yet. */
+  readonly owners: readonly Owner[] | undefined;
+  /** V11: on a standby, those of them that have another number here. */
+  readonly strangers: readonly Owner[];
   readonly hasPassword: boolean;
   readonly volumeBytes: number;
   /** The device under DRBD is larger than DRBD knows. */

@@ -1,0 +1,23 @@
+// Tests which owners of a volume's files are compared between the hosts.
+import test from 'ava';
+import { ownerFault, ownersIn, ownerText } from './owners.ts';
+
+test('V11: root, dynamic users, unknown numbers and odd names are left out', (t) => {
+  const found = `passwd:root:0 group:root:0
+    passwd:git:104 group:git:107
+    passwd:git:104 group:nogroup:65534
+    passwd:999:999 passwd:app:61200 passwd:$(reboot):5 passwd:-x:6`;
+  t.deepEqual(ownersIn(found).map(ownerText), ['group:git:107', 'passwd:git:104']);
+});
+
+test('V11: the owners of a volume with many users fit into the stored value', (t) => {
+  const many = Array.from({ length: 500 }, (_, n) => `passwd:${'u'.repeat(29)}${n}:${4e9 + n}`);
+  t.true(ownersIn(many.join(' ')).map(ownerText).join(' ').length < 850);
+});
+
+test('V11: the remedy names the commands', (t) => {
+  t.regex(
+    ownerFault(ownersIn('passwd:git:104 group:git:107'), 'a') ?? '',
+    /^on a, the group git is 107 and the user git is 104\..*`groupmod -g 107 git` and `usermod -u 104 git`/,
+  );
+});

@@ -1,0 +1,50 @@
+// V11: a disk knows the owners of its files only by number, and each host numbers its system users by itself.
+
+/** A user or a group that owns files on the volume, with its number on the master. */
+export interface Owner {
+  readonly table: 'passwd' | 'group';
+  readonly name: string;
+  readonly number: number;
+}
+
+/** The cluster stores at most 1,024 bytes for a service. */
+const OWNERS_MAX = 16;
+
+/** From here on, the numbers are systemd's dynamic users and nobody. */
+const DYNAMIC = { from: 61_184, to: 65_535 };
+
+export function ownerText({ table, name, number }: Owner): string {
+  return `${table}:${name}:${number}`;
+}
+
+/** Returns the owners among words such as `passwd:git:104`, each once. `find` names an unknown owner by its number. */
+export function ownersIn(text: string): readonly Owner[] {
+  return [...new Set(text.split(/\s+/))]
+    .flatMap((word): Owner[] => {
+      const [, table, name, digits] =
+        /^(passwd|group):([a-z_][\w.-]{0,31}):(\d+)$/i.exec(word) ?? [];
+      const number = Number(digits);
+      if (name === undefined || (table !== 'passwd' && table !== 'group')) return [];
+      const isUsual = number > 0 && (number < DYNAMIC.from || number > DYNAMIC.to);
+      return isUsual ? [{ table, name, number }] : [];
+    })
+    .slice(0, OWNERS_MAX)
+    .toSorted((one, other) => ownerText(one).localeCompare(ownerText(other), 'en'));
+}
+
+/** Returns what to do about the owners that have another number on this host, or none. */
+export function ownerFault(strangers: readonly Owner[], master: string): string | undefined {
+  if (strangers.length === 0) return undefined;
+  const facts = strangers.map(
+    ({ table, name, number }) => `the ${table === 'group' ? table : 'user'} ${name} is ${number}`,
+  );
+  const commands = strangers.map(
+    ({ table, name, number }) =>
+      `\`${table === 'group' ? 'groupmod -g' : 'usermod -u'} ${number} ${name}\``,
+  );
+  return (
+    `on ${master}, ${facts.join(' and ')}. This host has other numbers for them, or none, so the application could ` +
+    `not use its files here. Install the application if it is missing, and run ${commands.join(' and ')}. ` +
+    'If a number is taken, see "Users and groups" in reference/drbd.md'
+  );
+}

@@ -1,0 +1,66 @@
+// V11: finds the owners of the volume's files on the master, and their numbers on a standby. No call waits for either.
+import { messageOf } from '@koi/lib/base/caught-error';
+import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
+import { outputOf, runProgram } from '../io/programs.ts';
+import { now } from '../io/waiting.ts';
+import { type Owner, ownersIn, ownerText } from './core/owners.ts';
+
+const LOOKS_EVERY: Duration = 60_000;
+
+/** An administrator may be repairing the numbers right now. */
+const LOOKS_AGAIN_AFTER: Duration = 5_000;
+
+/** The top of the tree is enough, since an application has only a few users. */
+const LIST_OWNERS = String.raw`find "$1" -xdev -maxdepth 2 -printf 'passwd:%u:%U group:%g:%G\n' | head -n 2000 | sort -u`;
+
+/** The last result of a question that is asked again from time to time, in the background. */
+class Repeated<Result> {
+  result: Result | undefined;
+  #key = '';
+  #askedAt: Instant = LONG_AGO;
+  #isAsking = false;
+
+  /** Asks at once if `key` has changed. `ask` must not reject. */
+  refresh(key: string, pause: Duration, ask: () => Promise<Result | undefined>): void {
+    if (this.#isAsking || (key === this.#key && now() - this.#askedAt < pause)) return;
+    [this.#key, this.#askedAt, this.#isAsking] = [key, now(), true];
+    void ask().then((result) => {
+      [this.result, this.#isAsking] = [result, false];
+    });
+  }
+}
+
+export class OwnerSurvey {
+  readonly #log: (text: string) => void;
+  readonly #owners = new Repeated<readonly Owner[]>();
+  readonly #strangers = new Repeated<readonly Owner[]>();
+
+  constructor(log: (text: string) => void) {
+    this.#log = log;
+  }
+
+  /** Returns the owners of the files on the mounted volume, or undefined while they are unknown. */
+  ownersOf(directory: string, epoch: number): readonly Owner[] | undefined {
+    this.#owners.refresh(`${epoch}`, LOOKS_EVERY, () =>
+      outputOf('sh', ['-c', LIST_OWNERS, 'sh', directory]).then(ownersIn, (error) => {
+        this.#log(`the owners of the files in ${directory} are unknown: ${messageOf(error)}`);
+        return undefined;
+      }),
+    );
+    return this.#owners.result;
+  }
+
+  /** Returns the master's owners that have another number on this host, or none. */
+  strangersAmong(owners: readonly Owner[]): readonly Owner[] {
+    const pause = this.#strangers.result?.length ? LOOKS_AGAIN_AFTER : LOOKS_EVERY;
+    this.#strangers.refresh(owners.map(ownerText).join(), pause, async () => {
+      const strangers: Owner[] = [];
+      for (const owner of owners) {
+        const { out } = await runProgram('getent', ['--', owner.table, owner.name]);
+        if (Number(out.split(':')[2]) !== owner.number) strangers.push(owner);
+      }
+      return strangers;
+    });
+    return this.#strangers.result ?? [];
+  }
+}
