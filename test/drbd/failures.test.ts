@@ -80,7 +80,7 @@ trial('V10: a disk that was set back does not take over', async (t, scene) => {
   await cutPower(master, standby);
   setBack();
   await standby.boot();
-  t.log(await volume.untilVerdict(/has crashed as the standby/));
+  t.regex(await volume.untilVerdict(/has crashed as the standby/), /master: nobody/);
   await master.boot();
 });
 
@@ -110,8 +110,9 @@ trial('V10: the standby waits for it, until a loss is accepted', async (t, scene
   await cutPower(master, standby);
   await standby.boot();
   const accepting = `koi-admin promote ${standby.name} --accept-loss`;
-  t.log(await volume.untilVerdict(new RegExp(`has crashed as the standby.*${accepting}`)));
-  await volume.cluster.c.type(`${accepting} --yes --wait`);
+  const said = await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}:`));
+  t.regex(said, new RegExp(`has crashed as the standby.*${accepting}`));
+  await volume.cluster.c.type('koi-admin promote --accept-loss --yes --wait');
   await volume.untilWrites(standby);
   await master.boot();
 });

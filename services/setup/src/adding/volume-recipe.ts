@@ -253,7 +253,9 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
         ...volumeStep(
           first.host,
           { kind: 'fill', ...subject },
-          `copies ${directory} onto the volume: ${describeFiles(first)}`,
+          first.facts.directory.hasKept
+            ? `finishes moving ${directory} onto the volume`
+            : `copies ${directory} onto the volume: ${describeFiles(first)}`,
         ),
         leaves,
       },

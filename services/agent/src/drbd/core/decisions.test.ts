@@ -420,7 +420,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'V10: a standby that has crashed waits for the last master, and says so': [
     { isPromoted: false, isSealing: true },
     { ...BOOTED, hasCrashedAsStandby: true },
-    { position: '0', ending: 'standby', failed: 'volume' },
+    { position: '0', data: '5.50', ending: 'standby', failed: 'volume' },
   ],
   'V10: it declines a promotion': [
     PROMOTE,

@@ -149,11 +149,14 @@ function progressOf(situation: DrbdSituation): Repair | undefined {
 export function standbyReports(situation: DrbdSituation): Reports {
   const { invocation, device } = situation;
   const position = hasData(situation) ? positionOf(situation) : '0';
+  // An administrator who accepts a loss compares this with the last master's.
+  const data =
+    mayLackLastWrites(situation) && !situation.isStale ? positionOf(situation) : position;
   const progress = progressOf(situation);
   // With two hosts, the last write that the master has confirmed is here whenever the connection ends. So the
   // standby can seal without disconnecting, and only its promotion does that.
   return {
-    ...(position && { data: position }),
+    ...(data && { data }),
     ...(position && invocation.isSealing && { position }),
     ...(position &&
       position !== '0' &&

@@ -128,11 +128,10 @@ function describeMissing(set: InSyncSet, awaited: readonly string[], input: Seal
   const others = awaited.filter((name) => !isSetBack(name) && !doubted.includes(name));
   const last = `the last ${describeLosable(set)}`;
   if (others.length === 0) return `${causes}No member in sync has ${last}`;
-  const missing = others.join(' and ');
-  const isGone = others.every((name) => isEmpty(serviceOf(input.roster.get(name), service)));
-  return isGone
-    ? `${causes}${service}: ${last} may have been only on ${missing}, where the data are gone`
-    : `${causes}${service} waits for ${missing}: ${last} may exist only there`;
+  const hoped = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
+  return hoped.length === 0
+    ? `${causes}${service}: ${last} may have been only on ${others.join(' and ')}, where the data are gone`
+    : `${causes}${service} waits for ${hoped.join(' and ')}: ${last} may exist only there`;
 }
 
 function describeDoubted(service: string, hosts: readonly string[]): string {
