@@ -112,6 +112,7 @@ trial('V10: the standby waits for it, until a loss is accepted', async (t, scene
   const accepting = `koi-admin promote ${standby.name} --accept-loss`;
   const said = await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}:`));
   t.regex(said, new RegExp(`has crashed as the standby.*${accepting}`));
+  await volume.untilVerdict(new RegExp(`${standby.name}  standby`));
   await volume.cluster.c.type('koi-admin promote --accept-loss --yes --wait');
   await volume.untilWrites(standby);
   await master.boot();
