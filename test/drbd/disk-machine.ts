@@ -169,7 +169,20 @@ export class DiskMachine {
       ),
     ];
     const own = ['unshare', '--mount', '--pid', '--fork', '--kill-child'];
-    return [...FAVOURED, ...own, 'sh', '-ec', START, 'sh', layers.join(':'), folder, ...options];
+    // Each system call passes between two processes, which takes several times as long across processors.
+    const pinned = ['taskset', '--cpu-list', `${processorFor(Number(number))}`];
+    return [
+      ...FAVOURED,
+      ...pinned,
+      ...own,
+      'sh',
+      '-ec',
+      START,
+      'sh',
+      layers.join(':'),
+      folder,
+      ...options,
+    ];
   }
 
   #underQemu({ kernel, initrd }: NonNullable<DiskMachineOptions['emulated']>): readonly string[] {
@@ -209,6 +222,16 @@ export class DiskMachine {
     for (const id of network.processesOf(name)) unlessGone(() => process.kill(id, signal));
     this.#login.close();
   }
+}
+
+/** Returns one of the processors that this process may use. Consecutive numbers get different ones. */
+function processorFor(number: number): number {
+  const list = /^Cpus_allowed_list:\s*(\S+)/m.exec(readFileSync('/proc/self/status', 'utf8'))?.[1];
+  const allowed = (list ?? '0').split(',').flatMap((range) => {
+    const [first = 0, last = first] = range.split('-').map(Number);
+    return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+  });
+  return allowed[number % allowed.length] ?? 0;
 }
 
 /** Whether a process is the kernel itself. Its children are the machine's processes, and only run when it lets them. */
