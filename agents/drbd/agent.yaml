@@ -33,7 +33,7 @@ settings:
     required: true
     example: /etc/koi/drbd.password
   port:
-    summary: the port on which the hosts mirror the volume; each such service needs its own
+    summary: the port on which the hosts mirror the volume, from their next connection on; each such service needs its own
     type: number
     default: 7788
   minor:

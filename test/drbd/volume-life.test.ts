@@ -1,6 +1,7 @@
 // Tests the ordinary days of a mirrored volume: its creation, maintenance, a reboot, a larger volume, a new disk,
 // and an accepted loss.
 import { truncateSync } from 'node:fs';
+import { PORT } from './accidents.ts';
 import { DISK_BYTES } from './disk-machine.ts';
 import { DEVICE } from './drbd-cluster.ts';
 import { volumeTrials } from './volume-trials.ts';
@@ -23,6 +24,18 @@ trial('V11: a standby on which the owner has another number is not ready', async
   const said = await volume.untilVerdict(/BLOCKED.*the user mail is 8\b/s);
   t.log(said);
   await standby.type(/`(usermod [^`]+)`/.exec(said)?.[1] ?? 'false');
+});
+
+trial('a new port needs no restart, and counts from the next connection', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const { c, network } = volume.cluster;
+  const change = `sed -i 's/^port:.*/port: 7790/' /etc/koi/services/*drbd/koi-service.yaml && sync`;
+  await Promise.all([master, standby].map((host) => host.type(change)));
+  await c.type('koi-admin reconfigure');
+  network.dropPort(PORT);
+  await volume.untilAlone(master);
+  await volume.check();
+  t.notRegex(await c.type('koi-admin get-cluster'), /restart/);
 });
 
 trial('D16: writes go on if the standby dies in maintenance', async (t, scene) => {
@@ -66,13 +79,18 @@ trial('a reboot of the master hands the volume over', async (_, { volume, master
   await master.boot();
 });
 
-trial('a restart of koi and of its agent touches no volume', async (t, { volume, master }) => {
-  const before = master.log.length;
-  await master.type('kill -KILL $(cut -d" " -f1 /run/koi/tell/drbd/agent/process)');
-  await volume.untilWrites(master);
-  t.is((await volume.check()).master, master);
-  t.notRegex(master.log.slice(before), /role\( |conn\( /);
-});
+trial(
+  'an upgrade of koi and the death of its agent touch no volume',
+  async (t, { volume, master }) => {
+    const before = master.log.length;
+    await master.type('dpkg -i koi.deb');
+    await volume.check();
+    await master.type('kill -KILL $(cut -d" " -f1 /run/koi/tell/drbd/agent/process)');
+    await volume.untilWrites(master);
+    t.is((await volume.check()).master, master);
+    t.notRegex(master.log.slice(before), /role\( |conn\( /);
+  },
+);
 
 trial(
   'the volume grows with its devices, also if one grows while its host is off',

@@ -10,11 +10,19 @@ export interface Link {
   readonly own: string;
   readonly peer: string;
   readonly peerName: string;
+  /** A new port takes effect with the next connection, so that neither host needs a restart before the other. */
+  readonly port: number;
   readonly secret: string;
 }
 
 /** DRBD wants addresses even for a resource that does not connect. */
-export const NO_LINK: Link = { own: '127.0.0.1', peer: '127.0.0.2', peerName: '', secret: 'none' };
+export const NO_LINK: Link = {
+  own: '127.0.0.1',
+  peer: '127.0.0.2',
+  peerName: '',
+  port: 7_788,
+  secret: 'none',
+};
 
 /**
  * V5: each generation of the data has its own secret, so only a standby that has read the invitation can connect. DRBD
@@ -39,8 +47,8 @@ function quoted(text: string): string {
  * use a fast link, and give way to the application.
  */
 export function configurationText(
-  { volume, device, minor, port }: DrbdSettings,
-  { own, peer, secret }: Link,
+  { volume, device, minor }: DrbdSettings,
+  { own, peer, port, secret }: Link,
   { hostname, handler }: { readonly hostname: string; readonly handler: string },
 ): string {
   const call = (event: string) => quoted(`/bin/bash ${quotePath(handler)} ${minor} ${event}`);

@@ -233,6 +233,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       own: invocation.members.find(({ name }) => name === invocation.host)?.address ?? '',
       peer: peerOf({ volume, invocation }).address,
       peerName: peerOf({ volume, invocation }).name,
+      port: volume.port,
       secret: secretOf(this.#call.password, volume, generation),
     };
   }

@@ -58,7 +58,7 @@ export class Resource {
 
   /** The ports of the TCP connections to the peer, which change when it reconnects. */
   get sockets(): string {
-    const { port } = this.#settings;
+    const { port } = this.link;
     return ['tcp', 'tcp6']
       .flatMap((table) => (textOf(`/proc/net/${table}`) ?? '').split('\n').map(parseSocketRow))
       .filter((one) => one.state === ESTABLISHED && [one.port, one.remotePort].includes(port))
@@ -200,9 +200,7 @@ export class Resource {
 
   #configure(link: Link): void {
     const host = { hostname: hostname(), handler: `${KOI_AGENT}/handler` };
-    const addresses = [link.own, link.peer].map((one) =>
-      endpointOf(one, this.#settings.port).join(':'),
-    );
+    const addresses = [link.own, link.peer].map((one) => endpointOf(one, link.port).join(':'));
     this.#note('resource.conf', configurationText(this.#settings, link, host));
     this.#note('addresses', `${addresses.join(' ')}\n`);
     this.#note('link', JSON.stringify(link));

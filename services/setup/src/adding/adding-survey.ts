@@ -91,13 +91,19 @@ function withVolumeHosts({ agent, words }: ServiceArguments, names: readonly str
 /** Gives the draft of a new volume its two hosts. Other drafts are returned as they are. */
 function withHolders(draft: Draft, runners: readonly Member[]): Draft {
   if (draft.agent.name !== 'drbd' || draft.existing !== undefined) return draft;
-  const candidates = runners.filter(
-    (host) => getsService(host, draft) && canBeMaster(host, { settings: {} }),
-  );
+  const receivers = runners.filter((host) => getsService(host, draft));
+  const candidates = receivers.filter((host) => canBeMaster(host, { settings: {} }));
   const hosts = volumeHosts(
     draft.settings,
     candidates.map(({ name }) => name),
   );
+  const others = receivers.filter(({ name }) => !hosts.includes(name));
+  // Such a host could never become ready, so a rolling restart would wait for it in vain.
+  if (others.length > 0)
+    throw refused(
+      `${namesOf(others)} would run ${draft.name} without a copy of the volume`,
+      `add \`differs: [${draft.name}]\` to the section runner in /etc/koi/koi.yaml there, and run \`koi-admin reconfigure\``,
+    );
   return { ...draft, settings: { ...draft.settings, hosts } };
 }
 

@@ -27,18 +27,21 @@ export function volumeServicesIn(cluster: Cluster | undefined): readonly string[
     .map(({ name }) => name);
 }
 
+async function volumesIn(executor: Requester, seen: Survey): Promise<readonly InstalledService[]> {
+  const source = serviceSourceHost(seen);
+  if (source === undefined || volumeServicesIn(seen.cluster).length === 0) return [];
+  const { services } = await askCatalog(executor, source, 'drbd');
+  return services.filter(({ written }) => written['agent'] === 'drbd');
+}
+
 /** Returns the services of the volumes of which the host `name` has a copy, or should have one. */
 export async function volumesOn(
   executor: Requester,
   seen: Survey,
   name: string,
 ): Promise<readonly InstalledService[]> {
-  const source = serviceSourceHost(seen);
-  if (source === undefined || volumeServicesIn(seen.cluster).length === 0) return [];
-  const { services } = await askCatalog(executor, source, 'drbd');
-  return services.filter(
-    ({ written }) => written['agent'] === 'drbd' && listIn(written, 'hosts').includes(name),
-  );
+  const volumes = await volumesIn(executor, seen);
+  return volumes.filter(({ written }) => listIn(written, 'hosts').includes(name));
 }
 
 function masterOf({ cluster, members }: Survey, service: InstalledService) {
@@ -57,7 +60,16 @@ export async function joiningVolumeSteps(
   lacked: readonly string[],
 ): Promise<readonly Step[]> {
   const [checks, changes]: [Step[], Step[]] = [[], []];
-  for (const service of await volumesOn(executor, seen, host.name)) {
+  for (const service of await volumesIn(executor, seen)) {
+    const holders = listIn(service.written, 'hosts');
+    if (!holders.includes(host.name)) {
+      if (lacked.includes(service.name)) continue;
+      throw refused(
+        `${service.name} has its two copies on ${holders.join(' and ')}, so ${host.name} cannot run it`,
+        `to add ${host.name} for other services, use --without ${service.name}`,
+        'to replace one of the two, give the new host its name',
+      );
+    }
     if (lacked.includes(service.name))
       throw refused(
         `${host.name} is one of the two hosts of ${service.name}, so it cannot go without that service`,

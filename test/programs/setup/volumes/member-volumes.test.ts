@@ -70,7 +70,7 @@ test('add-host prepares the device only on a host of the volume', async (t) => {
     'mount-point on d',
     'label on d',
   ]);
-  t.deepEqual(await planned(withVolume(['a', 'b'])), []);
+  await t.throwsAsync(planned(withVolume(['a', 'b'])), { message: /so d cannot run it/ });
   await t.throwsAsync(planned(withVolume(['a', 'd'], BLANK)), {
     message: /never prepares a master's disk/,
   });

@@ -28,6 +28,11 @@ function pair(a: Facts = {}, b: Facts = {}, services: Record<string, string> = A
 
 const THREE: Sketch = { hosts: { ...pair().hosts, c: { services: APP } } };
 
+function sparing(name: string): Sketch {
+  const runner = { differs: ['drbd'] };
+  return { hosts: { ...THREE.hosts, [name]: { ...THREE.hosts[name], runner } } };
+}
+
 function usedBy(unit: string): Facts {
   return { directory: { ...FILLED, users: [{ pid: 7, name: 'worker', unit }] } };
 }
@@ -39,7 +44,12 @@ function changesIn({ hosts }: AddingWorld): readonly string[] {
 const REFUSALS: Readonly<Record<string, readonly [Sketch, string, RegExp]>> = {
   'three hosts without a choice': [THREE, LINE, /only two copies.*hosts=a,b/s],
   'a third copy': [THREE, `${LINE} hosts=a,b,c`, /third copy/],
-  'a master without a copy': [THREE, `${LINE} hosts=b,c`, /master a is not one of/],
+  'a third host without a copy': [
+    THREE,
+    `${LINE} hosts=a,b`,
+    /c would run drbd.*differs: \[drbd\]/s,
+  ],
+  'a master without a copy': [sparing('a'), LINE, /master a/],
   'a typed volume': [pair(), `${LINE} volume=${ID}`, /leave out volume=/],
   'a system directory': [pair(), 'drbd device=/dev/vdb directory=/var/lib', /belongs to each host/],
   'the directory of files': [
@@ -112,10 +122,10 @@ test('nothing changes in a dry run, or without a confirmation', async (t) => {
   t.deepEqual([...changesIn(dry.world), ...changesIn(unasked.world)], []);
 });
 
-test('a third host gets only the service, and a second volume gets free numbers', async (t) => {
-  const { world, said } = await tryAdding(THREE, `${LINE} hosts=a,b`, YES);
+test('a third host can go without the service, and a second volume gets free numbers', async (t) => {
+  const { world, said } = await tryAdding(sparing('c'), LINE, YES);
   t.regex(said, /READY: drbd runs on a, and b can take over/);
-  t.deepEqual([...world.host('c').taken], ['copy-passwords', 'check', 'place', 'reconfigure']);
+  t.deepEqual([...world.host('c').taken], ['reconfigure']);
   const sketch = pair(usedBy('app.service'), { ports: [7789], minors: [1] }, { ...APP, ...VOLUME });
   const second = await tryAdding(sketch, 'drbd device=/dev/vdc directory=/srv/git', YES);
   t.regex(second.said, /40-drbd-git.*port: 7790\n {2}minor: 2.*READY/s);

@@ -157,10 +157,10 @@ const ROWS: Readonly<Record<string, Row>> = {
     { ending: 'stopped', steps: '' },
   ],
   'a primary by hand is reported': [ON_STANDBY, {}, { ending: 'promoted', steps: '' }],
-  'a third host has no data, and no fault': [
+  'a third host has no data, and says what to do': [
     { ...ON_STANDBY, host: 'c', isSealing: true },
     { device: undefined },
-    { ending: 'live', steps: '', position: '0', failed: '' },
+    { ending: 'live', steps: '', position: '0', failed: 'volume' },
   ],
   'V9: a mount point with files is refused': [
     ON_STANDBY,

@@ -114,8 +114,16 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
   },
 ];
 
+const NO_COPY: CheckRule<DrbdSituation> = {
+  name: 'volume',
+  isWarning: true,
+  failure: ({ volume }) =>
+    `only ${volume.hosts.join(' and ')} have a copy, so this host never becomes ready. Remove the service's ` +
+    'directory here, and name the service in runner.differs',
+};
+
 function checksOf(situation: DrbdSituation) {
-  return hasCopy(situation) ? evaluateChecks(CHECKS, situation, situation.now) : [];
+  return evaluateChecks(hasCopy(situation) ? CHECKS : [NO_COPY], situation, situation.now);
 }
 
 /** `keepsUp`: the standby may join the hosts in sync, or stay there. */
