@@ -109,7 +109,7 @@ export const mirroredDiskFigure: Figure = {
   name: 'drbd',
   rounds: 3,
   async measure(rounds, note) {
-    const cluster = await DrbdCluster.open();
+    const cluster = await DrbdCluster.open({ hasDefaultTimes: true });
     return await measure(cluster, rounds, note).finally(() => cluster.close());
   },
 };

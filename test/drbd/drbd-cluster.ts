@@ -40,6 +40,8 @@ recovery: { delay: 2s, promotionHold: 1s }`;
 export interface DrbdOptions {
   /** a runs Debian's ordinary kernel in an emulator. All times are longer. */
   readonly hasDebianKernel?: boolean;
+  /** These suffice only on an idle machine. */
+  readonly hasDefaultTimes?: boolean;
   /** Changes a and b before their first boot, while they are still containers. */
   prepare?(host: Guest): Promise<unknown>;
 }
@@ -131,8 +133,9 @@ export class DrbdCluster {
   }
 
   /** Installs koi on all hosts, starts the witness, and turns a and b into machines. */
-  async #install({ hasDebianKernel, prepare }: DrbdOptions): Promise<void> {
-    const times = hasDebianKernel ? EMULATED_TIMES : TIMES;
+  async #install({ hasDebianKernel, hasDefaultTimes, prepare }: DrbdOptions): Promise<void> {
+    const longer = hasDebianKernel ? EMULATED_TIMES : TIMES;
+    const times = hasDefaultTimes ? '' : longer;
     const pair = ['a', 'b'].map((name) => this.#container(name));
     await Promise.all(
       [...pair, this.c].map(async (host) => {
