@@ -11,7 +11,8 @@ const LOOKS_EVERY: Duration = 60_000;
 const LOOKS_AGAIN_AFTER: Duration = 5_000;
 
 /** The top of the tree is enough, since an application has only a few users. */
-const LIST_OWNERS = String.raw`find "$1" -xdev -maxdepth 2 -printf 'passwd:%u:%U group:%g:%G\n' | head -n 2000 | sort -u`;
+const LIST_OWNERS = String.raw`find "$1" -xdev -maxdepth 2 -printf 'passwd:%u:%U group:%g:%G\n' |
+  head -n 2000 | sort -u`;
 
 /** The last result of a question that is asked again from time to time, in the background. */
 class Repeated<Result> {

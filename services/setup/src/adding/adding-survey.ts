@@ -102,7 +102,8 @@ function withHolders(draft: Draft, runners: readonly Member[]): Draft {
   if (others.length > 0)
     throw refused(
       `${namesOf(others)} would run ${draft.name} without a copy of the volume`,
-      `add \`differs: [${draft.name}]\` to the section runner in /etc/koi/koi.yaml there, and run \`koi-admin reconfigure\``,
+      `add \`differs: [${draft.name}]\` to the section runner in /etc/koi/koi.yaml there, ` +
+        'and run `koi-admin reconfigure`',
     );
   return { ...draft, settings: { ...draft.settings, hosts } };
 }
