@@ -26,7 +26,7 @@ groups:
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: No host could replace the master of {{ $labels.cluster }}. "koi-admin get-cluster" shows why.
+          summary: A failover of {{ $labels.cluster }} is impossible or in doubt. "koi-admin get-cluster" shows why.
       - alert: KoiCheckFails
         expr: koi_check_result{result="failed"} == 1
         for: 1m

@@ -185,7 +185,7 @@ here(
     await untilServes(master);
     t.false(await hasContainer(other));
     await desk.host(other).type('podman rmi localhost/web:1');
-    await untilSucceeds(other, "koi-admin why | grep 'BLOCKED.*podman pull localhost/web:1'");
+    await untilSucceeds(other, "koi-admin why | grep -z 'BLOCKED.*podman pull localhost/web:1'");
     await desk.host(other).type(page.line('image'));
     t.is(await desk.untilReady(), master);
   },

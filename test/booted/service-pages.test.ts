@@ -81,7 +81,7 @@ here('a server with a socket and its worker are added together, and handed back'
   const listens = 'systemctl is-active site1.0.socket';
   t.deepEqual(await untilSucceeds(first, listens), [first]);
   await desk.host(next).type('rm /etc/site.env && echo Nice=1 >>/etc/systemd/system/jobs.service');
-  await untilSucceeds(first, "koi-admin get-cluster | grep 'BLOCKED.*site.env'");
+  await untilSucceeds(first, "koi-admin get-cluster --check | grep 'BLOCKED.*site.env'");
   await untilSucceeds(first, 'koi-admin get-cluster 2>&1 | grep jobs.unit-file');
   await desk.host(next).type('touch /etc/site.env && : >/run/batches');
   t.is(await desk.untilReady(), first);

@@ -14,7 +14,15 @@ export const METRICS = {
   epoch: metric('gauge', 'The number of the last promotion.'),
   maintenance: metric('gauge', 'Whether the cluster is in maintenance.'),
   verdict: metric('gauge', 'Whether the verdict is ready, blocked, down or unknown.', 'state'),
-  failover_possible: metric('gauge', 'Whether another host would take over if the master failed.'),
+  verdict_impact: metric(
+    'gauge',
+    'What a blocked verdict means: not-serving, no-failover or risky-failover.',
+    'impact',
+  ),
+  failover_possible: metric(
+    'gauge',
+    'Whether another host would take over if the master failed, without any doubt.',
+  ),
   takeover_seconds: metric(
     'gauge',
     'About how long a takeover would take if the host of the master died; only while one is possible.',

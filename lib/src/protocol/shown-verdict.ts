@@ -7,7 +7,8 @@ import { withInferredFields } from './earlier-sentences.ts';
 import { RUNNING_CHECK } from './report.ts';
 import { prevents } from './wire-health.ts';
 
-export type ShownVerdict = Pick<Verdict, 'state' | 'reason' | 'outages'>;
+export type ShownVerdict = Pick<Verdict, 'state' | 'reason' | 'outages'> &
+  Partial<Pick<Verdict, 'impact' | 'meaning' | 'reasons' | 'remedy'>>;
 
 const NO_LEADER = 'nobody leads';
 

@@ -112,7 +112,10 @@ test.serial('F4: after a repair nothing is DOWN, and no host has failed', async 
     runners.every(({ services }) => services.every(({ checks }) => checks.length === 0)),
   );
   // Two electors are too few for READY.
-  t.regex((await admin('get-cluster', '--check')).out, /^BLOCKED: 1 of 2 electors/);
+  t.regex(
+    (await admin('get-cluster', '--check')).out,
+    /^BLOCKED: no standby .*; cause: only 1 of 2 electors/,
+  );
   const { out } = await admin('events');
   t.true((out.match(/UTC +service-restarted /g) ?? []).length >= 3, out);
   t.notRegex(out, /UTC +failed /);

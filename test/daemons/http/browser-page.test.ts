@@ -62,10 +62,10 @@ test('it shows the master, and updates during a failover', async (t) => {
   const after = await untilSays(page, /Failover from \w to \w: nobody was master for at least \d/);
   const next = (await cluster.untilSettled()).master;
   t.true(after.includes(`${next} is master`));
-  t.true(
-    after.includes(`BLOCKED: a failover needs the vote of ${master}, which does not answer.\n`),
+  t.regex(
+    await untilSays(page, /BLOCKED: no standby would take over/),
+    new RegExp(`^Cause: only 1 of 3 electors would be left.*\nRemedy: start ${master}\\.`, 'm'),
   );
-  t.regex(after, /^1 of 3 electors would be left/m);
   t.is(await page.title(), `BLOCKED · ${next} is master · ${cluster.name}`);
   cluster.host(master).start();
   await untilSays(page, /another host takes over/);

@@ -63,12 +63,12 @@ async function start(t: ExecutionContext) {
     t.deepEqual(exits, [EXIT_CODES[verdict], EXIT_CODES[verdict]]);
     t.is(await page.locator('#failover .good').count(), Number(verdict === 'READY'));
   }
-  return { reporting, cluster, master, asked, page, watched, allShow };
+  return { reporting, cluster, master, asked, page, watched, allShow, notices: people.notices };
 }
 
 test('all places show the same verdict in each state', async (t) => {
   t.timeout(450_000);
-  const { reporting, cluster, master, asked, page, watched, allShow } = await start(t);
+  const { reporting, cluster, master, asked, page, watched, allShow, notices } = await start(t);
   await allShow('READY');
   reporting.setReports(master, FULL_DISK);
   await allShow('DOWN', 'it is full');
@@ -77,6 +77,10 @@ test('all places show the same verdict in each state', async (t) => {
   for (const host of cluster.others(master))
     reporting.setReports(host, 'koi_tell_check login failed 0 "no password"');
   await allShow('BLOCKED', 'no password');
+  await allShow('BLOCKED', 'koi would attempt a failover');
+  t.is(notices.findLast(({ kind }) => kind === 'unprotected')?.impact, 'risky-failover');
+  const metrics = await (await fetch(`http://${cluster.httpAddress(asked)}/metrics`)).text();
+  t.regex(String(metrics.match(/^koi_verdict_impact\{.*\} 1$/gm)), /^[^ ]+"risky-failover"\} 1$/);
   reporting.setReports(master, FULL_DISK);
   await allShow('DOWN', 'it is full');
 

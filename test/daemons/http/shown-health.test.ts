@@ -43,7 +43,7 @@ withBrowser(
     t.is(await page.locator('progress').getAttribute('value'), '1024');
     t.is(
       await page.innerText('#failover'),
-      `✗ BLOCKED: base on ${master} fails the check disk: ${REMEDY}.`,
+      '! BLOCKED: koi would attempt a failover, but its success is in doubt.',
     );
     t.true((await page.innerText('#reasons')).endsWith(`fails the check disk: ${REMEDY}`));
     t.regex(

@@ -1,5 +1,5 @@
 // Tests what koi-admin says about a service that is restarted in place, after a failure or on request.
-import { VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { RunnerState } from '@koi/gen/koi/cluster/v1/runner_pb';
 import { CheckResult, Prevents, ServiceState } from '@koi/gen/koi/cluster/v1/service_pb';
 import anyTest, { type ExecutionContext } from 'ava';
@@ -129,6 +129,30 @@ test('F7: restart-service fails if the service is back after a failure that it h
 
 test('F7: an empty host does not mean the master', async (t) => {
   t.like(await ask(t, groupWith(SHOP), 'restart-service', 'shop', '--host', ''), { exit: 2 });
+});
+
+test('BLOCKED says what it means, then the cause and its remedy, and each further reason', async (t) => {
+  const verdict = {
+    state: VerdictState.BLOCKED,
+    impact: VerdictImpact.NOT_SERVING,
+    meaning: 'OUTAGE, nobody is serving',
+    reasons: ['nobody is master: db waits for a', 'b is slow'],
+    remedy: 'start a',
+  };
+  const cluster = { master: '', waiting: 'db waits for a', verdict, ungroupedVerdict: verdict };
+  const parts = [
+    'BLOCKED: OUTAGE, nobody is serving',
+    'cause: nobody is master: db waits for a',
+    'remedy: start a',
+    'also: b is slow',
+  ];
+  t.like(await ask(t, cluster, 'get-cluster', '--check'), {
+    exit: 1,
+    out: `${parts.join('; ')}\n`,
+  });
+  const { out } = await ask(t, cluster, 'get-cluster');
+  t.true(out.includes(`${parts.join('\n  ')}\n`), out);
+  t.notRegex(out, /^waiting/m);
 });
 
 test('--check gives the reason of BLOCKED while only a promotion is unfinished', async (t) => {

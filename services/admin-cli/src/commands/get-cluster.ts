@@ -24,7 +24,7 @@ import { askCluster, showAnswer } from '../electors/ask-elector.ts';
 import { clusterPage, failoverObstacles, groupPrefix, groupsOf } from '../render/cluster-page.ts';
 import { electorRow, runnerRow } from '../render/host-rows.ts';
 import { print } from '../render/print.ts';
-import { takeoverClause } from '../render/verdict-lines.ts';
+import { blockedParts, takeoverClause } from '../render/verdict-lines.ts';
 
 /** Shows the cluster, or the named node. With --check it prints one line, and returns an exit code for monitoring. */
 export const run: Run<{ check?: boolean; page?: boolean }> = async (session, [name], options) => {
@@ -82,12 +82,13 @@ async function checkCluster(session: CommandRun): Promise<ExitCode> {
 /** Returns the line and the exit code for --check. */
 function checkLineOf(cluster: Cluster | undefined) {
   if (cluster === undefined) return { text: 'UNKNOWN: nobody leads', exit: EXIT.UNREACHABLE };
-  const { state, reason } = wholeVerdictIn(cluster);
+  const verdict = wholeVerdictIn(cluster);
+  const { state, reason } = verdict;
   const { name, leader, master, epoch, groups } = cluster;
   const reasons = failoverObstacles(cluster);
   const warnings = cluster.warnings.map((text) => `; warning: ${asClause(text)}`).join('');
   if (state === VerdictState.BLOCKED) {
-    const why = reasons.map(asClause).join('; ') || reason;
+    const why = blockedParts(verdict, reasons).join('; ');
     return { text: `BLOCKED: ${why}${warnings}`, exit: EXIT.REFUSED };
   }
   if (state === VerdictState.DOWN) {

@@ -90,7 +90,10 @@ function factsOf(cluster: Cluster): ReadonlyMap<string, string> {
       failoverObstacles({ ...view, groups: [] }),
     );
     facts.set(`${prefix}master`, master === '' ? 'nobody' : `${master} (epoch ${epoch})`);
-    facts.set(`${prefix}verdict`, prefix + verdict.map((one) => renderLine(one, false)).join('; '));
+    facts.set(
+      `${prefix}verdict`,
+      prefix + verdict.map((one) => renderLine(one, false).trim()).join('; '),
+    );
     facts.set(`${prefix}manual mode`, manual ? 'on' : 'off');
     for (const { name, state, stopped, services } of runners) {
       const order = stopped ? ', stopped by an administrator' : '';

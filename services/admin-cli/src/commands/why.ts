@@ -52,7 +52,9 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
       span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
     response.advice !== '' && span(`advice: ${response.advice}`, 'warning'),
     ...warningLines(response.warnings, verdict.outages),
-    waiting !== '' && span(`waiting: ${waiting}`, 'warning'),
+    waiting !== '' &&
+      (past || !verdict.reasons?.[0]?.endsWith(waiting)) &&
+      span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),
     ...section(
       `if one thing fails now${wide ? ' (times until the promotion starts)' : ''}`,

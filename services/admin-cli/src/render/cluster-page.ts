@@ -47,6 +47,9 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
   const cluster = clusterOf(whole, group);
   const verdict = verdictIn(whole, group);
   const { master, epoch, maintenance, manual, target, warnings, waiting } = cluster;
+  // A wait without an end is the verdict's cause. Only this line can say how long another one takes.
+  const isCause = cluster.waitingFor === undefined && verdict.reasons?.[0]?.endsWith(waiting);
+  const showsWait = waiting !== '' && !isCause;
   const name = master === '' ? span('nobody', 'bad') : span(master, 'good');
   return [
     line('master: ', name, epoch > 0n ? ` (epoch ${epoch})` : ''),
@@ -58,7 +61,7 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
     target !== '' && `target: ${target} will become master`,
     ...replicatedLines(cluster),
     ...warningLines(group === '' ? warnings : [], verdict.outages),
-    waiting !== '' && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
+    showsWait && warning(`waiting: ${live ? waiting : waitingOf(cluster)}`),
     ...verdictLines(
       verdict,
       failoverObstacles({ ...cluster, groups: [] }),

@@ -1,6 +1,6 @@
 // Puts the elector's verdict into words.
 import { type Duration, durationMs } from '@bufbuild/protobuf/wkt';
-import { VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
+import { VerdictImpact, VerdictState } from '@koi/gen/koi/cluster/v1/cluster_pb';
 import { describeEstimate } from '@koi/lib/base/time';
 import type { ShownVerdict } from '@koi/lib/protocol/shown-verdict';
 import { asClause } from '@koi/lib/terminal/command-failure';
@@ -10,28 +10,60 @@ const TITLE = 'automatic failover: ';
 
 /**
  * Returns the lines that show one group's verdict (READY, BLOCKED, DOWN or UNKNOWN), with all `obstacles` to a failover
- * or the estimated `takeover` time. Only the verdict is in capitals.
+ * or the estimated `takeover` time.
  */
 export function verdictLines(
-  { state, reason }: ShownVerdict,
+  verdict: ShownVerdict,
   obstacles: readonly string[],
   takeover?: Duration,
 ): readonly Line[] {
-  const why = obstacles.map(asClause).join('; ');
+  const { state, reason } = verdict;
   const time = takeoverClause(takeover);
   switch (state) {
     case VerdictState.READY:
       return [line(TITLE, span('READY', 'good'), time)];
-    case VerdictState.BLOCKED:
-      return [line(TITLE, span('BLOCKED', 'bad'), `: ${why || reason}`)];
-    case VerdictState.DOWN:
+    case VerdictState.BLOCKED: {
+      const [first = '', ...details] = blockedParts(verdict, obstacles);
+      return [[span(TITLE), ...blockedLine(verdict, first)], ...details.map(indented)];
+    }
+    case VerdictState.DOWN: {
+      const [first, ...others] = obstacles.map(asClause);
       return [
         line(span('DOWN', 'bad'), `: ${reason}`),
-        line(TITLE, why === '' ? `possible${time}` : `blocked: ${why}`),
+        line(TITLE, first === undefined ? `possible${time}` : `blocked: ${first}`),
+        ...others.map((text) => indented(`also: ${text}`)),
       ];
+    }
     default:
       return [line(TITLE, span('UNKNOWN', 'bad'), `: ${reason}`)];
   }
+}
+
+/**
+ * Returns what follows BLOCKED: its meaning, the main cause with its remedy, and each further reason. An elector of an
+ * earlier release sends no meaning, so its first obstacle takes that place.
+ */
+export function blockedParts(
+  { meaning, reasons = [], remedy, reason }: ShownVerdict,
+  obstacles: readonly string[],
+): readonly string[] {
+  const [main = reason, ...others] = (meaning ? reasons : obstacles).map(asClause);
+  const first = meaning ? [meaning, `cause: ${main}`] : [main];
+  return [
+    ...first,
+    ...(remedy ? [`remedy: ${remedy}`] : []),
+    ...others.map((text) => `also: ${text}`),
+  ];
+}
+
+/** Red is kept for an outage, and for a verdict that may be one. */
+function blockedLine({ impact }: ShownVerdict, text: string): Line {
+  if (impact === VerdictImpact.NOT_SERVING) return line(span(`BLOCKED: ${text}`, 'bad'));
+  return line(span('BLOCKED', impact ? 'warning' : 'bad'), `: ${text}`);
+}
+
+function indented(text: string): Line {
+  return line(`  ${text}`);
 }
 
 /**
@@ -39,8 +71,10 @@ export function verdictLines(
  * group. Otherwise returns false, which a page skips.
  */
 export function worseGroupLine(whole: ShownVerdict, ungrouped: ShownVerdict): Line | false {
-  const word = whole.state === VerdictState.DOWN ? 'DOWN' : 'BLOCKED';
-  return whole.state !== ungrouped.state && line(span(word, 'bad'), `: ${whole.reason}`);
+  const { state, impact, meaning, reason } = whole;
+  if (state === ungrouped.state && impact === ungrouped.impact) return false;
+  if (state === VerdictState.DOWN) return line(span('DOWN', 'bad'), `: ${reason}`);
+  return blockedLine(whole, meaning ? `${meaning}; cause: ${reason}` : reason);
 }
 
 /** Returns a line for each warning that does not just repeat one of the outages. */

@@ -16,10 +16,10 @@ const SLOW_REPLAY = '.*(executes a long statement| s to replay ).*';
 
 /** While the daemons of these hosts are away, a failover lacks their votes and reports. */
 function absenceOf(host: string): readonly string[] {
-  const vote = `(${ANY} is on the master's host|${host} is not heard|${host}: ${ANY} cannot reach it at [^;]+)`;
+  const vote = `(${ANY} is on the master's host|${host} is not heard|${host}: ${ANY} cannot reach it at [^,]+)`;
   return [
     'nobody leads',
-    `\\d of \\d electors would be left and \\d are needed: ${vote}(; ${vote})*`,
+    `only \\d of \\d electors would be left, but \\d are needed: ${vote}(, and ${vote})*`,
     `${host} cannot take over: (not heard for .*|its stream to the leader is broken|disconnected, not standby)`,
     `${ANY} would wait for ${host}( and ${host})?`,
     // An elector that has just started knows no runner.

@@ -73,7 +73,7 @@ test('a switchover explains only one election', (t) => {
 test('an upgrade explains only the alarms about an absent daemon', (t) => {
   const vote: Incident = {
     kind: 'alarm',
-    text: '1 of 3 electors would be left and 2 are needed: b is not heard',
+    text: 'only 1 of 3 electors would be left, but 2 are needed: b is not heard',
   };
   t.deepEqual(judgeWork({ ...WORK, name: 'upgrade' }, [vote, ...ALL]).harm, ALL);
 });
@@ -88,7 +88,7 @@ test('planned work explains only its own alarms, on its own hosts', (t) => {
   t.is(piecesFor('nobody is master'), 'switchover switch-away');
   t.is(piecesFor('b cannot take over: it has failed: db: start exited with code 1'), '');
   t.is(piecesFor('db on b fails the check serves-same-clients: it lacks a user'), '');
-  t.is(piecesFor('1 of 3 electors would be left and 2 are needed: b: its disk is full'), '');
+  t.is(piecesFor('only 1 of 3 electors would be left, but 2 are needed: b: its disk is full'), '');
 });
 
 test("a batch explains a long statement only on MySQL's standbys", (t) => {

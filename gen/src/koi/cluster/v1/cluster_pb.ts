@@ -16,7 +16,7 @@ import type { Message, UnknownEnum } from "@bufbuild/protobuf";
  * Describes the file koi/cluster/v1/cluster.proto.
  */
 export const file_koi_cluster_v1_cluster: GenFile = /*@__PURE__*/
-  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSLUAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiQKBWJ1aWxkGAsgASgLMhUua29pLmNsdXN0ZXIudjEuQnVpbGQiiwUKB0NsdXN0ZXISDAoEbmFtZRgBIAEoCRIQCghyZXZpc2lvbhgCIAEoBBIMCgR0ZXJtGAMgASgEEg4KBmxlYWRlchgEIAEoCRIOCgZtYXN0ZXIYBSABKAkSDQoFZXBvY2gYBiABKAQSEwoLbWFpbnRlbmFuY2UYByABKAgSDgoGbWFudWFsGAggASgIEg4KBnRhcmdldBgJIAEoCRIpCghlbGVjdG9ycxgKIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3ISJwoHcnVubmVycxgLIAMoCzIWLmtvaS5jbHVzdGVyLnYxLlJ1bm5lchIPCgd3YWl0aW5nGAwgASgJEi4KC3dhaXRpbmdfZm9yGA0gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2Jsb2NrZWQYDiADKAkSEAoId2FybmluZ3MYDyADKAkSJQoGZ3JvdXBzGBAgAygLMhUua29pLmNsdXN0ZXIudjEuR3JvdXASNQoKcmVwbGljYXRlZBgRIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEigKB3Jlc3RhcnQYEiABKAsyFy5rb2kuY2x1c3Rlci52MS5SZXN0YXJ0EisKCHRha2VvdmVyGBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXN1Y2Nlc3NvchgUIAEoCRIQCghnaXZlbl91cBgVIAEoCRIoCgd2ZXJkaWN0GBYgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdBIyChF1bmdyb3VwZWRfdmVyZGljdBgXIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3QiVwoHVmVyZGljdBIrCgVzdGF0ZRgBIAEoDjIcLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3RTdGF0ZRIOCgZyZWFzb24YAiABKAkSDwoHb3V0YWdlcxgDIAMoCSKhAQoHUmVzdGFydBIOCgZudW1iZXIYASABKAQSDQoFZ3JvdXAYAiABKAkSKQoEc3RlcBgDIAEoDjIbLmtvaS5jbHVzdGVyLnYxLlJlc3RhcnRTdGVwEgwKBGxlZnQYBCADKAkSDAoEZG9uZRgFIAMoCRIPCgdmYWlsdXJlGAYgASgJEg4KBnN5bmNlZBgHIAMoCRIPCgdyZXZpZXdzGAggASgIIn4KEVJlcGxpY2F0ZWRTZXJ2aWNlEg8KB3NlcnZpY2UYASABKAkSDwoHaW5fc3luYxgCIAMoCRIpCgVzaW5jZRgDIAEoCzIaLmdvb2dsZS5wcm90b2J1Zi5UaW1lc3RhbXASDAoEdGV4dBgEIAEoCRIOCgZudW1iZXIYBSABKAQiggMKBUdyb3VwEgwKBG5hbWUYASABKAkSDgoGbWFzdGVyGAIgASgJEg0KBWVwb2NoGAMgASgEEg4KBm1hbnVhbBgEIAEoCBIOCgZ0YXJnZXQYBSABKAkSJwoHcnVubmVycxgGIAMoCzIWLmtvaS5jbHVzdGVyLnYxLlJ1bm5lchIPCgd3YWl0aW5nGAcgASgJEi4KC3dhaXRpbmdfZm9yGAggASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2Jsb2NrZWQYCSADKAkSNQoKcmVwbGljYXRlZBgKIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEisKCHRha2VvdmVyGAsgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXN1Y2Nlc3NvchgMIAEoCRIQCghnaXZlbl91cBgNIAEoCRIoCgd2ZXJkaWN0GA4gASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdCqWAQoLRWxlY3RvclJvbGUSHAoYRUxFQ1RPUl9ST0xFX1VOU1BFQ0lGSUVEEAASGQoVRUxFQ1RPUl9ST0xFX0ZPTExPV0VSEAESGgoWRUxFQ1RPUl9ST0xFX0NBTkRJREFURRACEhkKFUVMRUNUT1JfUk9MRV9DTEFJTUFOVBADEhcKE0VMRUNUT1JfUk9MRV9MRUFERVIQBCqUAQoMVmVyZGljdFN0YXRlEh0KGVZFUkRJQ1RfU1RBVEVfVU5TUEVDSUZJRUQQABIXChNWRVJESUNUX1NUQVRFX1JFQURZEAESGQoVVkVSRElDVF9TVEFURV9CTE9DS0VEEAISFgoSVkVSRElDVF9TVEFURV9ET1dOEAMSGQoVVkVSRElDVF9TVEFURV9VTktOT1dOEAQqvwEKC1Jlc3RhcnRTdGVwEhwKGFJFU1RBUlRfU1RFUF9VTlNQRUNJRklFRBAAEhYKElJFU1RBUlRfU1RFUF9CRUdJThABEhsKF1JFU1RBUlRfU1RFUF9TV0lUQ0hPVkVSEAISFQoRUkVTVEFSVF9TVEVQX1NUT1AQAxIWChJSRVNUQVJUX1NURVBfU1RBUlQQBBIXChNSRVNUQVJUX1NURVBfUkVWSUVXEAUSFQoRUkVTVEFSVF9TVEVQX09WRVIQBmIGcHJvdG8z", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
+  fileDesc("Chxrb2kvY2x1c3Rlci92MS9jbHVzdGVyLnByb3RvEg5rb2kuY2x1c3Rlci52MSLUAgoHRWxlY3RvchIMCgRuYW1lGAEgASgJEg8KB2FkZHJlc3MYAiABKAkSEAoIcHJpb3JpdHkYAyABKAUSKQoEcm9sZRgEIAEoDjIbLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3JSb2xlEg0KBWhlYXJkGAUgASgIEg8KB2NoYXJ0ZXIYBiABKAgSDwoHcHJvYmxlbRgHIAEoCRIvCgxsb25nZXN0X2F3YXkYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SLQoKc2luY2VfYXdheRgJIAEoCzIZLmdvb2dsZS5wcm90b2J1Zi5EdXJhdGlvbhI2ChJjZXJ0aWZpY2F0ZV9leHBpcnkYCiABKAsyGi5nb29nbGUucHJvdG9idWYuVGltZXN0YW1wEiQKBWJ1aWxkGAsgASgLMhUua29pLmNsdXN0ZXIudjEuQnVpbGQiiwUKB0NsdXN0ZXISDAoEbmFtZRgBIAEoCRIQCghyZXZpc2lvbhgCIAEoBBIMCgR0ZXJtGAMgASgEEg4KBmxlYWRlchgEIAEoCRIOCgZtYXN0ZXIYBSABKAkSDQoFZXBvY2gYBiABKAQSEwoLbWFpbnRlbmFuY2UYByABKAgSDgoGbWFudWFsGAggASgIEg4KBnRhcmdldBgJIAEoCRIpCghlbGVjdG9ycxgKIAMoCzIXLmtvaS5jbHVzdGVyLnYxLkVsZWN0b3ISJwoHcnVubmVycxgLIAMoCzIWLmtvaS5jbHVzdGVyLnYxLlJ1bm5lchIPCgd3YWl0aW5nGAwgASgJEi4KC3dhaXRpbmdfZm9yGA0gASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEg8KB2Jsb2NrZWQYDiADKAkSEAoId2FybmluZ3MYDyADKAkSJQoGZ3JvdXBzGBAgAygLMhUua29pLmNsdXN0ZXIudjEuR3JvdXASNQoKcmVwbGljYXRlZBgRIAMoCzIhLmtvaS5jbHVzdGVyLnYxLlJlcGxpY2F0ZWRTZXJ2aWNlEigKB3Jlc3RhcnQYEiABKAsyFy5rb2kuY2x1c3Rlci52MS5SZXN0YXJ0EisKCHRha2VvdmVyGBMgASgLMhkuZ29vZ2xlLnByb3RvYnVmLkR1cmF0aW9uEhEKCXN1Y2Nlc3NvchgUIAEoCRIQCghnaXZlbl91cBgVIAEoCRIoCgd2ZXJkaWN0GBYgASgLMhcua29pLmNsdXN0ZXIudjEuVmVyZGljdBIyChF1bmdyb3VwZWRfdmVyZGljdBgXIAEoCzIXLmtvaS5jbHVzdGVyLnYxLlZlcmRpY3QiuAEKB1ZlcmRpY3QSKwoFc3RhdGUYASABKA4yHC5rb2kuY2x1c3Rlci52MS5WZXJkaWN0U3RhdGUSDgoGcmVhc29uGAIgASgJEg8KB291dGFnZXMYAyADKAkSLQoGaW1wYWN0GAQgASgOMh0ua29pLmNsdXN0ZXIudjEuVmVyZGljdEltcGFjdBIPCgdtZWFuaW5nGAUgASgJEg8KB3JlYXNvbnMYBiADKAkSDgoGcmVtZWR5GAcgASgJIqEBCgdSZXN0YXJ0Eg4KBm51bWJlchgBIAEoBBINCgVncm91cBgCIAEoCRIpCgRzdGVwGAMgASgOMhsua29pLmNsdXN0ZXIudjEuUmVzdGFydFN0ZXASDAoEbGVmdBgEIAMoCRIMCgRkb25lGAUgAygJEg8KB2ZhaWx1cmUYBiABKAkSDgoGc3luY2VkGAcgAygJEg8KB3Jldmlld3MYCCABKAgifgoRUmVwbGljYXRlZFNlcnZpY2USDwoHc2VydmljZRgBIAEoCRIPCgdpbl9zeW5jGAIgAygJEikKBXNpbmNlGAMgASgLMhouZ29vZ2xlLnByb3RvYnVmLlRpbWVzdGFtcBIMCgR0ZXh0GAQgASgJEg4KBm51bWJlchgFIAEoBCKCAwoFR3JvdXASDAoEbmFtZRgBIAEoCRIOCgZtYXN0ZXIYAiABKAkSDQoFZXBvY2gYAyABKAQSDgoGbWFudWFsGAQgASgIEg4KBnRhcmdldBgFIAEoCRInCgdydW5uZXJzGAYgAygLMhYua29pLmNsdXN0ZXIudjEuUnVubmVyEg8KB3dhaXRpbmcYByABKAkSLgoLd2FpdGluZ19mb3IYCCABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SDwoHYmxvY2tlZBgJIAMoCRI1CgpyZXBsaWNhdGVkGAogAygLMiEua29pLmNsdXN0ZXIudjEuUmVwbGljYXRlZFNlcnZpY2USKwoIdGFrZW92ZXIYCyABKAsyGS5nb29nbGUucHJvdG9idWYuRHVyYXRpb24SEQoJc3VjY2Vzc29yGAwgASgJEhAKCGdpdmVuX3VwGA0gASgJEigKB3ZlcmRpY3QYDiABKAsyFy5rb2kuY2x1c3Rlci52MS5WZXJkaWN0KpYBCgtFbGVjdG9yUm9sZRIcChhFTEVDVE9SX1JPTEVfVU5TUEVDSUZJRUQQABIZChVFTEVDVE9SX1JPTEVfRk9MTE9XRVIQARIaChZFTEVDVE9SX1JPTEVfQ0FORElEQVRFEAISGQoVRUxFQ1RPUl9ST0xFX0NMQUlNQU5UEAMSFwoTRUxFQ1RPUl9ST0xFX0xFQURFUhAEKpQBCgxWZXJkaWN0U3RhdGUSHQoZVkVSRElDVF9TVEFURV9VTlNQRUNJRklFRBAAEhcKE1ZFUkRJQ1RfU1RBVEVfUkVBRFkQARIZChVWRVJESUNUX1NUQVRFX0JMT0NLRUQQAhIWChJWRVJESUNUX1NUQVRFX0RPV04QAxIZChVWRVJESUNUX1NUQVRFX1VOS05PV04QBCqSAQoNVmVyZGljdEltcGFjdBIeChpWRVJESUNUX0lNUEFDVF9VTlNQRUNJRklFRBAAEiEKHVZFUkRJQ1RfSU1QQUNUX1JJU0tZX0ZBSUxPVkVSEAESHgoaVkVSRElDVF9JTVBBQ1RfTk9fRkFJTE9WRVIQAhIeChpWRVJESUNUX0lNUEFDVF9OT1RfU0VSVklORxADKr8BCgtSZXN0YXJ0U3RlcBIcChhSRVNUQVJUX1NURVBfVU5TUEVDSUZJRUQQABIWChJSRVNUQVJUX1NURVBfQkVHSU4QARIbChdSRVNUQVJUX1NURVBfU1dJVENIT1ZFUhACEhUKEVJFU1RBUlRfU1RFUF9TVE9QEAMSFgoSUkVTVEFSVF9TVEVQX1NUQVJUEAQSFwoTUkVTVEFSVF9TVEVQX1JFVklFVxAFEhUKEVJFU1RBUlRfU1RFUF9PVkVSEAZiBnByb3RvMw", [file_google_protobuf_duration, file_google_protobuf_timestamp, file_koi_cluster_v1_runner]);
 
 /**
  * An elector as the answering elector sees it.
@@ -317,6 +317,34 @@ export type Verdict = Message<"koi.cluster.v1.Verdict"> & {
    * @generated from field: repeated string outages = 3;
    */
   outages: string[];
+
+  /**
+   * What the state VERDICT_STATE_BLOCKED means for the users.
+   *
+   * @generated from field: koi.cluster.v1.VerdictImpact impact = 4;
+   */
+  impact: VerdictImpact;
+
+  /**
+   * The same in plain words. Empty if `impact` is not specified.
+   *
+   * @generated from field: string meaning = 5;
+   */
+  meaning: string;
+
+  /**
+   * All reasons for VERDICT_STATE_BLOCKED with their details, each once, and the main one first.
+   *
+   * @generated from field: repeated string reasons = 6;
+   */
+  reasons: string[];
+
+  /**
+   * What to do about the main reason. Empty if that reason says so itself, or if there is nothing to do but wait.
+   *
+   * @generated from field: string remedy = 7;
+   */
+  remedy: string;
 };
 
 /**
@@ -633,8 +661,7 @@ export const VerdictState = {
   READY: 1,
 
   /**
-   * Nobody is master, the master is still promoting, or a failover is impossible, doubtful or too slow.
-   * `blocked` has all reasons against a failover.
+   * Nobody is serving, no standby would take over, or a failover is in doubt. Verdict.impact says which.
    *
    * @generated from enum value: VERDICT_STATE_BLOCKED = 2;
    */
@@ -667,6 +694,54 @@ export type VerdictState = (typeof VerdictState)[keyof typeof VerdictState] | Un
  */
 export const VerdictStateSchema: GenEnum<VerdictState> = /*@__PURE__*/
   enumDesc(file_koi_cluster_v1_cluster, 1);
+
+/**
+ * What VERDICT_STATE_BLOCKED means for the users, from best to worst.
+ *
+ * @generated from enum koi.cluster.v1.VerdictImpact
+ */
+export const VerdictImpact = {
+  /**
+   * The state is another one, or the elector has an earlier version of koi.
+   *
+   * @generated from enum value: VERDICT_IMPACT_UNSPECIFIED = 0;
+   */
+  UNSPECIFIED: 0,
+
+  /**
+   * koi would attempt a failover, although a check has failed or the takeover would be slow.
+   *
+   * @generated from enum value: VERDICT_IMPACT_RISKY_FAILOVER = 1;
+   */
+  RISKY_FAILOVER: 1,
+
+  /**
+   * No standby would take over if the master's host died.
+   *
+   * @generated from enum value: VERDICT_IMPACT_NO_FAILOVER = 2;
+   */
+  NO_FAILOVER: 2,
+
+  /**
+   * An outage: nobody is master, or the master does not run its services yet.
+   *
+   * @generated from enum value: VERDICT_IMPACT_NOT_SERVING = 3;
+   */
+  NOT_SERVING: 3,
+} as const;
+
+/**
+ * What VERDICT_STATE_BLOCKED means for the users, from best to worst.
+ *
+ * @generated from enum koi.cluster.v1.VerdictImpact
+ */
+export type VerdictImpact = (typeof VerdictImpact)[keyof typeof VerdictImpact] | UnknownEnum;
+
+/**
+ * Describes the enum koi.cluster.v1.VerdictImpact.
+ */
+export const VerdictImpactSchema: GenEnum<VerdictImpact> = /*@__PURE__*/
+  enumDesc(file_koi_cluster_v1_cluster, 2);
 
 /**
  * What a rolling restart does at the moment.
@@ -735,5 +810,5 @@ export type RestartStep = (typeof RestartStep)[keyof typeof RestartStep] | Unkno
  * Describes the enum koi.cluster.v1.RestartStep.
  */
 export const RestartStepSchema: GenEnum<RestartStep> = /*@__PURE__*/
-  enumDesc(file_koi_cluster_v1_cluster, 2);
+  enumDesc(file_koi_cluster_v1_cluster, 3);
 

@@ -1,5 +1,6 @@
 // The views: what an elector shows about the cluster. They are made from the core's state on demand, and never
 // stored.
+
 import type { StandstillReport } from '@koi/lib/base/standstill';
 import type { Duration, Instant, WallTime } from '@koi/lib/base/time';
 import type {
@@ -11,6 +12,7 @@ import type {
   ScriptTimes,
 } from '@koi/lib/protocol/report';
 import type { ServiceView } from '@koi/lib/protocol/service-view';
+import type { Impact } from '@koi/lib/protocol/verdict-impact';
 import type { Charter, Decision, Rejection, Restart, Version } from './charter.ts';
 import type { ListedElector } from './options.ts';
 import type { EventRule, WaitRule } from './rule-names.ts';
@@ -94,6 +96,8 @@ export interface MainReason {
   readonly text: string;
   /** Whether an administrator's order is the cause. */
   readonly planned: boolean;
+  /** What to do, unless the reason's details say so. */
+  readonly remedy?: string | undefined;
 }
 
 /** From best to worst: see `VerdictState` in cluster.proto. */
@@ -105,6 +109,11 @@ export interface Verdict {
   readonly reason: string;
   /** What is down, one sentence each. */
   readonly outages: readonly string[];
+  /** These are only for `blocked`: see `Verdict` in cluster.proto. */
+  readonly impact?: Impact;
+  readonly meaning?: string;
+  readonly reasons?: readonly string[];
+  readonly remedy?: string | undefined;
 }
 
 export interface ClusterView extends CharterView {
@@ -126,6 +135,8 @@ export interface ClusterView extends CharterView {
   readonly blocked: readonly string[];
   /** The most important of these reasons. Absent if there is none. */
   readonly mainReason?: MainReason;
+  /** What the worst of them means for the users. Absent if there is none. */
+  readonly impact?: Impact;
   /** The runner that would take over, and about how long that would take. Absent if anything blocks it. */
   readonly successor?: string | undefined;
   readonly takeover?: Duration | undefined;

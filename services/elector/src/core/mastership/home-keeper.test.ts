@@ -64,7 +64,7 @@ test('M16: the verdict names the hosts of an unfinished move, and the remedy', (
   t.like(wholeVerdictOf(view), {
     state: 'blocked',
     reason:
-      'site is in no group on s and in group web on r: put it into the same group on all hosts',
+      'group web: site is in no group on s and in group web on r: put it into the same group on all hosts',
   });
 });
 

@@ -6,10 +6,10 @@ import type { LinkFault } from '@koi/lib/protocol/link-fault';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { likelySuccessor } from '../choice/rules.ts';
 import type { Charter } from '../facts/charter.ts';
-import type { ClusterView, ElectorView, MainReason } from '../facts/view.ts';
+import type { ClusterView, ElectorView } from '../facts/view.ts';
 import { FEWER_HEARTBEATS, majority } from '../leadership/peers.ts';
 import { heardRunners } from './heard-runners.ts';
-import { unplanned } from './main-reason.ts';
+import { type Finding, unplanned } from './main-reason.ts';
 import type { ViewSource } from './view-source.ts';
 
 /** After an elector's return, the others get this long to connect to it and to say so. */
@@ -26,7 +26,7 @@ interface BadLink extends LinkFault {
 export function linkFindings(
   source: ViewSource & { readonly charter: Charter },
   electors: readonly ElectorView[],
-): readonly { readonly text: string; readonly short: MainReason }[] {
+): readonly Finding[] {
   const links = badLinks(source);
   if (links.length === 0) return [];
   const left = electors
@@ -37,6 +37,8 @@ export function linkFindings(
     return {
       text: `a failover needs a link that does not work: ${describe(link)}`,
       short: unplanned(`a failover needs ${subject}, which ${predicate}`),
+      // Over a link that passes small messages, the election begins, and may end late or never.
+      impact: link.kind === 'cut' ? 'no-failover' : 'risky-failover',
     };
   });
 }

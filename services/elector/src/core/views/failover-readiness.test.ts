@@ -62,9 +62,9 @@ const BLOCKED: readonly {
   {
     title: 'maintenance',
     charter: { maintenance: true, maintenanceChange: 1 },
-    says: /^maintenance is on: nobody is elected$/,
+    says: /^maintenance is on$/,
   },
-  { title: 'manual mode', charter: { manual: true }, says: /^an administrator demoted/ },
+  { title: 'manual mode', charter: { manual: true }, says: /^an administrator has demoted/ },
   {
     title: 'no master',
     charter: { master: undefined, masterSession: undefined, runners: ['s'] },
@@ -74,7 +74,7 @@ const BLOCKED: readonly {
   {
     title: 'each other runner has its reason',
     charter: { runners: ['r', 's', 'u'], stopped: ['s'] },
-    says: /^s cannot take over: stopped by an administrator; u cannot take over: it has not reported yet$/,
+    says: /^u cannot take over: it has not reported yet; s cannot take over: stopped by an administrator$/,
   },
   {
     title: 'a new database is promoted, and its standby has no data yet',
@@ -128,7 +128,7 @@ const BLOCKED: readonly {
 for (const { title, charter, runners, says } of BLOCKED) {
   test(`BLOCKED: ${title}`, (t) => {
     const found = blocked(ready(charter, runners));
-    t.is(found.length, says.source.split('; u ').length, found.join('\n'));
+    t.is(found.length, says.source.split(/; [su] cannot/).length, found.join('\n'));
     t.regex(found.join('; '), says);
   });
 }
@@ -144,7 +144,7 @@ test("BLOCKED: with the elector on the master's host too few would be left", (t)
     driver.report('s', reportOf(now), now);
   }
   t.deepEqual(blocked(driver, AT + 1_000), [
-    "1 of 3 electors would be left and 2 are needed: b is on the master's host; c is not heard",
+    "only 1 of 3 electors would be left, but 2 are needed: b is on the master's host, and c is not heard",
   ]);
 });
 
@@ -169,7 +169,7 @@ test('BLOCKED: one of two electors alone has no majority', (t) => {
   driver.report('b', reportOf(1, HOLDING), LED_AT + 50);
   driver.report('s', reportOf(1), LED_AT + 50);
   t.deepEqual(blocked(driver, LED_AT + 60), [
-    "1 of 2 electors would be left and 2 are needed: b is on the master's host",
+    "only 1 of 2 electors would be left, but 2 are needed: b is on the master's host",
   ]);
 });
 

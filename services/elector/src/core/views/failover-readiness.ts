@@ -3,6 +3,7 @@
 
 import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
+import { type Impact, worstFirst } from '@koi/lib/protocol/verdict-impact';
 import { rejectionOf } from '../choice/eligibility.ts';
 import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
 import { describeRemoved, hasRemoved } from '../choice/forgotten-service.ts';
@@ -21,6 +22,7 @@ import { mayHold } from '../mastership/assignments.ts';
 import { linkFindings } from './failover-links.ts';
 import { leftoverReasons } from './leftovers.ts';
 import {
+  type Finding,
   failedCheckOn,
   mainReasonAmong,
   planned,
@@ -32,12 +34,12 @@ import type { ViewSource } from './view-source.ts';
 
 type ReadinessInput = ViewSource & RuleInput;
 
-type Readiness = Pick<ClusterView, 'blocked' | 'mainReason' | 'successor' | 'takeover'>;
+type Readiness = Pick<ClusterView, 'blocked' | 'mainReason' | 'impact' | 'successor' | 'takeover'>;
 
-/** A reason against READY with all its details, and in short. */
-interface Finding {
-  readonly text: string;
-  readonly short: MainReason;
+const NO_STANDBY = unplanned('there is no standby', 'add one with "koi-setup add-host"');
+
+function finding(impact: Impact, text: string, short = unplanned(text)): Finding {
+  return { text, short, impact };
 }
 
 /**
@@ -47,8 +49,13 @@ interface Finding {
 export function readinessOf(source: ViewSource, electors: readonly ElectorView[]): Readiness {
   const { charter } = source;
   const findings = blockedBy(source, electors);
-  const blocked = findings.map(({ text }) => text);
-  if (findings[0] !== undefined) return { blocked, mainReason: findings[0].short };
+  const sorted = worstFirst(findings);
+  const blocked = [...new Set(sorted.map(({ text }) => text))];
+  if (sorted[0] !== undefined) {
+    // Planned work that has the worst impact must not silence the notification of a fault.
+    const planned = sorted[0].short.planned && findings[0]?.short.planned === true;
+    return { blocked, mainReason: { ...sorted[0].short, planned }, impact: sorted[0].impact };
+  }
   if (charter === undefined) return { blocked };
   const input = { ...source, charter };
   const successor = likelySuccessor(input);
@@ -60,19 +67,22 @@ export function readinessOf(source: ViewSource, electors: readonly ElectorView[]
 function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readonly Finding[] {
   const { charter, leader } = source;
   if (leader === undefined || charter === undefined)
-    return [{ text: 'nobody leads', short: unplanned('the electors have no leader') }];
-  if (charter.maintenance)
-    return [{ text: 'maintenance is on: nobody is elected', short: planned('maintenance is on') }];
+    return [finding('no-failover', 'nobody leads', unplanned('the electors have no leader'))];
+  if (charter.maintenance) {
+    const remedy = 'run "koi-admin maintenance off" when your work is done';
+    const impact = charter.master === undefined ? 'not-serving' : 'no-failover';
+    return [finding(impact, 'maintenance is on', planned('maintenance is on', remedy))];
+  }
   const input = { ...source, charter };
   const successors = successorFindings(input);
   return [
-    ...leftoverReasons(input).map((text) => ({ text, short: unplanned(text) })),
+    ...leftoverReasons(input).map((text) => finding('risky-failover', text)),
     ...masterFindings(charter, source),
     ...primaryFindings(input),
     ...successors,
     ...checkFindings(input, successors.length > 0),
     ...(successors.length > 0 ? [] : doubtFindings(input)),
-    ...dataBlockingFailover(input).map((text) => ({ text, short: lackOfSync(input) })),
+    ...dataBlockingFailover(input).map((text) => finding('no-failover', text, lackOfSync(input))),
     ...electorFindings(source, electors),
     ...linkFindings(input, electors),
   ];
@@ -83,23 +93,28 @@ function masterFindings(charter: Charter, source: ViewSource): readonly Finding[
   const { master } = charter;
   if (charter.manual) {
     const elect = commandFor(charter, 'elect');
-    const text = `an administrator demoted the master: nobody is elected until ${elect}`;
-    return [{ text, short: planned('an administrator has demoted the master') }];
+    const text = 'an administrator has demoted the master';
+    return [
+      finding('not-serving', text, planned(text, `run ${elect} to let koi choose a master again`)),
+    ];
   }
   const found: Finding[] = [];
   const waiting = mastership?.waiting;
   if (master === undefined) {
     const why = waiting === undefined ? '' : `: ${waiting.text}`;
-    found.push({ text: `nobody is master${why}`, short: unplanned('nobody is master') });
+    found.push(finding('not-serving', `nobody is master${why}`, unplanned('nobody is master')));
   } else if (charter.maintenanceAcknowledged < charter.maintenanceChange) {
-    const text = `${master} has not confirmed the end of maintenance: it is not counted out`;
-    found.push({ text, short: unplanned(`${master} has not confirmed the end of maintenance`) });
+    const short = `${master} has not confirmed the end of maintenance`;
+    const text = `${short}, so koi cannot rely on it to step down`;
+    const confirm = commandFor(charter, `confirm-down ${master}`);
+    const remedy = `start koi-runner on ${master}. If that host is switched off, run ${confirm}`;
+    found.push(finding('no-failover', text, unplanned(short, remedy)));
   }
   found.push(...absenceFindings(charter, source));
   const obstacle = mastership?.selection.successionObstacle(now);
   if (obstacle !== undefined && obstacle.rule !== waiting?.rule) {
     const [clause = ''] = obstacle.text.split(/[:;] /);
-    found.push({ text: obstacle.text, short: unplanned(clause) });
+    found.push(finding('no-failover', obstacle.text, unplanned(clause)));
   }
   return found;
 }
@@ -114,9 +129,9 @@ function absenceFindings(charter: Charter, { roster }: ViewSource): readonly Fin
   if (master === undefined) return [];
   const entry = roster.get(master);
   if (entry !== undefined && (entry.report === undefined || mayHold(entry, charter))) return [];
-  const cause = entry === undefined ? 'has not reported yet' : 'has restarted without its lease';
-  const text = `the master ${master} ${cause}`;
-  return [{ text, short: unplanned(text) }];
+  return entry === undefined
+    ? [finding('risky-failover', `the master ${master} has not reported yet`)]
+    : [finding('not-serving', `the master ${master} has restarted without its lease`)];
 }
 
 /** D12, F9: returns a finding for each service with an in-sync set that the master lacks, or does without. */
@@ -125,42 +140,38 @@ function primaryFindings(input: RuleInput): readonly Finding[] {
   const entry = input.roster.get(master);
   if (entry?.report === undefined) return [];
   const { name: host, report } = entry;
-  const reasons = inSync.flatMap(({ service }) => {
-    if (hasRemoved(entry, service)) return describeRemoved(service, [host]);
+  return inSync.flatMap(({ service }) => {
+    if (hasRemoved(entry, service)) return finding('not-serving', describeRemoved(service, [host]));
     const { onProbation, contained, state } =
       report.services.find(({ name }) => name === service) ?? {};
-    if (contained) return describeHeldDecline(input) ?? [];
-    return onProbation && state !== 'promoted' ? `${host} has not promoted ${service} yet` : [];
+    const decline = contained ? describeHeldDecline(input) : undefined;
+    if (decline !== undefined) return finding('not-serving', decline);
+    const isNew = !contained && onProbation && state !== 'promoted';
+    return isNew ? finding('risky-failover', `${host} has not promoted ${service} yet`) : [];
   });
-  return reasons.map((text) => ({ text, short: unplanned(text) }));
 }
 
 /** The reasons of all other runners, if each of them cannot be master, or would not serve its clients soon. */
 function successorFindings(input: ReadinessInput): readonly Finding[] {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
-  if (others.length === 0)
-    return [{ text: 'there is no other runner', short: unplanned('there is no standby') }];
+  if (others.length === 0) return [finding('no-failover', 'there is no other runner', NO_STANDBY)];
   const reasons = others.flatMap((name) => {
     const rejection = rejectionOf(name, input);
     if (rejection === undefined)
       return (
         checkFailureOf(name, input) ?? lackFinding(name, input) ?? doubtAbout(name, input) ?? []
       );
-    return {
-      text: `${name} cannot take over: ${clauseOf(rejection, input)}`,
-      short: unelectable(name, input),
-    };
+    const text = `${name} cannot take over: ${clauseOf(rejection, input)}`;
+    return finding('no-failover', text, unelectable(name, input) ?? NO_STANDBY);
   });
   if (reasons.length < others.length) return [];
-  const short =
-    mainReasonAmong(reasons.flatMap((reason) => reason.short ?? [])) ??
-    unplanned('there is no standby');
-  // A host that is not meant to take over comes last.
-  const isBystander = (reason: (typeof reasons)[number]) => Number(reason.short === undefined);
-  return reasons
-    .toSorted((a, b) => isBystander(a) - isBystander(b))
-    .map(({ text }) => ({ text, short }));
+  // koi would promote a host that is only in doubt, so that one comes first, and decides the impact. Then come faults,
+  // planned work, and the hosts that are not meant to take over.
+  const rank = ({ impact, short }: Finding) =>
+    impact === 'risky-failover' ? 0 : 1 + Number(short.planned) + 2 * Number(short === NO_STANDBY);
+  const sorted = reasons.toSorted((one, other) => rank(one) - rank(other));
+  return sorted.map((one) => ({ ...one, impact: sorted[0]?.impact ?? one.impact }));
 }
 
 /**
@@ -194,14 +205,20 @@ function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly 
 function doubtAbout(name: string, input: ReadinessInput): Finding | undefined {
   const slowness = slownessOf(name, input);
   if (slowness !== undefined)
-    return {
-      text: `on ${name}, ${slowness}`,
-      short: unplanned(`a takeover by ${name} would take too long`),
-    };
+    return finding(
+      'risky-failover',
+      `on ${name}, ${slowness}`,
+      unplanned(`a takeover by ${name} would take too long`),
+    );
   if (rejectionOf(name, input) !== undefined) return undefined;
   const text = listenerFailureOf(name, input);
   if (text === undefined) return undefined;
-  return { text, short: unplanned(`load balancers get no answer from ${name}`) };
+  const remedy = `repair http.listen in koi.yaml on ${name}`;
+  return finding(
+    'risky-failover',
+    text,
+    unplanned(`load balancers get no answer from ${name}`, remedy),
+  );
 }
 
 /**
@@ -231,10 +248,8 @@ function lackOfSync(input: RuleInput): MainReason {
 function lackFinding(name: string, input: RuleInput): Finding | undefined {
   const text = lackOf(name, input);
   if (text === undefined) return undefined;
-  return {
-    text: `${name} could take over only in part: ${text}`,
-    short: unplanned(`${name} cannot run all services of the master`),
-  };
+  const short = unplanned(`${name} cannot run all services of the master`);
+  return finding('risky-failover', `${name} could take over only in part: ${text}`, short);
 }
 
 /** Returns a clause about the master's services that a host could not run, or undefined if none is known. */
@@ -260,12 +275,8 @@ function checkFailureOf(
   const entry = roster.get(name);
   if (!roster.fresh(entry, now)) return undefined;
   const checks = failedChecks(entry.report).filter((one) => one.name !== DOWN_CHECK && counts(one));
-  return (
-    checks[0] && {
-      text: describeFailedChecks(name, checks) ?? '',
-      short: failedCheckOn(name, checks[0]),
-    }
-  );
+  const text = describeFailedChecks(name, checks) ?? '';
+  return checks[0] && finding('risky-failover', text, failedCheckOn(name, checks[0]));
 }
 
 /**
@@ -287,17 +298,24 @@ function electorFindings(
     if (!heard) return [`${name} is not heard`];
     return problem === '' ? [] : [`${name}: ${problem}`];
   });
-  const count = `${left.length} of ${options.electors.length} electors would be left`;
+  const count = `only ${left.length} of ${options.electors.length} electors would be left`;
   // By name, because a simulation changes the electors' ranks.
-  const text = `${count} and ${needed} are needed: ${reasons.sort().join('; ')}`;
+  const text = `${count}, but ${needed} are needed: ${reasons.sort().join(', and ')}`;
   const causes = electors.flatMap(({ name, heard, problem }) => {
     if (name === host || (heard && problem === '')) return [];
-    if (charter?.stopped.includes(name)) return stoppedHost(name);
+    if (charter?.stopped.includes(name)) return stoppedHost(name, charter);
     if (!heard && peers.conditionOf(name)?.stopping)
-      return planned(`a failover needs the vote of ${name}, which was shut down`);
-    return unplanned(
-      `a failover needs the vote of ${name}, which ${heard ? 'cannot vote' : 'does not answer'}`,
-    );
+      return planned(
+        `a failover needs the vote of ${name}, which was shut down`,
+        `start koi-elector on ${name}`,
+      );
+    if (heard) return unplanned(`a failover needs the vote of ${name}, which cannot vote`);
+    const remedy = `start ${name}. If it is running, check its network and its koi-elector`;
+    return unplanned(`a failover needs the vote of ${name}, which does not answer`, remedy);
   });
-  return [{ text, short: mainReasonAmong(causes) ?? unplanned('a failover needs a third vote') }];
+  const tooFew = unplanned(
+    'a failover needs a third vote',
+    'add a witness with "koi-setup add-host HOST --vote-only"',
+  );
+  return [finding('no-failover', text, mainReasonAmong(causes) ?? tooFew)];
 }

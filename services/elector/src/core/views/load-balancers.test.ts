@@ -67,7 +67,7 @@ test('the last words of an elector that has left the list do not count', (t) => 
 
 test('BLOCKED: an elector that the next election needs could not store its vote', (t) => {
   const [blocked] = viewWith({}, { diskProblem: 'its disk is full' });
-  t.regex(blocked, /^1 of 3 electors would be left and 2 are needed: .*b: its disk is full$/);
+  t.regex(blocked, /^only 1 of 3 electors would be left, but 2 are needed: .*b: its disk is full$/);
 });
 
 test('M15: a switchover needs --force if load balancers would miss the host, or it lacks the address', (t) => {

@@ -68,7 +68,7 @@ const CASES: readonly (readonly [string, Runners, Partial<Charter>, string, 'pla
 for (const [title, runners, charter, text, planned] of CASES) {
   test(`the main reason for ${title}`, (t) => {
     const { mainReason } = new RunningCluster(runners, charter).view;
-    t.deepEqual(mainReason, { text, planned: planned !== undefined });
+    t.like(mainReason, { text, planned: planned !== undefined });
   });
 }
 

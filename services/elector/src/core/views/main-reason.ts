@@ -1,6 +1,7 @@
-// Says in one sentence why a host could not take over. The page and notifications show only this sentence
-// first, so it names one host and one cause.
+// Says in one sentence why a host could not take over, and what to do about it. Notifications show only this sentence,
+// so it names one host and one cause.
 import { isEssential } from '@koi/lib/protocol/report';
+import type { Impact } from '@koi/lib/protocol/verdict-impact';
 import { rejectionOf } from '../choice/eligibility.ts';
 import {
   describeFailedChecks,
@@ -8,8 +9,15 @@ import {
   type FailedCheck,
 } from '../choice/failed-checks.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
-import type { Rejection } from '../facts/charter.ts';
+import { type Charter, commandFor, type Rejection } from '../facts/charter.ts';
 import type { MainReason } from '../facts/view.ts';
+
+/** A reason against READY with all its details, in short, and what it means for the users. */
+export interface Finding {
+  readonly text: string;
+  readonly short: MainReason;
+  readonly impact: Impact;
+}
 
 /** These hosts are not meant to take over, so they are never the cause. */
 const BYSTANDERS: readonly Rejection['rule'][] = ['passive', 'read-replica'];
@@ -25,14 +33,24 @@ const PREDICATES: Partial<Record<Rejection['rule'], string>> = {
   'not-in-sync': 'is not in sync with the master',
 };
 
+const REMEDIES: Partial<Record<Rejection['rule'], (host: string) => string>> = {
+  'not-heard': (host) => `start ${host}. If it is running, check its network and its koi-runner`,
+  'not-connected': (host) => `check the network and the firewalls between ${host} and the leader`,
+  'late-reports': (host) => `reduce the load on ${host}, or choose longer timeouts`,
+  'other-times': () => 'give all hosts the same timing in koi.yaml',
+  'lacks-service': () => 'copy the services to it with "koi-setup copy-services"',
+  'not-in-sync': (host) =>
+    `wait until ${host} has caught up. "koi-admin get-cluster" shows its progress`,
+};
+
 /** Creates a reason against a failover that no administrator has intended. */
-export function unplanned(text: string): MainReason {
-  return { text, planned: false };
+export function unplanned(text: string, remedy?: string): MainReason {
+  return { text, planned: false, ...(remedy && { remedy }) };
 }
 
 /** Creates a reason against a failover that an administrator has caused on purpose. */
-export function planned(text: string): MainReason {
-  return { text, planned: true };
+export function planned(text: string, remedy?: string): MainReason {
+  return { text, planned: true, ...(remedy && { remedy }) };
 }
 
 /** Creates the unplanned reason against a failover that a check fails on a host. */
@@ -50,20 +68,28 @@ export function unelectable(host: string, input: RuleInput): MainReason | undefi
   const report = input.roster.get(host)?.report;
   // Silence comes first among the rules, and would hide that the host is passive.
   if (report?.mode === 'passive' && report.declined === undefined) return undefined;
-  if (input.charter.stopped.includes(host)) return stoppedHost(host);
+  if (input.charter.stopped.includes(host)) return stoppedHost(host, input.charter);
   const predicate = PREDICATES[rule];
-  if (predicate !== undefined && rule !== 'not-in-sync') return unplanned(`${host} ${predicate}`);
+  const remedy = REMEDIES[rule]?.(host);
+  if (predicate !== undefined && rule !== 'not-in-sync')
+    return unplanned(`${host} ${predicate}`, remedy);
   const failed = report?.services.filter(isEssential).find(({ failure }) => failure !== '');
   if (failed !== undefined)
-    return unplanned(`${failed.name} has failed on ${host}: ${failed.failure}`);
+    return unplanned(
+      `${failed.name} has failed on ${host}: ${failed.failure}`,
+      `repair what "koi-admin failures ${host}" shows, and run "koi-admin recover ${host}"`,
+    );
   const check = report && explainingCheck(report);
   if (check !== undefined) return failedCheckOn(host, check);
-  return unplanned(`${host} ${predicate ?? 'is not ready to take over'}`);
+  return unplanned(`${host} ${predicate ?? 'is not ready to take over'}`, remedy);
 }
 
 /** Creates the planned reason against a failover that an administrator has stopped a host. */
-export function stoppedHost(host: string): MainReason {
-  return planned(`an administrator has stopped ${host}`);
+export function stoppedHost(host: string, charter: Charter): MainReason {
+  return planned(
+    `an administrator has stopped ${host}`,
+    `run ${commandFor(charter, `start ${host}`)}`,
+  );
 }
 
 /**

@@ -12,12 +12,18 @@ export function withMoves(view: ClusterView, charter: Charter | undefined): Clus
   const all = [{ ...view, name: MAIN }, ...(view.groups ?? [])];
   const waiting = new Set(all.flatMap(heardReports).flatMap(({ report }) => report.waiting ?? []));
   if (waiting.size === 0) return view;
-  const moves = [...waiting].map((service) => describeMove(service, all, charter));
+  const moves = [...waiting].map((service) => ({
+    service,
+    ...describeMove(service, all, charter),
+  }));
   const amend = <View extends ClusterView>(own: View, group: string): View => {
-    const texts = moves.filter(({ groups }) => groups.includes(group)).map(({ text }) => text);
+    const concerned = moves.filter(({ groups }) => groups.includes(group));
+    const texts = concerned.map(({ text }) => text);
     if (texts[0] === undefined) return own;
+    const runs = concerned.every(({ service }) => isPromotedIn(all, service));
+    const impact = runs ? (own.impact ?? 'risky-failover') : 'not-serving';
     const readiness = { blocked: [...texts, ...own.blocked], mainReason: unplanned(texts[0]) };
-    return { ...own, ...readiness, successor: undefined, takeover: undefined };
+    return { ...own, ...readiness, impact, successor: undefined, takeover: undefined };
   };
   const groups = view.groups?.map((group) => amend(group, group.name));
   return { ...amend(view, MAIN), ...(groups && { groups }) };
@@ -27,6 +33,14 @@ function heardReports({ runners }: GroupView) {
   return runners.flatMap(({ name: host, state, report }) =>
     state === 'disconnected' || report === undefined ? [] : { host, report },
   );
+}
+
+function isPromotedIn(all: readonly GroupView[], service: string): boolean {
+  return all
+    .flatMap(heardReports)
+    .some(({ report }) =>
+      report.services.some((one) => one.name === service && one.state === 'promoted'),
+    );
 }
 
 /** Returns a sentence about a service that waits, and the groups that it concerns. */
@@ -40,11 +54,7 @@ function describeMove(service: string, all: readonly GroupView[], charter: Chart
   const groups = places.map(({ group }) => group);
   if (places.length > 1) {
     const found = places.map(({ group, hosts }) => `${placeOf(group)} on ${hosts.join(', ')}`);
-    const runs = all
-      .flatMap(heardReports)
-      .some(({ report }) =>
-        report.services.some((one) => one.name === service && one.state === 'promoted'),
-      );
+    const runs = isPromotedIn(all, service);
     const remedy = `${runs ? '' : 'it runs nowhere until you '}put it into the same group on all hosts`;
     return { groups, text: `${service} is ${found.join(' and ')}: ${remedy}` };
   }

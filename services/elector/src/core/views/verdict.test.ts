@@ -1,8 +1,9 @@
 // Tests the verdict on groups, on old checks, and on a promotion that does not end.
+import type { Report } from '@koi/lib/protocol/report';
 import { downReportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
-import type { Decision } from '../facts/charter.ts';
-import { RunningCluster } from '../mastership/running-cluster.fixture.ts';
+import type { Charter, Decision } from '../facts/charter.ts';
+import { type Runners, RunningCluster } from '../mastership/running-cluster.fixture.ts';
 import { verdictOf, wholeVerdictOf } from './verdict.ts';
 
 const CRASHING = { r: { services: [downReportOf('shop')] } };
@@ -56,4 +57,53 @@ test('an application that is still being promoted is BLOCKED, unless it restarts
     return verdictOf(new RunningCluster({ r: { services: [shop] }, s }).view).state;
   };
   t.deepEqual([false, true].map(stateWith), ['blocked', 'ready']);
+});
+
+const checks = [{ name: 'disk', result: 'failed', text: 'make room' }] as const;
+const DOUBTED: Partial<Report> = { services: [serviceReportOf('db', { checks })] };
+const PROMOTING: Partial<Report> = { services: [serviceReportOf('db', { state: 'promoting' })] };
+const THREE = { runners: ['r', 's', 'u'] };
+
+type Case = readonly [Runners, Partial<Charter>, impact: string, first: RegExp, remedy?: RegExp];
+
+const IMPACTS: Readonly<Record<string, Case>> = {
+  'a standby with a failed check': [{ s: DOUBTED }, {}, 'risky-failover', /^db on s fails/],
+  'such a standby next to a dead one': [{ u: DOUBTED }, THREE, 'risky-failover', /^db on u fails/],
+  'a dead standby': [{}, { runners: ['r', 's'] }, 'no-failover', /^s cannot/, /^start s\./],
+  'a dead standby next to a failed check of the master': [
+    { r: { services: [serviceReportOf('db', { checks, state: 'promoted' })] } },
+    { runners: ['r', 's'] },
+    'no-failover',
+    /^s cannot/,
+    /^start s\./,
+  ],
+  'a stopped standby': [{ s: {} }, { stopped: ['s'] }, 'no-failover', /^s cannot/, /start s"$/],
+  maintenance: [
+    { s: {} },
+    { maintenance: true, maintenanceChange: 1 },
+    'no-failover',
+    /^maintenance/,
+    /maintenance off/,
+  ],
+  'a demoted master': [{ s: {} }, { manual: true }, 'not-serving', /demoted/, /koi-admin elect/],
+  'a promotion without a standby': [{ r: PROMOTING }, {}, 'not-serving', /^r has not promoted db/],
+};
+
+for (const [title, [runners, charter, impact, first, remedy = /^$/]] of Object.entries(IMPACTS))
+  test(`BLOCKED means ${impact} for ${title}`, (t) => {
+    const verdict = verdictOf(new RunningCluster(runners, charter).view);
+    t.like(verdict, { state: 'blocked', impact });
+    t.regex(verdict.reasons?.[0] ?? '', first);
+    t.regex(verdict.remedy ?? '', remedy);
+  });
+
+test('an outage of a group comes before a doubt, and a shared reason is given once', (t) => {
+  const doubted = new RunningCluster({ s: DOUBTED }).view;
+  const groups = [
+    { ...doubted, name: 'mail' },
+    { ...viewWith('promoting'), name: 'web' },
+  ];
+  const { impact, reasons } = wholeVerdictOf({ ...doubted, groups });
+  t.is(impact, 'not-serving');
+  t.deepEqual(reasons, ['group web: r has not promoted db yet', ...doubted.blocked]);
 });

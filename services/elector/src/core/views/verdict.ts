@@ -1,13 +1,20 @@
 // Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages show this verdict,
 // and have no rules of their own.
 import { awaitedServices, isComplete, isEstablished } from '@koi/lib/protocol/report';
+import { type Impact, MEANINGS, worstFirst } from '@koi/lib/protocol/verdict-impact';
 import {
   awaitedAnswer,
   checksAgainst,
   containedOutages,
   describeFailedChecks,
 } from '../choice/failed-checks.ts';
-import { type ClusterView, type RunnerView, VERDICT_STATES, type Verdict } from '../facts/view.ts';
+import {
+  type ClusterView,
+  type MainReason,
+  type RunnerView,
+  VERDICT_STATES,
+  type Verdict,
+} from '../facts/view.ts';
 import { lastTopicEvent, TOPICS } from '../timeline/protection-events.ts';
 
 /** The name is empty or absent for the services in no group. */
@@ -18,29 +25,50 @@ type NamedView = ClusterView & { readonly name?: string | undefined };
  * `blocked` if not, `down` during an outage, or `unknown` without a leader.
  */
 export function verdictOf(view: NamedView): Verdict {
-  const { leader, master, mainReason, runners } = view;
+  const { leader, master, mainReason, impact = 'no-failover', blocked, runners } = view;
   if (leader === undefined) return { state: 'unknown', reason: 'nobody leads', outages: [] };
   const holder = runners.find(({ name }) => name === master);
   const outages = [...abandonedServices(view), ...(holder ? outagesOn(holder, view) : [])];
   if (outages.length > 0) return { state: 'down', reason: outages.join('; '), outages };
-  const obstacle = mainReason?.text ?? (holder && unfinishedPromotion(holder));
-  if (obstacle !== undefined) return { state: 'blocked', reason: obstacle, outages };
+  const unfinished = holder && unfinishedPromotion(holder);
+  // The report of a silent master is old, and so are all reports in maintenance.
+  const isOld = mainReason !== undefined && (holder?.state === 'disconnected' || view.maintenance);
+  if (unfinished !== undefined && !isOld && impact !== 'not-serving')
+    return blockedVerdict('not-serving', { text: unfinished }, [unfinished, ...blocked]);
+  if (mainReason !== undefined) return blockedVerdict(impact, mainReason, blocked);
   const failure = holder?.state === 'disconnected' ? 'stays silent' : 'fails';
   return { state: 'ready', reason: `if ${master} ${failure}, another host takes over`, outages };
 }
 
+function blockedVerdict(
+  impact: Impact,
+  { text: reason, remedy }: Pick<MainReason, 'text' | 'remedy'>,
+  reasons: readonly string[],
+): Verdict {
+  const details = { impact, meaning: MEANINGS[impact], reasons: [...new Set(reasons)], remedy };
+  return { state: 'blocked', reason, outages: [], ...details };
+}
+
 /** Returns the health of the whole cluster: the worst verdict of any group, with the outages of all groups. */
 export function wholeVerdictOf(view: ClusterView): Verdict {
-  const ofGroups = (view.groups ?? []).map((group) => {
-    const { state, reason, outages } = verdictOf(group);
+  const own = verdictOf(view);
+  const ofGroups = (view.groups ?? []).map((group): Verdict => {
+    const verdict = verdictOf(group);
     const named = (text: string) => `group ${group.name}: ${text}`;
-    return { state, reason: named(reason), outages: outages.map(named) };
+    // Groups share their electors and their maintenance, and such a reason is given once.
+    const reasons = verdict.reasons?.map((text) =>
+      own.reasons?.includes(text) ? text : named(text),
+    );
+    const texts = { reason: named(verdict.reason), outages: verdict.outages.map(named) };
+    return { ...verdict, ...texts, ...(reasons && { reasons }) };
   });
-  const all = [verdictOf(view), ...ofGroups];
-  const outages = all.flatMap((one) => one.outages);
   const rank = ({ state }: Verdict) => VERDICT_STATES.indexOf(state);
-  const { state, reason } = all.reduce((worst, one) => (rank(one) > rank(worst) ? one : worst));
-  return { state, reason: outages.join('; ') || reason, outages };
+  const all = worstFirst([own, ...ofGroups]).toSorted((one, other) => rank(other) - rank(one));
+  const [worst = own] = all;
+  const outages = all.flatMap((one) => one.outages);
+  if (worst.state !== 'blocked')
+    return { state: worst.state, reason: outages.join('; ') || worst.reason, outages };
+  return { ...worst, reasons: [...new Set(all.flatMap(({ reasons = [] }) => reasons))] };
 }
 
 function outagesOn({ name, state, report }: RunnerView, view: NamedView): readonly string[] {

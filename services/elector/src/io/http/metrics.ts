@@ -8,6 +8,7 @@ import {
   type Sample,
   type Value,
 } from '@koi/lib/protocol/metrics-text';
+import { IMPACTS } from '@koi/lib/protocol/verdict-impact';
 import type { Elector } from '../../core/elector.ts';
 import { type ClusterView, type RunnerView, VERDICT_STATES } from '../../core/facts/view.ts';
 import { failoversOf } from '../../core/timeline/failovers.ts';
@@ -78,6 +79,10 @@ function metricsText(
     'verdict',
     groups.flatMap((group) => verdictSamples(group, group.labels)),
   );
+  add(
+    'verdict_impact',
+    groups.flatMap((group) => impactSamples(group, group.labels)),
+  );
   const ready = each(({ blocked }) => blocked.length === 0);
   add('failover_possible', ready);
   const takeovers = groups.flatMap(({ takeover, labels }): Sample[] =>
@@ -134,6 +139,11 @@ function metricsText(
 function verdictSamples(view: ClusterView, ofGroup: Labels): readonly Sample[] {
   const present = verdictOf(view).state;
   return VERDICT_STATES.map((state) => [state === present, { ...ofGroup, state }]);
+}
+
+function impactSamples(view: ClusterView, ofGroup: Labels): readonly Sample[] {
+  const present = verdictOf(view).impact;
+  return IMPACTS.map((impact) => [impact === present, { ...ofGroup, impact }]);
 }
 
 function replicaSamples(

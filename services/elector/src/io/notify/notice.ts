@@ -1,9 +1,11 @@
 // Turns an event of the timeline into a notification.
 import { type Duration, describeLowerBound } from '@koi/lib/base/time';
+import type { Impact } from '@koi/lib/protocol/verdict-impact';
 import type { Decision } from '../../core/facts/charter.ts';
 import { CHANGE } from '../../core/facts/rule-names.ts';
 import { failovers, ofGroup } from '../../core/timeline/failovers.ts';
 import { type Topic, transitionOf } from '../../core/timeline/protection-events.ts';
+import { impactIn } from './loss-text.ts';
 
 /** The JSON that is posted, or written to a program's standard input. Chat servers show `text`. */
 export interface Notice {
@@ -18,6 +20,8 @@ export interface Notice {
   readonly rule: string;
   /** The service group of the event. Absent for services in no group, and for events of the whole cluster. */
   readonly group?: string;
+  /** For `unprotected`: what that means for the users. */
+  readonly impact?: Impact;
   /** For a failover: the old master, whether an administrator wanted the change, and how long there was no master. */
   readonly from?: string;
   readonly planned?: boolean;
@@ -62,7 +66,10 @@ export function noticeForPeople(
   cluster: string,
 ): Notice | undefined {
   const turn = transitionOf(event, events);
-  if (turn !== undefined) return notice(turn, event.text, event, cluster);
+  if (turn !== undefined) {
+    const impact = turn === CHANGE.unprotected ? impactIn(event.text) : undefined;
+    return { ...notice(turn, event.text, event, cluster), ...(impact && { impact }) };
+  }
   const change = changeEndedBy(event, events);
   if (change === undefined || change.planned) return undefined;
   const { from } = change;

@@ -102,7 +102,8 @@ function eventOf(number: number, part: Partial<Decision>): Decision {
 }
 
 const FIRST = 'protected: b can take over from a';
-const LOSS = 'no longer protected: b does not answer';
+const UNPROTECTED = 'no longer protected: no standby would take over if the master failed. Cause:';
+const LOSS = `${UNPROTECTED} b does not answer`;
 const AGAIN = 'protected again: b can take over from a';
 const UP = 'up again: a serves as master';
 
@@ -235,7 +236,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     ],
     [],
   ],
-  ['forgotten maintenance', [[1_000, PLANNED]], ['no longer protected: maintenance is on']],
+  ['forgotten maintenance', [[1_000, PLANNED]], [`${UNPROTECTED} maintenance is on`]],
   [
     'an outage after a loss',
     [

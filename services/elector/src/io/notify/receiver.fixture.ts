@@ -5,6 +5,7 @@ import { text } from 'node:stream/consumers';
 import { until } from '@koi/lib/base/until.fixture';
 
 export interface Notice {
+  readonly impact?: string;
   readonly number: number;
   readonly kind: string;
   readonly text: string;

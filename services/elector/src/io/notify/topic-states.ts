@@ -8,6 +8,7 @@ import {
 } from '../../core/choice/failed-checks.ts';
 import type { ClusterView, RunnerView } from '../../core/facts/view.ts';
 import { verdictOf } from '../../core/views/verdict.ts';
+import { describeLoss } from './loss-text.ts';
 
 export interface TopicState {
   /** With `unknown`, the state that was last reported remains. */
@@ -47,12 +48,12 @@ function isBlockedByOutage(view: ClusterView): boolean {
  * `isNew`: the group has never been protected.
  */
 export function protectionStateOf(view: ClusterView, isNew: boolean): TopicState {
-  const { mainReason, successor = 'another host', master, runners } = view;
+  const { mainReason, impact = 'no-failover', successor = 'another host', master, runners } = view;
   if (isBlockedByOutage(view)) return { state: 'unknown', text: '' };
   if (mainReason !== undefined)
     return {
       state: isPlanned(view) ? 'planned' : 'bad',
-      text: `no longer protected: ${mainReason.text}`,
+      text: describeLoss(impact, mainReason),
     };
   const holder = runners.find(({ name }) => name === master);
   // The standby may be about to take over, and then has none of its own.
