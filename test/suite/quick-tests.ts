@@ -26,6 +26,7 @@ const PATTERNS = [
   'test/{programs/cli/read-command,static/man/*}.test.ts',
   'test/sim/*/{elector-disk,figures,host-clock,network,plan-variety,shrink,tally}.test.ts',
   'test/databases/takeovers/plan/*.test.ts',
+  'test/suite/touched-parts.test.ts',
 ];
 
 export const QUICK = globSync(PATTERNS, { cwd: ROOT }).toSorted();
