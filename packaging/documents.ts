@@ -60,7 +60,7 @@ function metricsPage(): string {
   });
   return `# Metrics
 ${origin('lib/src/protocol/metric-list.ts')}
-Each host serves these [to Prometheus](../operation/monitoring.md#prometheus). A host without a vote has only
+Each host serves these [to Prometheus](../operation/monitoring.md#monitor-koi-with-prometheus). A host without a vote has only
 those about itself and its services. All have the labels \`cluster\` and \`host\`, and those of a group of
 services \`group\`. "Whether" means 1 or 0. An unknown value has no sample: passed checks, replication lags and progress
 are left out 90 s after the last status.
