@@ -9,6 +9,10 @@ import { shippedAgents } from './agent-folders.ts';
 import { parseServiceFile, readServiceFile, type ServiceSettings } from './service-file.ts';
 import { runsOnlyOnMaster } from './setting-digests.ts';
 
+const NO_AGENT =
+  'is not a known key. The line `agent:` is probably missing: add `agent: NAME`. ' +
+  'Run `koi-admin agents` to list the agents';
+
 async function read(
   t: ExecutionContext,
   text: string,
@@ -162,12 +166,16 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
     'statsu: { every: 1s }\n',
     '1:1: statsu: is not a known key: did you mean "status"?',
   ],
+  ['a setting without its agent', 'unit: web\n', `1:1: unit: ${NO_AGENT}`],
   [
-    'a setting without its agent',
-    'unit: web\n',
-    '1:1: unit: is not a known key: there are same, agent, status, start, stop, promote, demote, failed, ' +
-      'before-demote, master-changed, before-switchover, master-promoted. ' +
-      'For the settings of an agent, name it: agent: NAME',
+    'settings without their agent, one of which resembles a common key',
+    'status: { every: 1s }\nrestart: always\ncommand: [sleep, 1]\n',
+    `2:1: restart: ${NO_AGENT}`,
+  ],
+  [
+    'a misspelt key agent',
+    'unit: web\nagnet: proxy\n',
+    '2:1: agnet: is not a known key: did you mean "agent"?',
   ],
   [
     'a misspelt setting, and so a missing one',

@@ -15,7 +15,14 @@ import type { Duration } from '../base/time.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
-import { duration, flag, integer, optionalSection, section } from '../config/config-value.ts';
+import {
+  duration,
+  flag,
+  integer,
+  nearest,
+  optionalSection,
+  section,
+} from '../config/config-value.ts';
 import { type Agent, readAgent } from './agent-file.ts';
 import {
   type AgentFolders,
@@ -128,6 +135,7 @@ export async function parseServiceFile(
     throw new ConfigError([source.atKey([], 'is empty: remove it, or write {}')]);
   }
   const place = await agentIn(source, agents);
+  if (place === undefined) checkAgentNotMissing(source);
   const agent = place && { ...(await readAgent(place.folder)), name: place.name };
   const { settings = [] } = agent ?? {};
   const folder = dirname(file);
@@ -140,7 +148,8 @@ export async function parseServiceFile(
   });
   // A local agent may have had a setting `same` before koi had that key.
   const schema = section({ same: v.nullish(sameSetting), ...Object.fromEntries(own), ...COMMON });
-  const hint = agent === undefined ? '. For the settings of an agent, name it: agent: NAME' : '';
+  const hint =
+    agent === undefined ? '. If it is a setting of an agent, add the line `agent: NAME`' : '';
   const content: Readonly<Record<string, unknown>> = checkedContent(source, schema, hint);
   const isOpen = agent?.name === 'postgresql' && leavesClusterOpen(content);
   const found: typeof content = isOpen
@@ -267,6 +276,29 @@ async function agentIn(
   if (place !== undefined) return place;
   const names = places.map(({ name }) => name);
   throw new ConfigError([source.atValue(['agent'], whyNoAgent(agent, names, agents))]);
+}
+
+/**
+ * Throws if a file without an agent seems to have an agent's settings. Those are single values or lists, whereas the
+ * common keys are sections. A misspelt section is left to the schema, which suggests the right key.
+ */
+function checkAgentNotMissing(source: ConfigSource): void {
+  if (typeof source.content !== 'object' || Array.isArray(source.content)) return;
+  const unknown = Object.entries(Object(source.content)).filter(
+    ([key]) => key !== 'same' && !Object.hasOwn(COMMON, key),
+  );
+  const misspelt = unknown.find(([key]) => nearest(key, ['agent']) !== undefined);
+  if (misspelt !== undefined) {
+    throw new ConfigError([
+      source.atKey([misspelt[0]], 'is not a known key: did you mean "agent"?'),
+    ]);
+  }
+  const setting = unknown.find(([, value]) => typeof value !== 'object' || Array.isArray(value));
+  if (setting === undefined) return;
+  const text =
+    'is not a known key. The line `agent:` is probably missing: add `agent: NAME`. ' +
+    'Run `koi-admin agents` to list the agents';
+  throw new ConfigError([source.atKey([setting[0]], text)]);
 }
 
 function whyNoAgent(written: unknown, names: readonly string[], agents: AgentFolders): string {
