@@ -55,3 +55,16 @@ test('why names each memory problem once, with the daemons that have it', async 
     'memory protection refused for koi-elector on w: no right',
   ]);
 });
+
+test('why explains the master and the runners before it names a memory problem', async (t) => {
+  const { address } = await startFake(t, {
+    explanation: {
+      master: 'a',
+      text: 'a is master',
+      candidates: [{ runner: 'a', master: true }],
+      safeguards: [{ host: 'a', runnerMemoryProblem: 'no cgroup' }],
+    },
+  });
+  const { out } = await koiAdmin(['why', '--elector', address]);
+  t.regex(out, /^a is master\nrunners now\n.*\nmemory protection refused/);
+});

@@ -8,7 +8,7 @@ import { showAnswer } from '../electors/ask-elector.ts';
 import { replicatedLines } from '../render/cluster-page.ts';
 import { formatTimeToSecond, trackRecordSpan } from '../render/format.ts';
 import { healthLines, suspensionLines } from '../render/health-page.ts';
-import { safeguardLines } from '../render/safeguard-lines.ts';
+import { memoryLines, watchdogLines } from '../render/safeguard-lines.ts';
 import { verdictLines, warningLines } from '../render/verdict-lines.ts';
 
 /** Explains the current master or an earlier epoch, for all runners or one. */
@@ -46,7 +46,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
     ...section('not chosen then', losers),
     ...section('other events in that epoch', withRules ? events.map(eventRow) : []),
     ...replicatedLines(response),
-    ...safeguardLines(response.safeguards, wide || runner !== ''),
+    ...watchdogLines(response.safeguards, wide || runner !== ''),
     leaseReserve &&
       (wide || leaseReserve.tight) &&
       span(`lease: ${leaseReserve.text}`, leaseReserve.tight ? 'warning' : 'plain'),
@@ -58,6 +58,8 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
       `if one thing fails now${wide ? ' (times until the promotion starts)' : ''}`,
       forecasts,
     ),
+    // These lines are long and do not answer the question, so they follow the explanation.
+    ...memoryLines(response.safeguards),
     ...(past ? [] : verdictLines(verdict, blocked, response.takeover)),
   ];
 }

@@ -9,12 +9,8 @@ const STATES: Readonly<Partial<Record<WatchdogState, string>>> = {
   [WatchdogState.FAILED]: 'failed',
 };
 
-/** Returns the lines on these hosts. If none has a watchdog, only `isFull` says so. */
-export function safeguardLines(hosts: readonly Safeguards[], isFull: boolean): readonly Span[] {
-  return [...watchdogLines(hosts, isFull), ...memoryLines(hosts)];
-}
-
-function watchdogLines(hosts: readonly Safeguards[], isFull: boolean): readonly Span[] {
+/** Returns the line on these hosts' watchdogs. If none has a watchdog, only `isFull` says so. */
+export function watchdogLines(hosts: readonly Safeguards[], isFull: boolean): readonly Span[] {
   const known = hosts.filter(({ fenceHook }) => fenceHook !== undefined);
   if (!known.some(({ watchdog }) => isFull || watchdog !== undefined)) return [];
   const parts = known.map(({ host, watchdog }) =>
@@ -31,7 +27,7 @@ function describeDevice({ device, lastingName }: Watchdog): string {
 }
 
 /** Hosts are mostly alike, so each problem has one line, with all daemons that have it. */
-function memoryLines(hosts: readonly Safeguards[]): readonly Span[] {
+export function memoryLines(hosts: readonly Safeguards[]): readonly Span[] {
   const problems = [
     ...hosts.map(({ host, runnerMemoryProblem: text }) => ({ daemon: 'runner', host, text })),
     ...hosts.map(({ host, electorMemoryProblem: text }) => ({ daemon: 'elector', host, text })),
