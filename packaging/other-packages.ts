@@ -107,7 +107,8 @@ Suggests: rsync >= 3.2.5
 %global use_source_date_epoch_as_buildtime 1
 %global clamp_mtime_to_source_date_epoch 1
 %description
-koi gives a database, a gateway or a virtual IP one active instance and warm backups: one master, never two.
+koi keeps a database, an IP address or an application active on one of several hosts.
+If that host fails, a standby takes over. A majority vote and a lease prevent split brain.
 %install
 cp -a '${files}'/. %{buildroot}/
 %post

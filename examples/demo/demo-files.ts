@@ -14,7 +14,7 @@ import { tmpdir } from 'node:os';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
-/** The top directory of the checkout, in which users type the printed commands. */
+/** The top directory of the checkout, in which users run the printed commands. */
 export const checkout = fileURLToPath(new URL('../..', import.meta.url)).replace(/\/$/, '');
 
 /** The demo's hosts, the preferred leader first. */

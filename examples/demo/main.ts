@@ -38,7 +38,9 @@ process.on('exit', cleanUp);
 
 console.log(introduction(files));
 for (const name of hostNames) run('start-host', name);
-printTimed('hosts a, b and c start: an elector and a runner each');
+printTimed(
+  'starting hosts a, b and c, each with an elector (votes) and a runner (runs the services)',
+);
 watchEvents();
 await watchWeb(`http://127.0.0.1:${files.webPort}`);
 
@@ -67,7 +69,7 @@ async function watchWeb(address: string): Promise<never> {
   for (let last = ''; ; await sleep(WEB_EVERY)) {
     const now = await fetch(address, { signal: AbortSignal.timeout(ANSWER_MAX) })
       .then(async (response) => `answers: ${(await response.text()).trim()}`)
-      .catch(() => 'is silent');
+      .catch(() => 'does not answer');
     if (now !== last) printTimed(`${address} ${now}`);
     last = now;
   }
@@ -98,33 +100,34 @@ function cleanUp(): void {
   if (ended) return;
   ended = true;
   watcher?.kill();
-  runShell(['-c', killScript, 'kill-host', files.directory, ...hostNames], 'ending the hosts');
+  runShell(['-c', killScript, 'kill-host', files.directory, ...hostNames], 'stopping the hosts');
   rmSync(files.directory, { recursive: true, force: true });
 }
 
 function introduction({ adminFile, directory, pages, webPort }: DemoFiles): string {
   const admin = `node_modules/.bin/koi-admin --config ${adminFile}`;
   const commands: readonly (readonly [string, string])[] = [
-    ['who is master, and why', `${admin} get-cluster`],
-    ['which host answers', `curl http://127.0.0.1:${webPort}`],
-    ['crash the web service: it restarts', `curl -X POST http://127.0.0.1:${webPort}/crash`],
-    ['make b master: a switchover', `${admin} promote b`],
-    ['demote the master, elect nobody', `${admin} demote`],
-    ['elect again', `${admin} elect`],
-    ['kill host b, like a power failure', `sh examples/demo/kill-host ${directory} b`],
-    ['start it again', `sh examples/demo/start-host ${directory} b`],
-    ['suspend koi for a while', `${admin} maintenance on`],
-    ['resume it', `${admin} maintenance off`],
-    ["read a host's log", `tail -f ${directory}/b/log`],
+    ['show the cluster and its master', `${admin} get-cluster`],
+    ['see which host answers', `curl http://127.0.0.1:${webPort}`],
+    ['crash the web service (koi restarts it)', `curl -X POST http://127.0.0.1:${webPort}/crash`],
+    ['switch over to b', `${admin} promote b`],
+    ['demote the master, and leave none', `${admin} demote`],
+    ['elect a master again', `${admin} elect`],
+    ['kill host b, as in a power failure', `sh examples/demo/kill-host ${directory} b`],
+    ['start host b again', `sh examples/demo/start-host ${directory} b`],
+    ['pause koi (maintenance mode)', `${admin} maintenance on`],
+    ['resume koi', `${admin} maintenance off`],
+    ['follow the log of host b', `tail -f ${directory}/b/log`],
   ];
   const width = Math.max(...commands.map(([what]) => what.length));
   const lines = commands.map(([what, command]) => `  ${what.padEnd(width)}  ${command}`);
-  return `koi demo: one master among three hosts, never two.
-See it in a browser, on the page of any host: ${[...pages.values()].map((at) => `http://${at}/ui`).join(' ')}
-Then kill the master's host and watch. Type these commands in another terminal, in ${checkout}:
+  return `koi demo: three hosts run on this machine. One is the master, and if it fails, another takes over.
+Each host shows the cluster on a web page: ${[...pages.values()].map((at) => `http://${at}/ui`).join(' ')}
+Try killing the master's host, and watch the failover here.
+Run these commands in another terminal, from ${checkout}:
 
 ${lines.join('\n')}
 
-Ctrl-C ends the demo and removes everything.
+Press Ctrl-C to stop the demo and remove its files.
 `;
 }

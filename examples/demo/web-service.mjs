@@ -8,7 +8,7 @@ const [host = '', port = '', ready = ''] = process.argv.slice(2);
 const server = createServer((request, response) => {
   response.setHeader('connection', 'close');
   if (request.method === 'POST' && request.url === '/crash')
-    response.end(`the web service on ${host} crashes\n`, () => process.exit(1));
+    response.end(`the web service on ${host} crashes now\n`, () => process.exit(1));
   else response.end(`${host}\n`);
 });
 // If the port is in use, this process ends, and so does the promote script.

@@ -9,7 +9,7 @@ import { ROOT } from '../../../packaging/bundles.ts';
 import type { RecordedLine } from './terminal-recording.ts';
 
 /** The demo prints more than a picture can hold. */
-const MAIN_EVENTS = /is silent| leads | is master | answers: /;
+const MAIN_EVENTS = /does not answer| leads | is master | answers: /;
 
 function run(program: string, ...words: string[]) {
   return promisify(execFile)(program, words, { cwd: ROOT });
@@ -62,7 +62,7 @@ export async function recordFailover(): Promise<readonly RecordedLine[]> {
     record('', `$ kill-host ${master}`);
     await run('sh', 'examples/demo/kill-host', directory, master);
     // Lines from before the kill may still wait to be read.
-    record(await readUntil(/is silent/));
+    record(await readUntil(/does not answer/));
     await readUntil(/answers: /, (line) => MAIN_EVENTS.test(line) && record(line));
     await sleep(1_500);
     record('', `$ start-host ${master}`);
