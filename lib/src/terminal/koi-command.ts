@@ -7,7 +7,7 @@ import type { Run, Terminal } from './terminal.ts';
 /** The options of every command. */
 export const GENERAL_OPTIONS: readonly Option[] = [
   new Option('--config <file>', 'configuration file (default: $KOI_CONFIG, or /etc/koi/koi.yaml)'),
-  new Option('-o, --output <format>', 'wide has more columns, json is proto3 JSON')
+  new Option('-o, --output <format>', 'output format: wide adds columns, json prints proto3 JSON')
     .choices(['text', 'wide', 'json'])
     .default('text'),
 ];

@@ -22,7 +22,7 @@ export function run(args: readonly string[], terminal: Terminal): Promise<number
 /** Builds koi-setup's command-line parser, with all commands, options and help texts. */
 export function describeSetup(terminal: Terminal): KoiCommand {
   const program = new KoiCommand('koi-setup')
-    .description('Sets up and changes the hosts of a koi cluster, over ssh.')
+    .description('Sets up and changes the hosts of a koi cluster over ssh.')
     .printsTo(terminal)
     .addOptions(GENERAL_OPTIONS)
     .addHelpText('after', `\n${EPILOGUE}`);
@@ -41,7 +41,7 @@ export function describeSetup(terminal: Terminal): KoiCommand {
     void terminal.out(completionScript(shell, 'koi-setup'));
   program
     .command('completion')
-    .description("print a shell's completion script")
+    .description('print a shell completion script')
     .addArgument(new Argument('<bash|zsh|fish>').choices(['bash', 'zsh', 'fish']))
     .examples('completion bash > /usr/share/bash-completion/completions/koi-setup')
     .runs(async () => ({ run: printScript }));
@@ -53,19 +53,20 @@ const EPILOGUE = `Examples:
   $ koi-setup add-service postgresql
   $ koi-setup status
 
-Each command checks first, and prints each step before it takes it. After an
-error or an interruption, type the same command again.
+Each command runs its checks first, and prints each step before carrying it
+out. If a command fails or is interrupted, run it again to continue.
 
-Exit codes: 0 done, 1 refused or failed, 2 wrong command line.`;
+Exit codes: 0 success, 1 refused or failed, 2 invalid command line.`;
 
 function addStatus(program: KoiCommand): void {
   program
     .command('status')
-    .description('show the cluster, and whether it is READY for a failover')
+    .description("show the cluster's status, and whether it is READY for a failover")
     .addOptions(REACH)
     .details(`
-It also names unfinished commands of koi-setup, and what to type.
-Exit codes: 0 READY, 1 BLOCKED or DOWN, 3 no host answers or nobody leads.`)
+Also lists any unfinished koi-setup commands, and how to finish them.
+Exit codes: 0 READY, 1 BLOCKED or DOWN, 3 no host answers or there is no
+leader.`)
     .examples('status', 'status --via ops@a', 'status -o json')
     .runs(() => import('./commands/show-status.ts'));
 }
@@ -74,26 +75,30 @@ Exit codes: 0 READY, 1 BLOCKED or DOWN, 3 no host answers or nobody leads.`)
 function addHostChanges(program: KoiCommand): void {
   program
     .command('add-host')
-    .description('add a host, give one a vote, replace a dead one, or change its address')
-    .argument('<host>', '[USER@]NAME for ssh, NAME=ADDRESS or NAME=ADDRESS:PORT')
-    .option('--vote', 'it votes, too (default: only if it does already)')
-    .option('--vote-only', 'it votes, and runs no services')
-    .option('--without <services>', 'it lacks these services (a,b), and never becomes master')
+    .description("add a host, give a host a vote, replace a dead host, or change a host's address")
+    .argument('<host>', 'the host, as [USER@]NAME for ssh, NAME=ADDRESS or NAME=ADDRESS:PORT')
+    .option('--vote', 'also give the host a vote (default: it votes only if it already does)')
+    .option('--vote-only', 'make the host a witness, which votes but runs no services')
+    .option(
+      '--without <services>',
+      'leave out these services (comma-separated); the host then never becomes master',
+    )
     .option(
       '--keep-config',
-      'leave the configuration files of its databases and applications alone',
+      "keep the host's own configuration files for databases and applications",
     )
     .option('--no-install', "do not install the master's packages")
     .option('--yes', "install the master's packages without asking")
-    .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
+    .option('--package <file>', 'install koi from this .deb, .rpm or .tar.gz file first')
     .addOptions(STEPS)
     .details(`
-A new host gets a certificate, koi.yaml, the services with their password files,
-and the master's configuration. The command offers to install the database
-servers, and the packages that services name in their key same, in the master's
-versions. Install any other programs there first.
-While the elector list changes, the cluster is in maintenance for some seconds:
-services go on.`)
+koi copies to a new host its certificate, koi.yaml, the services with their
+password files, and the master's configuration files. It offers to install the
+database servers and the packages listed under \`same\` in each service, in the
+same versions as on the master. Install any other software yourself first.
+
+If the list of voting hosts changes, the cluster is in maintenance for a few
+seconds. The services keep running.`)
     .examples('add-host d --package koi.deb', 'add-host d --vote', 'add-host b=10.0.0.7')
     .runs(() => import('./commands/add-host.ts'));
   program
@@ -101,22 +106,23 @@ services go on.`)
     .runs(() => import('./joining/joining-step.ts'));
   program
     .command('remove-host <host>')
-    .description('take a host out of the cluster, alive or dead')
-    .option('--vote-only', 'take only its vote: its services go on')
+    .description('remove a host from the cluster, whether it is running or dead')
+    .option('--vote-only', "remove only the host's vote, and keep its services running")
     .addOptions(STEPS)
     .details(`
-If it is master, another host takes over first. If it has the CA, that moves to
-this host. Its data stay, and its keys are removed.`)
+If the host is the master, koi switches over first. If it holds the cluster's
+certificate authority (CA), the CA moves to this host. koi deletes the removed
+host's keys, but leaves its data in place.`)
     .examples('remove-host c', 'remove-host d --vote-only')
     .runs(() => import('./commands/remove-host.ts'));
   program
     .command('continue-without <host...>')
-    .description('go on with the hosts that are left, after a majority is gone for good')
+    .description('continue with the remaining hosts after a majority has been lost permanently')
     .option('--yes', 'do not ask for confirmation')
     .addOptions(STEPS)
     .details(`
-Make sure first that these hosts are off: otherwise there may be two masters.
-The command says what else you risk, and asks.`)
+First make sure that the lost hosts are switched off. Otherwise you may end up
+with two masters. The command lists the other risks, and asks you to confirm.`)
     .examples('continue-without a b --dry-run', 'continue-without a b')
     .runs(() => import('./commands/continue-without.ts'));
 }
@@ -125,70 +131,89 @@ The command says what else you risk, and asks.`)
 function addRoutineCommands(program: KoiCommand): void {
   program
     .command('fetch-services')
-    .description("write the cluster's services into a directory on this machine")
-    .argument('<directory>', 'such as services in a git checkout; local agents go next to it')
-    .option('--yes', 'do not ask before files are replaced')
+    .description("download the cluster's services into a directory on this machine")
+    .argument(
+      '<directory>',
+      'the target, such as services in a git checkout; your own agents are saved next to it',
+    )
+    .option('--yes', 'replace files without asking')
     .addOptions([...REACH, DRY_RUN])
     .details(`
-It removes nothing, and asks before it replaces a file that differs. Files that
-may be secret stay on the hosts.`)
+The command never deletes files, and asks before it replaces one that differs.
+Files that may contain secrets are not downloaded.`)
     .examples('fetch-services services', 'fetch-services services --dry-run')
     .runs(() => import('./commands/fetch-services.ts'));
   program
     .command('copy-services')
-    .description('copy services to all hosts, the master last')
-    .argument('[directory]', "services on this machine (default: this host's live ones)")
-    .option('--from <directory>', 'copy these of this host, or of the host of --via')
-    .option('--delete', 'also remove the services that are not among them')
+    .description('copy service definitions to all hosts, ending with the master')
+    .argument(
+      '[directory]',
+      'a directory of services on this machine (default: the services installed on this host)',
+    )
+    .option(
+      '--from <directory>',
+      'copy from this directory on this host, or on the host named by --via',
+    )
+    .option('--delete', 'also remove services that are not in the source directory')
     .option('--yes', 'do not ask for confirmation')
     .addOptions(STEPS)
     .details(`
-Each host checks the services before any of them goes live. Services that
-runner.differs names are left alone.`)
+Every host checks the services before any of them takes effect. Services listed
+in a host's runner.differs are not changed on that host.`)
     .examples('copy-services services --dry-run', 'copy-services services --delete')
     .runs(() => import('./commands/copy-services.ts'));
   program
     .command('set-times')
-    .description('change the protocol times on all hosts, while the services go on')
+    .description("change the cluster's timeouts on all hosts, without stopping the services")
     .argument('<preset>', PRESET_NAMES.join(', '))
-    .argument('[setting...]', 'single times that override it, such as demoteGrace=5s')
+    .argument('[setting...]', 'individual values that override the preset, such as demoteGrace=5s')
     .addOptions(STEPS)
     .details(`
-It edits each koi.yaml, and restarts koi's daemons in maintenance: the master
-stays, and for some seconds there is no failover. Single times that you do not
-name are removed from the files.`)
+The command edits koi.yaml on each host, and restarts koi's daemons in
+maintenance mode. The master does not change, but no failover is possible for a
+few seconds. Earlier overrides are removed from the files unless you repeat
+them.`)
     .examples('set-times virtual --dry-run', 'set-times default demoteGrace=5s')
     .runs(() => import('./commands/set-times.ts'));
   program
     .command('watchdog')
-    .description('set up a watchdog on all hosts with services, while the services go on')
+    .description('set up a watchdog on every host that runs services, without stopping them')
     .addOptions([
-      new Option('--device <device>', 'softdog, a path such as /dev/watchdog0, or identity:NAME'),
+      new Option(
+        '--device <device>',
+        'the device to use: softdog, a path such as /dev/watchdog0, or identity:NAME',
+      ),
       new Option('--off', 'remove the watchdog').conflicts('device'),
     ])
     .option('--yes', 'do not ask for confirmation')
     .addOptions(STEPS)
     .details(`
-A watchdog resets a host that has lost its lease and cannot take its services
-down. Each host gets a free device that koi knows to be punctual, or else
-softdog. The command edits each koi.yaml, and restarts each koi-runner.`)
+A watchdog resets a host that has lost the right to be master (its lease) but
+cannot stop its services. On each host, koi chooses an unused device that is
+known to fire on time, and falls back to softdog. It then edits koi.yaml and
+restarts koi-runner.`)
     .examples('watchdog --dry-run', 'watchdog', 'watchdog --device softdog', 'watchdog --off')
     .runs(() => import('./commands/set-watchdog.ts'));
   program
     .command('reboot')
-    .description('reboot one host after the other, with a single switchover')
-    .argument('[host...]', 'only these hosts (default: all)')
+    .description('reboot the hosts one at a time, with only one switchover')
+    .argument('[host...]', 'reboot only these hosts (default: all)')
     .addOptions(STEPS)
     .details(`
-Before each reboot it waits until all hosts are ready. The host on which you
-type the command comes last.`)
+Before each reboot, koi waits until all hosts are ready. If you run the command
+on one of the hosts, that host is rebooted last.`)
     .examples('reboot', 'reboot b c', 'reboot --via a')
     .runs(() => import('./commands/reboot.ts'));
   program
     .command('report')
-    .description('pack versions, configuration, timeline and logs of all hosts, without secrets')
-    .option('--to <file>', 'write this new .tar.gz file (default: koi-report-TIME.tar.gz)')
-    .option('--since <time>', 'logs since then, as for journalctl (default: -24h)')
+    .description(
+      'collect the versions, configuration, events and logs of all hosts in an archive, without secrets',
+    )
+    .option('--to <file>', 'the .tar.gz file to create (default: koi-report-TIME.tar.gz)')
+    .option(
+      '--since <time>',
+      "include logs since this time, in journalctl's format (default: -24h)",
+    )
     .addOptions([...REACH, DRY_RUN])
     .examples('report', 'report --since -3d --to /tmp/report.tar.gz')
     .runs(() => import('./commands/pack-report.ts'));
@@ -201,22 +226,32 @@ function addUpgrade(program: KoiCommand): void {
     .description('upgrade PostgreSQL to a new major version on all hosts')
     .argument('<version>', 'the new version, such as 18')
     .option('--service <service>', 'the service to upgrade, if there are several')
-    .option('--programs <directory>', "its programs, if they are not the distribution's")
-    .option('--way-back <host>', 'the standby that keeps the old data, or none')
+    .option(
+      '--programs <directory>',
+      "the directory with the new version's binaries, if they are not from your distribution",
+    )
+    .option('--way-back <host>', 'the standby that keeps the old data for a rollback, or "none"')
     .addOptions([
-      new Option('--finish', 'give up the way back, and remove the old data').conflicts(alone),
-      new Option('--go-back', 'return to the old data, and lose newer writes').conflicts([
-        ...alone,
-        'finish',
-      ]),
-      new Option('--adopt <host>', 'use data that you have converted there').conflicts('wayBack'),
+      new Option(
+        '--finish',
+        'remove the old data, after which you can no longer roll back',
+      ).conflicts(alone),
+      new Option(
+        '--go-back',
+        'roll back to the old data, losing everything written since the upgrade',
+      ).conflicts([...alone, 'finish']),
+      new Option(
+        '--adopt <host>',
+        'use data that you have already upgraded yourself on this host',
+      ).conflicts('wayBack'),
     ])
     .option('--yes', 'do not ask for confirmation')
     .addOptions(STEPS)
     .details(`
-Install the new version on all hosts first. The command checks while clients
-work, shows its plan and asks. Then writes stop for some seconds. One standby
-keeps the old data until you type the command with --finish or --go-back.`)
+Install the new version on all hosts first. The command runs its checks while
+the database stays online, shows its plan, and asks you to confirm. Writes then
+stop for a few seconds. One standby keeps the old data until you run the
+command again with --finish or --go-back.`)
     .examples(
       'upgrade-postgresql 18 --dry-run',
       'upgrade-postgresql 18',
@@ -273,65 +308,73 @@ function addHiddenCommands(program: KoiCommand): void {
 function addInit(program: KoiCommand): void {
   program
     .command('init')
-    .description('set up a cluster on hosts that you can reach by ssh')
+    .description('set up a new cluster on hosts that you can reach over ssh')
     .argument(
       '<host...>',
-      '[USER@]NAME for ssh, or NAME=ADDRESS; the first is the preferred leader',
+      'the hosts, as [USER@]NAME for ssh or NAME=ADDRESS; the first is the preferred leader',
     )
-    .option('--witness <host...>', 'further hosts that vote, and run no services')
-    .option('--package <file>', 'install this .deb, .rpm or .tar.gz first')
+    .option('--witness <host...>', 'additional hosts that vote but run no services')
+    .option('--package <file>', 'install koi from this .deb, .rpm or .tar.gz file first')
     .option('--cluster <name>', 'the name of the cluster (default: koi)')
     .addOptions([
-      new Option('--times <preset>', 'the protocol times; virtual is for hosts that pause').choices(
-        PRESET_NAMES,
-      ),
+      new Option(
+        '--times <preset>',
+        "the preset for the cluster's timeouts; choose virtual for hosts that may pause, such as virtual machines",
+      ).choices(PRESET_NAMES),
       USER,
       DRY_RUN,
     ])
     .details(`
-Installs koi, makes certificates and koi.yaml, starts the daemons and shows the
-cluster. It remembers the user and the hosts for later commands. After an error,
-run the command again: it skips the finished steps.`)
+Installs koi, creates the certificates and koi.yaml, starts the daemons, and
+shows the cluster's status. koi-setup remembers the user and the hosts for
+later commands. If the command fails, run it again: it skips the steps that are
+already done.`)
     .examples('init a b --witness c --package koi.deb', 'init ops@a ops@b ops@c --dry-run')
     .runs(() => import('./commands/init.ts'));
 }
 
-const DIRECTORY = ['--directory <directory>', 'where the CA is (default: /etc/koi/pki)'] as const;
+const DIRECTORY = [
+  '--directory <directory>',
+  'the directory of the certificate authority (default: /etc/koi/pki)',
+] as const;
 
 /** The commands for certificates. None of them needs an elector, because the first one runs before a cluster exists. */
 function addPki(program: KoiCommand): void {
   const pki = program
     .command('pki')
-    .description("make and renew the cluster's certificates, on the host that has the CA")
+    .description(
+      "create and renew certificates (run this on the host that holds the cluster's certificate authority, or CA)",
+    )
     .addOptions(GENERAL_OPTIONS)
     .examples('pki init a b c', 'pki bundle b | ssh root@b tar -x -C /etc/koi', 'pki show');
   pki
     .command('init')
-    .description("make the cluster's CA, the first hosts' certificates, and koi.yaml")
+    .description("create the cluster's CA, certificates for the first hosts, and koi.yaml")
     .argument(
       '[host...]',
-      'an elector: NAME, NAME=ADDRESS or NAME=ADDRESS:PORT, preferred leader first (default: those in koi.yaml)',
+      'the voting hosts, as NAME, NAME=ADDRESS or NAME=ADDRESS:PORT, ' +
+        'with the preferred leader first (default: those in koi.yaml)',
     )
     .option('--cluster <name>', 'the name of the cluster (default: koi)')
     .option('--name <name>', "this host's name in the list (default: its host name)")
     .option(...DIRECTORY)
     .details(`
-A plain NAME is resolved now, and its address is written to koi.yaml.
-An existing koi.yaml is kept: its electors are used, and a missing tls section
-is added.`)
+If you give only a NAME, koi resolves it now and writes the address to
+koi.yaml. If koi.yaml already exists, koi keeps it, uses the electors that it
+lists, and adds a tls section if there is none.`)
     .examples('pki init a b c', 'pki init --cluster shop a=10.0.0.1 b=10.0.0.2 c=10.0.0.3:42013')
     .runs(() => import('./commands/pki-init.ts'));
   pki
     .command('issue <name>')
-    .description('make a key and a certificate for another host, or for a user')
-    .option('--elector', 'a certificate for koi-elector')
-    .option('--runner', 'a certificate for koi-runner')
-    .option('--admin', 'a certificate for a user of koi-admin')
-    .option('--reader', 'a certificate that can only read, for monitoring')
+    .description('create a key and a certificate for another host or for a user')
+    .option('--elector', 'issue the certificate for koi-elector')
+    .option('--runner', 'issue the certificate for koi-runner')
+    .option('--admin', 'issue the certificate for a koi-admin user')
+    .option('--reader', 'issue a read-only certificate, for monitoring')
     .option(...DIRECTORY)
     .details(`
-Without a role, names in the elector list of koi.yaml get elector and runner,
-all others runner.`)
+If you give no role, a host in the elector list of koi.yaml gets the elector
+and runner roles. Any other name gets only the runner role.`)
     .examples(
       'pki issue d',
       'pki issue alice --admin',
@@ -341,9 +384,11 @@ all others runner.`)
     .runs(() => import('./commands/pki-issue.ts'));
   pki
     .command('bundle <node>')
-    .description('pack the files for one host or user into a tar archive, to unpack in /etc/koi')
+    .description(
+      'pack the files for one host or user into a tar archive, to be unpacked in /etc/koi',
+    )
     .option('--to <file>', 'write to this new file instead of standard output')
-    .option('--tls-only', 'leave out koi.yaml, for a host that has its own')
+    .option('--tls-only', 'leave out koi.yaml, for a host that already has one')
     .option(...DIRECTORY)
     .examples(
       'pki bundle b | ssh root@b tar -x -C /etc/koi',
@@ -359,18 +404,18 @@ all others runner.`)
     .runs(() => import('./commands/pki-show.ts'));
   pki
     .command('renew')
-    .description('make new certificates, or replace the CA in three steps')
-    .argument('[node...]', 'the hosts or users (default: all)')
-    .option('--new-key', 'make new keys too; the old ones are kept')
-    .option('--ca', 'make a second CA, which signs from now on')
+    .description('renew certificates, or replace the CA in three steps')
+    .argument('[node...]', 'the hosts or users whose certificates to renew (default: all)')
+    .option('--new-key', 'also create new keys (the old ones are kept)')
+    .option('--ca', 'create a second CA, which signs all new certificates')
     .option('--retire', 'stop trusting the old CA')
     .option(...DIRECTORY)
     .details(`
-Replacing the CA takes three steps. After each step, copy the new bundles to all
-hosts and users. No daemon needs a restart.
-  1. renew --ca      makes the new CA: now both are trusted
-  2. renew           makes new certificates, signed by the new CA
-  3. renew --retire  ends the trust in the old CA`)
+Replacing the CA takes three steps. After each step, copy the new bundles to
+all hosts and users. You do not need to restart any daemon.
+  1. renew --ca      creates the new CA; both CAs are now trusted
+  2. renew           creates new certificates, signed by the new CA
+  3. renew --retire  stops trusting the old CA`)
     .examples('pki renew', 'pki renew b --new-key', 'pki renew --ca', 'pki renew --retire')
     .runs(() => import('./commands/pki-renew.ts'));
 }

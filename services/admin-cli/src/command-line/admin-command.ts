@@ -11,7 +11,7 @@ export const ELECTOR_OPTIONS: readonly Option[] = [
   new Option('--elector <host:port>', 'ask only this elector').argParser(readElector),
   new Option(
     '--timeout <duration>',
-    'give up after this long, like 500ms or 1m (default: 5s to read, 20s to change, 10m for --wait)',
+    'give up after this long, such as 500ms or 1m (default: 5s for queries, 20s for changes, 10m with --wait)',
   ).argParser(readTimeout),
 ];
 
@@ -55,7 +55,7 @@ export class AdminCommand extends KoiCommand {
       return await requestChange(session, change, options);
     };
     this.option('--wait', 'wait until the change is complete (the default on a terminal)')
-      .option('--no-wait', 'end as soon as the change is committed')
+      .option('--no-wait', 'return as soon as the cluster has recorded the change')
       .asks(async () => ({ run }));
   }
 }

@@ -7,12 +7,14 @@ import { STEPS } from '../hosts/setup-options.ts';
 /** Validates a service name. It must not start like `10-`, which would be read as the priority. */
 function readName(text: string): string {
   if (/^\w[\w@-]{0,63}$/.test(text) && !/^\d{1,2}-/.test(text)) return text;
-  throw new InvalidArgumentError('must be letters, digits, - and _, without a priority before it');
+  throw new InvalidArgumentError(
+    'may contain only letters, digits, - and _, and must not start with a priority such as 10-',
+  );
 }
 
 function readGroup(text: string): string {
   if (GROUP_NAME.test(text)) return text;
-  throw new InvalidArgumentError('must be letters, digits, - and _');
+  throw new InvalidArgumentError('may contain only letters, digits, - and _');
 }
 
 function readPriority(text: string): number {
@@ -24,36 +26,52 @@ function readPriority(text: string): number {
 export function registerAddService(program: KoiCommand): void {
   program
     .command('add-service')
-    .description('add a database or another service to all hosts, and wait until it is protected')
-    .argument('<agent>', 'such as postgresql: `koi-admin agents` lists them')
-    .argument('[setting...]', 'SETTING=VALUE; for a list, repeat the setting')
+    .description('add a database or another service to all hosts, and wait until it can fail over')
+    .argument(
+      '<agent>',
+      'the kind of service, such as postgresql (run `koi-admin agents` for a list)',
+    )
+    .argument(
+      '[setting...]',
+      "the agent's settings, as SETTING=VALUE; repeat a setting to give a list",
+    )
     .option(
       '--name <name>',
-      "the service's name (default: from its agent or its program)",
+      'the name of the service (default: derived from its agent or program)',
       readName,
     )
-    .option('--group <group>', 'put it into this group, which has its own master', readGroup)
-    .option('--priority <number>', 'lower numbers start first (default: usually 50)', readPriority)
-    .option('--keep-config', "new standbys keep their own configuration, not the primary's")
+    .option('--group <group>', 'put the service in this group, which has its own master', readGroup)
+    .option(
+      '--priority <number>',
+      'the start order: lower numbers start first (default: usually 50)',
+      readPriority,
+    )
+    .option(
+      '--keep-config',
+      "let new standbys keep their own configuration instead of copying the primary's",
+    )
     .option(
       '--yes',
-      'do not ask before clients are locked out, accounts are discarded or a device is written',
+      'do not ask before locking out clients, discarding accounts or overwriting a device',
     )
     .addOptions(STEPS)
     .details(`
-For a database, it finds the host with the data, installs missing packages, and
-makes a password. It checks all hosts before the service starts on any. Then the
-server with the data restarts once, and the other hosts copy it.
+For a database, koi finds the host that has the data, installs missing
+packages, and generates a password. It checks every host before it starts the
+service anywhere. The server with the data then restarts once, and the other
+hosts copy its data.
 
-For a unit or for files, it proposes the packages and the paths in /etc that
-must be the same on all hosts. same.packages=NAME and same.paths=PATH add to
-these, and same=none declines them.
+For a systemd unit or for files, koi proposes a list of packages and paths in
+/etc that must be the same on all hosts. Add to the list with
+same.packages=NAME and same.paths=PATH, or decline it with same=none.
 
-For drbd, it creates a volume on an empty device of two hosts, and moves the
-master's directory onto it while the application is stopped. Run the same
-command again to prepare a standby's replaced disk.
+For drbd, koi creates a mirrored volume on an empty device on each of two
+hosts. It stops the application while it moves the master's directory onto the
+volume. After replacing a standby's disk, run the same command again to prepare
+it.
 
-Each unit= begins a service of its own, with the settings that follow it.`)
+Each unit= creates a separate service, and the settings that follow it apply to
+that service.`)
     .examples(
       'add-service postgresql --dry-run',
       'add-service postgresql synchronous=strict',

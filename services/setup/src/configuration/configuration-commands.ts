@@ -7,19 +7,24 @@ export function registerCopyConfig(program: KoiCommand): void {
   program
     .command('copy-config')
     .description("copy the master's configuration files to the other hosts")
-    .argument('[service]', 'only this one (default: all that have such files)')
+    .argument(
+      '[service]',
+      "copy only this service's files (default: all services that have configuration files)",
+    )
     .option('--yes', 'do not ask for confirmation')
     .addOptions(STEPS)
     .details(`
-Shows the difference and asks.
+The command shows the differences, and asks you to confirm.
 
-For a database or PgBouncer, each host keeps its addresses, paths and
-certificates, and what the service's setting differs names. Each server's own
-program checks the files first. The command says what needs koi-admin restart.
+For a database or PgBouncer, each host keeps its own addresses, paths and
+certificates, and anything listed in the service's \`differs\` setting. The files
+are first checked with the server's own tools. koi tells you if a change needs
+\`koi-admin restart\`.
 
-For an application, it copies the paths in the service's key same, and removes
-the files that the master lacks. Each host keeps what runner.differs names, and
-saves its former files in /var/lib/koi-former.`)
+For an application, koi copies the paths listed under \`same\` in the service,
+and deletes files that do not exist on the master. Each host keeps anything
+listed in its runner.differs, and saves its previous files in
+/var/lib/koi-former.`)
     .examples('copy-config', 'copy-config postgresql --dry-run', 'copy-config apache2')
     .runs(() => import('./copy-config.ts'));
 

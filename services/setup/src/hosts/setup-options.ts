@@ -11,23 +11,30 @@ function readLimit(text: string): number {
 
 export const USER = new Option(
   '--user <name>',
-  'the ssh user: root, or one with sudo without a password',
+  'the ssh user, who must be root or have passwordless sudo',
 );
 
 /** The options that select the cluster and the login. */
 export const REACH = [
-  new Option('--via <host>', 'a host of the cluster, if this machine is none; it is remembered'),
-  new Option('--cluster <name>', 'one of several remembered clusters'),
+  new Option(
+    '--via <host>',
+    'reach the cluster through this host, if this machine is not a member (remembered for later commands)',
+  ),
+  new Option('--cluster <name>', 'the cluster to use, if koi-setup remembers several'),
   USER,
 ];
 
-export const DRY_RUN = new Option('--dry-run', 'check, and print the steps instead of taking them');
+export const DRY_RUN = new Option(
+  '--dry-run',
+  'run the checks and print the steps, but change nothing',
+);
 
 /** The options of the commands that take steps on the hosts of a cluster. */
 export const STEPS = [
   ...REACH,
   DRY_RUN,
-  new Option('--timeout <duration>', 'give up a wait after this long (default: 10m)').argParser(
-    readLimit,
-  ),
+  new Option(
+    '--timeout <duration>',
+    'how long to wait for a step before giving up (default: 10m)',
+  ).argParser(readLimit),
 ];

@@ -6,15 +6,16 @@ import { STEPS } from '../hosts/setup-options.ts';
 export function registerHandBack(program: KoiCommand): void {
   program
     .command('hand-back')
-    .description('hand services back to systemd, running')
-    .argument('[service...]', 'only these services (default: all)')
-    .option('--keep-standbys', 'the standbys keep following (default: they are stopped)')
+    .description('stop managing services with koi, and let systemd run them')
+    .argument('[service...]', 'hand back only these services (default: all)')
+    .option('--keep-standbys', 'keep the standbys replicating (default: stop them)')
     .option('--yes', 'do not ask for confirmation')
     .addOptions(STEPS)
     .details(`
-The command checks, shows its plan and asks. Each server restarts once. The
-primary then starts at each boot, and its commits wait for no standby. Nothing
-takes over if it fails. A DRBD volume stays mounted there, without DRBD.`)
+The command runs its checks, shows its plan, and asks you to confirm. Each
+server restarts once. From then on, the primary starts at boot, its commits do
+not wait for a standby, and no other host takes over if it fails. The disk of a
+DRBD volume stays mounted on that host, without DRBD.`)
     .examples('hand-back --dry-run', 'hand-back', 'hand-back postgresql --keep-standbys')
     .runs(() => import('./hand-back-command.ts'));
   program

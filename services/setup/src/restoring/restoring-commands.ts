@@ -7,7 +7,9 @@ import type { Source } from './restore-plan.ts';
 function readSource(text: string): Source {
   const [, host, directory] = /^([^:/]+):((?:\/+(?!\.\.?(?:\/|$))[^/]+)+)\/*$/.exec(text) ?? [];
   if (host === undefined || directory === undefined)
-    throw new InvalidArgumentError('must be a host and an absolute path, as --dry-run shows them');
+    throw new InvalidArgumentError(
+      'must be a host and an absolute path, in the form that --dry-run prints',
+    );
   return { host, directory };
 }
 
@@ -15,14 +17,23 @@ function readSource(text: string): Source {
 export function registerRestoreFiles(program: KoiCommand): void {
   program
     .command('restore-files')
-    .description('bring the files that hosts have set aside to the master')
-    .argument('[service]', 'only this one (default: all with the agent files)')
-    .option('--all', "also take the files that are not a failed master's last ones")
+    .description(
+      'restore files to the master that koi has set aside (saved instead of ' +
+        'overwriting them), for example after a failover',
+    )
+    .argument(
+      '[service]',
+      "restore only this service's files (default: all services that use the files agent)",
+    )
+    .option(
+      '--all',
+      'restore all files that were set aside, not only the last ones that a failed master wrote',
+    )
     .addOptions([
-      new Option('--from <host:directory>', 'take the files from a place that --dry-run names')
+      new Option('--from <host:directory>', 'restore from this location, which --dry-run lists')
         .argParser(readSource)
         .conflicts('all'),
-      new Option('--replace', 'also replace live files that differ, after showing them'),
+      new Option('--replace', 'also replace live files that differ, after listing them'),
       new Option(
         '--dismiss',
         'restore nothing, and let koi delete the files within a week',
@@ -32,9 +43,9 @@ export function registerRestoreFiles(program: KoiCommand): void {
       DRY_RUN,
     ])
     .details(`
-Without options, the command only adds the last files of a failed master that
-the present master lacks. It leaves everything else where it is, and says why.
-The application can keep running.`)
+By default, the command restores only the files that a failed master wrote last
+and that are missing on the current master. It leaves all other files where
+they are, and explains why. The application can keep running.`)
     .examples('restore-files', 'restore-files --all --dry-run', 'restore-files --dismiss')
     .runs(() => import('./restore-files.ts'));
   program
