@@ -141,7 +141,10 @@ here("PgBouncer's page gives a host without a database a pooler", async (t) => {
     ),
     'pgbouncer\ndisabled\n',
   );
-  t.regex((await attempt('e', 'koi-setup reboot --dry-run')).err, /e does not vote.*\n.*--via a/);
+  t.regex(
+    (await attempt('e', 'koi-setup reboot --dry-run')).err,
+    /e is not a voting host.*\n.*--via a/,
+  );
   pooled = `PGPASSWORD='change me' exec pgbench ${/^postgresql:\S+$/m.exec(page.text)?.[0]}`;
   await type('e', `${pooled} --initialize`);
 });
@@ -155,7 +158,7 @@ here(
     await type('d', 'systemctl disable koi-runner');
     t.regex(
       (await attempt('e', 'koi-setup reboot --via a')).err,
-      /koi-runner would not start on d/,
+      /koi-runner is not enabled on d, so it would not start after the reboot/,
     );
     await type('d', 'systemctl enable koi-runner');
     await type(
@@ -229,11 +232,11 @@ here(
     );
     t.regex(
       (await attempt('e', 'koi-setup init a b d --package koi.deb')).err,
-      /b belongs to a cluster already/,
+      /b already belongs to a cluster/,
     );
     t.regex(
       (await attempt('b', 'koi-setup add-host a --package koi.deb')).err,
-      /no host that answers has the cluster's CA/,
+      /none of the reachable hosts has .*CA/,
     );
     const page = new MarkedPage('operation/certificates.md');
     // The page has the hosts a, b and c, of which c is the new one.

@@ -185,7 +185,7 @@ here("the hint for a standby's own keys leaves a Valkey that starts", async (t) 
   await standby.type(`${INSTALL} valkey-server && valkey-cli set trial 1 && valkey-cli save`);
   const { code, err } = await attempt(`koi-setup add-service redis first-host=${master} --yes`);
   t.is(code, 1, err);
-  const [, hint = 'false'] = /type there: (.*)/.exec(err) ?? [];
+  const [, hint = 'false'] = /run this on that host: (.*)/.exec(err) ?? [];
   await standby.type(`systemctl stop valkey-server && ${hint} && systemctl start valkey-server`);
   t.is(await standby.type('valkey-cli dbsize'), '0\n');
 });

@@ -183,7 +183,7 @@ here('the way back has everything from before the upgrade, and says what it lose
   await cluster.sql('a', 'create table later ()');
   t.regex(
     (await cluster.guests.guest('a').attempt('koi-setup copy-services')).err,
-    /not finished, and c needs its own settings/,
+    /in progress, and the settings of c must not change/,
   );
   const unasked = await cluster.guests
     .guest('a')

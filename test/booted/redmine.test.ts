@@ -187,9 +187,9 @@ here(
     const command = 'koi-setup add-host b --package koi.deb --keep-config --yes';
     const { err } = await desk.attempt(command);
     t.log(err);
-    t.regex(err, /b has the database redmine_default.*b has not joined/s);
+    t.regex(err, /b has the database redmine_default.*b was not added/s);
     t.not((await b.attempt('systemctl is-active koi-runner koi-elector')).code, 0);
-    const [, remedy = ''] = /stop its server, and type there: (.*)/.exec(err) ?? [];
+    const [, remedy = ''] = /stop its server, and run this on that host: (.*)/.exec(err) ?? [];
     await b.type(`systemctl stop postgresql && ${remedy}`);
     await desk.type(command);
     await untilVerdict(t, '^BLOCKED.*it lacks [^ ]+redmine.conf');
@@ -208,7 +208,7 @@ here(
     await untilVerdict(t, 'b already differed from a when it took over');
     t.regex(
       (await desk.attempt('koi-setup copy-config --yes')).err,
-      /does not work on the master b.*404/,
+      /is not working on the master b.*404/,
     );
     await witness().type('koi-admin promote a --wait');
     await untilVerdict(t, '^BLOCKED.*apache2 on b.*status-master');

@@ -54,7 +54,7 @@ here('the hosts end the pause by themselves if the command is killed', async (t)
   const log = await interrupt(cluster, { host, command }, { step: 'convert' });
   await cluster.writer.untilWrites(performance.now(), 90_000);
   await cluster.assertNoLoss(t, guestNames, { since, log });
-  t.regex((await cluster.attempt('upgrade')).err, /the interrupted upgrade has gone back/);
+  t.regex((await cluster.attempt('upgrade')).err, /the interrupted upgrade has been rolled back/);
 });
 
 here('a conversion that fails goes back by itself, also without a terminal', async (t) => {

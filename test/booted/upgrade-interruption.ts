@@ -147,7 +147,7 @@ export async function upgradeWith(
   if (!(await hasGoneBack(cluster))) {
     const { code, out, err } = await cluster.attempt('upgrade', wayBack);
     log += `--- typed again\n${out}${err}`;
-    t.true(code === 0 || err.includes('the interrupted upgrade has gone back'), log);
+    t.true(code === 0 || err.includes('the interrupted upgrade has been rolled back'), log);
   }
   const isBack = await hasGoneBack(cluster);
   t.log(isBack ? 'it has gone back' : 'it has continued');

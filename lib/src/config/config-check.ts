@@ -23,12 +23,15 @@ export function checkConfig(
   const problems = checkDuplicates(listed, source);
   const refuse = (path: KeyPath, text: string) => problems.push(source.atValue(path, text));
   if (!NAME_PATTERN.test(name)) {
-    refuse(['name'], `is missing, and this host's own name "${name}" cannot be used: write one`);
+    refuse(
+      ['name'],
+      `is missing, and this host's name "${name}" cannot be used as the default: add this key`,
+    );
   }
   for (const { key, text } of checkTimes(timing, listed.length)) refuse(['timing', key], text);
   if (config.runner.watchdog !== undefined && timing.demoteGrace < WATCHDOG_TIMEOUT_MIN) {
     const least = `needs a timing.demoteGrace of at least ${formatDuration(WATCHDOG_TIMEOUT_MIN)}`;
-    const remedy = 'choose longer times with koi-setup set-times, or remove this key';
+    const remedy = 'choose longer timeouts with koi-setup set-times, or remove this key';
     refuse(
       ['runner', 'watchdog'],
       `${least}, not ${formatDuration(timing.demoteGrace)}, because its timer counts whole seconds: ${remedy}`,
@@ -50,8 +53,8 @@ export function checkConfig(
 }
 
 const NO_TLS =
-  'is not a loopback address, and without tls only 127.0.0.0/8, ::1 and localhost are allowed: ' +
-  'write "tls: insecure" if the network itself is trusted, or loopback addresses for a trial';
+  'is not a loopback address. Without tls, only 127.0.0.0/8, ::1 and localhost are allowed: ' +
+  'set up tls, write "tls: insecure" if you trust the network, or use loopback addresses for a test';
 
 function checkDuplicates(listed: readonly ElectorEntry[], source: ConfigSource): ConfigProblem[] {
   return (['name', 'address'] as const).flatMap((key) => {
@@ -62,7 +65,9 @@ function checkDuplicates(listed: readonly ElectorEntry[], source: ConfigSource):
       const first = values.indexOf(value);
       if (first === index) return [];
       const { line } = source.atValue(['electors', first, key], '');
-      const text = `${listed[index]?.[key]} is taken by the elector on line ${line}: each needs its own ${key}`;
+      const text =
+        `${listed[index]?.[key]} is already used by the elector on line ` +
+        `${line}: each elector needs its own ${key}`;
       return [source.atValue(['electors', index, key], text)];
     });
   });

@@ -90,9 +90,9 @@ tls: { ca: credential:ca, certificate: "credential:certificate", key: credential
 
 test.serial('without credentials the message explains how the unit gets them', (t) => {
   t.deepEqual(problems(`cluster: credential:cluster\n${ELECTORS}`), [
-    'koi.yaml:1:10: cluster: needs the credential "cluster", and there is none in ' +
+    'koi.yaml:1:10: cluster: needs the credential "cluster", which was not found in ' +
       '/run/credentials/koi-elector.service or /run/credentials/koi-runner.service: ' +
-      'write LoadCredential=cluster:/path in the unit',
+      'add LoadCredential=cluster:/path to the systemd unit',
   ]);
 });
 
@@ -106,8 +106,8 @@ test.serial('a missing credential is reported at its place, once', (t) => {
       ['4:48: tls.key', 'k'],
     ].map(
       ([place, name]) =>
-        `koi.yaml:${place}: needs the credential "${name}", and there is none in ${directory}: ` +
-        `write LoadCredential=${name}:/path in the unit`,
+        `koi.yaml:${place}: needs the credential "${name}", which was not found in ` +
+        `${directory}: add LoadCredential=${name}:/path to the systemd unit`,
     ),
   );
 });
@@ -116,7 +116,10 @@ for (const name of ['../key', 'a/b', '', '.', '..', 'a b', `${'x'.repeat(256)}`,
   test.serial(`credential:${name.slice(0, 10)} names no credential`, (t) => {
     credentials(t, {});
     const [problem = '', ...more] = problems(`cluster: "credential:${name}"\n${ELECTORS}`);
-    t.regex(problem, /^koi\.yaml:1:10: cluster: must name a credential by letters, digits, /);
+    t.regex(
+      problem,
+      /^koi\.yaml:1:10: cluster: must be a credential name that contains only letters, digits, /,
+    );
     t.deepEqual(more, []);
   });
 }
@@ -129,10 +132,10 @@ test.serial('a credential that is too large, empty, or no single value is refuse
   });
   mkdirSync(join(directory, 'folder'));
   const of = (name: string) => problems(`cluster: credential:${name}\n${ELECTORS}`)[0] ?? '';
-  t.regex(of('large'), /with at most 4096 bytes, and it has 4097$/);
-  t.regex(of('empty'), /the content of the credential "empty" is not$/);
-  t.regex(of('folder'), /there is none in /);
-  t.regex(of('chained'), /the content of the credential "chained" is not$/);
+  t.regex(of('large'), /which has 4097 bytes, but at most 4096 are allowed$/);
+  t.regex(of('empty'), /the credential "empty" contains something else$/);
+  t.regex(of('folder'), /which was not found in /);
+  t.regex(of('chained'), /the credential "chained" contains something else$/);
 });
 
 test.serial('the content of a credential is checked, and never shown', (t) => {
@@ -147,6 +150,6 @@ recovery: { factor: credential:secret }
   t.is(found.length, 5, found.join('\n'));
   for (const problem of found) {
     t.false(problem.includes('hunter2') || problem.includes('\u001b'));
-    t.regex(problem, /the content of the credential "(secret|number)" is not$/);
+    t.regex(problem, /the credential "(secret|number)" contains something else$/);
   }
 });

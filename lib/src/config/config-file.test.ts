@@ -220,7 +220,7 @@ test('the settings for HTTP and notifications', (t) => {
     const unset = { people: undefined, after: 30_000, decisions: [] };
     t.deepEqual(read(`notify: ${written}`).notify, { ...unset, ...notify });
   }
-  t.regex(configWarnings(read('notify: { after: 1m }')).join(), /^notify has no receiver/);
+  t.regex(configWarnings(read('notify: { after: 1m }')).join(), /^notify has no recipient/);
   t.throws(() => read('notify: { people: chat.example/secret }'), {
     message: /notify.people: must be an address that begins .* full path of a program$/,
   });

@@ -70,8 +70,9 @@ export async function readConfigText(
 function reasonOf(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code === 'ENOENT') return 'there is no such file';
-  if (code === 'EACCES') return 'this user may not read it';
-  if (code === 'ERR_ENCODING_INVALID_ENCODED_DATA') return 'save it as UTF-8';
+  if (code === 'EACCES') return 'this user does not have permission to read it';
+  if (code === 'ERR_ENCODING_INVALID_ENCODED_DATA')
+    return 'it is not valid UTF-8: save it in that encoding';
   return code === 'EISDIR' ? 'it is a directory' : message;
 }
 
@@ -103,5 +104,5 @@ export function checkedContent<Output>(
 /** The message about an unknown key. `known`: the keys of its section. */
 function describeUnknown(key: string, known: string, hint: string): string {
   const near = nearest(key, known.split(', '));
-  return `is not a known key: ${near === undefined ? `there are ${known}${hint}` : `did you mean "${near}"?`}`;
+  return `is not a known key: ${near === undefined ? `the valid keys are ${known}${hint}` : `did you mean "${near}"?`}`;
 }

@@ -32,13 +32,13 @@ const refusals: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a YAML syntax error',
     'cluster: [a\n',
-    '2:1: is not YAML here: Flow sequence in block collection must be sufficiently indented and end with a ]',
+    '2:1: is not valid YAML: Flow sequence in block collection must be sufficiently indented and end with a ]',
   ],
-  ['a duplicate key', `${MINIMAL}cluster: x\n`, '4:1: cluster: is given twice: keep one of them'],
+  ['a duplicate key', `${MINIMAL}cluster: x\n`, '4:1: cluster: appears twice: remove one of them'],
   [
     'a duplicate key in a list',
     'cluster: a\nelectors:\n  - { name: a, name: b, address: "localhost:1" }\n',
-    '3:16: name: is given twice: keep one of them',
+    '3:16: name: appears twice: remove one of them',
   ],
   [
     'a misspelt key',
@@ -53,7 +53,7 @@ const refusals: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a key like no other',
     `${MINIMAL}elector: { xyzzy: true }\n`,
-    '4:12: elector.xyzzy: is not a known key: there are listen, stateDirectory, socket',
+    '4:12: elector.xyzzy: is not a known key: the valid keys are listen, stateDirectory, socket',
   ],
   [
     'null as a name',
@@ -105,12 +105,13 @@ const refusals: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a duplicate elector name',
     THREE.replace('name: c', 'name: b'),
-    '6:13: electors[2].name: b is taken by the elector on line 5: each needs its own name',
+    '6:13: electors[2].name: b is already used by the elector on line 5: each elector needs its own name',
   ],
   [
     'a duplicate elector address',
     THREE.replace('127.0.0.1:42012', 'localhost:1').replace('127.0.0.1:42013', 'LocalHost:1'),
-    '6:25: electors[2].address: LocalHost:1 is taken by the elector on line 5: each needs its own address',
+    '6:25: electors[2].address: LocalHost:1 is already used by the elector ' +
+      'on line 5: each elector needs its own address',
   ],
   [
     'a factor out of bounds',
@@ -146,8 +147,8 @@ const refusals: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a grace too short for any watchdog',
     `${THREE}timing: fast\nrunner: { watchdog: softdog }\n`,
-    '8:21: runner.watchdog: needs a timing.demoteGrace of at least 1 s, not 250 ms, because its timer counts whole ' +
-      'seconds: choose longer times with koi-setup set-times, or remove this key',
+    '8:21: runner.watchdog: needs a timing.demoteGrace of at least 1 s, not 250 ms, because its timer counts ' +
+      'whole seconds: choose longer timeouts with koi-setup set-times, or remove this key',
   ],
   [
     'a watchdog that is no device',
@@ -176,8 +177,8 @@ for (const [what, text, ...expected] of refusals) {
 }
 
 const OPEN =
-  'is not a loopback address, and without tls only 127.0.0.0/8, ::1 and localhost are allowed: ' +
-  'write "tls: insecure" if the network itself is trusted, or loopback addresses for a trial';
+  'is not a loopback address. Without tls, only 127.0.0.0/8, ::1 and localhost are allowed: ' +
+  'set up tls, write "tls: insecure" if you trust the network, or use loopback addresses for a test';
 
 test('without tls, electors dial and listen only on loopback', (t) => {
   const open = THREE.replaceAll('127.0.0.1', '10.0.0.1');
@@ -241,7 +242,8 @@ test('aliases that multiply are refused instead of filling the memory', (t) => {
 test('a file that would take long to parse is refused before that', (t) => {
   const keys = Array.from({ length: 1_000 }, (_, index) => `key${index}: 1`);
   t.deepEqual(problems(keys.join('\n')), [
-    'koi.yaml: is too large: it has more than 6000 words and signs, enough for 800 settings. Is it the right file?',
+    'koi.yaml: is too large: it has more than 6000 YAML tokens, ' +
+      'which is enough for 800 settings. Is it the right file?',
   ]);
   t.notRegex(problems(keys.slice(0, 800).join('\n')).join(), /too large/);
   t.regex(problems(`a: &a 1\nb: [${'*a, '.repeat(33)}]`).join(), /more than 32 aliases/);

@@ -53,7 +53,7 @@ export async function unsafeFileProblems(
     const exposed = seen && whyNotPrivate(path, seen);
     if (exposed) objections.push(exposed);
     if (objections.length === 0) continue;
-    const text = `is refused, because others could ${secret ? 'use' : 'change'} it: ${objections.join('; ')}`;
+    const text = `is refused, because other users could ${secret ? 'use' : 'change'} it: ${objections.join('; ')}`;
     problems.push(problemWith(config.file, text, key));
   }
   return problems;
@@ -67,13 +67,13 @@ export function configWarnings(config: Config, daemon?: Daemon): readonly string
   });
   const { notify } = config;
   if (notify?.people === undefined && notify?.decisions.length === 0)
-    warnings.push('notify has no receiver: set people, webhook or program');
+    warnings.push('notify has no recipient: set people, webhook or program');
   if (config.tls !== 'insecure') return warnings;
   const open = config.electors.filter(({ address }) => !isLoopback(address));
   const reach = open.length > 0 ? ` (${open.map(({ address }) => address).join(', ')})` : '';
   return [
-    `tls: insecure lets any host that reaches the electors${reach} read, command and impersonate: ` +
-      'keep them on a separate network',
+    `with tls: insecure, any host that can reach the electors${reach} can read the cluster's state, ` +
+      'send commands and impersonate other hosts: keep them on a separate network',
     ...warnings,
   ];
 }

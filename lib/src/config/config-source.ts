@@ -21,9 +21,10 @@ export type KeyPath = readonly (string | number)[];
 
 /** Explains messages of the parser, by their codes. */
 const HINTS: Readonly<Partial<Record<string, string>>> = {
-  BLOCK_AS_IMPLICIT_KEY: ': check the indentation, and put text with a colon in quotes',
-  MULTILINE_IMPLICIT_KEY: ': a key ends with a colon and a space, "key: value"',
-  UNEXPECTED_TOKEN: ': text with brackets needs quotes, "[::1]:42012"',
+  BLOCK_AS_IMPLICIT_KEY:
+    ': check the indentation, and put quotes around text that contains a colon',
+  MULTILINE_IMPLICIT_KEY: ': a key must be followed by a colon and a space, as in "key: value"',
+  UNEXPECTED_TOKEN: ': put quotes around text that contains brackets, as in "[::1]:42012"',
 };
 
 /** Characters that only look like a space, are invisible, or control a terminal. */
@@ -49,7 +50,7 @@ function excessIn(text: string): string | undefined {
     if (token.startsWith('*')) aliases += 1;
     if (aliases > YAML_ALIASES_MAX) return `it has more than ${YAML_ALIASES_MAX} aliases`;
     if (tokens > YAML_TOKENS_MAX)
-      return `it has more than ${YAML_TOKENS_MAX} words and signs, enough for 800 settings`;
+      return `it has more than ${YAML_TOKENS_MAX} YAML tokens, which is enough for 800 settings`;
   }
   return undefined;
 }
@@ -133,10 +134,10 @@ export class ConfigSource {
 
   #problemOf({ code, message, pos: [offset] }: YAMLError, text: string): ConfigProblem {
     if (code !== 'DUPLICATE_KEY') {
-      return this.#problem(offset, [], `is not YAML here: ${message}${HINTS[code] ?? ''}`);
+      return this.#problem(offset, [], `is not valid YAML: ${message}${HINTS[code] ?? ''}`);
     }
     const [key = ''] = text.slice(offset).split(':', 1);
-    return this.#problem(offset, [key], 'is given twice: keep one of them');
+    return this.#problem(offset, [key], 'appears twice: remove one of them');
   }
 
   /** Returns a problem for the first alias that contains itself, or misleading character in unquoted text. */
@@ -155,8 +156,10 @@ export class ConfigSource {
         const at = TYPOGRAPHIC.test(plain) ? 0 : plain.search(MISLEADING);
         if (at < 0) return undefined;
         const code = plain.charCodeAt(at).toString(16).toUpperCase().padStart(4, '0');
-        const remedy = TYPOGRAPHIC.test(plain) ? 'type "' : 'delete it, or type a space';
-        const mistake = `has a misleading character here (U+${code}): ${remedy}`;
+        const remedy = TYPOGRAPHIC.test(plain)
+          ? 'replace it with a plain "'
+          : 'delete it, or replace it with a space';
+        const mistake = `contains a misleading character (U+${code}): ${remedy}`;
         found = this.#problem(range[0] + at, [], mistake);
         return visit.BREAK;
       },

@@ -54,41 +54,41 @@ const latin = (text: string) => Buffer.from(text, 'latin1');
 const REFUSED: Readonly<Record<string, readonly [string | Uint8Array, string]>> = {
   'as Windows-1252': [
     latin('cluster: shop\nname: a # B\u00fcro\n'),
-    'koi.yaml: cannot be read: save it as UTF-8',
+    'koi.yaml: cannot be read: it is not valid UTF-8: save it in that encoding',
   ],
   'as UTF-16, cut off': [
     Buffer.from(`\ufeff${TEXT}`, 'utf16le').subarray(0, -1),
-    'koi.yaml: cannot be read: save it as UTF-8',
+    'koi.yaml: cannot be read: it is not valid UTF-8: save it in that encoding',
   ],
   'with a no-break space': [
     'cluster:\u00a0shop\n',
-    'koi.yaml:1:9: has a misleading character here (U+00A0): delete it, or type a space',
+    'koi.yaml:1:9: contains a misleading character (U+00A0): delete it, or replace it with a space',
   ],
   'with a zero-width space': [
     'cluster: shop\n\u200bname: a\n',
-    'koi.yaml:2:1: has a misleading character here (U+200B): delete it, or type a space',
+    'koi.yaml:2:1: contains a misleading character (U+200B): delete it, or replace it with a space',
   ],
   'with the end mark of DOS': [
     `${TEXT}\u001a`,
-    'koi.yaml:7:1: has a misleading character here (U+001A): delete it, or type a space',
+    'koi.yaml:7:1: contains a misleading character (U+001A): delete it, or replace it with a space',
   ],
   'with typographic quotation marks': [
     'cluster: \u201cshop\u201d\n',
-    'koi.yaml:1:10: has a misleading character here (U+201C): type "',
+    'koi.yaml:1:10: contains a misleading character (U+201C): type "',
   ],
   'with tabs as indentation': [
     'cluster: shop\nelectors:\n\t- name: a\n\t  address: b:1\n',
-    'koi.yaml:3:1: is not YAML here: Tabs are not allowed as indentation',
+    'koi.yaml:3:1: is not valid YAML: Tabs are not allowed as indentation',
   ],
   'without a blank after a colon': [
     'cluster:shop\nname: a\n',
-    'koi.yaml:1:1: is not YAML here: Implicit keys need to be on a single line: ' +
-      'a key ends with a colon and a space, "key: value"',
+    'koi.yaml:1:1: is not valid YAML: Implicit keys need to be on a single line: ' +
+      'a key must be followed by a colon and a space, as in "key: value"',
   ],
   'with a bare address of IPv6': [
     'electors:\n  - name: a\n    address: [::1]:42012\n',
-    'koi.yaml:3:19: is not YAML here: Unexpected scalar at node end: ' +
-      'text with brackets needs quotes, "[::1]:42012"',
+    'koi.yaml:3:19: is not valid YAML: Unexpected scalar at node end: ' +
+      'put quotes around text that contains brackets, as in "[::1]:42012"',
   ],
   'with an alias that is a part of itself': [
     'cluster: &a [*a]\n',

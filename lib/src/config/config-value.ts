@@ -86,7 +86,7 @@ function text<Output>(what: string, read: (text: string) => Output | undefined, 
     const value = typeof written.value === 'string' ? read(written.value) : undefined;
     if (value !== undefined) return { value };
     if (credential !== undefined) {
-      return `must be ${what}, and the content of the credential "${credential}" is not`;
+      return `must be ${what}, but the credential "${credential}" contains something else`;
     }
     return isSecret ? `must be ${what}` : wanted(what)({ input });
   });
@@ -236,14 +236,14 @@ function credentialName(value: unknown): string | undefined {
 function findCredential(name: string): Reading<string> {
   // A file name that systemd accepts.
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.@:-]{0,254}$/.test(name)) {
-    return 'must name a credential by letters, digits, dots, hyphens and underscores alone';
+    return 'must be a credential name that contains only letters, digits, dots, hyphens and underscores';
   }
   const places = directories();
   const path = places.map((place) => join(place, name)).find(isFile);
   if (path !== undefined) return { value: path };
   return (
-    `needs the credential "${name}", and there is none in ${places.join(' or ')}: ` +
-    `write LoadCredential=${name}:/path in the unit`
+    `needs the credential "${name}", which was not found in ` +
+    `${places.join(' or ')}: add LoadCredential=${name}:/path to the systemd unit`
   );
 }
 
@@ -254,9 +254,9 @@ function readCredential(name: string): Reading<string> {
   try {
     const { size } = statSync(found.value);
     if (size <= CREDENTIAL_BYTES_MAX) return { value: readFileSync(found.value, 'utf8').trim() };
-    return `needs the credential "${name}" with at most ${CREDENTIAL_BYTES_MAX} bytes, and it has ${size}`;
+    return `needs the credential "${name}", which has ${size} bytes, but at most ${CREDENTIAL_BYTES_MAX} are allowed`;
   } catch (error) {
-    return `needs the credential "${name}", and it cannot be read: ${messageOf(error)}`;
+    return `needs the credential "${name}", which cannot be read: ${messageOf(error)}`;
   }
 }
 

@@ -10,15 +10,15 @@ const SCRIPT = '#!/bin/sh\nexit 0\n';
 
 /** The content of a file, the refusal, and whether the command at the end of the refusal repairs the file. */
 const flawed: readonly (readonly [string, string, RegExp, boolean])[] = [
-  ['nothing', '', /is empty: remove it/, false],
-  ['no #!', 'exit 0\n', /does not begin with #!: name its interpreter/, false],
+  ['nothing', '', /is empty: delete it/, false],
+  ['no #!', 'exit 0\n', /does not begin with #!: add a first line/, false],
   ['an empty line before #!', `\n${SCRIPT}`, /does not begin with #!/, false],
   ['#! alone', '#!\nexit 0\n', /names no interpreter after its #!/, false],
   ['a byte-order mark', `\ufeff${SCRIPT}`, /has a byte-order mark before its #!/, true],
   [
-    'Windows line ends',
+    'Windows line endings',
     SCRIPT.replaceAll('\n', '\r\n'),
-    /Windows line ends.*carriage return/,
+    /Windows line endings.*carriage return/,
     true,
   ],
   ['the same after an argument', '#!/bin/sh -e\r\nexit 0\r\n', /carriage return/, true],

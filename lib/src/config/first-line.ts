@@ -28,7 +28,7 @@ export function firstLineOf(file: string, head: Buffer): FirstLine {
   const typed = quotePath(file);
   const none = (flaw: string): FirstLine => ({ kind: 'none', flaw });
   if (text === '')
-    return none(`${file} is empty: remove it, since a missing script counts as successful`);
+    return none(`${file} is empty: delete it (koi treats a missing script as successful)`);
   if (text.startsWith(ELF)) return { kind: 'binary' };
   if (text.startsWith(UTF8_MARK)) {
     const command = String.raw`sed -i '1s/^\xEF\xBB\xBF//' ${typed}`;
@@ -37,11 +37,13 @@ export function firstLineOf(file: string, head: Buffer): FirstLine {
   // The kernel allows no spaces before the #!. koi does, since the interpreter is still clear.
   const [line = ''] = text.replace(/^[ \t]+(?=#!)/, '').split('\n', 1);
   if (!line.startsWith('#!')) {
-    return none(`${file} does not begin with #!: name its interpreter, as #!/bin/sh does`);
+    return none(
+      `${file} does not begin with #!: add a first line that names its interpreter, such as #!/bin/sh`,
+    );
   }
   const [, program = '', rest = ''] = /^#![ \t]*([^ \t]*)(.*)$/s.exec(line) ?? [];
   if (program === '')
-    return none(`${file} names no interpreter after its #!: write one, as in #!/bin/sh`);
+    return none(`${file} names no interpreter after its #!: add one, as in #!/bin/sh`);
   if (rest === '' && text.length >= HEAD_BYTES && !text.includes('\n')) {
     return none(
       `the first line of ${file} is too long: its interpreter must be within the first ${HEAD_BYTES} bytes`,
@@ -51,7 +53,7 @@ export function firstLineOf(file: string, head: Buffer): FirstLine {
   if (program.endsWith('\r') || hasHarmfulCarriageReturn(program, argument)) {
     const command = String.raw`sed -i 's/\r$//' ${typed}`;
     const what = String.raw`a carriage return (\r) is a part of its first line`;
-    return none(`${file} has Windows line ends, so that ${what}: ${command}`);
+    return none(`${file} has Windows line endings, so ${what}: ${command}`);
   }
   return { kind: 'script', program, argument };
 }

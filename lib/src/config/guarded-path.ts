@@ -27,7 +27,7 @@ export class ForeignLinkError extends Error {
 
   constructor(link: string) {
     super(
-      `${link} is a link that another user than root can have made, so root does not follow it`,
+      `${link} is a link that a user other than root could have created, so koi does not follow it as root`,
     );
     this.name = 'ForeignLinkError';
     this.link = link;

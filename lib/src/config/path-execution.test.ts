@@ -51,7 +51,7 @@ asRoot('a file that this user may not execute, or not reach', (t) => {
   const folder = folderOf(t);
   const file = write(join(folder, 'start'), 0o700);
   const user = 'process.setgroups([]); process.setgid(65534); process.setuid(65534);';
-  const why = /^may not be executed by user 65534: check its mode, the directories above it, /;
+  const why = /^cannot be executed by user 65534: check its mode, the directories above it, /;
   t.regex(saidElsewhere(file, user), why);
   const closed = join(folder, 'closed');
   mkdirSync(closed, { mode: 0o700 });
@@ -68,5 +68,5 @@ withMounts('a file on a file system that is mounted noexec', (t) => {
   const mount = `mount -t tmpfs -o noexec tmpfs "${place}"`;
   const line = `${mount} && echo '#!/bin/sh' >"${file}" && chmod 755 "${file}" && exec "$0" "$@"`;
   const said = saidElsewhere(file, '', ['unshare', '--mount', 'sh', '-c', line]);
-  t.regex(said, /^may not be executed .* whether its file system is mounted noexec$/);
+  t.regex(said, /^cannot be executed .* whether its file system is mounted noexec$/);
 });

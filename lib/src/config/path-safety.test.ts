@@ -59,7 +59,7 @@ for (const [mode, who, fix] of [
     const { file } = place(t);
     chmodSync(file, mode);
     const shown = mode.toString(8).padStart(4, '0');
-    const expected = `${file} may be written by ${who} (mode ${shown}): chmod ${fix} ${file}`;
+    const expected = `${file} is writable by ${who} (mode ${shown}): chmod ${fix} ${file}`;
     t.deepEqual(await objections(file), [expected]);
   });
 }
@@ -69,8 +69,8 @@ test('every directory above is checked, and all objections are reported', async 
   chmodSync(top, 0o777);
   chmodSync(folder, 0o775);
   t.deepEqual(await objections(file), [
-    `${top} may be written by everybody (mode 0777): chmod go-w ${top}`,
-    `${folder} may be written by its group (mode 0775): chmod g-w ${folder}`,
+    `${top} is writable by everybody (mode 0777): chmod go-w ${top}`,
+    `${folder} is writable by its group (mode 0775): chmod g-w ${folder}`,
   ]);
   t.is((await objections(folder, { itself: false })).length, 1);
 });

@@ -49,7 +49,7 @@ export function cachedPathStatus(
 
 /**
  * Returns the ways in which other users could change the file at a path, from the root down, in the order in which the
- * kernel follows it. Each ends with the command that repairs it: `/etc/koi may be written by its group (mode 0775):
+ * kernel follows it. Each ends with the command that repairs it: `/etc/koi is writable by its group (mode 0775):
  * chmod g-w /etc/koi`. Empty if only root and this user can change the file.
  */
 export async function objectionsToPath(
@@ -113,7 +113,7 @@ export function whyNotPrivate(
   { mode }: Pick<PathStatus, 'mode'>,
 ): string | undefined {
   if ((mode & 0o077) === 0) return undefined;
-  const text = `${path} may be opened by others than its owner (mode ${octal(mode)})`;
+  const text = `${path} can be opened by users other than its owner (mode ${octal(mode)})`;
   return `${text}: chmod 0600 ${quotePath(path)}`;
 }
 
@@ -132,7 +132,7 @@ function writable(path: string, mode: number): string | undefined {
   const group = (mode & GROUP_WRITES) !== 0;
   const others = (mode & OTHERS_WRITE) !== 0;
   if (!group && !others) return undefined;
-  const text = `${path} may be written by ${others ? 'everybody' : 'its group'} (mode ${octal(mode)})`;
+  const text = `${path} is writable by ${others ? 'everybody' : 'its group'} (mode ${octal(mode)})`;
   return `${text}: chmod ${group ? 'g' : ''}${others ? 'o' : ''}-w ${quotePath(path)}`;
 }
 
@@ -173,6 +173,6 @@ export function whyNotExecutable(file: string): string {
     if (!hasCode(error, 'EACCES')) return `cannot be accessed (${messageOf(error)})`;
     const what =
       'its mode, the directories above it, and whether its file system is mounted noexec';
-    return `may not be executed by user ${process.geteuid?.()}: check ${what}`;
+    return `cannot be executed by user ${process.geteuid?.()}: check ${what}`;
   }
 }

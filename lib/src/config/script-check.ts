@@ -39,7 +39,7 @@ export async function scriptFlaw(
   if (cause !== '') return `${program}, the interpreter of ${file}, ${cause}`;
   const sought = soughtByEnv(first.program, first.argument);
   if (sought === undefined || (await isInPath(sought, directory))) return '';
-  return `${program}, the interpreter of ${file}, does not find "${sought}" in ${SCRIPT_PATH}`;
+  return `${program}, the interpreter of ${file}, cannot find "${sought}" in ${SCRIPT_PATH}`;
 }
 
 /**

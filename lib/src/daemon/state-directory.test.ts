@@ -69,7 +69,7 @@ test('a directory below one that others can write to is refused', async (t) => {
   const directory = place(t);
   chmodSync(join(directory, '..'), 0o777);
   const message = await refusalOf(t, directory);
-  t.regex(message, /may be written by everybody \(mode 0777\): chmod go-w /);
+  t.regex(message, /is writable by everybody \(mode 0777\): chmod go-w /);
 });
 
 asRoot('what belongs to somebody else is refused', async (t) => {

@@ -17,10 +17,11 @@ export function shelfEntryAt(time: WallTime): string {
 
 const STATE_ROOT = '/var/lib/koi-files';
 
-const OF_THE_HOST = "belongs to each host: name the application's own directory";
-const OF_KOI = "has koi's own files: koi-setup copy-services copies those that hosts share";
+const OF_THE_HOST = "is specific to each host: name the application's own directory";
+const OF_KOI =
+  "contains koi's own files: use koi-setup copy-services to copy the ones that hosts share";
 const OF_A_DATABASE =
-  "has a database's files, and a copy of those would be damaged: use that database's agent";
+  "contains a database's files, which would be corrupted by copying: use the agent for that database";
 
 /** Directories that are refused, while those below them are not. */
 const SHARED =
@@ -66,15 +67,15 @@ export function objectionToDirectory(
   for (const [reason, paths] of Object.entries(RESERVED))
     if (paths.split(/\s+/).some((one) => isWithin(path, one))) return reason;
   if (earlier.length >= DIRECTORIES_MAX)
-    return `is one more than the ${DIRECTORIES_MAX} that a service can have: name a directory above them`;
+    return `exceeds the limit of ${DIRECTORIES_MAX} directories per service: name a common parent directory instead`;
   const other = earlier.map(tidyPath).find((one) => isWithin(path, one) || isWithin(one, path));
-  return other && `overlaps with ${other}: name only the outer one`;
+  return other && `overlaps with ${other}: list only the outer directory`;
 }
 
 /** Returns why a value of the setting `exclude` is refused, as the words after it, or undefined. */
 export function objectionToExclude(pattern: string): string | undefined {
-  if (/[[\\]|\*\*/.test(pattern)) return 'may have only * and ? as wildcards, as in *.tmp';
+  if (/[[\\]|\*\*/.test(pattern)) return 'may use only * and ? as wildcards, as in *.tmp';
   if (/(^|\/)\.\.?(\/|$)/.test(pattern))
-    return 'must not contain . or ..: write /name for a name at the top';
-  return /^[/*]*$/.test(pattern) ? 'would leave out every file' : undefined;
+    return 'must not contain . or ..: write /name to match a name at the top level';
+  return /^[/*]*$/.test(pattern) ? 'would exclude every file' : undefined;
 }

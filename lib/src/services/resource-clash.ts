@@ -68,5 +68,8 @@ export function describeClash([own, other]: Clash, rival: string): string {
 /** Returns what to do about a clash. */
 export function remedyFor([{ kind, setting }]: Clash): string {
   const change = kind === 'name' ? 'rename it' : `change its \`${setting}\``;
-  return `If one is a backup, move it out of the services directory. If it is a further service, ${change}`;
+  return (
+    'If one is a backup, move it out of the services directory. ' +
+    `If it is meant to be a separate service, ${change}`
+  );
 }

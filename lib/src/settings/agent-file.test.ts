@@ -27,7 +27,7 @@ test('an agent needs no settings', (t) => {
 
 test('an example with a colon and without quotes is refused with the remedy', (t) => {
   t.throws(() => parseAgent('summary: s\nexample: agent: proxy\n', FILE), {
-    message: /agent\.yaml:2:10: .* put text with a colon in quotes$/,
+    message: /agent\.yaml:2:10: .* put quotes around text that contains a colon$/,
   });
 });
 
@@ -41,12 +41,12 @@ for (const [what, setting, ...expected] of [
   [
     'a name that means something else',
     'status: { summary: s, type: text }',
-    '3: settings.status: means something else in a koi-service.yaml',
+    '3: settings.status: is reserved, because it has another meaning in koi-service.yaml',
   ],
   [
     'a name that is no variable',
     'maxLag: { summary: s, type: text }',
-    '3: settings.maxLag: must be lower-case words with hyphens between them',
+    '3: settings.maxLag: must be lower-case words separated by hyphens',
   ],
   [
     'a choice without choices',

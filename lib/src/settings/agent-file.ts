@@ -45,8 +45,11 @@ const RESERVED_KEYS: readonly string[] = ['agent', ...ACTIONS];
 
 const settingName = v.pipe(
   v.string(),
-  v.regex(/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/, 'must be lower-case words with hyphens between them'),
-  v.check((name) => !RESERVED_KEYS.includes(name), 'means something else in a koi-service.yaml'),
+  v.regex(/^[a-z][a-z0-9]*(-[a-z0-9]+)*$/, 'must be lower-case words separated by hyphens'),
+  v.check(
+    (name) => !RESERVED_KEYS.includes(name),
+    'is reserved, because it has another meaning in koi-service.yaml',
+  ),
 );
 
 const agentSchema = section({

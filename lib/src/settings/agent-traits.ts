@@ -45,7 +45,7 @@ export async function readTraits(
   const file = join(folder, TRAITS_FILE);
   if (!existsSync(file)) return { restart: [], names: {}, skipped: [] };
   const isKnown = (name: string) => settings.some((one) => one.name === name);
-  const setting = v.pipe(v.string(), v.check(isKnown, 'is no setting in agent.yaml'));
+  const setting = v.pipe(v.string(), v.check(isKnown, 'is not a setting in agent.yaml'));
   const target = v.picklist(TARGETS, wanted(`one of ${TARGETS.join(', ')}`));
   const refusal = section({
     settings: v.pipe(
@@ -68,6 +68,8 @@ export async function readTraits(
   const anything: object = Object.fromEntries(later.map((key) => [key, v.unknown()]));
   return {
     ...checkedContent(source, section({ ...anything, ...known })),
-    skipped: later.map((key) => source.atKey([key], 'is skipped: this release of koi lacks it')),
+    skipped: later.map((key) =>
+      source.atKey([key], 'is ignored, because this release of koi does not know it'),
+    ),
   };
 }

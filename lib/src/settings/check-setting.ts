@@ -23,7 +23,7 @@ function readUrl(input: unknown, form: string): Reading<string> {
   if (url.href.length > LENGTH_MAX) return `must have at most ${LENGTH_MAX} characters`;
   const isPlainPort = url.port !== '' && url.href.replace(/\/$/, '') === `tcp://${url.host}`;
   if (url.protocol === 'tcp:' && !isPlainPort)
-    return 'must have a host, a port and nothing else, like tcp://localhost:8080';
+    return 'must contain only a host and a port, like tcp://localhost:8080';
   return { value: url.href };
 }
 
@@ -31,7 +31,8 @@ function readCommand(input: unknown): Reading<readonly string[]> {
   if (!Array.isArray(input) || !input[0]) return `must be ${COMMAND_FORM}`;
   if (!input.every((word) => typeof word === 'string' && !word.includes('\0')))
     return 'must be a list of words: put quotes around each word with a colon, a brace or a bracket';
-  if (/^\w+:\/\//.test(input[0])) return 'must be one URL or a command: write a URL without [ ]';
+  if (/^\w+:\/\//.test(input[0]))
+    return 'must be either one URL or a command: write a URL without the brackets';
   if (/^[^/]*\s|\s[-/]/.test(input[0]))
     return 'must have a comma after the program and between its arguments, like [nginx, -t]';
   if (input.some((word) => SHELL_WORDS.includes(word)))

@@ -25,7 +25,7 @@ const ROWS: Record<string, [string, HostNeed, ClusterHosts | undefined, RegExp]>
   'a list without brackets': ['d,e', 'later', undefined, /^errors .* a list as \[a, b\]$/],
   'a removed host that is always needed': ['x', 'always', RUNNING, /^errors .*add the host first$/],
   'a replica that is not added yet': ['pg-3.a.test', 'later', RUNNING, /^warnings /],
-  'an unknown name without a daemon': ['x', 'at-first', undefined, /^warnings koi\.yaml has no/],
+  'an unknown name without a daemon': ['x', 'at-first', undefined, /^warnings koi\.yaml lists no/],
 };
 
 for (const [title, [name, need, cluster, expected]] of Object.entries(ROWS)) {

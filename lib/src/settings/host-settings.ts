@@ -42,7 +42,7 @@ export async function readHostSettings(
   const file = join(folder, HOSTS_FILE);
   if (!existsSync(file)) return new Map();
   const isText = (name: string) => settings.some((one) => one.name === name && one.type === 'text');
-  const setting = v.pipe(v.string(), v.check(isText, 'is not a text in agent.yaml'));
+  const setting = v.pipe(v.string(), v.check(isText, 'is not a text setting in agent.yaml'));
   const need = v.picklist(NEEDS, wanted(`one of ${NEEDS.join(', ')}`));
   const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   const schema = sectionOf(setting, need, 'a section of settings');
@@ -114,7 +114,7 @@ export function judgeHostName(
 ): Finding | undefined {
   const known = [...new Set([...listedNames(config), ...(cluster?.names ?? [])])].sort();
   if (known.includes(name) || (need === 'at-first' && cluster?.hasRun)) return undefined;
-  const cause = `there is no host ${name}, only ${known.join(', ')}`;
+  const cause = `there is no host named ${name} (the hosts are ${known.join(', ')})`;
   const owners = electorHosts(config.electors).filter(({ host }) => host === name);
   const meant = [...otherForms(name, known), ...owners.map((owner) => owner.name)];
   if (meant.length > 0)
@@ -122,8 +122,11 @@ export function judgeHostName(
   if (!NAME_PATTERN.test(name))
     return { kind: 'errors', text: `${cause}: write a host's name, and a list as [a, b]` };
   if (cluster === undefined) {
-    const text = `koi.yaml has no host ${name}, only ${known.join(', ')}`;
-    return { kind: 'warnings', text: `${text}, and no daemon tells the hosts without a vote` };
+    const text = `koi.yaml lists no host named ${name} (it lists ${known.join(', ')})`;
+    return {
+      kind: 'warnings',
+      text: `${text}, and no daemon could be asked about hosts that do not vote`,
+    };
   }
   if (need === 'later')
     return { kind: 'warnings', text: `${cause}: correct the name, or add the host` };

@@ -35,7 +35,7 @@ test('a local agent and one of koi with the same name never replace each other',
 test('a wrong name of a local agent is refused with the right one, or the directory', async (t) => {
   const { local, read } = agentsFor(t);
   await t.throwsAsync(read('cache'), {
-    message: `s:1:8: agent: is not an agent of koi: write local/cache for the one in ${local}`,
+    message: `s:1:8: agent: is not one of koi's built-in agents: write local/cache to use the one in ${local}`,
   });
   for (const name of ['local/mail', 'local/../proxy'])
     await t.throwsAsync(read(name), { message: /\(local agents are directories in \/.*\)$/ });

@@ -33,7 +33,8 @@ export async function pathsInAgent(folder: string): Promise<readonly string[]> {
 /** The actions for which a local agent has scripts. Throws a `ConfigError` if it lacks one that it needs. */
 export async function localActionsIn(folder: string): Promise<readonly Action[]> {
   const actions = ACTIONS.filter((action) => existsSync(join(folder, action)));
-  const text = 'is missing, and a local agent needs it: write it, even if it only exits with 0';
+  const text =
+    'is missing, but a local agent must have it: create it, even if it only exits with 0';
   const lacking = REQUIRED.filter((action) => !actions.includes(action));
   const problems = [
     ...lacking.map((action) => problemWith(join(folder, action), text)),
@@ -46,7 +47,8 @@ export async function localActionsIn(folder: string): Promise<readonly Action[]>
 async function residentProblems(folder: string): Promise<readonly ConfigProblem[]> {
   const [program, fallback] = [join(folder, 'resident'), join(folder, FALLBACK)];
   if (!existsSync(program)) return [];
-  const text = 'is missing: write a script that takes the service down after a lost lease';
+  const text =
+    'is missing: write a script that takes the service down when the host loses its lease as master';
   if (!existsSync(fallback)) return [problemWith(fallback, text)];
   return await flawsOf([program, fallback, join(folder, 'root-step')]);
 }

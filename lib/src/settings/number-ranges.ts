@@ -28,7 +28,7 @@ export async function readRanges(
   if (!existsSync(file)) return new Map();
   const isNumber = (name: string) =>
     settings.some((one) => one.name === name && one.type === 'number');
-  const setting = v.pipe(v.string(), v.check(isNumber, 'is not a number in agent.yaml'));
+  const setting = v.pipe(v.string(), v.check(isNumber, 'is not a number setting in agent.yaml'));
   const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
   const schema = sectionOf(setting, rangeSchema, 'a section of settings');
   return new Map(Object.entries(checkedContent(source, schema)));

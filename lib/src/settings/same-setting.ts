@@ -27,24 +27,26 @@ export function objectionToComparedPath(path: string): string | undefined {
     return 'must be an absolute path without wildcards, . or .., such as /etc/apache2';
   if (path.length > PATH_LENGTH_MAX) return `must have at most ${PATH_LENGTH_MAX} characters`;
   if (SHARED.includes(path) || OF_THE_HOST.some((one) => one.test(path)))
-    return "belongs to each host: name the application's own files or directories";
+    return "is specific to each host: name the application's own files or directories";
   if (OF_KOI.test(path))
-    return "has koi's own files: koi-setup copy-services copies those that hosts share";
+    return "contains koi's own files: use koi-setup copy-services to copy the ones that hosts share";
   return OF_A_DATABASE.test(path)
-    ? "has a database's files: that database's agent replicates them"
+    ? "contains a database's files, which the agent for that database replicates"
     : undefined;
 }
 
 function readPath(written: string): Reading<string> {
   const path = written.replaceAll(/\/+/g, '/').replace(/(?<=.)\/$/, '');
   const objection = objectionToComparedPath(path);
-  return objection === undefined ? { value: path } : `has ${shown(written)}, which ${objection}`;
+  return objection === undefined
+    ? { value: path }
+    : `contains ${shown(written)}, which ${objection}`;
 }
 
 function readPackage(name: string): Reading<string> {
   return PACKAGE_NAME.test(name)
     ? { value: name }
-    : `has ${shown(name)}, which is not the name of a package: write it without a version, like redmine`;
+    : `contains ${shown(name)}, which is not a package name: write the name without a version, like redmine`;
 }
 
 /** Returns a schema for a list, or for a single entry. It yields the entries sorted, each once. */

@@ -86,7 +86,7 @@ test('an agent says which numbers are whole, and their limits', async (t) => {
   ]);
   limit('unit: { from: 1 }\nworkers: { from: 2, to: 1 }\n');
   t.deepEqual(await refused(t, service('1'), agents), [
-    `${agents}/proxy/ranges.yaml:1:1: unit: is not a number in agent.yaml`,
+    `${agents}/proxy/ranges.yaml:1:1: unit: is not a number setting in agent.yaml`,
     `${agents}/proxy/ranges.yaml:2:10: workers: must not end before it starts: swap from and to`,
   ]);
 });
@@ -152,8 +152,8 @@ for (const [line, name, text] of [
 const PROXIED = 'agent: proxy\nunit: x\n';
 
 const REFUSALS: readonly (readonly [what: string, text: string, ...expected: string[]])[] = [
-  ['an empty file', '', '1:1: is empty: remove it, or write {}'],
-  ['a file of comments', '# agent: proxy\n', '1:1: is empty: remove it, or write {}'],
+  ['an empty file', '', '1:1: is empty: delete the file, or write {} in it'],
+  ['a file of comments', '# agent: proxy\n', '1:1: is empty: delete the file, or write {} in it'],
   ['a list instead of keys', '- 1', '1:1: must be a section of keys, not ["1"]'],
   [
     'an unknown agent, before everything else',
@@ -180,15 +180,15 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a misspelt setting, and so a missing one',
     'agent: proxy\nunti: x\n',
-    '1:1: unit: is missing or empty: write a value, like proxy.service',
+    '1:1: unit: is missing or empty: set a value, like proxy.service',
     '2:1: unti: is not a known key: did you mean "unit"?',
   ],
   [
     'a key that no agent has',
     `${PROXIED}colour: red\n`,
-    '3:1: colour: is not a known key: there are same, unit, listen, peer, workers, max-lag, verbose, mode, rules, ' +
-      'agent, status, start, stop, promote, demote, failed, before-demote, master-changed, ' +
-      'before-switchover, master-promoted',
+    '3:1: colour: is not a known key: the valid keys are same, unit, listen, peer, workers, ' +
+      'max-lag, verbose, mode, rules, agent, status, start, stop, promote, ' +
+      'demote, failed, before-demote, master-changed, before-switchover, master-promoted',
   ],
   [
     'a time without its unit',
@@ -198,7 +198,7 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'an empty text that is required',
     'agent: proxy\nunit: ""\n',
-    '2:7: unit: is missing or empty: write a value, like proxy.service',
+    '2:7: unit: is missing or empty: set a value, like proxy.service',
   ],
   [
     'a list for a text',
@@ -224,7 +224,7 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'a key given twice',
     'agent: proxy\nunit: x\nunit: y\n',
-    '3:1: unit: is given twice: keep one of them',
+    '3:1: unit: appears twice: remove one of them',
   ],
   [
     'a number that no computer keeps exactly',
@@ -239,7 +239,7 @@ const REFUSALS: readonly (readonly [what: string, text: string, ...expected: str
   [
     'more than the kernel takes',
     `agent: proxy\nunit: ${'x'.repeat(9_000)}\n`,
-    '1:1: has 9011 bytes of settings, and at most 8192 are allowed: move some into a separate file',
+    '1:1: has 9011 bytes of settings, but at most 8192 are allowed: move some into a separate file',
   ],
 ];
 
@@ -250,7 +250,7 @@ for (const [what, text, ...expected] of REFUSALS) {
 test('if there are no agents, the message names the directory where they should be', async (t) => {
   const agents = makeAgents(t, {});
   t.deepEqual(await refused(t, 'agent: proxy\n', agents), [
-    `1:8: agent: cannot be used: ${agents} has no agents`,
+    `1:8: agent: cannot be used: there are no agents in ${agents}`,
   ]);
 });
 
@@ -314,7 +314,7 @@ test('F3: a database refuses both keys by name', async (t) => {
   const text =
     'agent: redis\npassword-file: /etc/koi/secret\nfailed:\n  restarts: 3\n  failover: false\n';
   const [restarts = '', failover = ''] = await refused(t, text, shippedAgents());
-  t.regex(restarts, /^4:3: failed.restarts.*cannot be used with the agent redis.*Remove this key/);
+  t.regex(restarts, /^4:3: failed.restarts.*cannot be used with the agent redis.*remove this key/);
   t.regex(failover, /^5:3: failed.failover/);
 });
 
@@ -339,7 +339,7 @@ test('K1: a wrong check is refused with its line and a remedy, and without its p
     ['tcp://localhost', /a port/],
     ['[]', /a command as a list/],
     ['[nginx -t]', /a comma/],
-    ['["http://me:secret@localhost/"]', /without \[ \]/],
+    ['["http://me:secret@localhost/"]', /without the brackets/],
     ['[curl, -H, Host: a]', /quotes/],
     ['[echo, "|", grep, a]', /sh, -c/],
     ['{ url: "tcp://localhost:1", code: 200 }', /only connects/],

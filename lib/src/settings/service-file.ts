@@ -132,7 +132,7 @@ export async function parseServiceFile(
   const source = new ConfigSource(written, file);
   // Some editors empty a file before they save it. The settings must not disappear in that moment.
   if (source.content === null) {
-    throw new ConfigError([source.atKey([], 'is empty: remove it, or write {}')]);
+    throw new ConfigError([source.atKey([], 'is empty: delete the file, or write {} in it')]);
   }
   const place = await agentIn(source, agents);
   if (place === undefined) checkAgentNotMissing(source);
@@ -160,7 +160,7 @@ export async function parseServiceFile(
   );
   const size = Buffer.byteLength(Object.values(variables).join(''));
   if (size > TEXTS_MAX) {
-    const text = `has ${size} bytes of settings, and at most ${TEXTS_MAX} are allowed: move some into a separate file`;
+    const text = `has ${size} bytes of settings, but at most ${TEXTS_MAX} are allowed: move some into a separate file`;
     throw new ConfigError([source.atKey([], text)]);
   }
   // Settings can have any other name, which hides the types of these keys.
@@ -218,7 +218,10 @@ function checkPolicy(
   status: StatusRule,
 ): void {
   if (!REPLICATING_AGENTS.includes(agent)) return;
-  const text = `cannot be used with the agent ${agent}: after a failure, koi must compare the data. Remove this key`;
+  const text =
+    `cannot be used with the agent ${agent}, ` +
+    "because koi must compare the hosts' data after a failure: remove " +
+    'this key';
   const problems = Object.keys(policy).map((key) => source.atKey(['failed', key], text));
   const misplaced = `cannot be used with the agent ${agent}: move this key to the application's service`;
   for (const role of CHECKED_ROLES)
@@ -302,10 +305,10 @@ function checkAgentNotMissing(source: ConfigSource): void {
 }
 
 function whyNoAgent(written: unknown, names: readonly string[], agents: AgentFolders): string {
-  if (names.length === 0) return `cannot be used: ${agents.shipped} has no agents`;
+  if (names.length === 0) return `cannot be used: there are no agents in ${agents.shipped}`;
   const local = `${LOCAL_PREFIX}${written}`;
   if (names.includes(local))
-    return `is not an agent of koi: write ${local} for the one in ${agents.local}`;
+    return `is not one of koi's built-in agents: write ${local} to use the one in ${agents.local}`;
   const place = String(written).startsWith(LOCAL_PREFIX)
     ? ` (local agents are directories in ${agents.local})`
     : '';

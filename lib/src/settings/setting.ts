@@ -111,7 +111,7 @@ export function valueSchema(rule: ValueRule, folder: string) {
   const list = mapped(v.array(line), (texts) => texts.join('\n'));
   const value = rule.many ? v.lazy((input) => (Array.isArray(input) ? list : line)) : one;
   const isGiven = (text: string) => !rule.required || text !== '';
-  return v.pipe(value, v.check(isGiven, `is missing or empty: write a value${likeOf(rule)}`));
+  return v.pipe(value, v.check(isGiven, `is missing or empty: set a value${likeOf(rule)}`));
 }
 
 /** `, like nginx.service`; empty if there is no example. */

@@ -30,7 +30,7 @@ export function configFailure(file: string, error: unknown): unknown {
   return refused(
     more > 0 ? `${first} (and ${more} more)` : first,
     existsSync(file)
-      ? `\`koi-admin check-config ${file}\` lists all errors`
-      : 'name a configuration with --config, or an elector with --elector HOST:PORT',
+      ? `run \`koi-admin check-config ${file}\` to see all errors`
+      : 'use --config to name a configuration file, or --elector HOST:PORT to name an elector',
   );
 }

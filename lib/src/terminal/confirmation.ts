@@ -16,8 +16,11 @@ export async function confirmByTyping(
   { word, needs, risks }: Question,
 ): Promise<void> {
   if (terminal.ask === undefined)
-    throw misused(`without a terminal, ${needs} needs --yes`, ...risks);
+    throw misused(
+      `there is no terminal to ask for confirmation, so ${needs} needs --yes`,
+      ...risks,
+    );
   const lines = [...risks, `Type ${word} to confirm: `].map(escapeControlCharacters);
   if ((await terminal.ask(lines.join('\n'))).trim() !== word)
-    throw refused('not confirmed: nothing was changed');
+    throw refused('not confirmed, so nothing was changed');
 }

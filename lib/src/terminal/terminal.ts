@@ -111,7 +111,7 @@ export function outlastTerminal(): void {
 function reportWriteError(error: NodeJS.ErrnoException, program: string): void {
   if (error.code === 'EPIPE') process.exit();
   try {
-    writeSync(2, describeFailure(refused(`cannot write: ${error.message}`), program));
+    writeSync(2, describeFailure(refused(`cannot write the output: ${error.message}`), program));
   } finally {
     process.exit(EXIT.REFUSED);
   }

@@ -31,7 +31,7 @@ here('a host is added, also after an interruption, and the master stays', async 
   );
   t.regex(
     (await attempt('b', 'koi-setup remove-host c')).err,
-    /another change is not complete: koi-setup add-host d --vote/,
+    /an earlier command has not finished: koi-setup add-host d --vote/,
   );
   await type('b', 'koi-setup add-host d --vote');
   t.deepEqual(await cluster.membership(), { ...before, electors: 'abcd', runners: 'abcd' });
@@ -68,14 +68,17 @@ here('a standby goes on without the others, which cannot lead when they come bac
   const lost = [primary, other].toSorted();
   const command = troubleshooting.line('continue-without').replace(' a b', ` ${lost.join(' ')}`);
   const before = await cluster.membership();
-  t.regex((await attempt(survivor, `${command} --yes`)).err, /is heard, so it is not lost/);
+  t.regex(
+    (await attempt(survivor, `${command} --yes`)).err,
+    /is still responding, so it is not lost/,
+  );
   // The other standby goes first, so that each later commit needs the survivor, and the earlier ones reach it too.
   await cluster.cutPower(other);
   await database.writer.untilWrites(performance.now(), 60_000);
   await cluster.cutPower(primary);
   const question = await cluster.untilTrue('the lost hosts are not heard', async () => {
     const { err } = await attempt(survivor, command);
-    return /is heard|still leads|are a majority/.test(err) ? undefined : err;
+    return /still responding|still the leader|still a majority/.test(err) ? undefined : err;
   });
   t.regex(question, /needs --yes\n.*two masters[\s\S]*commits of postgresql/);
   await type(survivor, `${command} --yes`);

@@ -131,13 +131,13 @@ for (const daemon of DAEMONS) {
       t,
       daemon,
       file,
-      /koi\.yaml may be written by its group .*: chmod g-w \/\S+koi\.yaml\n/,
+      /koi\.yaml is writable by its group .*: chmod g-w \/\S+koi\.yaml\n/,
     );
     chmodSync(file, 0o646);
-    await refused(t, daemon, file, /koi\.yaml may be written by everybody .*: chmod o-w \//);
+    await refused(t, daemon, file, /koi\.yaml is writable by everybody .*: chmod o-w \//);
     chmodSync(file, 0o644);
     chmodSync(join(folder, 'etc'), 0o777);
-    await refused(t, daemon, file, /etc may be written by everybody .*: chmod go-w \/\S+etc\n/);
+    await refused(t, daemon, file, /etc is writable by everybody .*: chmod go-w \/\S+etc\n/);
   });
 
   asRoot(`koi-${daemon} refuses a file that belongs to another user`, async (t) => {
@@ -165,7 +165,7 @@ for (const daemon of DAEMONS) {
     const tls = Object.fromEntries(names.map((name) => [name, join(folder, name)]));
     writeFileSync(file, JSON.stringify({ ...JSON.parse(readFileSync(file, 'utf8')), tls }));
     const text =
-      /tls\.key: is refused, .* others than its owner \(mode 0640\): chmod 0600 \/\S+key\n/;
+      /tls\.key: is refused, .* users other than its owner \(mode 0640\): chmod 0600 \/\S+key\n/;
     await refused(t, daemon, file, text);
   });
 }
@@ -192,7 +192,7 @@ test.serial(
     chmodSync(file, 0o666);
     child.kill('SIGHUP');
     await says(
-      /the previous one stays in force:\\n.*koi\.yaml may be written by everybody .*: chmod go-w/,
+      /the previous one stays in force:\\n.*koi\.yaml is writable by everybody .*: chmod go-w/,
     );
     t.is(child.exitCode, null);
   },

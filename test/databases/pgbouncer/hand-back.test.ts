@@ -51,7 +51,7 @@ test('databases without a host get the primary, also after a note of a00140ec', 
 for (const [text, message] of [
   ['[pgbouncer]\nauth_file = users.txt', /main.ini:2 has a relative path/],
   ['[databases]\n%include own/more.ini', /main.ini:2 has a relative path/],
-  ['[databases]\n%include HERE/roots.ini', /roots.ini, but postgres may not write/],
+  ['[databases]\n%include HERE/roots.ini', /roots.ini, but the user postgres cannot write/],
 ] as const) {
   test(`a pooler stays with koi with ${text.split('\n')[1]}`, (t) => {
     t.throws(() => poolerWith(t, text).take('check'), { message });

@@ -70,7 +70,7 @@ test('a hand-back of a00140ec continues, and the standby follows', async (t) => 
 test('without standbys, nothing of koi stays', async (t) => {
   const { trial, a, b, stop } = await openPair(t, false);
   // postgres could put another directory in the place of root's.
-  t.throws(() => a.take('check'), { message: /pg_hba.conf, but postgres may not write/ });
+  t.throws(() => a.take('check'), { message: /pg_hba.conf, but the user postgres cannot write/ });
   for (const host of PAIR) execFileSync('chown', ['root', trial.fileOf(host, '')]);
   const places = join(trial.recordOf('a'), 'places');
   const found = readFileSync(places, 'utf8');

@@ -102,7 +102,7 @@ test('check-config refuses an invalid koi-service.yaml, and shows the warnings o
   t.is(exit, 1);
   const file = join(folder, '20-web/koi-service.yaml');
   t.true(err.includes(`\n${file}:2:1: unti: is not a known key: did you mean "unit"?\n`), err);
-  t.regex(err, /^koi-admin: warning: mail: it is not promoted, .*demote is empty: remove it/m);
+  t.regex(err, /^koi-admin: warning: mail: it is not promoted, .*demote is empty: delete it/m);
   t.true(err.endsWith(`koi-admin: error: ${config} is valid, but a koi-service.yaml has errors\n`));
   const json = JSON.parse((await koiAdmin(['check-config', config, '-o', 'json'])).out);
   t.like(json.problems[1], { file, line: 2, column: 1, key: 'unti' });

@@ -38,9 +38,9 @@ after a lost lease, within these times by the clock of that host:
   +1.078 s  the earliest promotion elsewhere; 1 s if clocks differ by 3 %
 `,
     err:
-      'koi-admin: warning: tls: insecure lets any host that reaches the electors (10.0.0.1:42012, ' +
-      '10.0.0.2:42012, 10.0.0.3:42012) read, command and impersonate: ' +
-      'keep them on a separate network\n',
+      'koi-admin: warning: with tls: insecure, any host that can reach the electors ' +
+      "(10.0.0.1:42012, 10.0.0.2:42012, 10.0.0.3:42012) can read the cluster's state, " +
+      'send commands and impersonate other hosts: keep them on a separate network\n',
   });
   const { out } = await koiAdmin(['check-config', config, '-o', 'json']);
   t.like(JSON.parse(out), {
@@ -121,7 +121,7 @@ test('check-config refuses a file that other users could change, as the daemons 
   chmodSync(config, 0o664);
   const { exit, out, err } = await koiAdmin(['check-config', config]);
   t.deepEqual([exit, out], [1, '']);
-  t.regex(err, /koi\.yaml may be written by its group \(mode 0664\): chmod g-w \/\S+koi\.yaml\n/);
+  t.regex(err, /koi\.yaml is writable by its group \(mode 0664\): chmod g-w \/\S+koi\.yaml\n/);
   // Commands that only read the state accept the file.
   t.is((await koiAdmin(['get-cluster', '--config', config])).exit, 3);
 });
@@ -131,7 +131,7 @@ test('check-config explains how to get missing credentials of a unit', async (t)
     'cluster: credential:cluster\nname: a\nelectors: [{ name: a, address: "127.0.0.1:1" }]\n';
   const { exit, err } = await koiAdmin(['check-config', writeConfig(t, text)]);
   t.is(exit, 1);
-  t.regex(err, /:1:10: cluster: needs the credential "cluster", .*: write LoadCredential=cluster:/);
+  t.regex(err, /:1:10: cluster: needs the credential "cluster", .*: add LoadCredential=cluster:/);
 });
 
 test("check-config warns of a long master's lease with a short leader's lease", async (t) => {

@@ -146,14 +146,14 @@ test('a command that needs an invalid configuration exits with 1 and its first e
   t.is(
     err,
     `koi-admin: error: ${config}:1:1: cluster: is missing (and 2 more)
-koi-admin: hint: \`koi-admin check-config ${config}\` lists all errors
+koi-admin: hint: run \`koi-admin check-config ${config}\` to see all errors
 `,
   );
   const missing = await koiAdmin(['elect', '--config', '/nonexistent/koi.yaml']);
   t.is(
     missing.err,
     `koi-admin: error: /nonexistent/koi.yaml: cannot be read: there is no such file
-koi-admin: hint: name a configuration with --config, or an elector with --elector HOST:PORT
+koi-admin: hint: use --config to name a configuration file, or --elector HOST:PORT to name an elector
 `,
   );
 });

@@ -16,8 +16,8 @@ test.serial('R9: a refused directory or pattern has its line and remedy', async 
   const err = await check(t, {
     files: 'agent: files\ndirectory:\n- /srv/a\n- /var/lib/mysql/x\nexclude: "*"\n',
   });
-  t.regex(err, /yaml:4:3: directory.*use that database's agent/);
-  t.regex(err, /yaml:5:10: exclude.*would leave out every file/);
+  t.regex(err, /yaml:4:3: directory.*use the agent for that database/);
+  t.regex(err, /yaml:5:10: exclude.*would exclude every file/);
 });
 
 test.serial('files are compared with koi.yaml, and with those of all groups', async (t) => {

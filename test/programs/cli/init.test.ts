@@ -128,14 +128,17 @@ test('a name that only ssh knows gets the address of its login', (t) => {
   t.regex(stdout, /pki init --name a a alias=10\.0\.0\.7:42012/);
   t.regex(stdout, /^ssh root@alias 'systemctl enable/m);
   const tunnel = workstation(t, { ARRIVES_AT: '127.0.0.1' }).init('a', 'alias');
-  t.regex(tunnel.stderr, /known only to ssh.*\n.*write alias=ADDRESS/);
+  t.regex(tunnel.stderr, /only your ssh configuration knows.*\n.*as alias=ADDRESS/);
 });
 
 test('a host of another cluster is refused', (t) => {
   const { init, place } = workstation(t);
   const authority = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
   place.write('b', { 'tls/ca.pem': authority });
-  t.regex(init('a', 'b').stderr, /b belongs to a cluster already, and a does not have its CA/);
+  t.regex(
+    init('a', 'b').stderr,
+    /b already belongs to a cluster, and a does not have that cluster's certificate authority \(CA\)/,
+  );
 });
 
 test('a koi.yaml that only lacks its section tls is accepted', (t) => {
@@ -149,7 +152,7 @@ test('invalid arguments are refused before the first login', (t) => {
     [['a', '--witness', 'ops@a'], /listed twice/],
     [['a', '--package', 'koi.zip'], /must be a \.deb, \.rpm or \.tar\.gz file/],
     [['a', '--user', 'x y'], /must be a user name/],
-    [['ops@a:2222'], /a name has no port\n.*under `Host a`/],
+    [['ops@a:2222'], /a port cannot follow a host name directly\n.*under `Host a`/],
     [['@a'], /must be USER@NAME/],
   ] as const) {
     const { status, stderr, calls } = workstation(t).init(...words);
@@ -162,7 +165,7 @@ test('invalid arguments are refused before the first login', (t) => {
 test('the error of a failed step has its command', (t) => {
   const { status, stderr } = workstation(t).init('a', '--package', '/nowhere/koi.deb');
   t.is(status, 1);
-  t.regex(stderr, /this step has failed: installs koi.deb on a\n.*the command was: ssh root@a /);
+  t.regex(stderr, /this step failed: installs koi.deb on a\n.*the command was: ssh root@a /);
 });
 
 test("apt's output shows only if it fails", (t) => {
@@ -174,7 +177,7 @@ test("apt's output shows only if it fails", (t) => {
     });
     return init('a', '--package', join(place.folder, 'koi.deb'));
   };
-  t.regex(installWith(100).stderr, /unpacking\n.*trouble\n.*this step has failed/);
+  t.regex(installWith(100).stderr, /unpacking\n.*trouble\n.*this step failed/);
   const { status, stdout, stderr } = installWith(0);
   t.deepEqual([status, stderr, stdout.includes('unpacking')], [0, '', false]);
 });

@@ -266,13 +266,13 @@ test('confirm-down asks for confirmation on a terminal, and needs --yes elsewher
   t.is(alone.exit, 2);
   t.is(
     alone.err,
-    `koi-admin: error: without a terminal, confirm-down needs --yes
+    `koi-admin: error: there is no terminal to ask for confirmation, so confirm-down needs --yes
 koi-admin: hint: first make sure that b is powered off or fenced: otherwise there may be two masters
 `,
   );
   const wrong = await koiAdmin(args, { typed: 'yes' });
   t.is(wrong.exit, 1);
-  t.regex(wrong.err, /koi-admin: error: not confirmed: nothing was changed\n$/);
+  t.regex(wrong.err, /koi-admin: error: not confirmed, so nothing was changed\n$/);
   t.deepEqual(commands, []);
   t.is((await koiAdmin(args, { typed: 'b\n' })).exit, 0);
   t.deepEqual(commands, ['confirm-down b']);

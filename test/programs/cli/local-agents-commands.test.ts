@@ -70,8 +70,8 @@ test('agents names scripts that cannot start, and files that others can change',
   chmodSync(join(host.folder, 'agents/redis/lib/helper.py'), 0o664);
   const { exit, err } = await admin('agents', 'local/redis');
   t.is(exit, 1);
-  t.regex(err, /stop: has Windows line ends/);
-  t.regex(err, /helper\.py may be written by its group/);
+  t.regex(err, /stop: has Windows line endings/);
+  t.regex(err, /helper\.py is writable by its group/);
 });
 
 /** Tries a service whose agent has this shell script as its program. */

@@ -42,7 +42,7 @@ test('check-config and try refuse a short first-host, even without a daemon', as
     t.is(exit, 1);
     t.regex(
       err,
-      /koi-service\.yaml:2:13: first-host: there is no host pg-1, only pg-1\.acme\.test: did you mean/,
+      /yaml:2:13: first-host: there is no host named pg-1 \(the hosts are pg-1\.acme\.test\): did you mean/,
     );
     t.notRegex(out, /lose/);
   }
@@ -52,13 +52,19 @@ test('check-config knows the hosts without a vote, and only warns of a host that
   const settings = 'seed: app.acme.test\ncopies: [app.acme.test, new.acme.test]';
   const { exit, err } = await checked(t, settings, { cluster: CLUSTER });
   t.is(exit, 0, err);
-  t.regex(err, /warning: .*:3:25: copies\[1\]: there is no host new\.acme\.test, only app\.acme/);
+  t.regex(
+    err,
+    /warning: .*:3:25: copies\[1\]: there is no host named new\.acme\.test \(the hosts are app\.acme\)/,
+  );
 });
 
 test('check-config refuses an unknown first host only until the service has run', async (t) => {
   const fresh = await checked(t, 'seed: gone', { cluster: CLUSTER });
   t.is(fresh.exit, 1);
-  t.regex(fresh.err, /:2:7: seed: there is no host gone, only app\.acme\.test, pg-1\.acme\.test/);
+  t.regex(
+    fresh.err,
+    /:2:7: seed: there is no host named gone \(the hosts are app\.acme\.test\), pg-1\.acme\.test/,
+  );
   const replicated = [{ service: 'store' }];
   const running = await checked(t, 'seed: gone', { cluster: { ...CLUSTER, replicated } });
   t.is(running.exit, 0, running.err);
@@ -68,7 +74,10 @@ test('check-config refuses an unknown first host only until the service has run'
 test('check-config only warns of an unknown name if no elector answers', async (t) => {
   const { exit, err } = await koiAdmin(['check-config', hostWith(t, 'seed: app').config]);
   t.is(exit, 0, err);
-  t.regex(err, /warning: .*no elector answers.*warning: .*seed: koi\.yaml has no host app/s);
+  t.regex(
+    err,
+    /warning: .*no elector answers.*warning: .*seed: koi\.yaml lists no host named app/s,
+  );
 });
 
 test("check-config refuses a host's own name that is short for that of an elector", async (t) => {
@@ -85,7 +94,7 @@ test('check-config refuses an interface that this host lacks', async (t) => {
   host.write('60-address/koi-service.yaml', service, 0o644);
   const { exit, err } = await koiAdmin(['check-config', host.config]);
   t.is(exit, 1);
-  t.regex(err, /:2:12: interface: this host has no interface nowhere3, only lo\b/);
+  t.regex(err, /:2:12: interface: this host has no interface named nowhere3, only lo\b/);
 });
 
 test('a command is repeated with the full name of a host, if only one has that short name', async (t) => {

@@ -68,7 +68,7 @@ test('an invalid command line exits with 2, an error and a hint', async (t) => {
 test('help and version go to standard output, with exit code 0', async (t) => {
   const help = await koiAdmin(['--help']);
   t.is(help.exit, 0);
-  t.regex(help.out, /Exit codes: 0 done/);
+  t.regex(help.out, /Exit codes: 0 success/);
   for (const command of [[], ['get-cluster']]) {
     t.regex((await koiAdmin([...command, '--version'])).out, /^\d+\.\d+\.\d+\n$/);
   }

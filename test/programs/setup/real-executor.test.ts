@@ -83,7 +83,8 @@ test.serial('a failure keeps its hints, and a wrong answer is named but not quot
   hosts(t);
   t.is(
     await failureOf(t, { host, command: ['reload-config', 'db'] }),
-    'koi: error: on a: this host has no database service db\nkoi: hint: `koi-setup copy-services` brings it\n',
+    'koi: error: on a: this host has no database service named db\n' +
+      'koi: hint: run `koi-setup copy-services` to install it\n',
   );
   const unsure = JSON.stringify({ error: 'no answer', hints: [], effect: 'unknown' });
   t.like(await SSH.request(shell(`echo '${unsure}' >&2; exit 3`)), { effect: 'unknown' });
@@ -182,7 +183,7 @@ test.serial('Ctrl-C says how to continue, and does not cut an installation', asy
   t.is(signal, 'SIGINT');
   t.regex(
     errors,
-    /interrupted at this step: works\n.*maintenance is on\n.*Type the same command again/,
+    /interrupted at this step: works\n.*maintenance is on\n.*run the same command again/,
   );
   place.write('.', { go: '' });
   await untilExists('done');

@@ -113,7 +113,7 @@ test('a copy says what it adds, changes and leaves, and finds what may be a mist
 
 test('a nested copy, and a directory that is no service, are refused', (t) => {
   for (const [path, why] of [
-    ['services/20-web/start', /source\/services is a services directory, and no service/],
+    ['services/20-web/start', /source\/services is a services directory, not a service/],
     ['20-web/20-web/start', /20-web\/20-web is a copy of a service within/],
     ['docs/index.md', /source\/docs is no service/],
     ['shop.group/old/20-web/start', /shop\.group\/old is no service/],

@@ -54,7 +54,7 @@ async function withPrimaryCheck(
   if (maintenance || mistakes.length === 0)
     return { ...plan, remarks: [...plan.remarks, ...mistakes] };
   const cause = [...mistakes, 'so its server would not work after the restart'].join('\n');
-  note(refused(cause, 'correct that, and type the same command again'));
+  note(refused(cause, 'fix that, and run the same command again'));
   return plan;
 }
 
@@ -88,7 +88,7 @@ async function withComparison(
   const installs = preparation.length > 0 && obstacles.areNone;
   for (const [standby, lacking] of lacks) {
     if (!installs)
-      obstacles.add(refused(lacking.join('\n'), 'then type the same command again'), standby);
+      obstacles.add(refused(lacking.join('\n'), 'then run the same command again'), standby);
     else if (isDryRun) remarks.push(...lacking);
   }
   return { ...plan, remarks, preparation };
@@ -120,7 +120,7 @@ async function planRound(
     obstacles,
   );
   throw obstacles.failure(
-    ...(isPrepared ? [] : ['koi then installs what is missing, and can check the rest']),
+    ...(isPrepared ? [] : ['koi will then install what is missing, and run the remaining checks']),
   );
 }
 
@@ -253,8 +253,8 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
       const futile = plan.preparation.find(({ title }) => alreadyShown.has(title));
       if (futile !== undefined)
         throw refused(
-          `this step has not helped: ${futile.title}`,
-          'do that by hand, and try again',
+          `this step did not have the expected effect: ${futile.title}`,
+          'do it by hand, and run the command again',
         );
       const { remarks, losses = [], preparation } = plan;
       const risks = losses.filter((one) => !alreadyShown.has(one));

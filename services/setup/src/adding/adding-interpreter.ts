@@ -84,9 +84,9 @@ export function addingInterpreter(
     if (waited === 0 || delay?.isBusy) busyAt = waited;
     if (delay === undefined || waited - busyAt <= idleMax) return waitOutcome(delay?.missing);
     throw refused(
-      `after ${formatDuration(idleMax)}: ${delay.missing}`,
-      '`koi-admin why` may show the cause',
-      'correct the cause, and type the same command again: it continues',
+      `timed out after ${formatDuration(idleMax)}: ${delay.missing}`,
+      'run `koi-admin why` to look for the cause',
+      'fix the problem, then run the same command again to continue',
     );
   }
 

@@ -134,8 +134,8 @@ function requireStart({ draft, cluster, first, newcomers, recipe }: PlanContext)
   if (group?.manual && !recipe.volume?.isDemoted) {
     const command = `koi-admin elect${groupOption(draft.group)}`;
     throw refused(
-      'somebody has demoted the master, so nobody is elected',
-      `\`${command}\` ends that`,
+      'the master was demoted by hand, so koi is not electing a new one',
+      `run \`${command}\` to resume elections`,
     );
   }
   // The agent would take the first host's data for those of a stray server. An address, a name or a timer has no data.
@@ -144,13 +144,15 @@ function requireStart({ draft, cluster, first, newcomers, recipe }: PlanContext)
     ![...ADDRESS_AGENTS, 'systemd-timer'].includes(draft.agent.name);
   if (mayHaveData && first.inventory.remembered.includes(draft.name)) {
     throw refused(
-      `koi remembers the data of an earlier service ${draft.name}`,
-      `if that one is gone for good, type on a host: koi-admin forget-service ${draft.name}`,
-      'or give the new one another name with --name',
+      `koi still has records of the data of an earlier service named ${draft.name}`,
+      `if that service is gone for good, run \`koi-admin forget-service ${draft.name}\` on one of the hosts`,
+      'or use --name to give the new service a different name',
     );
   }
   if (!first.hasService && !canBeMaster(first, draft))
-    throw refused(`${first.name} has to be the first master, but is passive or a read replica`);
+    throw refused(
+      `${first.name} must be the first master, but it cannot be, because it is passive or a read replica`,
+    );
 }
 
 /** Returns the steps that copy a local agent to the hosts that lack it. Throws if a host lacks a shipped agent. */
@@ -160,7 +162,10 @@ function agentSteps({ draft: { agent }, targets, newcomers }: PlanContext): read
     .filter(({ hasAgent }) => !hasAgent)
     .flatMap((host) => {
       if (from === undefined || !agent.name.startsWith(LOCAL_PREFIX))
-        throw refused(`${host.name} lacks the agent ${agent.name}`, 'upgrade koi there');
+        throw refused(
+          `the agent ${agent.name} is not installed on ${host.name}`,
+          'upgrade koi on that host',
+        );
       const stage = agentStagingDirectory(host.config);
       const title = `copies ${agent.folder} from ${from.name} to ${host.name}`;
       return [
@@ -182,7 +187,7 @@ function passwordSteps(file: string, work: PlanContext): readonly AddingStep[] {
   if (versions.length > 1) {
     throw refused(
       `${file} differs between ${versions.map(namesOf).join(' and ')}`,
-      'remove it from the hosts that have the wrong password',
+      'delete the file on the hosts that have the wrong password',
     );
   }
   const [from = first] = holders;

@@ -47,7 +47,7 @@ function runnersOf({ members, absent }: Survey, cluster: Cluster): readonly Memb
   const isKnown = (name: string) => cluster.runners.some((one) => one.name === name);
   for (const [name, why] of absent) {
     if (isKnown(name))
-      throw refused(why, `bring ${name} back, or give it up: koi-setup remove-host ${name}`);
+      throw refused(why, `bring ${name} back, or remove it with \`koi-setup remove-host ${name}\``);
   }
   const isRunner = ({ name, facts }: Member) =>
     isHeard(cluster, name, 'runner') || runs(facts, 'runner') || facts.enabled.includes('runner');
@@ -55,8 +55,8 @@ function runnersOf({ members, absent }: Survey, cluster: Cluster): readonly Memb
   const silent = runners.find(({ name }) => !isHeard(cluster, name, 'runner'));
   if (silent !== undefined) {
     throw refused(
-      `the runner of ${silent.name} is not heard`,
-      '`systemctl status koi-runner` there may show why. If it has just started, try again',
+      `koi-runner on ${silent.name} is not responding`,
+      'check `systemctl status koi-runner` on that host. If it has only just started, try again',
     );
   }
   return runners;
@@ -102,7 +102,8 @@ function withHolders(draft: Draft, runners: readonly Member[]): Draft {
   if (others.length > 0)
     throw refused(
       `${namesOf(others)} would run ${draft.name} without a copy of the volume`,
-      `add \`differs: [${draft.name}]\` to the section runner in /etc/koi/koi.yaml there, and run \`koi-admin reconfigure\``,
+      `on each of those hosts, add \`differs: [${draft.name}]\` to the \`runner\` ` +
+        'section of /etc/koi/koi.yaml, and run `koi-admin reconfigure`',
     );
   return { ...draft, settings: { ...draft.settings, hosts } };
 }
@@ -180,7 +181,7 @@ function mastersAmong(targets: readonly Target[], cluster: Cluster, draft: Draft
   if (usual === undefined) {
     throw refused(
       `no host could be the master of ${draft.name}`,
-      'one must run koi-runner, and be neither passive nor a read replica',
+      'at least one host must run koi-runner, and be neither passive nor a read replica',
     );
   }
   const isPromoted = runners
@@ -194,7 +195,9 @@ function mastersAmong(targets: readonly Target[], cluster: Cluster, draft: Draft
 function requireFirstHost(hosts: readonly Member[], { settings, existing }: Draft): void {
   const named = textIn(settings, 'first-host');
   if (named === '' || existing !== undefined || hosts.some(({ name }) => name === named)) return;
-  throw refused(`first-host: ${named} is none of the hosts for this service: ${namesOf(hosts)}`);
+  throw refused(
+    `first-host: ${named} is not one of this service's hosts, which are ${namesOf(hosts)}`,
+  );
 }
 
 /**

@@ -57,8 +57,8 @@ function requireNoFailure(group: Group, { names, service }: AddingWait): void {
     if (failure === undefined) continue;
     throw refused(
       `${service} has failed on ${host}: ${failure}`,
-      `\`koi-admin failures ${host}\` shows more. The other services are not affected`,
-      'correct the cause, and type the same command again: it continues',
+      `run \`koi-admin failures ${host}\` for details. The other services are not affected`,
+      'fix the problem, then run the same command again to continue',
     );
   }
 }
@@ -75,7 +75,10 @@ function requireListener(group: Group): void {
       .map(({ text }) => `on ${host}: ${text}`),
   );
   if (faults.length > 0)
-    throw refused(faults.join('\n'), 'the service is in place, and koi is READY after that');
+    throw refused(
+      faults.join('\n'),
+      'the service has been added, and koi will be READY once you have fixed this',
+    );
 }
 
 /** Returns a line with the progress that the service reports on a host, or no line. */
@@ -128,9 +131,9 @@ function whyUnpromoted(group: Group, wait: AddingWait, waited: Duration): Delay 
   if (master !== '' && master !== first && found === undefined && waited > ELECTION_MAX) {
     const { rejected = '' } = group?.runners.find(({ name }) => name === first) ?? {};
     throw refused(
-      `${master} has become master instead of ${first}, and does not have ${service} yet`,
-      rejected || '`koi-admin events` shows why',
-      'correct the cause, and type the same command again: it continues',
+      `${master} became master instead of ${first}, and does not have ${service} yet`,
+      rejected || 'run `koi-admin events` to see why',
+      'fix the problem, then run the same command again to continue',
     );
   }
   const unproved = whyOnProbation(group, first, service);

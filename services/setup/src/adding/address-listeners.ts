@@ -89,8 +89,8 @@ export function requireListeners(
       ...listenAdviceFor(deaf.flat(), addresses),
     ].join('\n'),
     isManaged
-      ? `then type \`koi-admin restart${groupOption(group)}\` on one host, and this command again`
-      : 'then type this command again: it restarts the servers',
-    'if the address is for another program, give it the setting foreign-listener=yes',
+      ? `then run \`koi-admin restart${groupOption(group)}\` on one host, and run this command again`
+      : 'then run this command again, which restarts the servers',
+    'if the address is meant for another program, add the setting foreign-listener=yes',
   );
 }

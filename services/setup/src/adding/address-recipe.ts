@@ -48,7 +48,7 @@ function findInterface(targets: readonly Target[], address: string): string {
   if (name !== undefined && names.every((one) => one === name)) return name;
   throw refused(
     [
-      `the hosts have no interface of the same name in the network of ${address}`,
+      `koi found no interface that has the same name on all hosts and is in the network of ${address}`,
       ...targets.map(describeInterfaces),
     ].join('\n'),
     'correct the address, or name the interface with interface=NAME',
@@ -60,8 +60,8 @@ function requireUnused(host: Target, addresses: readonly string[]): void {
   const taken = addresses.find((address) => own.includes(address));
   if (taken === undefined) return;
   throw refused(
-    `${host.name} has the address ${taken} already`,
-    'choose one that no host has, or take it from the program that has added it',
+    `the address ${taken} is already in use on ${host.name}`,
+    'choose an unused address, or remove this one from the program that added it',
   );
 }
 
@@ -74,7 +74,7 @@ function requireCredentials({ draft: { settings }, targets }: Situation): void {
   if (file === '' || targets.some(({ inventory }) => file in inventory.passwords)) return;
   throw refused(
     `${file} is missing or empty on all hosts`,
-    "write the provider's credentials into it on one host, with mode 600",
+    "put the provider's credentials in that file on one host, with mode 600",
   );
 }
 
@@ -85,7 +85,10 @@ function requireCredentials({ draft: { settings }, targets }: Situation): void {
 function requireSingleAddresses(networks: readonly string[]): void {
   const wide = networks.find((one) => !one.endsWith(isIPv4(withoutPrefix(one)) ? '/32' : '/128'));
   if (wide !== undefined)
-    throw refused(`${wide} would announce a whole network`, 'write /32, or /128 for IPv6');
+    throw refused(
+      `${wide} would announce a whole network`,
+      'use /32 for a single address, or /128 for IPv6',
+    );
 }
 
 /**
@@ -112,7 +115,7 @@ export function addressRecipe(situation: Situation, obstacles: Obstacles): Recip
     obstacles.try(() => requireUnused(host, addresses), host);
     if (!interfacesOf(host).some(([one]) => one === name))
       obstacles.add(
-        refused(`${host.name} has no interface ${name}`, describeInterfaces(host)),
+        refused(`${host.name} has no interface named ${name}`, describeInterfaces(host)),
         host,
       );
   }

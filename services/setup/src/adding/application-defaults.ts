@@ -47,7 +47,10 @@ export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft 
   if (existing !== undefined) return draft;
   if (doubts.length > 0 && hasKeys(settings)) {
     throw refused(
-      ['all hosts must understand failed.restarts and failed.failover', ...doubts].join('\n'),
+      [
+        'failed.restarts and failed.failover can be used only if all hosts are known to support them',
+        ...doubts,
+      ].join('\n'),
       'upgrade those hosts or bring them back, or leave these settings out',
     );
   }

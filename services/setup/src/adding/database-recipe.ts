@@ -94,9 +94,9 @@ function requireOwnServer({ agent, settings, others, existing }: Draft, kind: Da
   const [twin] = withAgent(others, agent.name);
   if (!twin || existing || OF_ANOTHER_SERVER.some((name) => name in settings)) return;
   throw refused(
-    `the service ${twin.name} has the agent ${agent.name} already`,
+    `the service ${twin.name} already uses the agent ${agent.name}`,
     `if you mean that service, add --name ${twin.name}`,
-    `a second server needs its own ${kind.hasClusters ? 'cluster' : 'configuration'}=`,
+    `to add a second server, give it its own ${kind.hasClusters ? 'cluster' : 'configuration'}= setting`,
   );
 }
 
@@ -114,8 +114,8 @@ function requireUsable(
   // Without first-host, the master has to be chosen before the others get the service.
   if (maintenance && kind.startsOnMaster && draft.existing === undefined)
     throw refused(
-      `${kind.title} cannot be added in maintenance`,
-      'type `koi-admin maintenance off`',
+      `${kind.title} cannot be added while maintenance is on`,
+      'run `koi-admin maintenance off` first',
     );
 }
 
@@ -205,8 +205,8 @@ function passwordRemarks(
   if ('user' in draft.settings) {
     if (holders.length > 0) return [];
     throw refused(
-      'koi cannot know the password of that user',
-      `write it to ${file} on ${first.name}`,
+      "koi does not know that user's password",
+      `put the password in ${file} on ${first.name}`,
     );
   }
   if (model?.data !== 'own') return [];
@@ -215,8 +215,8 @@ function passwordRemarks(
   const other = holders.find(({ inventory }) => inventory.passwords[file] !== model.password);
   if (other === undefined) return [];
   throw refused(
-    `${file} on ${other.name} has another password than requirepass on ${first.name}`,
-    'remove that file, so that the clients keep their password',
+    `the password in ${file} on ${other.name} differs from requirepass on ${first.name}`,
+    'delete that file, so that the clients can keep using their password',
   );
 }
 

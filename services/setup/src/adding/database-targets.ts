@@ -62,15 +62,16 @@ function requireSpareData(
   if (server.isMarked) {
     if (draft.existing !== undefined) return;
     throw refused(
-      `koi manages the data in ${server.directory} on ${host.name}, or has not handed them back`,
-      'if their service was removed, put it back with `koi-setup copy-services DIR`',
+      `the data in ${server.directory} on ${host.name} is managed by koi, or was never handed back`,
+      'if its service was removed, restore the service with `koi-setup copy-services DIR`',
       moveAwayHint(placed, kind),
     );
   }
   if (server.obstacle !== undefined) throw refused(`on ${host.name}: ${server.obstacle}`);
   if (host === first || !hasUserData(server)) return;
   throw refused(
-    `${describeData(placed)}\na copy of ${first.name} would replace that, so nothing was changed`,
+    `${describeData(placed)}\nnothing was changed, ` +
+      `because a copy of the data on ${first.name} would overwrite that data`,
     moveAwayHint(placed, kind),
   );
 }
@@ -83,9 +84,12 @@ function requireFreePort(host: Target, goal: WantedServer): void {
   const rival = there.find((one) => one.key !== key && !spare.includes(one));
   const remedy = 'stop and disable it, or choose another port with port=NUMBER';
   if (rival !== undefined)
-    throw refused(`on ${host.name} the server in ${rival.directory} has port ${port}`, remedy);
+    throw refused(
+      `on ${host.name}, the server in ${rival.directory} already uses port ${port}`,
+      remedy,
+    );
   if (ports.includes(port) && !there.some(({ isRunning }) => isRunning))
-    throw refused(`on ${host.name} another program listens on port ${port}`, remedy);
+    throw refused(`on ${host.name}, another program is already listening on port ${port}`, remedy);
 }
 
 /**
@@ -100,8 +104,8 @@ function requireSameVersion(host: Target, goal: WantedServer): void {
   if (versions.length === 0 || isSame) return;
   const nameOf = (server: FoundServer | undefined) => server?.settings['program'] ?? kind.title;
   throw refused(
-    `${host.name} has ${nameOf(servers[0])} ${versions.join(', ')}, and needs ${nameOf(model)} ${version}`,
-    `koi replaces no installed server: give ${host.name} the version of ${first.name}`,
+    `${host.name} has ${nameOf(servers[0])} ${versions.join(', ')}, but needs ${nameOf(model)} ${version}`,
+    `koi does not replace an installed server: install the same version on ${host.name} as on ${first.name}`,
   );
 }
 
@@ -117,7 +121,10 @@ function checkDiskSpace(
   const room = `${host.name} has ${formatBytes(server.freeBytes)} free for ${server.directory}`;
   if (server.freeBytes < model.bytes + ROOM_MARGIN) {
     const needed = formatBytes(model.bytes + ROOM_MARGIN);
-    throw refused(`${room}, and a copy of ${first.name} needs ${needed}`, 'make room there');
+    throw refused(
+      `${room}, but a copy of the data on ${first.name} needs ${needed}`,
+      'free up disk space on that host',
+    );
   }
   const isTight = server.freeBytes < 2 * model.bytes;
   return isTight ? [`${room}: too little for a second copy, which a repair may need`] : [];
@@ -126,7 +133,9 @@ function checkDiskSpace(
 /** Throws if only one of this host and the first host uses Debian's layout of PostgreSQL clusters. */
 export function requireSameFamily(host: Target, goal: WantedServer): void {
   if (hasClusters(host, goal) !== hasClusters(goal.first, goal))
-    throw refused(`${host.name} and ${goal.first.name} need the same family of distributions`);
+    throw refused(
+      `${host.name} and ${goal.first.name} must run Linux distributions of the same family`,
+    );
 }
 
 /**
@@ -205,7 +214,7 @@ function serverPackages(host: Target, goal: WantedServer): readonly AddingStep[]
   if (isInstalled) return installSteps(host);
   const programs = textIn(draft.settings, 'programs');
   if (programs !== '')
-    throw refused(`${host.name} has no ${kind.title} in ${programs}`, 'install it there');
+    throw refused(`${host.name} has no ${kind.title} in ${programs}`, 'install it on that host');
   const isPgdg = model?.isPgdg === true;
   const { names, isVersioned } = kind.packages({ installer, key, version, isPgdg });
   return installSteps(host, names, isVersioned ? '' : version);

@@ -20,13 +20,14 @@ export function dnsRecipe(situation: Situation): Recipe {
     ['name', 'server', 'key-file'].every((one) => written[one] === draft.settings[one]),
   );
   const name = textIn(draft.settings, 'name');
-  if (twin !== undefined) throw refused(`the service ${twin.name} has the name ${name} already`);
+  if (twin !== undefined)
+    throw refused(`the service ${twin.name} already manages the name ${name}`);
   const holders = targets.filter(({ inventory }) => file in inventory.passwords);
   const newcomers = newcomersOf(situation);
   if (holders.length === 0 && newcomers.length > 0) {
     throw refused(
-      `no host has the key ${file}, and koi cannot make one that the name server knows`,
-      'put it there on one host, as in guides/dns.md, or name its file with key-file=FILE',
+      `no host has the key file ${file}, and koi cannot create a key that your name server would accept`,
+      'put the key there on one host (see guides/dns.md), or name its file with key-file=FILE',
     );
   }
   return {

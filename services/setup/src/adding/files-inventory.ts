@@ -14,11 +14,16 @@ const OLDEST_RSYNC = '3.2.5';
 function objectionToPlace(path: string): string | undefined {
   const present = [path, dirname(path)].find((one) => existsSync(one));
   if (present === undefined)
-    return `is missing, and so is ${dirname(path)}: correct the name, install the application, or create the latter`;
+    return (
+      `does not exist, and neither does ${dirname(path)}: ` +
+      'correct the path, install the application, or create the parent directory'
+    );
   const real = realpathSync(present);
   if (real !== present)
-    return `leads through a symbolic link: name ${real}${path.slice(present.length)} instead`;
-  return statSync(present).isDirectory() ? undefined : 'is no directory: name the one that has it';
+    return `goes through a symbolic link: use ${real}${path.slice(present.length)} instead`;
+  return statSync(present).isDirectory()
+    ? undefined
+    : 'is not a directory: name the directory that contains it';
 }
 
 export function filesInventory(settings: Written, config: Config): AgentInventory {
@@ -31,7 +36,7 @@ export function filesInventory(settings: Written, config: Config): AgentInventor
   const version = /version v?(\d+\.\d+\.\d+)/.exec(tryProgram(['rsync', '--version']).out)?.[1];
   if (version !== undefined && version.localeCompare(OLDEST_RSYNC, 'en', { numeric: true }) < 0)
     return {
-      obstacle: `rsync is ${version}, and koi needs ${OLDEST_RSYNC} or later: install one, as in /usr/local/bin`,
+      obstacle: `rsync ${version} is too old: install ${OLDEST_RSYNC} or later, for example in /usr/local/bin`,
     };
   return {
     packages: version === undefined ? ['rsync'] : [],

@@ -49,7 +49,7 @@ function chooseFirst({ draft, targets, promoted, usual }: Situation): Target {
   if (first) return first;
   throw refused(
     `koi cannot tell which host has the right files: ${targets.map(describeContent).join(', ')}`,
-    'name it with first-host=HOST. It becomes master, and files that differ on the others are set aside',
+    'choose one with first-host=HOST. That host becomes master, and files that differ on the other hosts are set aside',
   );
 }
 
@@ -58,9 +58,12 @@ function requireDirectories(first: Target, { targets }: Situation): void {
   if (path === undefined) return;
   const holders = targets.filter((host) => !contentOf(host).missing.includes(path));
   if (holders.length === 0)
-    throw refused(`no host has ${path}`, `correct the name, or create it on ${first.name}`);
+    throw refused(
+      `${path} does not exist on any host`,
+      `correct the path, or create it on ${first.name}`,
+    );
   throw refused(
-    `the others would get the files of ${first.name}, but ${path} is only on ${namesOf(holders)}`,
+    `koi would copy the files from ${first.name} to the other hosts, but ${path} exists only on ${namesOf(holders)}`,
     `copy it to ${first.name}, or name another host with first-host=HOST`,
   );
 }
@@ -75,7 +78,10 @@ function choosePort({ draft: { agent, settings, others, existing }, targets }: S
     ...targets.flatMap(({ inventory }) => inventory.ports),
   ];
   if ('port' in settings && used.includes(port))
-    throw refused(`the port ${port} is in use`, 'leave out port=, so that koi chooses a free one');
+    throw refused(
+      `port ${port} is already in use`,
+      'leave out port=, so that koi chooses a free one',
+    );
   while (used.includes(port)) port += 1;
   return port;
 }

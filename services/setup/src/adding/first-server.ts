@@ -53,7 +53,11 @@ export function movingCommand(server: FoundServer, kind: DatabaseKind): string {
 
 /** Returns a hint for the user, with the command that moves a server's unneeded data aside. */
 export function moveAwayHint({ host, server }: NamedServer, kind: DatabaseKind): string {
-  return `if ${host.name} does not need its data: stop its server, and type there: ${movingCommand(server, kind)}`;
+  return (
+    `if you do not need the data on ${host.name}, ` +
+    'stop its server, and run this on that host: ' +
+    `${movingCommand(server, kind)}`
+  );
 }
 
 /** Whether a server has data of its own besides accounts. Accounts alone may be replaced, if the user agrees. */
@@ -66,12 +70,18 @@ function refuseSeveral(all: readonly HostServer[]): never {
   const keys = [...new Set(all.map(({ server }) => server.key))];
   const byKey = keys.length > 1 && all.every(({ server }) => 'cluster' in server.settings);
   throw refused(
-    ['several servers have data, and koi does not choose', ...all.map(describeData)].join('\n'),
+    [
+      'several servers have data, and koi cannot tell which one to use',
+      ...all.map(describeData),
+    ].join('\n'),
     ...(byKey
-      ? [`name the one to protect: ${keys.map((key) => `cluster=${key}`).join(' or ')}`]
+      ? [`choose the one to protect with ${keys.map((key) => `cluster=${key}`).join(' or ')}`]
       : []),
     ...(hosts.size > 1
-      ? ['name the host whose data count with first-host=HOST: koi then tells what the others need']
+      ? [
+          'use first-host=HOST to name the host whose data you want to keep. ' +
+            'koi then tells you what to do on the others',
+        ]
       : []),
   );
 }
@@ -102,10 +112,10 @@ export function chooseFirst(
   if (other !== undefined) {
     throw refused(
       [
-        `first-host is ${named?.name}, which has no data of its own`,
+        `first-host names ${named?.name}, but that host has no data of its own`,
         ...filled.map(describeData),
       ].join('\n'),
-      `to keep these data, write first-host=${other.host.name}`,
+      `to keep this data, use first-host=${other.host.name}`,
       moveAwayHint(other, kind),
     );
   }
@@ -124,7 +134,7 @@ export function chooseFirst(
   const standbys = all.filter(({ server }) => server.data === 'standby');
   if (standbys.some(({ host }) => named === undefined || host === named)) {
     throw refused(
-      ['koi finds standbys, but no primary with data', ...standbys.map(describeData)].join('\n'),
+      ['koi found standbys, but no primary with data', ...standbys.map(describeData)].join('\n'),
       "add the primary's host to the cluster, or name it with first-host=HOST, or promote a standby",
     );
   }

@@ -108,12 +108,12 @@ function commandFindings({ settings }: InventoryQuestion): AgentInventory {
   const isRelative = /^[^/].*\//.test(program);
   if (program !== '' && !isRelative && findProgram(program) === undefined) {
     const remedy = program.includes(' ')
-      ? 'write each argument as a further command='
+      ? 'give each argument as a separate command='
       : 'install it';
-    return { obstacle: `there is no program ${program}: ${remedy}` };
+    return { obstacle: `the program ${program} was not found: ${remedy}` };
   }
   const isKnown = user === '' || accountOf('passwd', user) !== undefined;
-  return isKnown ? {} : { obstacle: `there is no user ${user}: create it` };
+  return isKnown ? {} : { obstacle: `the user ${user} does not exist: create it` };
 }
 
 function ocfFindings({ settings }: InventoryQuestion): AgentInventory {

@@ -26,7 +26,8 @@ export function poolerRecipe(situation: Situation): Recipe {
   const twin = withAgent(others, agent.name).find(
     ({ written }) => textInForce(agent, written, 'configuration') === file,
   );
-  if (twin !== undefined) throw refused(`the service ${twin.name} runs PgBouncer with ${file}`);
+  if (twin !== undefined)
+    throw refused(`the service ${twin.name} already runs PgBouncer with ${file}`);
   const configured = targets.filter(({ inventory }) => inventory.pooler?.isConfigured);
   const source = configured.find((host) => host === usual) ?? configured[0] ?? usual;
   const configure: AddingStep = {

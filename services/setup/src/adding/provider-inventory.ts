@@ -17,9 +17,11 @@ export function providerObstacle(program: string): string | undefined {
     const stats = lstatSync(place.pinned);
     const isOwn = stats.uid === process.geteuid?.() && (stats.mode & OTHERS_WRITE) === 0;
     if (!isOwn || place.shared !== undefined)
-      return `another user than root can change ${program}: install it with mode 755 in /etc/koi`;
+      return `a user other than root can change ${program}: install it in /etc/koi with mode 755`;
     const isProgram = stats.isFile() && (stats.mode & OWNER_RUNS) !== 0;
-    return isProgram ? undefined : `${program} is no program: correct the path, or chmod 755 it`;
+    return isProgram
+      ? undefined
+      : `${program} is not an executable file: correct the path, or run chmod 755 on it`;
   } catch (error) {
     if (hasCode(error, 'ENOENT')) return `${program} is missing: install it on each host first`;
     return `${program} cannot be used: ${messageOf(error)}`;

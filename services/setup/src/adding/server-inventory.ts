@@ -60,7 +60,7 @@ export async function draftedService(
   const agent = COPYING_AGENTS.find((one) => one === name);
   const place = (await findAgents(agentFoldersOf(directory))).find((one) => one.name === name);
   if (agent === undefined || place === undefined)
-    throw refused(`this host lacks the agent ${name}`, 'install koi again');
+    throw refused(`the agent ${name} is not installed on this host`, 'reinstall koi');
   const described = await readAgent(place.folder);
   const values = described.settings.map((setting) => {
     const text = textInForce(described, written, setting.name);
@@ -169,6 +169,6 @@ export async function poolerInventory(
     ...(await foundFor('find', service)),
     ...(await foundFor('find-own', await pooledDatabase(directory, database))),
     packages: isInstalled ? [] : ['pgbouncer'],
-    obstacle: isMissing ? `${file} does not exist: write it first` : undefined,
+    obstacle: isMissing ? `${file} does not exist: create it first` : undefined,
   };
 }

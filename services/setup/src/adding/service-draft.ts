@@ -93,9 +93,15 @@ export function pooledService(settings: Written, others: readonly InstalledServi
   const [service, second] = all.filter(({ name }) => named === '' || name === named);
   if (service !== undefined && second === undefined) return service;
   if (all.length === 0)
-    throw refused('the cluster has no PostgreSQL', 'type `koi-setup add-service postgresql` first');
+    throw refused(
+      'the cluster has no PostgreSQL service',
+      'run `koi-setup add-service postgresql` first',
+    );
   const names = all.map(({ name }) => name).join(', ');
-  throw refused(`the services with PostgreSQL are ${names}`, 'name one of them with service=NAME');
+  throw refused(
+    `the cluster has several PostgreSQL services: ${names}`,
+    'choose one with service=NAME',
+  );
 }
 
 /** Appends `.service` or `.timer` to unit names without a suffix, which systemd accepts too. */
@@ -123,10 +129,17 @@ function requireSame(
   const change = `to change it: ${HOW_TO_CHANGE}`;
   const rename = 'to add another service, give it a name with --name';
   if (written['agent'] !== agent.name)
-    throw refused(`a service ${name} exists, and does not have the agent ${agent.name}`, rename);
+    throw refused(
+      `a service named ${name} already exists, and does not use the agent ${agent.name}`,
+      rename,
+    );
   const partsOf = (one: InstalledService) => [one.group, one.priority, one.written];
   if (all.some((one) => !deepEqual(partsOf(one), partsOf(existing))))
-    throw refused(`the service ${name} exists, and differs between the hosts`, change, rename);
+    throw refused(
+      `the service ${name} already exists, and differs between the hosts`,
+      change,
+      rename,
+    );
   const differing = [
     ...differingSettings(agent, typed, withUnitSuffixes(agent.name, written)),
     ...((wish.group ?? group) === group ? [] : ['--group']),
@@ -134,7 +147,7 @@ function requireSame(
   ];
   if (differing.length > 0)
     throw refused(
-      `the service ${name} exists with another ${differing.join(', ')}`,
+      `the service ${name} already exists with a different ${differing.join(', ')}`,
       change,
       rename,
     );
@@ -179,7 +192,7 @@ export function draftService(wish: ServiceArguments, catalogs: readonly Catalog[
   const pooled = agent.name === 'pgbouncer' ? pooledService(typed, others) : undefined;
   const group = wish.group ?? pooled?.group ?? '';
   if (pooled !== undefined && pooled.group !== group)
-    throw refused(`a pooler must be in the group of ${pooled.name}`, 'leave out --group');
+    throw refused(`a pooler must be in the same group as ${pooled.name}`, 'leave out --group');
   const neighbours = others.filter((one) => one.group === group);
   const priority = wish.priority ?? usualPriority(agent.name, neighbours, typed);
   const settings = { ...usualPasswords(agent, name), ...typed };

@@ -93,8 +93,8 @@ export function checkService(
     );
     if (!trial.succeeded && data !== 'shown') throw refused(`${trial.out}\n${trial.errors}`.trim());
     if (data === 'kept' && /^(copied|rewound):/m.test(trial.out)) {
-      const remedy = 'to accept that, add the service in maintenance: koi-admin maintenance on';
-      throw refused(`${trial.out}\nkoi would not keep the data of this host as they are`, remedy);
+      const remedy = 'to accept that, run `koi-admin maintenance on`, and then add the service';
+      throw refused(`${trial.out}\nkoi would not leave this host's data unchanged`, remedy);
     }
     if (data !== 'unasked') say(`${trial.out}\n${trial.errors}`.trim());
   });

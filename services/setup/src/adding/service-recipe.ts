@@ -119,6 +119,9 @@ export function installSteps(host: Target, wanted: readonly string[] = [], versi
   const [first, ...more] = packages;
   const list = [version === '' ? first : `${first} ${version}`, ...more].join(', ');
   if (inventory.installer === undefined)
-    throw refused(`${name} lacks ${list}, and has neither apt-get nor dnf`, 'install that there');
+    throw refused(
+      `${name} needs ${list}, but koi found neither apt-get nor dnf there to install packages`,
+      'install it on that host',
+    );
   return [requestStep(host, { kind: 'install', packages, version }, `installs ${list} on ${name}`)];
 }

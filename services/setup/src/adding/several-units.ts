@@ -45,7 +45,7 @@ export function splitByUnit(wish: ServiceArguments): Several<ServiceArguments> {
       if (unsuitable !== undefined)
         throw misused(
           `${keyOf(unsuitable)} does not apply to the timer ${unit}`,
-          'write it directly after the unit= of the service that it is for',
+          'put it directly after the unit= that it applies to',
         );
       const words = [UNIT + unit, ...[...inherited, ...own].filter(suitsTimer)];
       return { ...wish, agent: TIMER_AGENT, words };
@@ -54,7 +54,10 @@ export function splitByUnit(wish: ServiceArguments): Several<ServiceArguments> {
   const rankOf = ({ agent }: ServiceArguments) => Number(agent === TIMER_AGENT);
   const [first = wish, ...others] = all.toSorted((one, other) => rankOf(one) - rankOf(other));
   if (others.length > 0 && wish.name !== undefined)
-    throw misused('--name is for one service, but each unit becomes one', 'leave it out');
+    throw misused(
+      '--name cannot be used with several units, because each unit becomes a separate service',
+      'leave out --name',
+    );
   return [first, ...others.map((one) => ({ ...one, priority: undefined }))];
 }
 
@@ -64,13 +67,13 @@ function requireCompatible(drafts: readonly Draft[]): void {
   );
   if (twin !== undefined)
     throw misused(
-      `two units would become the service ${twin.name}`,
-      'name each unit once, or add one alone with --name',
+      `two units would both become the service ${twin.name}`,
+      'list each unit only once, or add one of them separately with --name',
     );
   if (new Set(drafts.map(({ group }) => group)).size > 1)
     throw refused(
       `${namesOf(drafts)} would be in different groups`,
-      'give --group, or leave out those that koi has',
+      'add --group, or leave out the units that koi already manages',
     );
 }
 

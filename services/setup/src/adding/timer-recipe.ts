@@ -20,7 +20,7 @@ export function requireOwnJob({ draft, targets }: Situation, services: readonly 
   if (job === undefined) return;
   throw refused(
     `${timerIn(draft.settings)} starts ${job}, which is the unit of another service`,
-    'leave the timer out, and name it in the setting triggers of that service',
+    "leave the timer out here, and list it in that service's `triggers` setting instead",
   );
 }
 
@@ -34,7 +34,8 @@ export function timerRecipe(situation: Situation): Recipe {
   const twin = withAgent(draft.others, draft.agent.name).find(
     ({ written }) => timerIn(written) === unit,
   );
-  if (twin !== undefined) throw refused(`the service ${twin.name} has the timer ${unit} already`);
+  if (twin !== undefined)
+    throw refused(`the service ${twin.name} already manages the timer ${unit}`);
   const units = withAgent(draft.others, 'systemd-unit').map(({ written }) => written);
   requireOwnJob(situation, units);
   const first = promoted ?? targets.find(({ name }) => name === firstHost) ?? usual;

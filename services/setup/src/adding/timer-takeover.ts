@@ -33,7 +33,7 @@ export function timerFindings({ settings }: InventoryQuestion): AgentInventory {
   const timer = fullTimerName(textIn(settings, 'unit'));
   if (!/^[\w:.@\\-]+(?<!@)\.timer$/.test(timer))
     return {
-      obstacle: `${timer} is not a timer: \`systemctl list-timers --all\` shows their names`,
+      obstacle: `${timer} is not a timer: run \`systemctl list-timers --all\` to list the timers`,
     };
   if (property(timer, 'LoadState') !== 'loaded')
     return { obstacle: `${timer} is missing or masked: install it on each host first` };

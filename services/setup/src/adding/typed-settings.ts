@@ -51,7 +51,7 @@ function sectionValue(key: string, value: string, earlier: unknown): unknown {
   if (key !== 'status.master' && key !== 'status.standby') return value;
   if (earlier !== undefined) {
     if (/^\w+:\/\//.test(String(earlier)) || /^[[{]/.test(value))
-      throw misused(`${key} is given twice`, 'write each check after its own unit=');
+      throw misused(`${key} is given twice`, 'put each check after the unit= that it applies to');
     return [earlier, value].flat();
   }
   if (!/^[[{]/.test(value)) return value;
@@ -66,7 +66,7 @@ function sameValue(key: string, value: string, earlier: unknown): unknown {
   const [, list] = /^same\.(package|path)s?$/.exec(key) ?? [];
   if (list === undefined || earlier === NO_PROPOSAL)
     throw misused(
-      `${key}: write same.packages=NAME or same.paths=PATH, or same=${NO_PROPOSAL} alone to compare nothing`,
+      `${key}: use same.packages=NAME or same.paths=PATH, or only same=${NO_PROPOSAL} to compare nothing`,
     );
   const section = Object(earlier);
   return { ...section, [`${list}s`]: [...(section[`${list}s`] ?? []), ...entriesIn(key, value)] };
@@ -144,5 +144,8 @@ export function differingSettings(agent: AgentFacts, typed: Written, present: Wr
 export function missingSetting({ name: agent, settings }: AgentFacts, name: string) {
   const rule = settings.find((one) => one.name === name);
   const [example = 'VALUE'] = [rule?.example ?? []].flat();
-  return misused(`the agent ${agent} needs ${name}: ${rule?.summary}`, `add ${name}=${example}`);
+  return misused(
+    `the agent ${agent} needs the setting ${name}: ${rule?.summary}`,
+    `add ${name}=${example}`,
+  );
 }

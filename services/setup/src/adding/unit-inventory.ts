@@ -174,7 +174,9 @@ export function unitFindings({ settings }: InventoryQuestion): AgentInventory {
   if (property(unit, 'Type') === 'oneshot') {
     const parts = property(unit, 'ConsistsOf');
     return {
-      obstacle: `${unit} is of Type=oneshot, which koi cannot watch: name what keeps running${parts && `: ${parts}`}`,
+      obstacle:
+        `${unit} has Type=oneshot, so koi cannot monitor it: ` +
+        `name a unit that keeps running${parts && `: ${parts}`}`,
     };
   }
   // An init script is enabled by a target alone.
@@ -185,7 +187,7 @@ export function unitFindings({ settings }: InventoryQuestion): AgentInventory {
   // An alias that a package has put below /usr stays.
   if (isEnabled && id !== unit && existsSync(join('/etc/systemd/system', unit))) {
     return {
-      obstacle: `${unit} is an alias, which is removed when koi disables the unit: write unit=${id}`,
+      obstacle: `${unit} is an alias, which would disappear when koi disables the unit: use unit=${id}`,
     };
   }
   // A worker is activating between two runs.

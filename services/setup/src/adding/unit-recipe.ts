@@ -17,7 +17,8 @@ export function unitRecipe(situation: Situation): Recipe {
   const twin = withAgent(draft.others, draft.agent.name).find(
     ({ written }) => fullUnitName(textIn(written, 'unit')) === unit,
   );
-  if (twin !== undefined) throw refused(`the service ${twin.name} has the unit ${unit} already`);
+  if (twin !== undefined)
+    throw refused(`the service ${twin.name} already manages the unit ${unit}`);
   const active = targets.filter(({ inventory }) => inventory.unit?.isActive);
   const first =
     promoted ??

@@ -41,13 +41,13 @@ export function requireVolumeSettings(
   if (!/^\/dev\/(?!drbd)[\w/:.+@-]+$/.test(device))
     throw misused('device: must be a disk, a partition or a logical volume, such as /dev/vg0/app');
   const objection = overlap(directory, volumeStateOf(''))
-    ? "has koi's own files: name the application's own directory"
+    ? "contains koi's own files: name the application's own directory"
     : undefined;
   const fault = objectionToDirectory(directory) ?? objection;
   if (fault !== undefined) throw misused(`directory: ${directory} ${fault}`);
   for (const { name, written } of others) {
     if (written['agent'] === 'drbd' && written['device'] === device)
-      throw refused(`the service ${name} has the device ${device} already`, 'name another device');
+      throw refused(`the service ${name} already uses the device ${device}`, 'name another device');
     const isCopied = written['agent'] === 'drbd' || written['agent'] === 'files';
     if (isCopied && listIn(written, 'directory').some((other) => overlap(directory, other)))
       throw refused(

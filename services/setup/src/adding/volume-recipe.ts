@@ -74,8 +74,8 @@ function chooseFirst(situation: VolumeSituation): Holder {
   if (begun !== undefined) {
     if (master === '' || master === begun.name) return begun;
     throw refused(
-      `an interrupted command began the volume with the files of ${begun.name}, ` +
-        `but ${master} is master now and may have newer ones`,
+      'an interrupted command started to create the volume from the files on ' +
+        `${begun.name}, but ${master} is now the master and may have newer files`,
       `to continue with the files of ${begun.name}, run \`koi-admin demote${option}\`, and then this command again`,
       ...howToStartAgain(volumeIn(draft.settings)),
     );
@@ -89,8 +89,8 @@ function chooseFirst(situation: VolumeSituation): Holder {
   const isClear = master === '' ? filled.length < 2 : filled.length === 0 || filled.includes(first);
   if (isClear || first.facts.directory.fault !== undefined) return first;
   throw refused(
-    `koi takes the master's files, but ${master || 'no host'} is master, ` +
-      `and ${holders.map(describeFiles).join(' and ')}`,
+    `koi fills the volume with the master's files, but ${master || 'no host'} is ` +
+      `master, and ${holders.map(describeFiles).join(' and ')}`,
     remedy,
     'or move the files of the other host away',
   );
@@ -109,7 +109,7 @@ function chooseNumber({ draft, holders }: VolumeSituation, key: 'port' | 'minor'
   let number = Number(textInForce(agent, settings, key));
   if (key in settings && used.includes(number))
     throw refused(
-      `the ${key} ${number} is in use`,
+      `${key} ${number} is already in use`,
       `leave out ${key}=, so that koi chooses a free one`,
     );
   while (used.includes(number)) number += 1;
@@ -182,7 +182,7 @@ function requireCreatable(
       const state = checkStandby(one, subject, facts.device.bytes);
       if (state === 'live' || state === 'formatted')
         throw refused(
-          `${subject.device} has data of this volume already`,
+          `${subject.device} already contains this volume's data`,
           ...howToStartAgain(subject),
         );
     });
@@ -193,7 +193,7 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
   const { draft, holders, isManual, master } = situation;
   if (situation.maintenance)
     throw refused(
-      'a volume cannot be added in maintenance',
+      'a volume cannot be added while maintenance is on',
       'run `koi-admin maintenance off` first',
     );
   const first = chooseFirst(situation);

@@ -103,7 +103,9 @@ export const prepare: Prepare<AddOptions> = async (executor, session, [written =
   const seen = await survey(session, executor, options, [node.name]);
   const { via } = seen;
   if (via.name === node.name)
-    throw misused(`type this command on another host than ${node.name}, or name one with --via`);
+    throw misused(
+      `this command cannot be run from ${node.name} itself: run it on another host, or name one with --via`,
+    );
   const unfinished = unfinishedChange(seen, node.name);
   if (unfinished === undefined) requireLeaderView(seen);
   requireReach(seen);
@@ -242,7 +244,7 @@ async function reachHost(
       ? { host: found, facts: await executor.facts(found) }
       : await logInToNewHost(session, executor, login, address);
   if (typeof facts !== 'string') return { ...host, facts };
-  const giveUp = `if it is gone for good, type \`koi-setup remove-host ${name}\``;
+  const giveUp = `if it is gone for good, run \`koi-setup remove-host ${name}\``;
   throw refused(facts, ...loginHints(host, facts), ...(listed === undefined ? [] : [giveUp]));
 }
 
@@ -259,7 +261,10 @@ function inspectHost(
   const { name, facts } = host;
   const listed = wanted.find((one) => one.name === name);
   if (facts.setup === '' && options.package === undefined)
-    throw refused(`${name} does not have this release of koi`, 'install it with --package');
+    throw refused(
+      `this release of koi is not installed on ${name}`,
+      'add --package FILE to install it',
+    );
   const { config, trusted, certificate } = facts;
   const isForeign = trusted !== '' && !shareAuthority(trusted, via.facts.trusted);
   if (
@@ -269,18 +274,18 @@ function inspectHost(
     const what =
       config === undefined
         ? 'belongs to another cluster'
-        : `is host ${config.name} of ${isForeign ? 'another cluster' : `cluster ${config.cluster}`}`;
+        : `is already host ${config.name} of ${isForeign ? 'another cluster' : `cluster ${config.cluster}`}`;
     throw refused(
       `${host.destination} ${what}`,
-      'take it out of that one first, or remove its /etc/koi/koi.yaml, /etc/koi/tls and /var/lib/koi',
+      'remove it from that cluster first, or delete /etc/koi/koi.yaml, /etc/koi/tls and /var/lib/koi on it',
     );
   }
   const isBlank =
     config === undefined || (certificate === '' && typeof via.config.tls !== 'string');
   if (isBlank && isHeard(cluster, name)) {
     throw refused(
-      `another host named ${name} works in this cluster`,
-      `switch it off, or \`koi-setup remove-host ${name}\`, or choose another name`,
+      `another host named ${name} is already running in this cluster`,
+      `switch that host off, remove it with \`koi-setup remove-host ${name}\`, or choose another name`,
     );
   }
   const isWitness =
@@ -316,16 +321,17 @@ async function findAuthority(
     return undefined;
   if (typeof tls === 'string')
     throw refused(
-      'this cluster has no certificates',
-      `copy koi.yaml to ${name}, change the name in it, and type this again`,
+      'this cluster does not use certificates, so koi-setup cannot configure a new host',
+      `copy koi.yaml to ${name}, change \`name\` in the copy, and run this command again`,
     );
   const holder = [via, ...members, host].find((one) =>
     shareAuthority(one.facts.authority, via.facts.trusted),
   );
   if (holder === undefined) {
     throw refused(
-      `no host that answers has the cluster's CA in ${PKI}`,
-      'restore it from your backup. Without one, see "The CA is lost" in the manual, operation/certificates.md',
+      `none of the reachable hosts has the cluster's certificate authority (CA) in ${PKI}`,
+      'restore that directory from your backup. If you have none, ' +
+        'see "The CA is lost" in the manual, operation/certificates.md',
     );
   }
   return { holder, issued: await executor.issued(holder, name) };
@@ -368,8 +374,8 @@ async function findServices(
   if (isHeard(cluster, name, 'runner') || runs(facts, 'runner')) {
     if (without.every((service) => present.runner.differs.includes(service))) return undefined;
     throw refused(
-      `${name} runs services already`,
-      'remove them there, and set runner.mode and runner.differs in its koi.yaml',
+      `${name} is already running services, so --without cannot be applied`,
+      'remove those services on that host, and set runner.mode and runner.differs in its koi.yaml',
     );
   }
   const source = await sourceAt(executor, model);
@@ -377,7 +383,7 @@ async function findServices(
   if (unknown !== undefined)
     throw refused(
       `${model.name} has no service named ${unknown}`,
-      `it has ${source.services.join(', ') || 'none'}`,
+      `its services are: ${source.services.join(', ') || 'none'}`,
     );
   const hasUnits = (cluster === undefined ? [] : groupsIn(cluster))
     .flatMap(({ runners }) => runners.flatMap(({ services }) => services))

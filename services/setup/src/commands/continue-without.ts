@@ -74,13 +74,14 @@ async function plan(
   const continues = members.some(({ facts }) => facts.unfinished.startsWith(`${command}\n`));
   const wanted = via.config.electors.filter(({ name }) => !lost.includes(name));
   const voters = members.filter(({ name }) => wanted.some((one) => one.name === name));
-  if (lost.includes(via.name)) throw misused(`${via.name} is not lost: it takes this command`);
+  if (lost.includes(via.name))
+    throw misused(`${via.name} is not lost: this command is running through it`);
   requireReach(seen);
   const silent = wanted.find(({ name }) => !voters.some((one) => one.name === name));
   if (silent !== undefined)
     throw refused(
       seen.absent.get(silent.name) ?? '',
-      `repair ${silent.name}, or name it as lost, too`,
+      `repair ${silent.name}, or list it among the lost hosts`,
     );
   if (!continues) requireLost(seen, lost);
   const [first] = voters;
@@ -163,17 +164,21 @@ function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
   if (unknown !== undefined)
     throw refused(
       `the cluster has no host named ${unknown}`,
-      '`koi-admin get-cluster` lists its hosts',
+      'run `koi-admin get-cluster` to list the hosts',
     );
   const alive = lost.find((name) => isHeard(cluster, name));
-  if (alive !== undefined) throw refused(`${alive} is heard, so it is not lost`, JUST_NOW);
+  if (alive !== undefined)
+    throw refused(`${alive} is still responding, so it is not lost`, JUST_NOW);
   const left = electors.filter(({ name }) => !lost.includes(name)).length;
   if (cluster.leader !== '' && left < majorityOf(electors.length))
-    throw refused(`${cluster.leader} still leads, so a majority has answered lately`, JUST_NOW);
+    throw refused(
+      `${cluster.leader} is still the leader, so a majority has responded recently`,
+      JUST_NOW,
+    );
   if (left >= majorityOf(electors.length)) {
     throw refused(
-      'the electors that are left are a majority',
-      '`koi-setup remove-host NAME` removes a dead host without any risk',
+      'the remaining electors are still a majority, so you do not need this command',
+      'to remove a dead host safely, run `koi-setup remove-host NAME`',
     );
   }
 }

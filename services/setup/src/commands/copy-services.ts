@@ -72,15 +72,15 @@ export const prepare: Prepare<CopyOptions> = async (executor, session, _, option
   // A remembered host is chosen by chance, and its old files would replace the new ones.
   if (via.destination !== '' && options.via === undefined)
     throw misused(
-      'name the source of the services',
-      '`koi-setup copy-services DIRECTORY` takes a directory on this machine, ' +
-        'and `koi-setup fetch-services DIRECTORY` fills one',
-      `--via HOST takes ${options.from ?? 'the services'} of that host`,
+      'koi-setup needs to know where to copy the services from',
+      'to copy a directory on this machine, run `koi-setup copy-services DIRECTORY`. ' +
+        "To download the cluster's services into one first, run `koi-setup fetch-services DIRECTORY`",
+      `to copy ${options.from ?? 'the services'} from one of the hosts, add --via HOST`,
     );
   if (options.from === undefined && !cluster.runners.some(({ name }) => name === via.name))
     throw refused(
-      `${via.name} runs no services`,
-      'type the command on a host that does, or name a directory',
+      `${via.name} has no services to copy`,
+      'run the command on a host that runs services, or name a directory',
     );
   const source = await sourceAt(
     executor,
@@ -107,7 +107,7 @@ export async function copyDirectory(
   options: CopyOptions,
 ): Promise<undefined> {
   if (options.from !== undefined)
-    throw misused('name either a directory on this machine, or --from');
+    throw misused('a directory on this machine and --from cannot be used together');
   const origin = resolve(written);
   const tree = await readDirectory(origin);
   const seen = await survey(session, executor, options);
@@ -117,8 +117,8 @@ export async function copyDirectory(
   const stray = strayLink(tree, live);
   if (stray !== undefined)
     throw refused(
-      `${placeOf(origin, stray)} is a link to something that is not copied`,
-      'put the file there instead, or link to an absolute path that all hosts have',
+      `${placeOf(origin, stray)} is a symbolic link whose target would not be copied`,
+      'replace the link with the file itself, or link to an absolute path that exists on all hosts',
     );
   const risks = newExecutables(tree, live).map(
     (name) => `the executable ${name} becomes a service on all hosts`,
@@ -150,8 +150,8 @@ async function readDirectory(directory: string): Promise<ServiceTree> {
     throw refused(`cannot read the services: ${messageOf(error)}`);
   }
   throw refused(
-    `${directory} has no services`,
-    '`koi-setup fetch-services DIRECTORY` gets those of the cluster',
+    `there are no services in ${directory}`,
+    "to download the cluster's services, run `koi-setup fetch-services DIRECTORY`",
   );
 }
 
@@ -236,8 +236,8 @@ function requireNoUpgrade(cluster: Cluster): void {
   const held = hostHeldForUpgrade(cluster);
   if (held === undefined) return;
   throw refused(
-    `a major upgrade is not finished, and ${held} needs its own settings until then`,
-    'first type `koi-setup upgrade-postgresql VERSION` with --finish or --go-back',
+    `a major upgrade is still in progress, and the settings of ${held} must not change until it is finished`,
+    'first run `koi-setup upgrade-postgresql VERSION` with --finish or --go-back',
   );
 }
 

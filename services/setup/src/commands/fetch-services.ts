@@ -54,7 +54,10 @@ export async function fetchServices(
   const host = requireServiceSourceHost(await survey(session, executor, options));
   const directory = resolve(written);
   if (host.destination === '' && directory === host.config.runner.servicesDirectory)
-    throw refused(`${directory} has the live services of this host`, 'name another directory');
+    throw refused(
+      `${directory} contains the services that this host is using`,
+      'name another directory',
+    );
   const tree = await executor.download(host);
   try {
     await writeTree(session, tree, directory, host.name, options);

@@ -61,7 +61,7 @@ export async function init(
     hosts.push({ ...host, isWitness: hosts.length >= written.length });
   }
   const [first] = hosts;
-  if (first === undefined) throw misused('no hosts are given');
+  if (first === undefined) throw misused('no hosts were given');
   for (const host of hosts) requireNoOtherCluster(host, first);
   for (const host of hosts) requireFit(host, first);
   const nodes = await Promise.all(hosts.map((host) => nodeOf(executor, host, first)));
@@ -98,10 +98,10 @@ async function reach(
 function requireNoOtherCluster({ name, facts }: Founder, first: Founder): void {
   if (facts.trusted === '' || shareAuthority(facts.trusted, first.facts.authority)) return;
   throw refused(
-    `${name} belongs to a cluster already, and ${first.name} does not have its CA`,
-    'to bring back a host that was installed anew, type `koi-setup add-host NAME`',
-    `if another host has ${PKI}, name it first. ` +
-      'If that is lost, see "The CA is lost" in the manual, operation/certificates.md',
+    `${name} already belongs to a cluster, and ${first.name} does not have that cluster's certificate authority (CA)`,
+    'to bring back a host that was reinstalled, run `koi-setup add-host NAME`',
+    `if another host has ${PKI}, list that host first. If the directory is lost, ` +
+      'see "The CA is lost" in the manual, operation/certificates.md',
   );
 }
 
@@ -110,13 +110,13 @@ function requireFit({ name, facts, isWitness }: Founder, first: Founder): void {
   const { authority, config } = first.facts;
   if (authority !== '' && config?.electors.every((one) => one.name !== name))
     throw refused(
-      `${first.name} has a cluster already, in which ${name} does not vote`,
-      `\`koi-setup add-host ${name} ${isWitness ? '--vote-only' : '--vote'}\` adds it`,
+      `${first.name} already belongs to a cluster, and ${name} is not one of its voting hosts`,
+      `to add it, run \`koi-setup add-host ${name} ${isWitness ? '--vote-only' : '--vote'}\``,
     );
   if (isWitness && runs(facts, 'runner'))
     throw refused(
-      `${name} runs koi-runner, so it is no witness`,
-      `name it before --witness, or take it out first with \`koi-setup remove-host ${name}\``,
+      `${name} cannot be a witness, because it runs koi-runner`,
+      `list it before --witness, or first remove it with \`koi-setup remove-host ${name}\``,
     );
 }
 
@@ -190,7 +190,7 @@ async function remember(
   if (typeof facts === 'string' || facts.config === undefined)
     throw refused(
       typeof facts === 'string' ? facts : `${first.name} has no configuration`,
-      'correct the cause, and type the same command again: it continues',
+      'fix the problem, then run the same command again to continue',
     );
   const identity = identityOf({ facts, config: facts.config });
   await rememberHosts(session, identity, (known) => [...known, ...hosts]);

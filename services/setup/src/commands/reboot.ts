@@ -93,38 +93,38 @@ function requireSafe(
   if (why !== undefined)
     throw refused(
       why,
-      'all hosts must work while one reboots: wait for it, repair it or remove it',
+      'all other hosts must be up while one reboots: wait for that host, repair it, or remove it from the cluster',
     );
   const unknown = names.find((name) => !members.some((one) => one.name === name));
   if (unknown !== undefined)
     throw refused(
       `the cluster has no host named ${unknown}`,
-      '`koi-admin get-cluster` lists its hosts',
+      'run `koi-admin get-cluster` to list the hosts',
     );
   if (cluster.maintenance)
     throw refused(
       'maintenance is on, so no host would take over',
-      '`koi-admin maintenance off` ends it',
+      'run `koi-admin maintenance off` first',
     );
   const voter = due.find(({ name }) => cluster.electors.some((one) => one.name === name));
   if (voter !== undefined && cluster.electors.length < 3) {
     throw refused(
-      `all services would stop while ${voter.name} reboots, since the other electors are no majority`,
-      'add a vote first',
+      `rebooting ${voter.name} would stop all services, because the remaining voting hosts are not a majority`,
+      'first add another voting host with `koi-setup add-host NAME --vote`',
     );
   }
   const paused = due.find(({ name }) => isPaused(cluster, name));
   if (paused !== undefined)
     throw refused(
-      `a reboot would resume the paused replay on ${paused.name}`,
-      'resume it first, or name the other hosts',
+      `replay is paused on ${paused.name}, and a reboot would resume it`,
+      'resume the replay first, or list only the other hosts to reboot',
     );
   for (const { name, facts } of due) {
     const unit = facts.units.split('\n').find((one) => !facts.enabled.includes(one));
     if (unit === undefined) continue;
     throw refused(
-      `koi-${unit} would not start on ${name}`,
-      `type \`systemctl enable koi-${unit}\` there`,
+      `koi-${unit} is not enabled on ${name}, so it would not start after the reboot`,
+      `run \`systemctl enable koi-${unit}\` on that host`,
     );
   }
   for (const { name } of due) requireRestartable(cluster, name);
@@ -212,7 +212,7 @@ function rebootThisHost(host: Member, left: readonly Member[]): readonly Step[] 
   const then =
     left.length === 0
       ? '`koi-admin get-cluster` shows when it is back'
-      : `type it again afterwards, for ${left.map(({ name }) => name).join(', ')}`;
+      : `run the command again afterwards to reboot ${left.map(({ name }) => name).join(', ')}`;
   return [
     { kind: 'reboot', host, title: `reboots ${host.name}, which ends this command: ${then}` },
   ];

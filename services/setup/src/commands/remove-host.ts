@@ -76,7 +76,9 @@ async function surveyRemoval(
   const whole = await survey(session, executor, options, [], written);
   const name = hostNamed(whole, written);
   if (whole.via.name === name)
-    throw misused(`type this command on another host than ${name}, or name one with --via`);
+    throw misused(
+      `this command cannot be run from ${name} itself: run it on another host, or name one with --via`,
+    );
   const unfinished = unfinishedChange(whole, name);
   if (unfinished === undefined) requireLeaderView(whole);
   requireReach(whole);
@@ -106,7 +108,7 @@ function planRemoval(
   if (leaving === undefined && !whole.absent.has(name) && unfinished === undefined) {
     throw refused(
       `the cluster has no host named ${name}`,
-      '`koi-admin get-cluster` lists its hosts',
+      'run `koi-admin get-cluster` to list the hosts',
     );
   }
   if (wanted.length === 0)
@@ -185,15 +187,15 @@ function moveAuthority(
 function requireSuccessors(cluster: Cluster, name: string): void {
   if (cluster.maintenance)
     throw refused(
-      'maintenance is on, so koi stops no services',
-      '`koi-admin maintenance off` ends it',
+      "koi cannot stop the host's services while maintenance is on",
+      'run `koi-admin maintenance off` first',
     );
   for (const { master, runners, replicated } of groupsIn(cluster)) {
     const others = runners.filter((one) => one.name !== name);
     const only = replicated.find(({ inSync }) => inSync.every((one) => one === name));
     if (only !== undefined)
       throw refused(
-        `only ${name} has the last data of ${only.service}`,
+        `only ${name} has the latest data of ${only.service}`,
         'wait until another host is in sync',
       );
     if (master !== name || others.some(({ rejected }) => rejected === '')) continue;

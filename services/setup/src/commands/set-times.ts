@@ -127,13 +127,13 @@ function requireElectors(seen: Survey): void {
   const other = seen.members.find(({ config }) => !isSameList(config.electors, electors));
   if (other !== undefined)
     throw refused(
-      `${other.name} has another elector list than ${seen.via.name}`,
-      `\`koi-setup add-host ${other.name}\` gives it the list of the others`,
+      `the elector list on ${other.name} differs from the one on ${seen.via.name}`,
+      `to correct it, run \`koi-setup add-host ${other.name}\``,
     );
   const { length } = votersIn(seen).filter(({ facts }) => runs(facts, 'elector'));
   if (length >= majorityOf(electors.length)) return;
   throw refused(
-    `only ${length} of the ${electors.length} electors would work, which is no majority`,
+    `only ${length} of the ${electors.length} electors would be running, which is not a majority`,
     ...seen.absent.values(),
     'repair the others first',
   );
@@ -143,16 +143,17 @@ function requireElectors(seen: Survey): void {
 function requireNoTransition(cluster: Cluster): void {
   if (cluster.restart !== undefined && cluster.restart.step !== RestartStep.OVER)
     throw refused(
-      'a rolling restart runs',
-      'wait for its end, or type `koi-admin restart --cancel`',
+      'a rolling restart is in progress',
+      'wait for it to finish, or cancel it with `koi-admin restart --cancel`',
     );
   if (cluster.maintenance) return;
   for (const { master, target } of groupsIn(cluster)) {
-    if (target !== '') throw refused(`a switchover to ${target} is under way`, 'wait for its end');
+    if (target !== '')
+      throw refused(`a switchover to ${target} is under way`, 'wait for it to finish');
     if (master !== '' && !isHeard(cluster, master, 'runner'))
       throw refused(
-        `the master ${master} is not heard, and maintenance would prevent a failover`,
-        'wait until there is a master: `koi-admin why` shows what koi waits for',
+        `the master ${master} is not responding, and maintenance would prevent a failover`,
+        'wait until there is a master. Run `koi-admin why` to see what koi is waiting for',
       );
   }
 }

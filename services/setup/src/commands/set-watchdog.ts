@@ -106,8 +106,8 @@ function hostsWithServices({ members }: Survey, cluster: Cluster): readonly Memb
   );
   if (silent !== undefined)
     throw refused(
-      `the runner of ${silent.name} is not heard`,
-      '`systemctl status koi-runner` there may show why. If it has just started, try again',
+      `koi-runner on ${silent.name} is not responding`,
+      'check `systemctl status koi-runner` on that host. If it has only just started, try again',
     );
   return members
     .filter(
@@ -124,7 +124,7 @@ async function requireSupport(executor: Executor, { via, members }: Survey, clus
   if (timing.demoteGrace < WATCHDOG_TIMEOUT_MIN)
     throw refused(
       `a watchdog ${describeNeed(timing, WATCHDOG_TIMEOUT_MIN)}`,
-      `type \`${longerTimesCommand(timing, WATCHDOG_TIMEOUT_MIN)}\` first`,
+      `run \`${longerTimesCommand(timing, WATCHDOG_TIMEOUT_MIN)}\` first`,
     );
   for (const host of members)
     outputFrom(host.name, await executor.act({ kind: 'check-watchdog', host, device: undefined }));
@@ -159,9 +159,7 @@ async function chooseAll(
     const choice = await askChoice(executor, host, named);
     for (const { device, shortest } of choice.chosen ? [] : choice.rejected)
       if (shortest)
-        remedies.add(
-          `for ${device}, type \`${longerTimesCommand(config.timing, shortest)}\` first`,
-        );
+        remedies.add(`for ${device}, run \`${longerTimesCommand(config.timing, shortest)}\` first`);
     const text = `${name} ${describeChoice(choice)}`;
     return { host, device: choice.chosen?.device, text };
   };

@@ -80,7 +80,7 @@ test('a service that a host lacks points to add-service, unless that is meant', 
   ];
   const find = (a: Notes, b: Notes) =>
     unfinishedCommands(hostsWith(a, b), create(ClusterSchema, { runners }));
-  t.regex(find({}, {})[0]?.text ?? '', /^db is missing on b: type `koi-setup add-service`/);
+  t.regex(find({}, {})[0]?.text ?? '', /^db is missing on b: run `koi-setup add-service`/);
   t.deepEqual([...find({ differs: ['db'] }, {}), ...find({}, { differs: ['db'] })], []);
 });
 

@@ -25,7 +25,7 @@ export interface HostNotes extends Pick<Facts, 'unfinished' | 'rebootDue'> {
 
 export interface UnfinishedCommand {
   readonly command: string;
-  /** The state of the hosts, and what to type. */
+  /** The state of the hosts, and what to run. */
   readonly text: string;
   /** The services that neither koi nor systemd may be running. */
   readonly mayBeDown: readonly string[];
@@ -45,7 +45,7 @@ const UPGRADE_OPTIONS: Partial<Record<Stage, string>> = {
 
 /**
  * Returns the commands of koi-setup that were interrupted or still run, judging by the hosts' notes. Each has advice on
- * what to type.
+ * what to run.
  */
 export function unfinishedCommands(hosts: Hosts, cluster: Cluster | undefined): Found {
   const noted = [changes, handBacks, upgrades, reboots, copies].flatMap((find) => find(hosts));
@@ -55,7 +55,7 @@ export function unfinishedCommands(hosts: Hosts, cluster: Cluster | undefined): 
 }
 
 function unfinished(command: string, state: string, how = 'again'): UnfinishedCommand {
-  return { command, text: `${state}: type \`${command}\` ${how}`, mayBeDown: [] };
+  return { command, text: `${state}: run \`${command}\` ${how}`, mayBeDown: [] };
 }
 
 function namesOf(all: readonly { readonly name: string }[]): readonly string[] {
@@ -66,7 +66,10 @@ function namesOf(all: readonly { readonly name: string }[]): readonly string[] {
 function changes(hosts: Hosts): Found {
   const commands = new Set(hosts.flatMap((host) => host.unfinished.split('\n')[0] || []));
   return [...commands].map((command) =>
-    unfinished(command, 'a change is not complete, and may have left maintenance on'),
+    unfinished(
+      command,
+      'a change to the cluster has not finished, and may have left maintenance on',
+    ),
   );
 }
 
@@ -83,7 +86,10 @@ function handBacks(hosts: Hosts): Found {
     const option = keepsStandbys ? ['--keep-standbys'] : [];
     const command = words('koi-setup', 'hand-back', ...namesOf(services), ...option);
     const withdrawn = services.filter(isWithdrawn);
-    return { ...unfinished(command, 'a hand-back is not complete'), mayBeDown: namesOf(withdrawn) };
+    return {
+      ...unfinished(command, 'a hand-back has not finished'),
+      mayBeDown: namesOf(withdrawn),
+    };
   });
 }
 
@@ -116,22 +122,22 @@ function upgrades(hosts: Hosts): Found {
       unfinished(
         commandOf(upgrade, '--finish'),
         `${subject} still keeps the old data`,
-        'to remove them',
+        'to remove it',
       ),
     ];
-  return [unfinished(commandOf(upgrade, UPGRADE_OPTIONS[stage]), `${subject} is not complete`)];
+  return [unfinished(commandOf(upgrade, UPGRADE_OPTIONS[stage]), `${subject} has not finished`)];
 }
 
 function reboots(hosts: Hosts): Found {
   const due = namesOf(hosts.filter(({ rebootDue }) => rebootDue !== ''));
   if (!hosts.some(({ rebootDue }) => rebootDue === 'due')) return [];
-  return [unfinished('koi-setup reboot', `a reboot has not reached ${due.join(', ')}`)];
+  return [unfinished('koi-setup reboot', `a rolling reboot has not yet reached ${due.join(', ')}`)];
 }
 
 function copies(hosts: Hosts): Found {
   const names = namesOf(hosts.filter(({ isUnwatched }) => isUnwatched)).join(', ');
   if (names === '') return [];
-  const state = `the services that were copied to ${names} have not been seen to work`;
+  const state = `services were copied to ${names}, but koi-setup has not confirmed that they work`;
   return [unfinished('koi-setup copy-services', state, 'again, with the same arguments')];
 }
 
@@ -145,7 +151,7 @@ function configurations(hosts: Hosts, cluster: Cluster | undefined): Found {
     .map((service) =>
       unfinished(
         words('koi-setup', 'copy-config', service),
-        `not all hosts may have loaded the new configuration of ${service}`,
+        `some hosts may not have loaded the new configuration of ${service}`,
       ),
     );
 }

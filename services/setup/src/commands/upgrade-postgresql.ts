@@ -134,8 +134,8 @@ async function followCourse(job: Job): Promise<undefined> {
   const { upgrade } = course;
   if (options.adopt !== undefined)
     throw refused(
-      `koi's own upgrade to ${version} has not ended`,
-      `type \`${commandOf(upgrade)}\``,
+      `koi's own upgrade to ${version} has not finished`,
+      `run \`${commandOf(upgrade)}\``,
     );
   if (course.kind === 'finish') return await finish(job, upgrade);
   if (course.kind === 'open') {
@@ -145,7 +145,10 @@ async function followCourse(job: Job): Promise<undefined> {
   }
   await goBack(job, upgrade);
   if (wish === 'go-back' || options.dryRun) return undefined;
-  throw refused('the interrupted upgrade has gone back', `\`${commandOf(upgrade)}\` begins anew`);
+  throw refused(
+    'the interrupted upgrade has been rolled back',
+    `to start again, run \`${commandOf(upgrade)}\``,
+  );
 }
 
 function take({ session, interpreter, options }: Job, steps: readonly Step[]): Promise<undefined> {
@@ -230,7 +233,7 @@ async function begin(job: Job, number: number): Promise<undefined> {
   )
     throw refused(
       'the primary or its standbys have changed since the checks',
-      'type the command again',
+      'run the command again',
     );
 
   // From here on, the end of this process would make the pause longer.
@@ -269,7 +272,7 @@ async function recover(job: Job, error: unknown): Promise<void> {
   if (course.kind === 'go-back') await take(job, backSteps(hosts, course.upgrade));
   throw refused(
     `the upgrade to ${version} has not taken place`,
-    'correct the cause above, and type the command again',
+    'fix the problem above, and run the command again',
   );
 }
 
@@ -339,10 +342,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   );
   const now = await hosts.group(service);
   if (now.isServed && (!cluster.maintenance || now.epoch !== group.epoch))
-    throw refused(
-      `${now.master} has become the primary since the checks`,
-      'type the command again',
-    );
+    throw refused(`${now.master} has become the primary since the checks`, 'run the command again');
   return await take(job, adoptionSteps(database, { primary, moves, version }, identity));
 }
 
@@ -353,7 +353,7 @@ async function endAdoption(job: Job, { service, names, group }: Database): Promi
   if (group.needsRestart || names.some((name) => moves[name]?.old.version !== version)) {
     throw refused(
       `${group.master} is the primary, and may have taken writes since the conversion`,
-      'if you want to lose them, type `koi-admin demote --wait` first',
+      'if you accept losing those writes, run `koi-admin demote --wait` first',
     );
   }
   const done = `all hosts have PostgreSQL ${version} already, and ${group.master} is the primary`;

@@ -34,7 +34,9 @@ export async function replaceAsRoot(change: RootChange, service: CopiedService):
   const present = lstatSync(place.pinned, { throwIfNoEntry: false });
   const isUsers = present?.isFile() === true && present.uid === user.uid;
   if (place.shared !== undefined || !(isUsers || isRoots))
-    throw refused(`root does not write ${path}, since another user can change it or its directory`);
+    throw refused(
+      `koi will not write ${path} as root, because another user can change the file or its directory`,
+    );
   // The server has to read the file.
   const isPublic = (mode & 0o004) !== 0;
   const replacement = isUsers
@@ -44,5 +46,5 @@ export async function replaceAsRoot(change: RootChange, service: CopiedService):
         owner: { uid: 0, gid: isPublic && hasRootsGroup ? 0 : user.gid },
       };
   if (!(await replaceKeepingFormer(place.pinned, { before, after, ...replacement })))
-    throw refused(`${path} has changed in this moment`);
+    throw refused(`${path} changed while koi was working on it`);
 }

@@ -40,8 +40,8 @@ async function compareStandby(
     comparison.obstacles
       .map((text) => `${text}, so a copy of ${service} would remove all its files on ${host.name}`)
       .join('\n'),
-    'restore that path on the master. ' +
-      `If it is no longer needed, remove it from same.paths, or empty it on ${host.name} by hand`,
+    'restore that path on the master. If you no longer need it, ' +
+      `remove it from same.paths, or empty it on ${host.name} by hand`,
   );
 }
 
@@ -67,15 +67,15 @@ export async function compareApplications(
     const master = hosts.find(({ name }) => name === group?.master);
     if (master === undefined)
       throw refused(
-        `${service} has no master whose files koi could copy`,
-        '`koi-admin why` shows the cause',
+        `${service} has no master, so there is no host to copy the files from`,
+        'run `koi-admin why` to see the cause',
       );
     const { scope } =
       (await scopesOn(executor, master)).find((one) => one.service === service) ?? {};
     if (scope === undefined)
       throw refused(
-        `${service} has no key \`same\` on the master ${master.name}`,
-        '`koi-setup copy-services` gives all hosts the same settings',
+        `the koi-service.yaml of ${service} on the master ${master.name} has no \`same\` key`,
+        'run `koi-setup copy-services` to give all hosts the same settings',
       );
     const transfers = hosts
       .filter((host) => host !== master)
@@ -84,7 +84,7 @@ export async function compareApplications(
       compared.push(...(await Promise.all(transfers.map((one) => compareStandby(executor, one)))));
     } catch (error) {
       if (!(error instanceof Failure)) throw error;
-      refusals.push(refused(`${service} was left out: ${error.message}`, ...error.hints));
+      refusals.push(refused(`${service} was skipped: ${error.message}`, ...error.hints));
     }
   }
   return { compared, refusals };
@@ -106,8 +106,9 @@ export function requireWorkingMasters(changed: readonly ComparedFiles[], cluster
         ) ?? {};
       if (text === undefined) continue;
       throw refused(
-        `${name} does not work on the master ${master.name}, so its files may be the wrong ones${text && `: ${text}`}`,
-        'repair it there, or promote the host with the right files, and type the command again',
+        `${name} is not working on the master ${master.name}, ` +
+          `so its files may not be safe to copy${text && `: ${text}`}`,
+        'fix it on the master, or promote the host that has the right files. Then run the command again',
         'nothing was changed',
       );
     }

@@ -98,12 +98,13 @@ async function chooseServices(
   const applications = applicationsIn(cluster);
   const all = [...new Set([...servers, ...applications])];
   const remedy =
-    'to have koi copy the files of an application, name them in the key `same` of its koi-service.yaml';
-  if (all.length === 0) throw refused('no service has configuration files that koi copies', remedy);
+    "to have koi copy an application's files, list them under `same` in its koi-service.yaml";
+  if (all.length === 0)
+    throw refused('none of the services has configuration files for koi to copy', remedy);
   if (wanted !== undefined && !all.includes(wanted))
     throw refused(
-      `${wanted} is no service with configuration files`,
-      `name one of: ${all.join(', ')}`,
+      `there is no service named ${wanted} with configuration files to copy`,
+      `choose one of: ${all.join(', ')}`,
       remedy,
     );
   const isChosen = (name: string) => name === (wanted ?? name);
@@ -120,13 +121,13 @@ function transfersOf(service: string, { members }: Survey, cluster: Cluster): re
   const primary = hosts.find(({ name }) => name === master);
   if (primary === undefined)
     throw refused(
-      `${service} has no primary whose files koi could copy`,
-      '`koi-admin why` shows the cause',
+      `${service} has no primary, so there is no host to copy the files from`,
+      'run `koi-admin why` to see the cause',
     );
   if (hostHeldForUpgrade(cluster, service) !== undefined) {
     throw refused(
-      'a major upgrade is not finished',
-      'first type `koi-setup upgrade-postgresql VERSION` with --finish or --go-back',
+      'a major upgrade is still in progress',
+      'first run `koi-setup upgrade-postgresql VERSION` with --finish or --go-back',
     );
   }
   const others = hosts.filter((host) => host !== primary);
@@ -238,7 +239,7 @@ function interpreterOn(executor: Executor, via: Host): Interpreter<Configuration
           ? ([work.master, 'master', copyRequests(work, work.order)] as const)
           : ([work.primary, 'primary', transferRequests(work.kind, work)] as const);
       if (placesOf(work.service, cluster).master !== from.name)
-        throw refused(`${from.name} is no longer the ${role}`, 'type the command again');
+        throw refused(`${from.name} is no longer the ${role}`, 'run the command again');
       return outcomeOf(await executor.pipe(...requests), true);
     },
   };

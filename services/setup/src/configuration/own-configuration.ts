@@ -27,7 +27,10 @@ function printLines({ terminal }: CommandRun, lines: readonly string[]): undefin
 async function serviceNamed(session: CommandRun, name: string): Promise<CopiedService> {
   const [service] = await installedServices(session, name);
   if (service !== undefined) return service;
-  throw refused(`this host has no database service ${name}`, '`koi-setup copy-services` brings it');
+  throw refused(
+    `this host has no database service named ${name}`,
+    'run `koi-setup copy-services` to install it',
+  );
 }
 
 /**
@@ -39,7 +42,10 @@ async function useParcel(session: CommandRun, step: 'compare' | 'take', options:
   const isNew = options.new === true;
   if (parcel === null && isNew) return undefined;
   if (parcel === null)
-    throw refused('the primary does not have this service', '`koi-setup copy-services` brings it');
+    throw refused(
+      'the primary does not have this service',
+      'run `koi-setup copy-services` to install it',
+    );
   const service = isNew ? parcel.service : await serviceNamed(session, parcel.service.name);
   const { source, startNames = [] } = parcel;
   const { findings, forRoot } = await askAgent({
@@ -96,7 +102,7 @@ export const take: Run<TakeOptions> = async (session, _, options) => {
   const faults = options.new ? [...obstacles, ...lacking] : obstacles;
   if (faults.length > 0)
     throw refused(
-      [`this host cannot take the configuration of ${service.name}`, ...faults].join('\n'),
+      [`the configuration of ${service.name} cannot be applied on this host`, ...faults].join('\n'),
     );
   for (const change of forRoot) await replaceAsRoot(change, service);
   const written = differences.map(({ path }) => `has changed ${path}`);

@@ -28,11 +28,11 @@ export function unfinishedChange({ members }: Survey, hosts: string): ChangeNote
   if (about === hosts)
     return { hosts, destination, wasInMaintenance: maintenance === 'on', command };
   throw refused(
-    `another change is not complete: ${command}`,
-    `type that command again first. ${UNFINISHED} on ${holder.name} notes it`,
+    `an earlier command has not finished: ${command}`,
+    `run that command again first. It is recorded in ${UNFINISHED} on ${holder.name}`,
     ...(about === ALL_HOSTS
       ? []
-      : [`if ${about} is gone for good, \`koi-setup remove-host ${about}\` ends the change`]),
+      : [`if ${about} is gone for good, run \`koi-setup remove-host ${about}\` instead`]),
   );
 }
 

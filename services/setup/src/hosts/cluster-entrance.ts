@@ -54,7 +54,7 @@ export async function findEntrance(
   except: readonly string[] = [],
 ): Promise<Entrance> {
   if (configFile(session) !== CONFIG_FILE)
-    throw misused(`this command works on hosts whose daemons read ${CONFIG_FILE}`);
+    throw misused(`this command works only with the default configuration file, ${CONFIG_FILE}`);
   requireUser(options.user);
   const clusters = knownClusters(session);
   const member =
@@ -81,8 +81,11 @@ export function whyNoEntrance(
   reasons: readonly string[],
 ): readonly [message: string, ...hints: string[]] {
   return [
-    [...reasons, 'no remembered host can speak for the cluster'].join('\n'),
-    `these hosts are from ${clustersFile(session)}: --via HOST and --user NAME correct it`,
+    [
+      ...reasons,
+      'koi-setup cannot reach the cluster through any of the hosts that it remembers',
+    ].join('\n'),
+    `these hosts are listed in ${clustersFile(session)}. To use another host or user, add --via HOST or --user NAME`,
   ];
 }
 
@@ -127,7 +130,10 @@ async function namedMember(
   if (typeof facts === 'string') throw refused(facts, ...loginHints(host, facts));
   const { config } = facts;
   if (config === undefined)
-    throw refused(`${host.name} belongs to no cluster`, 'name a host of the cluster with --via');
+    throw refused(
+      `${host.name} does not belong to a cluster`,
+      'use --via to name a host that does',
+    );
   if (config.cluster !== (options.cluster ?? config.cluster))
     throw refused(`${host.name} belongs to cluster ${config.cluster}, not to ${options.cluster}`);
   return { ...host, name: config.name, facts, config };
@@ -142,11 +148,13 @@ function chooseCluster(
   if (first !== undefined && more.length === 0) return first;
   if (clusters.length === 0)
     throw refused(
-      `this host belongs to no cluster${wanted === undefined ? '' : ` named ${wanted}`}`,
-      'type the command on a host of the cluster, or name one with --via: koi-setup remembers it',
+      `this host does not belong to a cluster${wanted === undefined ? '' : ` named ${wanted}`}`,
+      "run the command on one of the cluster's hosts, or name one with --via HOST, which koi-setup then remembers",
     );
   throw misused(
-    first === undefined ? `no cluster named ${wanted} is known` : 'name one of the known clusters',
+    first === undefined
+      ? `koi-setup does not know a cluster named ${wanted}`
+      : 'koi-setup knows several clusters: choose one with --cluster',
     ...clusters.map(
       (one) => `${optionFor(one, clusters)}: ${one.hosts.map(({ name }) => name).join(', ')}`,
     ),

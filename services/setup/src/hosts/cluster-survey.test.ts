@@ -16,6 +16,6 @@ test('a host that has missed a change of the list is told so, and the others are
   const seenBy = (via: Member) => ({ via, members, cluster, absent: new Map(), user: 'root' });
   t.is(requireLeaderView(seenBy(current)), cluster);
   t.throws(() => requireLeaderView(seenBy(stale)), {
-    message: /^c has another elector list than a, b/,
+    message: /^the elector list on c differs from the one on a, b/,
   });
 });

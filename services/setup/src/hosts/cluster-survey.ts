@@ -165,7 +165,7 @@ export function hostNamed({ members, absent }: Survey, written: string): string 
 export function requireServiceSourceHost(seen: Survey): Member {
   const model = serviceSourceHost(seen);
   if (model !== undefined) return model;
-  throw refused('no host that answers runs koi-runner', ...seen.absent.values());
+  throw refused('none of the reachable hosts runs koi-runner', ...seen.absent.values());
 }
 
 /** Removes hosts that have left the cluster from this user's list. */
@@ -232,10 +232,10 @@ function requirePresentList({ via, members }: Survey): void {
   const model = members.find((one) => sharing(one).length > sharing(via).length);
   if (model === undefined) return;
   throw refused(
-    `${via.name} has another elector list than ${sharing(model)
+    `the elector list on ${via.name} differs from the one on ${sharing(model)
       .map(({ name }) => name)
       .join(', ')}`,
-    `\`koi-setup add-host ${via.name} --via ${model.name}\` gives it theirs`,
+    `to correct it, run \`koi-setup add-host ${via.name} --via ${model.name}\``,
   );
 }
 
@@ -250,8 +250,8 @@ export function requireLeaderView(seen: Survey): Cluster {
   const voters = via.config.electors.map(({ name }) => name);
   if (cluster === undefined && !voters.includes(via.name))
     throw refused(
-      `${via.name} does not vote, and so cannot ask the cluster`,
-      `name a host that does: --via ${voters[0]}`,
+      `${via.name} is not a voting host, so koi-setup cannot query the cluster through it`,
+      `use a voting host instead, for example with --via ${voters[0]}`,
     );
   throw refused('nobody leads', ...leaderlessHints(seen));
 }
@@ -264,13 +264,15 @@ function leaderlessHints({ via, members, absent }: Survey): readonly string[] {
   const silent = voters.flatMap((name) => absent.get(name) ?? []);
   if (stopped.length + silent.length === 0)
     return [
-      'all electors run, so an election may be under way: wait some seconds, and try again',
-      'if it stays so, check the network between them and their load. `koi-setup status` shows more',
+      'all electors are running, so an election may be in progress: wait a few seconds, and try again',
+      'if the problem persists, check the load on those hosts and the network ' +
+        'between them. Run `koi-setup status` for details',
     ];
   return [
     ...stopped,
     ...silent,
-    'if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others',
+    'if a majority of the voting hosts is gone for good, ' +
+      'run `koi-setup continue-without HOST...` to continue with the rest',
   ];
 }
 
@@ -278,12 +280,16 @@ function leaderlessHints({ via, members, absent }: Survey): readonly string[] {
 export function requireReach({ absent, members, cluster }: Survey): void {
   for (const [name, why] of absent) {
     if (isHeard(cluster, name))
-      throw refused(why, `${name} works, so this command needs it: correct that, or use --user`);
+      throw refused(
+        why,
+        `${name} is active in the cluster, so this command must be able to log in to ` +
+          'it: fix the login, or name another user with --user',
+      );
   }
   const old = members.filter(({ facts }) => facts.setup === '').map(({ name }) => name);
   if (old.length > 0)
     throw refused(
-      `${old.join(', ')} has an earlier release of koi, without koi-setup`,
-      'upgrade it first',
+      `koi-setup is missing on ${old.join(', ')}, where an earlier release of koi is installed`,
+      'upgrade koi there first',
     );
 }

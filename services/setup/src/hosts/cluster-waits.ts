@@ -103,8 +103,8 @@ function whyNotServing(cluster: Cluster, name: string): string | undefined {
   const trouble = troubleOn(cluster, name, [PROBATION_CHECK, RUNNING_CHECK]);
   if (trouble !== undefined) {
     throw refused(
-      `${name} is a member now, but a service does not work: ${trouble}`,
-      `\`koi-admin failures ${name}\` shows more. koi tries it again by itself`,
+      `${name} has joined the cluster, but one of its services is not working: ${trouble}`,
+      `run \`koi-admin failures ${name}\` for details. koi will retry the service automatically`,
     );
   }
   // In maintenance no service starts.
@@ -142,7 +142,7 @@ function whyNoPooler(cluster: Cluster, names: readonly string[], waited: Duratio
   if (failures.length > 0 && waited >= POOLER_STARTS_IN)
     throw refused(
       failures.join('\n'),
-      'all steps are done: install or correct the pooler there, and koi starts it by itself',
+      'all steps are done: install or fix the pooler on that host, and koi will start it automatically',
     );
   // A proxy with scripts of its own may never report a check.
   const silent = poolers.find(({ checks }) => checks.length === 0 && waited < WATCHED_FOR);
@@ -155,6 +155,6 @@ function requireNoTrouble(cluster: Cluster, name: string): void {
   throw refused(
     trouble,
     `the hosts after ${name} still have their old services`,
-    `\`koi-admin failures ${name}\` shows more: correct the cause, and type the same command again`,
+    `run \`koi-admin failures ${name}\` for details, fix the problem, and run the same command again`,
   );
 }

@@ -140,7 +140,7 @@ function startElector(host: Host): readonly Step[] {
  */
 export function requireSameTimes(
   { via, members }: Pick<Survey, 'via' | 'members'>,
-  remedy = 'make it the same on all hosts first, with `koi-setup set-times`',
+  remedy = 'first run `koi-setup set-times` to make it the same on all hosts',
 ): void {
   for (const { name, config } of members) {
     const [key] = differingKeys(config.timing, via.config.timing);
@@ -159,14 +159,14 @@ function requireSafe(members: readonly Member[], wanted: ElectorList, reached: n
     const different = names.flat().filter((one) => !names.every((list) => list.includes(one)));
     if (different.length <= 1) continue;
     throw refused(
-      `the elector list on ${name} would change by ${different.join(' and ')} at once`,
-      `\`koi-setup add-host ${name}\` gives it the list of the others first`,
+      `the elector list on ${name} would change by more than one host at a time: ${different.join(' and ')}`,
+      `first run \`koi-setup add-host ${name}\` to bring its list in line with the other hosts`,
     );
   }
   if (reached >= majorityOf(wanted.length)) return;
   throw refused(
-    `only ${reached} of the ${wanted.length} electors would work, which is no majority`,
-    'repair or remove the others first',
+    `only ${reached} of the ${wanted.length} electors would be running, which is not a majority`,
+    'repair or remove the other voting hosts first',
   );
 }
 

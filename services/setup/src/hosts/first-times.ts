@@ -69,8 +69,8 @@ function requireTimes(hosts: readonly Founder[], preset: PresetName): void {
   );
   if (other === undefined) return;
   throw refused(
-    `the cluster has started, and ${other.name} has other times than ${preset}`,
-    `leave out --times, and type \`koi-setup set-times ${preset}\` afterwards`,
+    `--times cannot be applied: the cluster is already running, and ${other.name} does not use the preset ${preset}`,
+    `leave out --times, and run \`koi-setup set-times ${preset}\` afterwards`,
   );
 }
 

@@ -39,7 +39,7 @@ const SHOWN: readonly Action['kind'][] = [
 ];
 
 const NO_FIRST_LEADER =
-  "check the hosts' firewalls and clocks: `journalctl -u koi-elector` shows why they do not connect";
+  "check the hosts' firewalls and clocks. Run `journalctl -u koi-elector` to see why they cannot connect";
 
 /** The output of `koi-admin check-config -o json`. */
 const Checked = v.object({

@@ -27,7 +27,8 @@ export function readHost(text: string): WrittenHost {
   if (user !== undefined && !USER_PATTERN.test(user))
     throw misused(`${text}: must be USER@NAME or USER@NAME=ADDRESS`);
   const [, name] = /^([^:=]+):\d+$/.exec(text.slice(at + 1)) ?? [];
-  if (name !== undefined) throw misused(`${text}: a name has no port`, otherRoute(name));
+  if (name !== undefined)
+    throw misused(`${text}: a port cannot follow a host name directly`, otherRoute(name));
   const node = readNode(text.slice(at + 1));
   return { ...node, user, destination: hostOf(node.address) || node.name };
 }
@@ -100,25 +101,29 @@ export function hasUnknownKey({ facts }: LoginAttempt): boolean {
 export function loginHints({ name, user, destination }: Host, why: string): readonly string[] {
   const ssh = `ssh ${user}@${destination}`;
   if (destination === '')
-    return NO_SUDO.test(why) ? ['type `sudo -v` first, or run the command as root'] : [];
+    return NO_SUDO.test(why) ? ['run `sudo -v` first, or run the command as root'] : [];
   if (UNKNOWN_KEY.test(why))
-    return [`ssh does not know this host's key: type \`${ssh} true\`, and compare the fingerprint`];
+    return [
+      `ssh does not know this host's key yet: run \`${ssh} true\`, and verify the fingerprint`,
+    ];
   if (DENIED.test(why))
     return [
-      `name a user who can log in and has sudo: --user NAME, or NAME@${name}`,
-      `${ssh} must work without a question: load your key with ssh-add, or install it with ssh-copy-id`,
+      `name a user who can log in and use sudo, with --user NAME or NAME@${name}`,
+      `${ssh} must work without a prompt: load your key with ssh-add, or install it with ssh-copy-id`,
     ];
   if (NO_TERMINAL.test(why))
-    return [`sudo on ${name} wants a terminal: add \`Defaults:${user} !requiretty\` with visudo`];
+    return [
+      `sudo on ${name} requires a terminal: add \`Defaults:${user} !requiretty\` with visudo`,
+    ];
   if (NO_SUDO.test(why))
     return [
-      `${user} needs sudo without a password on ${name}: add \`${user} ALL=(ALL) NOPASSWD: ALL\` with visudo`,
+      `${user} needs passwordless sudo on ${name}: add \`${user} ALL=(ALL) NOPASSWD: ALL\` with visudo`,
       'or name another user with --user',
     ];
   if (!why.startsWith(NO_LOGIN)) return [];
   return [
-    `${ssh} must work without a question`,
-    `for another address, write ${name}=ADDRESS`,
+    `${ssh} must work without a prompt`,
+    `to use a different address, write ${name}=ADDRESS`,
     ...(NO_ROUTE.test(why) ? [otherRoute(name)] : []),
   ];
 }
@@ -128,5 +133,5 @@ export function loginHints({ name, user, destination }: Host, why: string): read
  * that of ssh.
  */
 function otherRoute(name: string): string {
-  return `for another ssh port or a jump host, set Port or ProxyJump under \`Host ${name}\` in ~/.ssh/config`;
+  return `to use a different ssh port or a jump host, set Port or ProxyJump under \`Host ${name}\` in ~/.ssh/config`;
 }

@@ -114,7 +114,7 @@ export function requireRestartable(cluster: Cluster, name: string): void {
   if (check !== undefined)
     throw refused(
       `a service on ${name} ${describeRestartHarm(check)}`,
-      'when that is over, type the same command again',
+      'when that is over, run the same command again',
     );
 }
 

@@ -97,7 +97,7 @@ export async function requireWatchdogTime(
   if (times.demoteGrace >= shortest) return;
   throw refused(
     `the watchdog ${device} of ${host.name} ${describeNeed(times, shortest)}`,
-    `type \`${longerTimesCommand(times, shortest)}\`, or first \`koi-setup watchdog --off\``,
+    `run \`${longerTimesCommand(times, shortest)}\`, or first remove the watchdog with \`koi-setup watchdog --off\``,
   );
 }
 

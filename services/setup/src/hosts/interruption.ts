@@ -27,7 +27,7 @@ export function interruptionOf(terminal: Terminal): Interruption {
     const failure = refused(
       step ? `interrupted at this step: ${step.title}` : 'interrupted',
       ...(step?.leaves ? [step.leaves] : []),
-      'the work is not finished. Type the same command again: it continues',
+      'the work is not finished: run the same command again to continue',
     );
     terminal.err(`\n${describeFailure(failure, 'koi-setup')}`);
     // A shell script stops only if the signal itself has ended its command.

@@ -80,8 +80,8 @@ export async function runLine(line: string, limit?: Duration, input = ''): Promi
     out: '',
     errors: `no answer in time: it was ended after ${formatDuration(limit)}`,
     hints: [
-      'the host or its server may hang, or an earlier step may still run there',
-      '--timeout gives a step more time',
+      'the host or its server may be hung, or an earlier step may still be running there',
+      'use --timeout to allow more time for each step',
     ],
   };
 }

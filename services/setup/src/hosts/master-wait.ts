@@ -39,8 +39,8 @@ export async function attemptMasters(
 function requireElections({ maintenance }: Cluster): void {
   if (!maintenance) return;
   throw refused(
-    'maintenance was on, so nobody is elected',
-    '`koi-admin maintenance off` ends it: then type this command again',
+    'no master can be elected, because maintenance was already on',
+    'run `koi-admin maintenance off`, and then run this command again',
   );
 }
 

@@ -60,7 +60,7 @@ export async function nodeByLogin(executor: Executor, host: Host): Promise<Wante
   if (login !== '' && !isLoopback(`${isIPv6(login) ? `[${login}]` : login}:1`))
     return readNode(`${name}=${login}`);
   throw refused(
-    `the name ${name} is known only to ssh, so the other hosts cannot find it`,
-    `write ${name}=ADDRESS`,
+    `only your ssh configuration knows the name ${name}, so the other hosts cannot resolve it`,
+    `give its address too, as ${name}=ADDRESS`,
   );
 }

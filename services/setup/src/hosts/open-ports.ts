@@ -62,7 +62,7 @@ async function listOf(
 ): Promise<ElectorList> {
   if (list !== undefined || first === undefined) return list ?? [];
   const facts = await executor.facts(first);
-  if (typeof facts === 'string') throw refused(facts, 'type the same command again: it continues');
+  if (typeof facts === 'string') throw refused(facts, 'run the same command again to continue');
   return facts.config?.electors ?? [];
 }
 

@@ -41,7 +41,10 @@ export async function sourceAt(
 ): Promise<ServiceSource> {
   const stage = serviceStagingDirectory(host.config);
   if (`${directory}/`.startsWith(`${stage}/`))
-    throw refused(`koi needs ${stage} for the copy`, 'give your directory another name');
+    throw refused(
+      `${stage} cannot be the source, because koi uses it as a temporary directory for the copy`,
+      'rename your directory',
+    );
   return { host, directory, services: await executor.services(host, directory) };
 }
 

@@ -19,7 +19,7 @@ const POLL_INTERVAL: Duration = 300;
  */
 const ELECTION_MAX: Duration = 20_000;
 
-const AGAIN = 'correct the cause, and type the same command again: it continues';
+const AGAIN = 'fix the problem, then run the same command again to continue';
 
 interface Kinded {
   readonly kind: string;
@@ -128,8 +128,8 @@ export async function takeSteps<Work extends Kinded>(
     const outcome = await attemptUntil(session, interpreter, work, limit);
     if (outcome.kind === 'waiting') {
       throw refused(
-        `after ${formatDuration(limit)}: ${outcome.missing}`,
-        '`koi-admin why` may show the cause',
+        `timed out after ${formatDuration(limit)}: ${outcome.missing}`,
+        'run `koi-admin why` to look for the cause',
         ...hints,
       );
     }
@@ -137,7 +137,7 @@ export async function takeSteps<Work extends Kinded>(
       const { errors, out, hints: remedies = [] } = outcome.said;
       const said = (errors || out).split('\n').filter(Boolean).slice(-20);
       throw refused(
-        [...said, `this step has failed: ${step.title}`].join('\n'),
+        [...said, `this step failed: ${step.title}`].join('\n'),
         ...remedies,
         ...(line === undefined ? [] : [`the command was: ${line}`]),
         ...hints,

@@ -45,9 +45,9 @@ async function installByApt(packages: readonly WantedPackage[]): Promise<void> {
     throw refused(
       [
         ...(update.succeeded ? [] : [update.errors]),
-        `apt has no package ${lacking.join(', ')}`,
+        `apt cannot find the package ${lacking.join(', ')}`,
       ].join('\n'),
-      'add the source that the master has, or install that on this host by hand',
+      'add the apt repository that the master uses, or install the package on this host by hand',
     );
   if (any.length === 0) return;
   const isPossible = tryProgram([...APT_INSTALL, '--simulate', ...exact]).succeeded;

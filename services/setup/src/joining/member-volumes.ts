@@ -65,15 +65,15 @@ export async function joiningVolumeSteps(
     if (!holders.includes(host.name)) {
       if (lacked.includes(service.name)) continue;
       throw refused(
-        `${service.name} has its two copies on ${holders.join(' and ')}, so ${host.name} cannot run it`,
+        `${service.name} is already mirrored between ${holders.join(' and ')}, so ${host.name} cannot run it`,
         `to add ${host.name} for other services, use --without ${service.name}`,
         'to replace one of the two, give the new host its name',
       );
     }
     if (lacked.includes(service.name))
       throw refused(
-        `${host.name} is one of the two hosts of ${service.name}, so it cannot go without that service`,
-        'leave it out of --without and of runner.differs',
+        `${host.name} holds one of the two copies of ${service.name}, so that service cannot be left out`,
+        'remove it from --without and from runner.differs',
       );
     const subject = volumeIn(service.written);
     const master = masterOf(seen, service);
@@ -103,7 +103,7 @@ export function removalRemarks(
   const [first] = volumes;
   if (first !== undefined && isAlive)
     throw refused(
-      `${name} has one of the two copies of ${first.name}, and its setting \`hosts\` names ${name}`,
+      `${name} holds one of the two copies of ${first.name}, whose \`hosts\` setting lists ${name}`,
       `to replace the machine, switch it off, and run \`koi-setup add-host ${name}\` for a new one of the same name`,
       'to do without the second copy, run `koi-setup hand-back` first',
     );

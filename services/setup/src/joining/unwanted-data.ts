@@ -42,7 +42,7 @@ export function refusalOf(name: string, master: string, all: readonly OwnData[])
   return refused(
     [
       ...placed.map(describeData),
-      `a copy of ${master} would replace that, so ${name} has not joined`,
+      `${name} was not added, because a copy of the data on ${master} would overwrite that data`,
     ].join('\n'),
     ...placed.map((one) => moveAwayHint(one, one.kind)),
   );

@@ -41,8 +41,8 @@ function requireNoUpgrade({ name }: CopiedService): void {
   const upgrade = storedUpgrade();
   if (upgrade?.service !== name || ['finished', 'gone-back'].includes(upgrade.stage)) return;
   throw refused(
-    `the upgrade to PostgreSQL ${upgrade.version} is not finished`,
-    `first type \`${commandOf(upgrade)}\` with --finish or --go-back`,
+    `the upgrade to PostgreSQL ${upgrade.version} is still in progress`,
+    `first run \`${commandOf(upgrade)}\` with --finish or --go-back`,
   );
 }
 
@@ -102,13 +102,16 @@ export class DatabaseRelease implements Release {
       this.#agent === 'redis' &&
       fitting.some((one) => propertyOf(one, 'ActiveState') === 'active')
     )
-      throw refused('koi has not taken this server over', 'remove the service there');
+      throw refused(
+        'koi never took over this server, so there is nothing to hand back',
+        'remove the service from that host instead',
+      );
     if (!runs) return { units: [], places, settings };
     const unit = usableUnit([...fitting, ...units], service.name);
     if (fitting.length > 0) return { units: [unit], places, settings };
     throw refused(
       `${unit} does not read ${namedFile}`,
-      `name that file in its command line with \`systemctl edit ${unit}\``,
+      `run \`systemctl edit ${unit}\`, and add that file to the unit's command line`,
     );
   }
 
@@ -137,7 +140,10 @@ export class DatabaseRelease implements Release {
       if (missing === undefined) return notes;
       for (const unit of findings.units) requireActive(unit, missing);
       if (performance.now() > deadline)
-        throw refused(`${leaver.service}, after an hour: ${missing}`, 'its log may say why');
+        throw refused(
+          `gave up on ${leaver.service} after an hour: ${missing}`,
+          "check the server's log for the cause",
+        );
       await sleep(POLL_INTERVAL);
     }
   }

@@ -135,10 +135,10 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
     },
     /may not start again/,
   ],
-  [{ names: ['shop'] }, /no host has a service shop/],
+  [{ names: ['shop'] }, /no host has a service named shop/],
   [{ a: [DB, SCRIPTS], names: ['web'] }, /web has its own scripts/],
-  [{ a: [{ ...SCRIPTS, agent: 'ocf' }], names: ['web'] }, /web has the agent ocf/],
-  [{ a: [DB, POOLER], names: ['db'] }, /can only leave together/],
+  [{ a: [{ ...SCRIPTS, agent: 'ocf' }], names: ['web'] }, /web uses the agent ocf/],
+  [{ a: [DB, POOLER], names: ['db'] }, /must be handed back together/],
   [{ a: [DB, POOLER], names: ['pool'] }, /pool sends its clients to the primary of db/],
   [{ b: [{ ...DB, agent: 'redis' }] }, /different agents for db/],
   [{ cluster: { maintenance: true } }, /is in maintenance/],
@@ -146,13 +146,13 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
   [{ onA: STOPPED }, /db is not promoted on any host/],
   [
     { a: noted(true), onA: STOPPED, cluster: { epoch: 4n } },
-    /cannot tell which one has to continue/,
+    /cannot tell which host should keep running it/,
   ],
-  [{ keepsStandbys: true, onB: BEHIND }, /db on b does not follow a/],
+  [{ keepsStandbys: true, onB: BEHIND }, /db on b has not caught up with a/],
   [{ keepsStandbys: true, b: noted(false) }, /has started without --keep-standbys/],
   [
     { a: noted(false, 'closed'), onB: { state: ServiceState.PROMOTED } },
-    /koi has promoted it on b/,
+    /koi has since promoted it on b/,
   ],
   [
     {

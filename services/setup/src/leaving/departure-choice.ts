@@ -124,13 +124,14 @@ function requireKnown(names: readonly string[], byName: ReadonlyMap<string, read
     const [copy] = byName.get(name) ?? [];
     if (copy === undefined) {
       const known = [...byName.keys()].join(', ') || 'none';
-      throw refused(`no host has a service ${name}`, `the services are: ${known}`);
+      throw refused(`no host has a service named ${name}`, `the services are: ${known}`);
     }
     if (leavingAgentOf(copy.agent) !== undefined) continue;
-    const kind = copy.agent === '' ? 'has its own scripts' : `has the agent ${copy.agent}`;
+    const kind = copy.agent === '' ? 'has its own scripts' : `uses the agent ${copy.agent}`;
     throw refused(
-      `${name} ${kind}, and koi cannot tell how systemd would run it`,
-      'write a unit for it, remove the service with `koi-setup copy-services --delete`, and start the unit on one host',
+      `${name} ${kind}, so koi does not know how to run it under systemd`,
+      'write a systemd unit for it, remove the service with `koi-setup ' +
+        'copy-services --delete`, and start the unit on one host',
     );
   }
 }
@@ -152,12 +153,12 @@ function requireCalm({ maintenance, restart }: Cluster, copies: readonly Copy[])
   if (maintenance && copies.every(({ note }) => note === undefined))
     throw refused(
       'the cluster is in maintenance, so koi does not know the state of its services',
-      'type `koi-admin maintenance off` first',
+      'run `koi-admin maintenance off` first',
     );
   if (restart !== undefined && restart.step !== RestartStep.OVER)
     throw refused(
-      'a rolling restart runs',
-      'wait for its end, or type `koi-admin restart --cancel`',
+      'a rolling restart is in progress',
+      'wait for it to finish, or cancel it with `koi-admin restart --cancel`',
     );
 }
 
@@ -173,8 +174,8 @@ function requirePoolersTogether(leaving: readonly Copy[], staying: readonly Host
   const [pooler] = pairs;
   if (pooler === undefined) return;
   throw refused(
-    `${pooler.name} sends its clients to the primary of ${pooler.pooled}, so they can only leave together`,
-    `name both: koi-setup hand-back ${pooler.pooled} ${pooler.name}`,
+    `${pooler.name} sends its clients to the primary of ${pooler.pooled}, so the two must be handed back together`,
+    `run \`koi-setup hand-back ${pooler.pooled} ${pooler.name}\``,
   );
 }
 
@@ -198,9 +199,9 @@ function requireVolumesTogether(
     if (others.length === 0) continue;
     const all = new Set([...leaving.map(({ name }) => name), ...others]);
     throw refused(
-      `${one.name} cannot leave without ${others.join(', ')}, ` +
-        'since an application has to run where its volume is mounted',
-      `name them together: koi-setup hand-back ${[...all].join(' ')}`,
+      `${one.name} cannot be handed back without ${others.join(', ')}, ` +
+        'because an application must run where its volume is mounted',
+      `to hand them back together, run \`koi-setup hand-back ${[...all].join(' ')}\``,
     );
   }
 }
@@ -242,8 +243,8 @@ function commonAgent(copies: readonly Copy[]): LeavingAgent {
   const agent = leavingAgentOf(copies[0]?.agent ?? '');
   if (agent !== undefined && copies.every((one) => one.agent === agent)) return agent;
   throw refused(
-    `the hosts have different agents for ${copies[0]?.name}`,
-    'give them the same one with `koi-setup copy-services`',
+    `the hosts use different agents for ${copies[0]?.name}`,
+    'run `koi-setup copy-services` to give them all the same one',
   );
 }
 
@@ -264,10 +265,10 @@ function newHandover(
   const primary = copies.find((one) => one.isInstalled && hasServed(one))?.host;
   if (primary === undefined)
     throw refused(
-      `${service} is not promoted on any host, so koi cannot tell which one has to continue`,
+      `${service} is not promoted on any host, so koi cannot tell which host should keep running it`,
       cluster.maintenance
-        ? 'type `koi-admin maintenance off` first'
-        : '`koi-admin why` shows the cause',
+        ? 'run `koi-admin maintenance off` first'
+        : 'run `koi-admin why` to see the cause',
     );
   const address = cluster.runners.find(({ name }) => name === primary)?.address ?? '';
   if (address === '' && copies.length > 1)
@@ -289,7 +290,10 @@ function requireSameStandbyOption(
 ): void {
   if (begun === undefined || begun.keepsStandbys === keepsStandbys) return;
   const how = `${begun.keepsStandbys ? 'with' : 'without'} --keep-standbys`;
-  throw refused(`the hand-back of ${begun.service} has started ${how}`, `type the command ${how}`);
+  throw refused(
+    `the hand-back of ${begun.service} was started ${how}`,
+    `run the command again ${how}`,
+  );
 }
 
 /**
@@ -301,8 +305,8 @@ function requireNoRival({ handover, installed }: Departure, cluster: Cluster): v
   const rival = installed.find((host) => isServing(reportedOn(host, service, cluster)));
   if (rival === undefined) return;
   throw refused(
-    `${service} was handed back to ${primary}, but koi has promoted it on ${rival}`,
-    `if ${primary} has the right data, type \`koi-admin stop ${rival}\`, and then this command again`,
+    `${service} was handed back on ${primary}, but koi has since promoted it on ${rival}`,
+    `if ${primary} has the right data, run \`koi-admin stop ${rival}\`, and then run this command again`,
     `otherwise stop and disable the server on ${primary}, and remove ${HANDED_BACK}/${service} there`,
   );
 }
@@ -313,7 +317,7 @@ function requireNoRival({ handover, installed }: Departure, cluster: Cluster): v
  */
 function requireSoundPrimary({ service, primary }: Handover, cluster: Cluster): void {
   const checks = reportedOn(primary, service, cluster)?.checks ?? [];
-  const wait = 'wait until `koi-admin why` shows no such check';
+  const wait = 'wait until `koi-admin why` no longer reports this';
   for (const { name, result, text } of checks) {
     if (name === 'provider-routes' && result !== CheckResult.PASSED)
       throw refused(
@@ -342,8 +346,8 @@ function requireFit(host: string, handover: Handover, cluster: Cluster): void {
   if (host !== primary) {
     if (!keepsStandbys || follows(reported)) return;
     throw refused(
-      `${service} on ${host} does not follow ${primary} closely, so it cannot be kept as a standby`,
-      `wait until \`koi-admin why ${host}\` shows that it does, or leave out --keep-standbys`,
+      `${service} on ${host} has not caught up with ${primary}, so it cannot be kept as a standby`,
+      `wait until \`koi-admin why ${host}\` shows that it has caught up, or leave out --keep-standbys`,
     );
   }
   const check = failing(DISK_CHECKS);
@@ -352,8 +356,8 @@ function requireFit(host: string, handover: Handover, cluster: Cluster): void {
   // A standby of PostgreSQL stops its replay if its primary comes back with higher limits.
   if (keepsStandbys && reported?.pendingRestart.includes('max_'))
     throw refused(
-      `${service} on ${host} needs a restart for ${reported.pendingRestart}`,
-      'type `koi-admin restart` first',
+      `${service} on ${host} needs a restart to apply ${reported.pendingRestart}`,
+      'run `koi-admin restart` first',
     );
 }
 

@@ -135,8 +135,8 @@ async function choose(
 /** Returns the error for a host that the hand-back needs and cannot reach. */
 function missed(name: string, { absent }: Survey): Failure {
   return refused(
-    absent.get(name) ?? `the runner of ${name} is not heard`,
-    `koi could later start a second primary on ${name}, so this command needs that host and its daemons`,
-    `if it is gone for good, type \`koi-setup remove-host ${name}\` first`,
+    absent.get(name) ?? `koi-runner on ${name} is not responding`,
+    `this command needs ${name} and its daemons, because koi could otherwise start a second primary there later`,
+    `if that host is gone for good, run \`koi-setup remove-host ${name}\` first`,
   );
 }

@@ -89,8 +89,8 @@ export class HandBackInterpreter implements Interpreter<HandBackWork> {
     const hints =
       kind === 'done'
         ? []
-        : ['the cluster is still in maintenance: type `koi-admin maintenance off`'];
-    throw refused(outdated, ...hints, 'type the same command again: it continues');
+        : ['the cluster is still in maintenance: run `koi-admin maintenance off`'];
+    throw refused(outdated, ...hints, 'run the same command again to continue');
   }
 
   async #request(host: string, request: HandBackRequest): Promise<Outcome> {

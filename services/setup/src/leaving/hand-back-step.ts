@@ -187,7 +187,8 @@ async function listServices(config: Config): Promise<HostService[]> {
 
 function releaseOf({ agent }: Settings): Release {
   const known = leavingAgentOf(agent);
-  if (known === undefined) throw refused(`systemd cannot run a service with the agent ${agent}`);
+  if (known === undefined)
+    throw refused(`a service with the agent ${agent} cannot be handed back to systemd`);
   return RELEASES[known];
 }
 
@@ -229,7 +230,7 @@ async function inspect(
     note = { ...settings, handover, stage: 'noted', findings };
     if (writes && leaver.role === 'primary') await releaseOf(settings).prepare?.(leaver);
   }
-  if (note === undefined) throw refused(`this host has no service ${handover.service}`);
+  if (note === undefined) throw refused(`this host has no service named ${handover.service}`);
   if (writes) await writeNote({ ...note, handover });
   const { units } = note.findings;
   if (writes || units.length === 0 || handover.primary !== config.name) return [];
@@ -284,7 +285,7 @@ async function releaseAll(notes: readonly HandBackNote[], config: Config): Promi
 async function release(note: HandBackNote, config: Config): Promise<readonly string[]> {
   const leaver = leaverOf(note, config);
   if (entriesOf(config).has(leaver.service))
-    throw refused(`${leaver.service} is in the services directory again`);
+    throw refused(`${leaver.service} has reappeared in the services directory`);
   // Remove the agent's records. Otherwise an agent that takes the service again would believe that it has started the
   // server.
   const record = basename(leaver.record);

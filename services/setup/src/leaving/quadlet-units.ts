@@ -27,8 +27,8 @@ export function requireNoBootStart(unit: string): void {
   const file = quadletFileOf(unit);
   if (file === undefined || !startsAtBoot(unit)) return;
   throw refused(
-    `${unit} would start at each boot, also on a host that is not the master`,
-    `remove the section [Install] from ${file}, and type \`systemctl daemon-reload\``,
+    `${unit} would start at every boot, even on a host that is not the master`,
+    `remove the [Install] section from ${file}, and run \`systemctl daemon-reload\``,
   );
 }
 

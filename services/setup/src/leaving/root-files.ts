@@ -74,8 +74,10 @@ export async function changeAsRoot(
   using place = new GuardedPath(path);
   if (place.shared !== undefined || !isAllowed(file, place, service))
     throw refused(
-      `koi has to change ${path}, but ${user.name} may not write to its directory`,
-      'allow that: root changes no file that another user can have chosen',
+      `koi needs to change ${path}, but the user ${user.name} cannot write to its directory`,
+      'give that user write access. For safety, ' +
+        'koi does not use root to change a file that another user could have ' +
+        'chosen',
     );
   if (isTrial) return;
   if (text === undefined) {

@@ -22,7 +22,7 @@ export function usableUnit(units: readonly string[], server: string): string {
   if (unit === undefined)
     throw refused(
       `no systemd unit starts ${server}`,
-      'install the package of the distribution, which has one',
+      "install your distribution's package, which includes one",
     );
   const state = propertyOf(unit, 'LoadState');
   if (state === 'loaded') return propertyOf(unit, 'Id');
@@ -58,8 +58,8 @@ export function enableUnit(unit: string): void {
 export function requireActive(unit: string, cause: string): void {
   if (propertyOf(unit, 'ActiveState') === 'active') return;
   throw refused(
-    `${unit} does not start. ${cause}`,
-    `\`journalctl --unit=${unit}\` and the server's log say why`,
+    `${unit} failed to start. ${cause}`,
+    `check \`journalctl --unit=${unit}\` and the server's log for the cause`,
   );
 }
 

@@ -108,9 +108,10 @@ export const VIRTUAL_IP: Release = {
     const unit = addressUnitOf(service);
     const file = join(UNITS, unit);
     const odd = [service, setting('interface')].find((name) => !/^[\w.:-]+$/.test(name));
-    if (odd !== undefined) throw refused(`a systemd unit cannot have the name ${odd} in it`);
+    if (odd !== undefined)
+      throw refused(`the name ${odd} contains characters that cannot be used in a systemd unit`);
     if (existsSync(file) && !isOfKoi(unit))
-      throw refused(`${file} exists, and is not koi's`, 'give it another name');
+      throw refused(`${file} already exists, and was not created by koi`, 'rename that file');
     return { units: role === 'primary' ? [unit] : [], places: {}, settings: {} };
   },
   async release(leaver, { units }) {

@@ -46,8 +46,8 @@ export function fstabWith(text: string, subject: Place & Pick<Volume, 'volume'>)
   );
   if (rival !== undefined)
     throw refused(
-      `${FSTAB} has a line for ${rival[0]} at ${rival[1]} already`,
-      'remove that line, so that koi can add the one for the volume',
+      `${FSTAB} already has an entry for ${rival[0]} at ${rival[1]}`,
+      'remove that entry, so that koi can add one for the volume',
     );
   if (entries.length > 0) return text;
   return `${text.replace(/(?<=[^\n])$/, '\n')}${device} ${escapeField(directory)} ext4 defaults 0 2\n`;
@@ -64,7 +64,8 @@ function requireOwnCopy(facts: DeviceFacts, { device, volume }: Volume): void {
   if (hasFiles && isOwn && !existsSync(`${volumeStateOf(volume)}/stale`)) return;
   throw refused(
     `${device} ${fault ?? 'does not have a complete copy of this volume'}, so koi leaves it as it is`,
-    `\`wipefs --no-act ${device}\` shows what it has. If this disk has failed, use the copy on the other host`,
+    `run \`wipefs --no-act ${device}\` to see what it contains. ` +
+      'If this disk has failed, use the copy on the other host',
   );
 }
 

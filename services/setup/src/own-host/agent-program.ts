@@ -55,7 +55,7 @@ export function ownerOf({ agent, settings }: CopiedService): User {
 export function agentBundle(): string {
   const places = AGENT_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
   const bundle = places.find((place) => existsSync(place));
-  if (bundle === undefined) throw refused(`${places[0]} is missing`, 'install koi again');
+  if (bundle === undefined) throw refused(`${places[0]} is missing`, 'reinstall koi');
   return bundle;
 }
 

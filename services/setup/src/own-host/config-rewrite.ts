@@ -154,7 +154,7 @@ export const writeTimes: Run<{ readonly check?: boolean }> = async (session, wor
   if (upgrade !== undefined && !AT_REST.includes(upgrade.stage))
     throw refused(
       `the upgrade to PostgreSQL ${upgrade.version} is under way`,
-      `wait for its end, or continue it with \`${commandOf(upgrade)}\``,
+      `wait for it to finish, or continue it with \`${commandOf(upgrade)}\``,
     );
   changedConfig(session, (before, file) => {
     const { text, removed } = withTimes(before, wanted, file);

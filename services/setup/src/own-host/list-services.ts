@@ -47,7 +47,7 @@ export function requireNoParent(directory: string): void {
   const inner = join(directory, 'services');
   if (!isDirectory(inner) || isService(inner)) return;
   throw refused(
-    `${inner} is a services directory, and no service`,
+    `${inner} is a services directory, not a service`,
     'name that directory instead. If a second `cp -a` has made it, keep only one of the two copies',
   );
 }
@@ -62,7 +62,7 @@ function requireService(place: string): void {
     );
   if (isService(place) || readdirSync(place).every((name) => name === 'disabled')) return;
   throw refused(
-    `${place} is no service: it has neither ${SERVICE_FILE} nor a script such as start`,
+    `${place} is not a service: it has neither ${SERVICE_FILE} nor a script such as start`,
     `move it away, or give it a name with a dot, which koi ignores: ${basename(place)}.d`,
   );
 }

@@ -40,7 +40,7 @@ export function devicesIn(directory: string, attributes: string, program: string
 function ownDevices(): Devices {
   const places = PROGRAM_PLACES.map((place) => join(dirname(process.argv[1] ?? ''), place));
   const program = places.find((place) => existsSync(place));
-  if (program === undefined) throw refused(`${places[0]} is missing`, 'install koi again');
+  if (program === undefined) throw refused(`${places[0]} is missing`, 'reinstall koi');
   return devicesIn('/dev', '/sys/class/watchdog', program);
 }
 
@@ -61,7 +61,7 @@ export function fitAmong(find: () => Devices): Run {
     });
     await writeWatchdog(session, choice.chosen ? [choice.chosen.device] : [], {});
     const text = `${name} ${describeChoice(choice)}`;
-    const remedy = 'so it runs without one. Correct that, and type `koi-setup watchdog`';
+    const remedy = 'so it runs without one. Fix that, and run `koi-setup watchdog`';
     session.terminal.out(choice.chosen ? `${text}\n` : `warning: ${text}, ${remedy}\n`);
   };
 }

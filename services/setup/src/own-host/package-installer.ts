@@ -50,7 +50,7 @@ function requireOffers(packages: readonly string[], version: string): void {
     if (fault === undefined) continue;
     throw refused(
       [...(update.succeeded ? [] : [update.errors]), fault].join('\n'),
-      `add the source that the other hosts have, and type on this host: apt install ${packages.join(' ')}`,
+      `add the apt repository that the other hosts use, and run this on this host: apt install ${packages.join(' ')}`,
     );
   }
 }

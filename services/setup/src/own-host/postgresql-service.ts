@@ -53,7 +53,7 @@ export async function postgresqlService(config: Config, name?: string): Promise<
   if (others.length === 0) return service;
   throw refused(
     `this host has several PostgreSQL services: ${[service, ...others].map((one) => one.name).join(', ')}`,
-    'upgrade koi where you type the command, and name one with --service',
+    'upgrade koi on the machine where you run the command, and choose one with --service',
   );
 }
 

@@ -35,7 +35,7 @@ skipIfMissing(test, missingRoot())(
     t.true(hasNonRootOwner(at('to-data/18')));
     for (const path of [at('missing'), at('of-root'), `${at('data')}/../file`])
       t.false(hasNonRootOwner(path), path);
-    t.throws(() => serviceFileAt(at('of-other')), { message: /root does not follow it/ });
+    t.throws(() => serviceFileAt(at('of-other')), { message: /koi does not follow it as root/ });
     using linked = serviceFileAt(at('of-root'));
     t.is(realpathSync(linked.pinned), at('file'));
     // Root writes in the directory that it has opened, even if its path becomes a link meanwhile.

@@ -34,7 +34,7 @@ export function readTimes([preset = '', ...settings]: readonly string[]): Wanted
     if (key === undefined)
       throw misused(
         `${setting}: must be KEY=VALUE, with one of ${TIME_KEYS.join(', ')}`,
-        'other keys of `timing` need no restart: edit koi.yaml, and type `koi-admin reconfigure`',
+        'the other keys of `timing` need no restart: edit koi.yaml, and run `koi-admin reconfigure`',
       );
     const value = setting.slice(key.length + 1);
     if (!VALUE.test(value))

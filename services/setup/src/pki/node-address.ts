@@ -75,7 +75,7 @@ export async function resolveNodes(
     const first = placed.find((one) => one.address === address);
     if (first !== undefined) {
       const text = `${first.name} and ${name} have the same address, ${address}`;
-      throw refused(text, `write ${name}=ADDRESS`);
+      throw refused(text, `give its address too, as ${name}=ADDRESS`);
     }
     placed.push({ name, address, known: given === undefined });
   }
@@ -93,7 +93,10 @@ async function lookUp(name: string, network: Network): Promise<string | undefine
   // Link-local addresses such as fe80::1 are useless without the name of an interface.
   const usable = found.filter((address) => !/^fe[89ab]/i.test(address));
   if (usable.length === 0) {
-    throw refused(`this host cannot resolve the name ${name}`, `write ${name}=ADDRESS`);
+    throw refused(
+      `this host cannot resolve the name ${name}`,
+      `give its address too, as ${name}=ADDRESS`,
+    );
   }
   return usable.map(withDefaultPort).find((address) => !isLoopback(address));
 }
@@ -106,7 +109,7 @@ async function ownAddress(name: string, others: readonly string[], network: Netw
   }
   throw refused(
     `this host's address is unclear: ${name} is only a loopback address, and it reaches no other host`,
-    `write ${name}=ADDRESS`,
+    `give its address too, as ${name}=ADDRESS`,
   );
 }
 

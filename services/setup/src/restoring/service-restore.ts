@@ -125,7 +125,7 @@ export class ServiceRestore {
     if (requireMaster(this.service, await executor.cluster(this.#seen.via)) !== this.master.name)
       throw refused(
         `${this.master.name} is no longer master`,
-        'run the same command again: it continues',
+        'run the same command again to continue',
       );
     const said = await (from ? executor.pipe(from, request) : executor.request(request));
     if (!said.succeeded) return { kind: 'failed', said };

@@ -50,7 +50,7 @@ test('of several services the command takes the named one, and never guesses', (
   const answers = { a: BOTH, b: BOTH };
   t.deepEqual(choice('wiki', answers), WIKI);
   t.regex(`${choice(undefined, answers, [])}`, /several .*: shop, wiki\nname one with --service$/);
-  t.regex(`${choice('blog', answers)}`, /no host has .* blog\nname one of: shop, wiki$/);
+  t.regex(`${choice('blog', answers)}`, /no host has .* blog\nchoose one of: shop, wiki$/);
 });
 
 test('a host with 0.1.0 would upgrade its first service, so no other one is chosen', (t) => {

@@ -59,7 +59,7 @@ export function chooseService(
   if (!names.includes(service))
     throw refused(
       `no host has a PostgreSQL service ${service}`,
-      `name one of: ${names.join(', ')}`,
+      `choose one of: ${names.join(', ')}`,
     );
   const isOneOfSeveral = names.length > 1;
   if (named === undefined && isOneOfSeveral)
@@ -84,7 +84,7 @@ function requireEnd(last: Upgrade, { stored, absent }: AskedHosts, isOneOfSevera
     const option = last.stage === 'upgraded' ? '--finish' : '';
     throw refused(
       `${rule}, and the upgrade of ${last.service} to ${last.version} has not ended`,
-      `type \`${commandOf({ ...last, isOneOfSeveral }, option)}\``,
+      `run \`${commandOf({ ...last, isOneOfSeveral }, option)}\``,
     );
   }
   for (const [name, why] of absent) {

@@ -53,7 +53,7 @@ async function undo(hosts: UpgradeHosts, { upgrade, names, demotes }: WorkOf<'un
 /** Returns the host on which the service is promoted. Throws with the message `refusal` if there is none. */
 async function primaryOf(hosts: UpgradeHosts, service: string, refusal: string): Promise<string> {
   const { master, isServed } = await hosts.group(service);
-  if (!isServed) throw refused(refusal, '`koi-admin why` shows the cause');
+  if (!isServed) throw refused(refusal, 'run `koi-admin why` to see the cause');
   return master;
 }
 
@@ -62,7 +62,7 @@ async function requireVersion(hosts: UpgradeHosts, { upgrade, side }: WorkOf<'re
   const primary = await primaryOf(hosts, service, `${service} has no primary`);
   const found = sideOf(primary, upgrade, hosts.stored);
   if (found === side) return;
-  const again = `type \`${commandOf(upgrade)}\``;
+  const again = `run \`${commandOf(upgrade)}\``;
   if (found === undefined)
     throw refused(
       `${primary} takes writes, but koi cannot ask it for its version`,

@@ -113,7 +113,7 @@ export function courseOf(
   const refuse = (text: string, option = ''): Course => ({
     kind: 'refuse',
     text: `the upgrade to ${upgrade.version} ${text}`,
-    remedy: `type \`${commandOf(upgrade, option)}\``,
+    remedy: `run \`${commandOf(upgrade, option)}\``,
   });
   if (version !== upgrade.version)
     return refuse('has not ended', upgrade.stage === 'upgraded' ? '--finish' : '');

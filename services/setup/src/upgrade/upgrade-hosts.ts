@@ -200,8 +200,8 @@ export class UpgradeHosts {
     if (cluster === undefined)
       throw refused(
         'nobody leads',
-        'wait some seconds, and type the same command again: it continues',
-        'if it stays so, `koi-setup status` shows which electors are not heard',
+        'wait a few seconds, then run the same command again to continue',
+        'if the problem persists, run `koi-setup status` to see which electors are not responding',
       );
     return groupWith(service, cluster);
   }
@@ -231,7 +231,7 @@ export class UpgradeHosts {
   get #adminHost(): Host {
     const voters = this.#voters.filter((name) => this.facts.has(name));
     const name = voters[this.#turn % voters.length];
-    if (name === undefined) throw refused('no host that votes answers');
+    if (name === undefined) throw refused('none of the voting hosts is reachable');
     return this.#host(name);
   }
 

@@ -59,11 +59,11 @@ export function requireReadyForUpgrade(
   { service, names, group }: Database,
 ): void {
   if (cluster.maintenance)
-    throw refused('maintenance is on', '`koi-admin maintenance off` ends it');
+    throw refused('maintenance is on', 'run `koi-admin maintenance off` first');
   if ((cluster.restart?.step ?? RestartStep.OVER) !== RestartStep.OVER)
-    throw refused('a rolling restart is under way', 'wait for its end');
+    throw refused('a rolling restart is under way', 'wait for it to finish');
   if (group.manual || !group.isServed)
-    throw refused(`${service} has no primary`, '`koi-admin why` shows the cause');
+    throw refused(`${service} has no primary`, 'run `koi-admin why` to see the cause');
   for (const name of names) {
     const isStopped = group.runners.find((one) => one.name === name)?.stopped;
     const why = isStopped ? `an administrator has stopped ${name}` : whyNotReady(cluster, name);
@@ -85,7 +85,7 @@ export function chooseWayBack({ service, group }: Database, named: string | unde
   const wayBack = named ?? standbys.at(-1);
   const without = '`--way-back none` upgrades without one: take a backup first';
   if (wayBack === undefined)
-    throw refused('no standby is in sync, so there would be no way back', without);
+    throw refused('no standby is in sync, so a rollback would not be possible', without);
   if (!standbys.includes(wayBack))
     throw refused(`${wayBack} is not a standby in sync`, `name ${standbys.join(' or ') || 'none'}`);
   if (standbys.length === 1 && isStrict(group, service))
@@ -111,7 +111,7 @@ export function movesIn(
 /** Returns a host's old and new directories and settings. Throws if it has not reported them. */
 export function moveOf(moves: Upgrade['moves'], name: string): VersionChange {
   const move = moves[name];
-  if (move === undefined) throw refused(`${name} has not told where its data are`);
+  if (move === undefined) throw refused(`${name} has not reported where its data is`);
   return move;
 }
 

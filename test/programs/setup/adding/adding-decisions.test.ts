@@ -447,7 +447,7 @@ const REFUSALS: readonly Row[] = [
     a: { ...mariadb({ ...SHOP, bind: ['192.0.2.1'] }), services: ADDRESS },
     b: { ...mariadb(), services: ADDRESS },
     line: 'mariadb',
-    says: /refused at 192.0.2.10\n.*on a, MariaDB .*`bind-address = \*`.*\n.*it restarts the servers/,
+    says: /refused at 192.0.2.10\n.*on a, MariaDB .*`bind-address = \*`.*\n.*which restarts the servers/,
   },
   {
     title: 'two hosts with data, even if one is stopped',
@@ -460,7 +460,7 @@ const REFUSALS: readonly Row[] = [
     a: FILLED,
     b: FILLED,
     line: 'postgresql first-host=a',
-    says: /copy of a would replace that.*if b does not need its data/s,
+    says: /data on a would overwrite that.*if you do not need the data on b/s,
   },
   {
     title: 'first-host without the data',
@@ -479,7 +479,7 @@ const REFUSALS: readonly Row[] = [
   {
     title: 'a first-host that is the witness',
     line: 'postgresql first-host=w',
-    says: /w is none of the hosts for this service: a, b/,
+    says: /w is not one of this service's hosts, which are a, b/,
   },
   {
     title: 'two clusters with data',
@@ -515,7 +515,7 @@ const REFUSALS: readonly Row[] = [
     a: mariadb(SHOP),
     b: mariadb({ version: '11.4' }),
     line: 'mariadb',
-    says: /b has MariaDB 11.4, and needs MariaDB 10.11/,
+    says: /b has MariaDB 11.4, but needs MariaDB 10.11/,
   },
   { title: 'two families of distributions', a: FILLED, b: RED_HAT, says: /same family/ },
   {
@@ -535,7 +535,7 @@ const REFUSALS: readonly Row[] = [
     title: 'a port of another program',
     a: FILLED,
     b: { ports: [5432] },
-    says: /on b another program listens on port 5432/,
+    says: /on b, another program is already listening on port 5432/,
   },
   {
     title: 'a port of another cluster with data',
@@ -547,7 +547,7 @@ const REFUSALS: readonly Row[] = [
   {
     title: 'marked data without a service',
     a: withServers(server({ ...SHOP, isMarked: true })),
-    says: /has not handed them back/,
+    says: /was never handed back/,
   },
   {
     title: 'a name that the electors remember',
@@ -559,7 +559,7 @@ const REFUSALS: readonly Row[] = [
     title: 'data on a passive host',
     a: EMPTY,
     b: { ...FILLED, runner: { mode: 'passive' } },
-    says: /b has to be the first master/,
+    says: /b must be the first master/,
   },
   {
     title: 'passwords that differ',
@@ -572,7 +572,7 @@ const REFUSALS: readonly Row[] = [
     a: redis({ data: 'own', password: 'one' }),
     b: { ...redis(), passwords: { '/etc/koi/redis.password': 'two' } },
     line: 'redis',
-    says: /another password than requirepass on a/,
+    says: /differs from requirepass on a/,
   },
   {
     title: 'Redis in maintenance',
@@ -592,20 +592,20 @@ const REFUSALS: readonly Row[] = [
     a: RUNNING,
     b: RUNNING,
     line: 'postgresql synchronous=strict',
-    says: /exists with another synchronous/,
+    says: /exists with a different synchronous/,
   },
   {
     title: 'a service in another group',
     a: RUNNING,
     options: { group: 'shop' },
-    says: /exists with another --group/,
+    says: /exists with a different --group/,
   },
   {
     title: 'a name of another agent',
     a: RUNNING,
     line: 'redis',
     options: { name: 'postgresql' },
-    says: /does not have the agent redis/,
+    says: /does not use the agent redis/,
   },
   {
     title: 'a second service for one server',
@@ -634,20 +634,20 @@ const REFUSALS: readonly Row[] = [
     title: 'a missing interface',
     ...NETWORK,
     line: 'virtual-ip address=192.0.2.9/32 interface=ens3',
-    says: /a has no interface ens3.*eth0 192.0.2.1\/24/s,
+    says: /a has no interface named ens3.*eth0 192.0.2.1\/24/s,
   },
   {
     title: 'interfaces with different names',
     a: NETWORK.a,
     b: network('ens3', 2),
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /no interface of the same name/,
+    says: /no interface that has the same name/,
   },
   {
     title: "a host's own address",
     ...NETWORK,
     line: 'virtual-ip address=192.0.2.2/32',
-    says: /b has the address 192.0.2.2 already/,
+    says: /the address 192.0.2.2 is already in use on b/,
   },
   {
     title: 'a missing unit',

@@ -225,7 +225,7 @@ test -s "$(sed -n 's/^password-file: //p' "$2/koi-service.yaml")" && echo 'rewou
     exit: 0,
     out: 'rewound: changes are lost\n',
   });
-  t.regex(step(host, { ...check, data: 'kept' }).err, /would not keep the data/);
+  t.regex(step(host, { ...check, data: 'kept' }).err, /would not leave this host's data unchanged/);
   t.deepEqual(readdirSync(host.folder).toSorted(), ['bin', 'koi.yaml']);
 });
 

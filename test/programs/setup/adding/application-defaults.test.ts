@@ -97,7 +97,7 @@ for (const [doubt, sketch] of [
     t.deepEqual(shop, [70, undefined]);
     t.regex(said, new RegExp(`once all hosts understand these keys\n.*${doubt}`));
     const typed = await add({}, `${UNIT} failed.restarts=1`, { via: 'a' }, sketch);
-    t.regex(typed.failure, new RegExp(`all hosts must understand.*\n.*${doubt}`));
+    t.regex(typed.failure, new RegExp(`only if all hosts are known to support.*\n.*${doubt}`));
     t.deepEqual(typed.world.moments.trace, []);
   });
 }

@@ -50,7 +50,7 @@ test('add-service dns refuses a missing key, a missing setting and a second serv
         { name: 'two' },
         `${WORDS} key-file=/etc/koi/dns.key`,
       ),
-      /the service dns has the name db.example.com already/,
+      /the service dns already manages the name db.example.com/,
     ],
   ] as const) {
     const { failure, world } = await trial;

@@ -73,7 +73,7 @@ test('A1: a host objects to a program that its agent would not run', async (t) =
   writeFileSync(provider, '');
   for (const [directoryMode, mode, sentence] of [
     [0o755, 0o755, /^none$/],
-    [0o755, 0o644, /is no program/],
+    [0o755, 0o644, /is not an executable file/],
     [0o755, 0o775, /another user/],
     [0o777, 0o755, /another user/],
   ] as const) {

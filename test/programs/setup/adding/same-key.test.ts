@@ -48,6 +48,6 @@ test('K6: the same command continues, and one with another path is refused', asy
   t.is((await add(`${APACHE} same.paths=/opt/shop`, { services })).failure, '');
   t.regex(
     (await add(`${APACHE} same.paths=/opt/other`, { services })).failure,
-    /exists with another same/,
+    /exists with a different same/,
   );
 });

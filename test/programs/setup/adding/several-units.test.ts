@@ -60,10 +60,13 @@ test('a refusal names all wrong units, and changes nothing', async (t) => {
 });
 
 test('a command line that has no single meaning is refused', async (t) => {
-  t.regex((await add(WIKI, {}, {}, { name: 'wiki' })).failure, /--name is for one service/);
+  t.regex(
+    (await add(WIKI, {}, {}, { name: 'wiki' })).failure,
+    /--name cannot be used with several units/,
+  );
   t.regex(
     (await add(`${WIKI} unit=jobs.service`)).failure,
-    /two units would become the service jobs/,
+    /two units would both become the service jobs/,
   );
   t.regex((await add(`${WIKI} status.standby=[php,`)).failure, /a command in quotes/);
 });

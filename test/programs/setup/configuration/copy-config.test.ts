@@ -122,7 +122,7 @@ test('copy-config changes nothing unasked, in a dry run, or if any server refuse
 test('copy-config is named by status after an interruption at any step, and continues', async (t) => {
   for (const count of EFFECTS.keys()) {
     const hosts = Object.assign(new Hosts(), { effectsMax: count });
-    await t.throwsAsync(hosts.type({ yes: true }), { message: /this step has failed/ });
+    await t.throwsAsync(hosts.type({ yes: true }), { message: /this step failed/ });
     t.regex(await hosts.warnings(), /type `koi-setup copy-config db` again/);
     await Object.assign(hosts, { effectsMax: Number.POSITIVE_INFINITY }).type({ yes: true });
     t.deepEqual(Object.fromEntries(hosts.loaded), { a: 'new', b: 'new', c: 'new' });
@@ -156,6 +156,6 @@ test('copy-config serves the other services if it cannot compare one, and then f
   hosts.hasLargeTree = true;
   await t.throwsAsync(hosts.type({ yes: true }, undefined, 'web'), { message: /too large/ });
   t.deepEqual(hosts.effects, []);
-  await t.throwsAsync(hosts.type({ yes: true }), { message: /web was left out.*too large/ });
+  await t.throwsAsync(hosts.type({ yes: true }), { message: /web was skipped.*too large/ });
   t.deepEqual(hosts.effects, EFFECTS);
 });

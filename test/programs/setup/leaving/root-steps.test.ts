@@ -51,7 +51,7 @@ test("root changes no file that the database's user can have chosen", async (t) 
     ['own/a', 'new', 'own/a'],
     ['own/link', 'new', 'own/link'],
   ] as const)
-    await t.throwsAsync(change(name, text, named), { message: /may not write|does not follow/ });
+    await t.throwsAsync(change(name, text, named), { message: /cannot write to|does not follow/ });
   t.deepEqual(host.read('.'), before);
   await change('conf.d/zz-after-koi.cnf', 'new');
   await change('other/rules', 'local all all peer\n');

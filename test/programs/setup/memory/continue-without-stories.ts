@@ -59,7 +59,7 @@ test('continue-without: a master that was lost in maintenance is confirmed down'
   const { type } = without('ab');
   turnMaintenance(world, true);
   lose(world, 'ab');
-  await t.throwsAsync(type(world, quietSession()), { message: /^maintenance was on/ });
+  await t.throwsAsync(type(world, quietSession()), { message: /maintenance was already on/ });
   turnMaintenance(world, false);
   await type(world, quietSession());
   t.true(world.moments.trace.includes('koi-admin confirm-down a on c'));

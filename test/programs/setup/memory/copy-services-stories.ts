@@ -95,7 +95,8 @@ test('copy-services: the directory that the copy would empty is no source', asyn
     config: parseConfig(clusterText('b', ['a', 'b', 'c']), CONFIG_FILE, 'b'),
   } as Member;
   await t.throwsAsync(sourceAt(executorOn(world), host, `${SERVICES}.new`), {
-    message: /^koi needs .*services\.new for the copy$/,
+    message:
+      /^.*services\.new cannot be the source, because koi uses it as a temporary directory for the copy$/,
   });
 });
 

@@ -99,7 +99,8 @@ test('init, times: a cluster that has started keeps its times', async (t) => {
   await typeInit(world, undefined);
   t.regex(await typeInit(world, 'yes'), ADVICE);
   await t.throwsAsync(typeInit(world, undefined, { times: 'virtual' }), {
-    message: 'the cluster has started, and a has other times than virtual',
+    message:
+      '--times cannot be applied: the cluster is already running, and a does not use the preset virtual',
   });
   requireTimes(world, PRESETS.default);
 });

@@ -74,7 +74,7 @@ test('remove-host: the only host with the last data is not removed', async (t) =
   world.host('b').stop('runner');
   settle(world);
   await t.throwsAsync(removing('a').type(world, quietSession()), {
-    message: 'only a has the last data of db',
+    message: 'only a has the latest data of db',
   });
   t.deepEqual(world.moments.trace, []);
 });

@@ -148,13 +148,13 @@ test('set-times: after an interruption, status and other changes name the comman
   await failureAfter(world, 'writing the times on b', () => Object.assign(c, { hasSsh: false }));
   await t.throwsAsync(PATIENT(world, quietSession()), { message: /^cannot log in to c/ });
   await t.throwsAsync(command(removeHost, ['c'], {})(world, quietSession()), {
-    message: 'another change is not complete: koi-setup set-times patient',
+    message: 'an earlier command has not finished: koi-setup set-times patient',
   });
   const errors: string[] = [];
   const session = quietSession();
   const err = (text: string) => void errors.push(text);
   await showStatus(executorOn(world), { ...session, terminal: { ...session.terminal, err } }, {});
-  t.regex(errors.join(), /maintenance on: type `koi-setup set-times patient` again/);
+  t.regex(errors.join(), /maintenance on: run `koi-setup set-times patient` again/);
 });
 
 test('set-times: a dry run changes nothing, and warns of times that do not fit', async (t) => {
@@ -212,7 +212,7 @@ const REFUSALS: readonly Refusal[] = [
   },
   { says: /^nobody leads/, before: (world) => lose(world, 'ac') },
   {
-    says: /^a rolling restart runs/,
+    says: /^a rolling restart is in progress/,
     view: { restart: create(RestartSchema, { step: RestartStep.STOP }) },
   },
   {

@@ -156,7 +156,7 @@ finds('the witness keeps the old times', /the elector of c runs with other times
 // Undisturbed, this plan works.
 finds(
   'the note goes too early',
-  /^the command is killed after removing the note .* are a majority/,
+  /^the command is killed after removing the note .* are still a majority/,
   {
     typedOn: 'c',
     before: (world) => lose(world, 'ab'),

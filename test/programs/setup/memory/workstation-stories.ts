@@ -50,7 +50,7 @@ function workstation(t: ExecutionContext) {
 
 test('workstation: after --via, commands choose a host with services, also while one is off', async (t) => {
   const [{ look, said, known }, world] = [workstation(t), clusterOf(PAIR)];
-  await t.throwsAsync(look(world), { message: 'this host belongs to no cluster' });
+  await t.throwsAsync(look(world), { message: 'this host does not belong to a cluster' });
   await look(world, { via: 'ops@a', dryRun: true });
   t.deepEqual(known(), []);
   await look(world, { via: 'ops@a' });
@@ -81,7 +81,9 @@ test('workstation: it never chooses between clusters, nor takes another for the 
     disk.store(CONFIG_FILE, disk.read(CONFIG_FILE).replace(/^cluster: .*/m, 'cluster: test'));
   await look(one, { via: 'a' });
   await look(other, { via: 'x' });
-  const failure = await t.throwsAsync(look(one), { message: 'name one of the known clusters' });
+  const failure = await t.throwsAsync(look(one), {
+    message: 'koi-setup knows several clusters: choose one with --cluster',
+  });
   t.true(Object(failure).hints.includes('--cluster test: x, y'));
   t.is((await look(other, { cluster: 'test' })).via.name, 'x');
   for (const { disk } of other.hosts)
@@ -201,14 +203,14 @@ test('without a leader, only electors that are stopped are to be started', async
   settle(world);
   t.regex(await hints(), /^start koi-elector on a\nstart koi-elector on c\n/);
   for (const name of 'ac') world.host(name).start('elector', world.now);
-  t.regex(await hints(), /^all electors run/);
+  t.regex(await hints(), /^all electors are running/);
 });
 
 test('workstation: copy-services takes no remembered host for its source', async (t) => {
   const [{ look, session }, world] = [workstation(t), clusterOf(PAIR)];
   await look(world, { via: 'a' });
   await t.throwsAsync(command(copyServices, [], {})(world, session), {
-    message: 'name the source of the services',
+    message: 'koi-setup needs to know where to copy the services from',
   });
 });
 

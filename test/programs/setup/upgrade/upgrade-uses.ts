@@ -94,7 +94,7 @@ async function retype(world: UpgradeWorld, use: Use): Promise<void> {
   const last = await attempt(world, options);
   await world.settle();
   if (last === undefined) return;
-  assert(last === 'the interrupted upgrade has gone back', last);
+  assert(last === 'the interrupted upgrade has been rolled back', last);
   requireStage(world, 'gone-back');
   world.requireService(OLD, world.cluster.runners);
   // The command says that these have to be removed before the next attempt.

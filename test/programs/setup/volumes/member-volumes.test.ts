@@ -99,7 +99,7 @@ test('a volume and its application leave together, the volume first', (t) => {
     ['drbd', 'systemd-unit'],
   );
   for (const name of ['app', 'disk'])
-    t.throws(() => choose(name), { message: /cannot leave without/ });
+    t.throws(() => choose(name), { message: /cannot be handed back without/ });
 });
 
 test('fstab gets one line, and keeps the others', (t) => {
@@ -109,5 +109,5 @@ test('fstab gets one line, and keeps the others', (t) => {
   t.is(fstabWith(text, place), text);
   t.regex(fstabWith('', { ...place, device: '/dev/sdb' }), /^UUID=id /);
   const rival = '/dev/vdc /srv/my\\040app/ xfs';
-  t.throws(() => fstabWith(rival, place), { message: /has a line for/ });
+  t.throws(() => fstabWith(rival, place), { message: /already has an entry for/ });
 });

@@ -51,7 +51,11 @@ const REFUSALS: Readonly<Record<string, readonly [Sketch, string, RegExp]>> = {
   ],
   'a master without a copy': [sparing('a'), LINE, /master a/],
   'a typed volume': [pair(), `${LINE} volume=${ID}`, /leave out volume=/],
-  'a system directory': [pair(), 'drbd device=/dev/vdb directory=/var/lib', /belongs to each host/],
+  'a system directory': [
+    pair(),
+    'drbd device=/dev/vdb directory=/var/lib',
+    /is specific to each host/,
+  ],
   'the directory of files': [
     pair({}, {}, { '55-files': 'agent: files\ndirectory: /var/lib/app/up\n' }),
     LINE,
@@ -60,7 +64,7 @@ const REFUSALS: Readonly<Record<string, readonly [Sketch, string, RegExp]>> = {
   'the device of another volume': [
     pair({}, {}, VOLUME),
     'drbd device=/dev/vg0/app directory=/srv/x',
-    /has the device/,
+    /already uses the device/,
   ],
   'no module': [pair({}, { module: '' }), LINE, /on b: the running kernel has no module/],
   'DRBD 9': [pair({ module: '9.2.8', packages: ['psmisc'] }), LINE, /DRBD 9\.2\.8/],
@@ -98,7 +102,7 @@ const REFUSALS: Readonly<Record<string, readonly [Sketch, string, RegExp]>> = {
       { device: labelled(ID), note: { volume: ID, directory: '/var/lib/app', stage: 'begun' } },
     ),
     LINE,
-    /a is master now and may have newer/,
+    /a is now the master and may have newer/,
   ],
   "a master's blank disk": [
     pair({}, { device: labelled(ID, true) }, VOLUME),

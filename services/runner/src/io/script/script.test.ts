@@ -95,7 +95,7 @@ const refusals: readonly (readonly [string, Action, RegExp])[] = [
   ['bad-interpreter', 'start', /the interpreter of .* does not exist/],
   ['not-executable', 'start', /is not executable: chmod \+x/],
   ['dangling-script', 'start', /is a link to a missing file/],
-  ['no-first-line', 'start', /does not begin with #!: name its interpreter/],
+  ['no-first-line', 'start', /does not begin with #!: add a first line/],
   ['script-is-directory', 'start', /is a directory, not an executable/],
   ['unheard-of', 'start', /is not in the services directory/],
   ['dangling', 'start', /is not in the services directory/],

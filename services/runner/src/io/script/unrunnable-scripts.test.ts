@@ -24,8 +24,8 @@ const files: readonly (readonly [string, string, RegExp])[] = [
     '#!/nowhere/sh\n',
     /^\/nowhere\/sh, the interpreter of .*names-nothing, does not exist$/,
   ],
-  ['names-by-env', '#!/usr/bin/env nosuch\n', /^\/usr\/bin\/env, .*, does not find "nosuch" in /],
-  ['names-two-words', '#!/usr/bin/env sh -e\n', /does not find "sh -e" in /],
+  ['names-by-env', '#!/usr/bin/env nosuch\n', /^\/usr\/bin\/env, .*, cannot find "nosuch" in /],
+  ['names-two-words', '#!/usr/bin/env sh -e\n', /cannot find "sh -e" in /],
   ['names-no-program', '#!./note\n', /note, the interpreter of .*, is not executable: chmod \+x/],
 ];
 
@@ -51,7 +51,7 @@ test.serial('a service that could not be taken down is started, and not promoted
   t.like(stage.service('web'), { promotable: false });
   t.regex(
     stage.service('web')?.failure ?? '',
-    /^it is not promoted, because it could not be taken down again: .*demote has Windows line ends/,
+    /^it is not promoted, because it could not be taken down again: .*demote has Windows line endings/,
   );
   // Not even if the leader wants that.
   stage.order('master');
@@ -68,8 +68,8 @@ test.serial('another script that could not be run is warned about, and fails', a
     opened.add('web');
     opened.write('web/start', '#!/usr/bin/env sh\r\nexit 0\r\n');
   });
-  await stage.line(/^services directory .*start has Windows line ends/);
-  const failure = /^web has failed: start could not be started: .* Windows line ends.*sed -i/;
+  await stage.line(/^services directory .*start has Windows line endings/);
+  const failure = /^web has failed: start could not be started: .* Windows line endings.*sed -i/;
   t.truthy(await stage.line(failure));
 });
 

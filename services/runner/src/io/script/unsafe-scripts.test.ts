@@ -66,7 +66,7 @@ test.serial('unsafe permissions of the services directory affect all services', 
   await stage.state('live');
   for (const name of ['web', 'mail']) {
     t.is(stage.service(name)?.state, 'started');
-    t.regex(stage.service(name)?.failure ?? '', /services may be written by everybody/);
+    t.regex(stage.service(name)?.failure ?? '', /services is writable by everybody/);
   }
   chmodSync(stage.services, 0o755);
   await stage.state('standby');
