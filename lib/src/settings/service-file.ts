@@ -15,7 +15,14 @@ import type { Duration } from '../base/time.ts';
 import { ConfigError } from '../config/config-error.ts';
 import { checkedContent, readConfigText } from '../config/config-file.ts';
 import { ConfigSource } from '../config/config-source.ts';
-import { duration, flag, integer, optionalSection, section } from '../config/config-value.ts';
+import {
+  duration,
+  flag,
+  integer,
+  nearest,
+  optionalSection,
+  section,
+} from '../config/config-value.ts';
 import { type Agent, readAgent } from './agent-file.ts';
 import {
   type AgentFolders,
@@ -125,9 +132,10 @@ export async function parseServiceFile(
   const source = new ConfigSource(written, file);
   // Some editors empty a file before they save it. The settings must not disappear in that moment.
   if (source.content === null) {
-    throw new ConfigError([source.atKey([], 'is empty: remove it, or write {}')]);
+    throw new ConfigError([source.atKey([], 'is empty: delete the file, or write {} in it')]);
   }
   const place = await agentIn(source, agents);
+  if (place === undefined) checkAgentNotMissing(source);
   const agent = place && { ...(await readAgent(place.folder)), name: place.name };
   const { settings = [] } = agent ?? {};
   const folder = dirname(file);
@@ -140,7 +148,8 @@ export async function parseServiceFile(
   });
   // A local agent may have had a setting `same` before koi had that key.
   const schema = section({ same: v.nullish(sameSetting), ...Object.fromEntries(own), ...COMMON });
-  const hint = agent === undefined ? '. For the settings of an agent, name it: agent: NAME' : '';
+  const hint =
+    agent === undefined ? '. If it is a setting of an agent, add the line `agent: NAME`' : '';
   const content: Readonly<Record<string, unknown>> = checkedContent(source, schema, hint);
   const isOpen = agent?.name === 'postgresql' && leavesClusterOpen(content);
   const found: typeof content = isOpen
@@ -151,7 +160,7 @@ export async function parseServiceFile(
   );
   const size = Buffer.byteLength(Object.values(variables).join(''));
   if (size > TEXTS_MAX) {
-    const text = `has ${size} bytes of settings, and at most ${TEXTS_MAX} are allowed: move some into a separate file`;
+    const text = `has ${size} bytes of settings, but at most ${TEXTS_MAX} are allowed: move some into a separate file`;
     throw new ConfigError([source.atKey([], text)]);
   }
   // Settings can have any other name, which hides the types of these keys.
@@ -209,7 +218,10 @@ function checkPolicy(
   status: StatusRule,
 ): void {
   if (!REPLICATING_AGENTS.includes(agent)) return;
-  const text = `cannot be used with the agent ${agent}: after a failure, koi must compare the data. Remove this key`;
+  const text =
+    `cannot be used with the agent ${agent}, ` +
+    "because koi must compare the hosts' data after a failure: remove " +
+    'this key';
   const problems = Object.keys(policy).map((key) => source.atKey(['failed', key], text));
   const misplaced = `cannot be used with the agent ${agent}: move this key to the application's service`;
   for (const role of CHECKED_ROLES)
@@ -269,11 +281,34 @@ async function agentIn(
   throw new ConfigError([source.atValue(['agent'], whyNoAgent(agent, names, agents))]);
 }
 
+/**
+ * Throws if a file without an agent seems to have an agent's settings. Those are single values or lists, whereas the
+ * common keys are sections. A misspelt section is left to the schema, which suggests the right key.
+ */
+function checkAgentNotMissing(source: ConfigSource): void {
+  if (typeof source.content !== 'object' || Array.isArray(source.content)) return;
+  const unknown = Object.entries(Object(source.content)).filter(
+    ([key]) => key !== 'same' && !Object.hasOwn(COMMON, key),
+  );
+  const misspelt = unknown.find(([key]) => nearest(key, ['agent']) !== undefined);
+  if (misspelt !== undefined) {
+    throw new ConfigError([
+      source.atKey([misspelt[0]], 'is not a known key: did you mean "agent"?'),
+    ]);
+  }
+  const setting = unknown.find(([, value]) => typeof value !== 'object' || Array.isArray(value));
+  if (setting === undefined) return;
+  const text =
+    'is not a known key. The line `agent:` is probably missing: add `agent: NAME`. ' +
+    'Run `koi-admin agents` to list the agents';
+  throw new ConfigError([source.atKey([setting[0]], text)]);
+}
+
 function whyNoAgent(written: unknown, names: readonly string[], agents: AgentFolders): string {
-  if (names.length === 0) return `cannot be used: ${agents.shipped} has no agents`;
+  if (names.length === 0) return `cannot be used: there are no agents in ${agents.shipped}`;
   const local = `${LOCAL_PREFIX}${written}`;
   if (names.includes(local))
-    return `is not an agent of koi: write ${local} for the one in ${agents.local}`;
+    return `is not one of koi's built-in agents: write ${local} to use the one in ${agents.local}`;
   const place = String(written).startsWith(LOCAL_PREFIX)
     ? ` (local agents are directories in ${agents.local})`
     : '';
