@@ -1,4 +1,4 @@
-# For a tag such as v0.2.0: makes the packages for both processors and a signed apt repository, as an artifact of the
+# For a tag such as v0.3.0: makes the packages for both processors and a signed apt repository, as an artifact of the
 # run. It publishes nothing. docs/development/RELEASING.md has the steps before and after.
 name: Release
 

@@ -1,5 +1,6 @@
 // Runs a cluster whose master a has its own kernel. Emulation is slow, so the standby b and the witness c are booted
 // containers. All have the unchanged package. The services are an address and a program, which the switch watches.
+import { copyFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -30,22 +31,27 @@ export const GRACE: Duration = STRETCH * 2_000;
 /** Enough for a boot and the start of all programs. */
 const WAIT_MAX: Duration = STRETCH * 80_000;
 
+interface Times {
+  readonly lease: Duration;
+  readonly grace: Duration;
+}
+
 function electorLine(name: string): string {
   const number = HOSTS.indexOf(name) + 1;
   return `  - { name: ${name}, address: "192.0.2.${number}:42012", priority: ${number} }`;
 }
 
 /** The witness has the highest priority and leads, so that a failure of the master needs no election. */
-const configuration = (electors: readonly string[], grace: Duration) => `cluster: koi
+const configuration = (electors: readonly string[], { lease, grace }: Times) => `cluster: koi
 electors:
 ${electors.map(electorLine).join('\n')}
 timing:
   heartbeat: ${STRETCH * 200}ms
   leaderLease: ${STRETCH * 800}ms
-  masterLease: ${LEASE}ms
+  masterLease: ${lease}ms
   demoteGrace: ${grace}ms
   status: ${STRETCH * 2}s
-  takeoverLimit: ${STRETCH * 11_000 + grace}ms
+  takeoverLimit: ${STRETCH * 9_400 + lease + grace}ms
 services: { promoteTimeout: ${STRETCH * 30}s, demoteTimeout: ${STRETCH * 30}s }
 recovery: { delay: 1s, promotionHold: 1s }`;
 
@@ -70,9 +76,16 @@ const addingServices = (priority: number) => `set -e
   ${writing('70-program/koi-service.yaml', 'agent: command\ncommand: [/usr/bin/perl, send.pl]')}
   ${writing('70-program/send.pl', PROGRAM)}`;
 
+/** The current package on each host, even if an earlier one is installed. */
+export const PRESENT = '/root/present.deb';
+
 export interface KernelOptions {
+  /** The package that the hosts install. Default: the current one. */
+  readonly deb?: string;
   /** Without this only the witness votes, which halves the emulator's work. */
   readonly allVote?: boolean;
+  /** Default: `LEASE`. */
+  readonly lease?: Duration;
   /** Default: `GRACE`. */
   readonly grace?: Duration;
   /** Changes a and b before koi starts, while a is still a container. */
@@ -87,7 +100,7 @@ export class KernelCluster {
   readonly c: Guest;
   readonly #folder = new GuestFolder();
   readonly #layers: readonly string[];
-  readonly #grace: Duration;
+  readonly #times: Times;
   readonly #sightings: Sighting[] = [];
   #machine: Machine | undefined;
   #admin: TestAdmin | undefined;
@@ -96,21 +109,23 @@ export class KernelCluster {
     network: TestNetwork,
     layers: readonly string[],
     deb: string,
-    grace: Duration,
+    times: Times,
   ) {
     this.network = network;
-    this.#grace = grace;
+    this.#times = times;
     this.#layers = [this.#folder.makeFolder('common'), ...layers];
     makeCommonLayer(this.#folder.makeFolder('common'), deb, HOSTS);
+    copyFileSync(trialPackage(), join(this.#folder.makeFolder('common'), PRESENT));
     this.b = this.#container('b');
     this.c = this.#container('c');
   }
 
   /** Resolves when a is master and b could take over. */
   static async open(options: KernelOptions = {}): Promise<KernelCluster> {
-    const [deb, { layers, kernel, initrd }] = [trialPackage(), kernelLayer()];
+    const { deb = trialPackage(), lease = LEASE, grace = GRACE } = options;
+    const { layers, kernel, initrd } = kernelLayer();
     const network = await TestNetwork.open([...HOSTS, 'client']);
-    const cluster = new KernelCluster(network, layers, deb, options.grace ?? GRACE);
+    const cluster = new KernelCluster(network, layers, deb, { lease, grace });
     try {
       await cluster.#boot({ disk: await cluster.#install(options), kernel, initrd });
       await cluster.untilServes('a');
@@ -198,7 +213,7 @@ export class KernelCluster {
 
   /** Waits so long that a lease which nobody renews has ended, and that its consequences would show. */
   async outlastLease(): Promise<void> {
-    await sleep(LEASE + this.#grace + 3_000);
+    await sleep(this.#times.lease + this.#times.grace + 3_000);
   }
 
   /** The state and the last logs, for the message of a failed test. */
@@ -233,7 +248,7 @@ export class KernelCluster {
       }),
     );
     await c.type(`set -e
-      ${writing('/etc/koi/koi.yaml', configuration(allVote ? HOSTS : ['c'], this.#grace))}
+      ${writing('/etc/koi/koi.yaml', configuration(allVote ? HOSTS : ['c'], this.#times))}
       koi-setup pki init
       ${allVote ? '' : 'for host in a b; do koi-setup pki issue $host; done'}
       for host in a b; do koi-setup pki bundle $host | ssh $host tar -x -C /etc/koi; done

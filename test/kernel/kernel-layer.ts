@@ -1,10 +1,10 @@
-// Makes the layer that adds Debian's kernel and PostgreSQL to the guests' Debian 13.
+// Makes the layer that adds Debian's kernel, PostgreSQL and rsync to the guests' Debian 13.
 import { join } from 'node:path';
 import { type Missing, missingProgram } from '@koi/lib/base/needs.fixture';
 import { missingForGuests } from '../booted/guest-base.ts';
 import { packageLayers } from './package-layers.ts';
 
-const PACKAGES = ['linux-image-amd64', 'busybox-static', 'cpio', 'xz-utils', 'postgresql'];
+const PACKAGES = ['linux-image-amd64', 'busybox-static', 'cpio', 'xz-utils', 'postgresql', 'rsync'];
 
 /** Runs in the layer. Its initrd only mounts the disk: Debian's starts udev, which takes long in an emulator. */
 const INSTALL = `
