@@ -103,7 +103,7 @@ function ofProcess<T>(read: () => T): T | undefined {
   }
 }
 
-function isPostgres(id: number): boolean {
+export function isPostgres(id: number): boolean {
   return ofProcess(() => readFileSync(`/proc/${id}/comm`, 'latin1')) === 'postgres\n';
 }
 

@@ -105,12 +105,7 @@ export class KernelCluster {
   #machine: Machine | undefined;
   #admin: TestAdmin | undefined;
 
-  private constructor(
-    network: TestNetwork,
-    layers: readonly string[],
-    deb: string,
-    times: Times,
-  ) {
+  private constructor(network: TestNetwork, layers: readonly string[], deb: string, times: Times) {
     this.network = network;
     this.#times = times;
     this.#layers = [this.#folder.makeFolder('common'), ...layers];

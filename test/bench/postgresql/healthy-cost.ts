@@ -1,8 +1,6 @@
 // Measures what koi costs a healthy database: pgbench under each manager, and on the same replication without one.
 // The clusters take short turns, so that a slow minute of the machine concerns all. The processes of the waiting ones
 // are stopped. They are not restarted, since Node needs more CPU time in its first minutes.
-import { execFileSync, spawnSync } from 'node:child_process';
-import { cpus } from 'node:os';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Duration } from '@koi/lib/base/time';
 import { PRESETS, type PresetName } from '@koi/lib/config/timing-rules';
@@ -21,6 +19,15 @@ import {
 } from './managed-postgres.ts';
 import { patroni } from './patroni.ts';
 import { fillDatabase, measureSpeed, type Speed } from './pgbench-load.ts';
+import {
+  ONE_CORE,
+  PINNED_APART,
+  PINNED_SERVERS,
+  type Placement,
+  place,
+  SPARE_CORE,
+  unpinSelf,
+} from './placements.ts';
 import { openUnmanaged } from './unmanaged.ts';
 
 /** In percent: of the rate and the average latency, and of the 99th percentile. */
@@ -30,8 +37,20 @@ const TAIL_COST_MAX = 25;
 /** 75 MB, which fit into `shared_buffers`. Waits for the disk would hide koi's share. */
 const SCALE = 5;
 
-/** One client leaves processors idle. Four compete for them with the daemons. */
-const CLIENTS = [1, 4];
+interface Load {
+  readonly clients: number;
+  readonly placement: Placement;
+}
+
+const SATURATED: readonly Load[] = [1, 4].map((clients) => ({ clients, placement: ONE_CORE }));
+
+/** These follow `SATURATED`, so the primary's manager begins on the core of its server. */
+const UNSATURATED: readonly Load[] = [PINNED_SERVERS, SPARE_CORE, PINNED_APART].map(
+  (placement) => ({
+    clients: 1,
+    placement,
+  }),
+);
 
 const SECONDS = 6;
 const ROUNDS = 8;
@@ -42,7 +61,7 @@ const UNCOUNTED_SECONDS = 4;
 const START_QUERY = 'select pg_postmaster_start_time()';
 
 interface Sample extends Speed {
-  readonly clients: number;
+  readonly load: Load;
   /** All processes of the three hosts but PostgreSQL's, in percent of one core. */
   readonly cpu: number;
 }
@@ -51,6 +70,7 @@ interface Side {
   readonly name: string;
   readonly network: TestNetwork;
   readonly servers: ManagedPostgres;
+  readonly loads: readonly Load[];
   /** How long the manager takes to suspend a primary that is cut off. */
   readonly suspendsWithin: Duration;
   /** The start times of all servers that have been its primary. */
@@ -87,31 +107,29 @@ async function prepare(side: Side): Promise<void> {
   await checkpoint(side);
 }
 
-/** Gives the primary's host the first processor, and the other hosts and pgbench the second. */
-function pinHosts({ network }: Side, primary: string): void {
-  execFileSync('taskset', ['-apc', '1', `${process.pid}`]);
-  for (const host of SERVER_HOSTS) {
-    // This fails for a process that has just ended.
-    for (const id of network.processesOf(host))
-      spawnSync('taskset', ['-apc', host === primary ? '0' : '1', `${id}`]);
-  }
+function describeLoad({ clients, placement }: Load): string {
+  return `pgbench -c ${clients}, ${placement.name}`;
 }
 
 async function takeTurn(side: Side, note: (text: string) => void): Promise<void> {
-  const { name, network, servers, samples } = side;
+  const { name, network, servers, loads, samples } = side;
   wake(side);
   const primary = await servers.untilReady();
-  pinHosts(side, primary);
-  await measureSpeed(network, primary, Math.max(...CLIENTS), UNCOUNTED_SECONDS);
-  for (const clients of CLIENTS) {
+  place(network, primary, ONE_CORE);
+  const most = Math.max(...loads.map(({ clients }) => clients));
+  await measureSpeed(network, primary, most, UNCOUNTED_SECONDS);
+  for (const load of loads) {
+    place(network, primary, load.placement);
     // After a pause, a standby can seem to stream while its connection waits for a retransmission.
     await untilReplayed(servers, primary);
     const [start, before] = [performance.now(), managerCpuOf(network)];
-    const speed = await measureSpeed(network, primary, clients, SECONDS);
+    const speed = await measureSpeed(network, primary, load.clients, SECONDS);
     const cpu = (100 * (managerCpuOf(network) - before)) / ((performance.now() - start) / 1_000);
-    samples.push({ ...speed, clients, cpu });
+    samples.push({ ...speed, load, cpu });
     const latency = `${speed.latency.toFixed(2)} ms, 99 % within ${speed.tail.toFixed(2)} ms`;
-    note(`${name}, -c ${clients} on ${primary}: ${speed.rate.toFixed(0)} a second, ${latency}`);
+    note(
+      `${name} on ${primary}, ${describeLoad(load)}: ${speed.rate.toFixed(0)} a second, ${latency}`,
+    );
   }
   side.starts.add(servers.sql(primary, START_QUERY));
   await checkpoint(side);
@@ -136,10 +154,10 @@ function spread(values: readonly number[], unit: string): string {
   return `median ${middle} ${unit}, ${least} to ${most}`;
 }
 
-function compare(managed: Side, bare: Side, clients: number): readonly Result[] {
-  const title = `${managed.name}: pgbench -c ${clients}`;
+function compare(managed: Side, bare: Side, load: Load): readonly Result[] {
+  const title = `${managed.name}: ${describeLoad(load)}`;
   const valuesOf = ({ samples }: Side, key: keyof Sample) =>
-    samples.filter((one) => one.clients === clients).map((one) => one[key]);
+    samples.filter((one) => one.load === load).map((one) => one[key]);
   const cost = (key: keyof Speed, what: string, unit: string, bound: number): Result => {
     const [ours, theirs] = [valuesOf(managed, key), valuesOf(bare, key)];
     // Dividing by each round's own value would turn noise into a cost.
@@ -167,7 +185,7 @@ function compare(managed: Side, bare: Side, clients: number): readonly Result[] 
 
 function resultsOf(managed: Side, bare: Side): readonly Result[] {
   return [
-    ...CLIENTS.flatMap((clients) => compare(managed, bare, clients)),
+    ...managed.loads.flatMap((load) => compare(managed, bare, load)),
     {
       what: `${managed.name}: restarts and changes of the primary`,
       value: managed.starts.size - 1,
@@ -179,16 +197,19 @@ function resultsOf(managed: Side, bare: Side): readonly Result[] {
 }
 
 /** Only the first manager's results have bounds. */
-function costFigure(timing: PresetName, ...managers: readonly PostgresManager[]): Figure {
+function costFigure(
+  name: string,
+  timing: PresetName,
+  loads: readonly Load[],
+  ...managers: readonly PostgresManager[]
+): Figure {
   const { masterLease, demoteGrace } = PRESETS[timing];
   return {
-    name: `healthy-${timing}`,
+    name: `healthy-${name}`,
     rounds: ROUNDS,
-    places: (1 + managers.length) * CLIENTS.length,
+    places: (1 + managers.length) * loads.length,
     async measure(rounds, note) {
-      const unpin = () =>
-        execFileSync('taskset', ['-apc', `0-${cpus().length - 1}`, `${process.pid}`]);
-      const closes: (() => unknown)[] = [unpin];
+      const closes: (() => unknown)[] = [unpinSelf];
       const openSide = async (
         name: string,
         open: PostgresManager['open'],
@@ -200,6 +221,7 @@ function costFigure(timing: PresetName, ...managers: readonly PostgresManager[])
           name,
           network,
           servers: await open(network),
+          loads,
           suspendsWithin,
           starts: new Set(),
           samples: [],
@@ -239,7 +261,8 @@ function costFigure(timing: PresetName, ...managers: readonly PostgresManager[])
 }
 
 export const healthyCostFigures: readonly Figure[] = [
-  costFigure('default', koiPostgres, koiRelease, patroni),
-  costFigure('virtual', koiPostgresVirtual),
-  costFigure('patient', koiPostgresPatient),
+  costFigure('default', 'default', [...SATURATED, ...UNSATURATED], koiPostgres, patroni),
+  costFigure('release', 'default', SATURATED, koiPostgres, koiRelease),
+  costFigure('virtual', 'virtual', SATURATED, koiPostgresVirtual),
+  costFigure('patient', 'patient', SATURATED, koiPostgresPatient),
 ];
