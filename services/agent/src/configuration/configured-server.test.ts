@@ -24,6 +24,6 @@ test('a package counts once, and never because a sentence names it', (t) => {
   t.deepEqual(packagesFor(faults), ['postgresql-15-cron']);
   t.deepEqual(faults.slice(1, 3).map(faultText), [
     'no extension: install the package postgresql-15-cron',
-    'no own build: install it as on the primary',
+    'no own build: install it as you did on the primary',
   ]);
 });

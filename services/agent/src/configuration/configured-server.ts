@@ -20,7 +20,7 @@ export type Fault = string | { readonly text: string; readonly package: string }
 
 /** Returns the fault for a host that lacks `need`: `cause`, and advice to install it, with its package if known. */
 export function missingNeedFault(need: SoftwareNeed | undefined, cause: string): Fault {
-  if (!need?.package) return `${cause}: install it as on the primary`;
+  if (!need?.package) return `${cause}: install it as you did on the primary`;
   return { text: `${cause}: install the package ${need.package}`, package: need.package };
 }
 
@@ -74,4 +74,4 @@ export interface ConfiguredServer {
   reload(tree: Tree): Promise<readonly string[]>;
 }
 
-export const NOT_RUNNING = 'the server does not run, and reads the files at its next start';
+export const NOT_RUNNING = 'the server is not running, and will read the files when it next starts';

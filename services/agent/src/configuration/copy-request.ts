@@ -10,7 +10,8 @@ import { compareWith, putInPlace } from './take-source.ts';
 
 type FindServer = (request: CopyRequest) => Promise<ConfiguredServer>;
 
-const OTHER_RELEASE = 'the hosts have different releases of koi: install the same on all';
+const OTHER_RELEASE =
+  'the hosts run different releases of koi: install the same release on all of them';
 
 /**
  * Performs the requested step: packs this host's files, reloads the server, or compares and installs the primary's
@@ -31,7 +32,7 @@ async function performCopyStep(
   const isBarred = obstacles.length > 0 || (request.isNew && lacking.length > 0);
   if (request.step === 'compare' || isBarred) return { findings };
   if (request.expected !== undefined && request.expected !== findings.digest)
-    throw new Error('the files have changed since koi has shown their difference');
+    throw new Error('the files have changed since koi showed the differences');
   return { findings, forRoot: [...(await putInPlace(comparison))] };
 }
 

@@ -22,7 +22,7 @@ const STICKY = 0o1000;
 function unreadable(path: string): Error {
   const { username } = userInfo();
   return new Error(
-    `${username} cannot read ${path}: let that user read it, since the server has to`,
+    `${username} cannot read ${path}, which the server needs: give that user read permission`,
   );
 }
 
@@ -33,7 +33,7 @@ export const DISK: Disk = {
     // A link to /dev/null turns a file off.
     if (found === undefined || !found.isFile()) return undefined;
     if (!mayAccess(path, 'read')) throw unreadable(path);
-    if (found.size > BYTES_MAX) throw new Error(`${path} has more than 1 MiB: copy it by hand`);
+    if (found.size > BYTES_MAX) throw new Error(`${path} is larger than 1 MiB: copy it manually`);
     return textOf(path, 'latin1');
   },
   namesIn(directory) {

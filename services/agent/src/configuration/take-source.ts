@@ -16,7 +16,7 @@ import { counterpartsOf, diskOf, isRootsFile, type Source } from './primary-sour
 /** Configuration management signs the files that it writes. */
 const MANAGED = /^\s*[#;].*\b(ansible|puppet|chef|saltstack|by salt)\b/im;
 
-const NO_FILES = 'koi has found no configuration file on the primary';
+const NO_FILES = 'koi found no configuration file on the primary';
 
 /** The result of `compareWith`: findings for the user, the directories to create, and the files to change. */
 export interface Comparison {
@@ -32,8 +32,8 @@ function isInData(path: string, { data }: ConfiguredServer): boolean {
 /** Returns why a new standby keeps its own files (a tool manages one, or somebody has edited one), or undefined. */
 async function whyKept(changes: readonly PlannedFileChange[]): Promise<string | undefined> {
   for (const { path, before, hasOwnLines } of changes) {
-    if (MANAGED.test(before ?? '')) return `a tool manages ${path}`;
-    if (hasOwnLines && !(await isAsShipped(path))) return `somebody has changed ${path}`;
+    if (MANAGED.test(before ?? '')) return `${path} is managed by a configuration management tool`;
+    if (hasOwnLines && !(await isAsShipped(path))) return `${path} has been edited on this host`;
   }
   return undefined;
 }
@@ -68,8 +68,11 @@ function whyNotWritable({ path, isRoots }: RootChange): string | undefined {
   const { username, uid } = userInfo();
   if (mayCreateFilesIn(dirname(path)) || isRoots) return undefined;
   if (statSync(path, { throwIfNoEntry: false })?.uid === uid) return undefined;
-  const remedy = 'copy it by hand, or add its name to the setting differs';
-  return `${username} cannot write ${path}, and root writes no file that ${username} can choose: ${remedy}`;
+  const remedy = 'copy it manually, or add its name to the "differs" setting';
+  return (
+    `${username} cannot write ${path}, and for security, ` +
+    `koi does not write as root to a path that ${username} can choose: ${remedy}`
+  );
 }
 
 /** The certificates and keys that a server with these files would not find. */
@@ -97,8 +100,8 @@ async function obstaclesTo(
   const faults = missing
     .filter(({ path }) => !(isNew && server.copiesFiles && isInData(path, server)))
     .map(({ name, path }) => {
-      const remedy = `put this host's own there, or set ${name} here`;
-      return `${name} names ${path}, which ${userInfo().username} cannot read on this host: ${remedy}`;
+      const remedy = `put this host's own file there, or set ${name} on this host`;
+      return `${name} refers to ${path}, which ${userInfo().username} cannot read on this host: ${remedy}`;
     });
   return await withStaged(next, async (directory) => {
     const stage = { directory, tree: next, isNew, lacksFiles: missing.length > 0 };
@@ -130,11 +133,11 @@ export async function compareWith(
 ): Promise<Comparison> {
   if (source.version !== server.version)
     throw new Error(
-      `this host has ${server.version}, and the primary ${source.version}: install the same`,
+      `this host has ${server.version}, but the primary has ${source.version}: install the same version`,
     );
   const hasFiles = source.files.length > 0;
   if (!hasFiles && !isNew)
-    throw new Error(`${NO_FILES}: give its place in the service's setting configuration`);
+    throw new Error(`${NO_FILES}: specify its path in the service's "configuration" setting`);
   const plan = planCopy({
     ...server,
     isNew,
@@ -153,9 +156,9 @@ export async function compareWith(
   };
 
   if (!hasFiles) return await unchanged([`keeps its own configuration, since ${NO_FILES}`]);
-  const why = keepsFiles ? 'you have asked for that' : isNew && (await whyKept(wanted));
+  const why = keepsFiles ? 'you asked for that' : isNew && (await whyKept(wanted));
   if (why) {
-    const hint = "`koi-setup copy-config` shows how it differs from the primary's";
+    const hint = "Run `koi-setup copy-config` to see how it differs from the primary's";
     const notes = wanted.length === 0 ? [] : [`keeps its own configuration, since ${why}. ${hint}`];
     return await unchanged(notes);
   }
@@ -167,14 +170,15 @@ export async function compareWith(
     path,
     lines: [
       ...(before === undefined ? ['(a new file)'] : []),
-      ...(after === undefined ? ['(the primary has no such file, so it is removed)'] : []),
+      ...(after === undefined ? ['(the primary has no such file, so it will be removed)'] : []),
       ...difference.map((line) => Buffer.from(line, 'latin1').toString()),
     ],
   }));
   const obstacles = [
     ...(barred.length > 0
       ? barred.map(
-          (path) => `the primary includes ${path}, which this host lacks: mkdir -p ${path}`,
+          (path) =>
+            `the primary's configuration includes ${path}, which does not exist on this host: run mkdir -p ${path}`,
         )
       : changes.flatMap((change) => whyNotWritable(change) ?? [])),
     ...(await obstaclesTo(plan, source, server, isNew)),
@@ -205,7 +209,7 @@ export async function putInPlace({
   for (const change of own) {
     const { path, before, after, mode } = change;
     if (!(await replaceKeepingFormer(path, { before, after, mode })))
-      throw new Error(`${path} has changed in this moment`);
+      throw new Error(`${path} changed while koi was replacing it`);
   }
   return changes.filter((change) => !own.includes(change));
 }

@@ -12,6 +12,6 @@ export function validated<Answer>(form: AnswerSchema<Answer>, answer: unknown): 
   const { success, output, issues } = v.safeParse(form, answer);
   if (success) return output;
   throw new Error(
-    `it sends text where koi expects numbers, or another wrong answer: ${v.getDotPath(issues[0])}`,
+    `the server sent an invalid reply, such as text where koi expects a number: ${v.getDotPath(issues[0])}`,
   );
 }

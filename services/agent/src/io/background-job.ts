@@ -39,7 +39,7 @@ export class BackgroundJob {
 
   /** Aborts the running job, if any. Resolves when the job can change nothing any more. */
   async end(): Promise<void> {
-    this.#running?.controller.abort(new Error('koi has ended this job'));
+    this.#running?.controller.abort(new Error('koi cancelled this job'));
     await this.#running?.end;
   }
 
@@ -63,7 +63,7 @@ export class BackgroundJob {
   async #giveUp(trouble: string, task: Task): Promise<void> {
     if (trouble !== this.#lastTrouble) task.say(trouble);
     this.#lastTrouble = trouble;
-    this.#state = { activity: 'waits before the next attempt', trouble };
+    this.#state = { activity: 'is waiting to try again', trouble };
     // The pause is interrupted only when the job is ended.
     await pause(RETRY_AFTER, task.signal).catch(() => {});
   }

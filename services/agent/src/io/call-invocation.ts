@@ -116,7 +116,7 @@ function neededIn({ data, host }: DataPoint): Needed | undefined {
 function valueIn({ value }: Setting, name: string): SettingValue {
   switch (value.case) {
     case undefined:
-      throw new Error(`the setting ${name} has a type that this agent does not know`);
+      throw new Error(`the setting ${name} has a type that this agent does not support`);
     case 'duration':
       return durationFromWire(value.value, name);
     case 'list':

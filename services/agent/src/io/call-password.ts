@@ -24,8 +24,9 @@ export function passwordIn({ password, settings }: Assignment): CallPassword {
     return { text: firstLineOf(file) };
   } catch {
     const refusal =
-      `${file} leads through a link that another user than root can have made, and ${userInfo().username} may ` +
-      'not read its target: put the file into a directory of root, such as /etc/koi';
+      `the path ${file} contains a symbolic link that a user other than root could have created, ` +
+      `and ${userInfo().username} does not have permission to read its target. ` +
+      'Move the file to a directory owned by root, such as /etc/koi';
     return { text: '', refusal };
   }
 }

@@ -31,6 +31,6 @@ export function settingsOf<Settings>(
   const { success, output, issues } = v.safeParse(schema, values);
   if (success) return output;
   const [issue] = issues;
-  const remedy = 'agent.yaml is not that of this program, so install koi again';
+  const remedy = 'agent.yaml does not match this program, so reinstall koi';
   throw new Error(`the setting ${v.getDotPath(issue)} is not ${issue.expected}: ${remedy}`);
 }

@@ -68,5 +68,5 @@ test('A5: each question gets its own answer, and an interrupted call has no leas
   for (const isGranted of [false, true]) call.takeAnswer(isGranted);
   t.deepEqual([await time, await step], [false, true]);
   call.close();
-  await t.throwsAsync(lease, { message: 'koi has interrupted the call' });
+  await t.throwsAsync(lease, { message: 'koi interrupted the call' });
 });

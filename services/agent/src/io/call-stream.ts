@@ -96,7 +96,7 @@ export class CallStream implements Call {
   close(): void {
     if (this.signal.aborted) return;
     this.#responses.end();
-    this.#controller.abort(new Error('koi has interrupted the call'));
+    this.#controller.abort(new Error('koi interrupted the call'));
     for (const answer of this.#questions.splice(0)) answer(false);
   }
 

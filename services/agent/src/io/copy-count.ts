@@ -42,9 +42,9 @@ export function checkCopyCount(
   const count = run.lines('copies').length;
   const minutes = PAUSES[count] ?? LAST_PAUSE;
   if (minutes === 0 || ageOf(run.pathOf('copies')) >= minutes * MINUTE) return;
-  const remedy = `order another copy: koi-admin stop ${host}, koi-admin start ${host}`;
+  const remedy = `start another copy with koi-admin stop ${host}, then koi-admin start ${host}`;
   throw new Error(
-    `${count === 2 ? 'two' : count} copies of ${master} did not help: ${cause}\n` +
-      `koi pauses for ${minutes} minutes. If the cause is repaired sooner, ${remedy}`,
+    `${count === 2 ? 'two' : count} copies from ${master} did not help: ${cause}\n` +
+      `koi waits ${minutes} minutes before the next one. If you fix the cause sooner, ${remedy}`,
   );
 }

@@ -35,7 +35,7 @@ export class Crashes {
   /** The failed check `stays-up` from the second crash on, and otherwise no check. */
   checks(advice: string): readonly Check[] {
     if (this.#count < 2) return [];
-    const text = `the server ends again and again: ${this.#cause}. ${advice}`;
+    const text = `the server keeps crashing: ${this.#cause}. ${advice}`;
     return [checkOf('stays-up', 'failed', text, now())];
   }
 }

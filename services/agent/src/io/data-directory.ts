@@ -64,7 +64,8 @@ export async function whyUnmounted(data: string): Promise<string | undefined> {
   for (const place of out.split('\n').filter((line) => line.startsWith('/'))) {
     if (!home.startsWith(`${place.replace(/\/$/, '')}/`)) continue;
     const { succeeded } = await runProgram('mountpoint', ['-q', place]);
-    if (!succeeded) return `${place} is not mounted, and the data belong there: mount it`;
+    if (!succeeded)
+      return `${place} is not mounted, but the data directory belongs on it: mount it`;
   }
   return undefined;
 }

@@ -17,8 +17,8 @@ export async function sizesOf(directory: string, uncopied: readonly string[] = [
   const kibibytes = existsSync(directory) ? Number.parseInt(out, 10) : 0;
   if (Number.isNaN(kibibytes))
     throw refused(
-      `koi cannot measure ${directory}: ${errors || 'du has printed nothing'}`,
-      `\`du -skx ${directory}/\` must work on this host`,
+      `koi cannot measure the size of ${directory}: ${errors || 'du printed nothing'}`,
+      `make sure that \`du -skx ${directory}/\` works on this host`,
     );
   return { bytes: kibibytes * 1_024, freeBytes: freeBytesIn(nearestExisting(directory)) };
 }

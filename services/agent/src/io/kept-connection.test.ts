@@ -134,7 +134,7 @@ test('a connection that ends or is closed while it opens is not used', async (t)
     else opened[0]?.end();
     t.is(opened[0]?.signal.aborted, isClosedByKoi);
     login.resolve();
-    await t.throwsAsync(opening, { message: 'the connection has ended' });
+    await t.throwsAsync(opening, { message: 'the connection was closed' });
     t.true(opened[0]?.isClosed);
     t.is((await kept.get()).number, 2);
   }

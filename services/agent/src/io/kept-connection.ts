@@ -115,7 +115,7 @@ export class KeptConnection<Connection extends Closable> {
     try {
       const connection = isWanted() ? await this.get() : undefined;
       if (connection === undefined || !isWanted())
-        throw new Error('nobody waits for the answer any more');
+        throw new Error('the request was abandoned before it was sent');
       return await work(connection);
     } finally {
       if (this.#running?.turn === turn) this.#running = undefined;
@@ -136,7 +136,7 @@ export class KeptConnection<Connection extends Closable> {
       const connection = await this.#connector.open(onEnd, life.signal);
       if (life.signal.aborted || hasEnded) {
         connection.close();
-        throw new Error('the connection has ended');
+        throw new Error('the connection was closed');
       }
       isOpen = true;
       life.signal.addEventListener('abort', () => connection.close());

@@ -36,7 +36,7 @@ export async function writeMark(data: string, mark: Mark, task: Task): Promise<v
   if (!mayAccess(dirname(file), 'write')) {
     // Next to a mount point such as /pgdata, only root may write.
     if (!(await task.asRoot('write-mark', data, state, second)))
-      throw new Error(`${file} cannot be written`);
+      throw new Error(`cannot write ${file}`);
   } else if (mark.state === 'none') {
     await removeDurably(file);
   } else {
@@ -60,6 +60,6 @@ export async function rehearseMark(data: string): Promise<void> {
         isFull(error) ? overwriteLines(file, textOf(file, 'latin1') ?? '') : Promise.reject(error),
       );
   } catch (error) {
-    throw new Refusal(`a promotion has to write ${file}: ${messageOf(error)}`);
+    throw new Refusal(`a promotion would need to write ${file}, but cannot: ${messageOf(error)}`);
   }
 }

@@ -11,7 +11,8 @@ const OWN_VARIABLES = /^MALLOC_/;
 export function prepareUser(name: string): () => void {
   const { initgroups } = process as { initgroups?: (user: string, group: string) => void };
   const { setgid, seteuid, setuid } = process;
-  if (!initgroups || !setgid || !seteuid || !setuid) throw new Error('this system has no users');
+  if (!initgroups || !setgid || !seteuid || !setuid)
+    throw new Error('this system does not support switching users');
   initgroups(name, name);
   setgid(name);
   // Node can look up only the effective user.

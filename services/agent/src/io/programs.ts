@@ -88,7 +88,7 @@ export async function outputOf(
   options?: ProgramOptions,
 ): Promise<string> {
   const { succeeded, out, errors } = await runProgram(program, words, options);
-  if (!succeeded) throw new Error(errors || `${program} has failed`);
+  if (!succeeded) throw new Error(errors || `${program} failed`);
   return out;
 }
 

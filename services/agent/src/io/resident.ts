@@ -59,7 +59,7 @@ export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends C
       clock: CLOCK,
       world: this.#world(),
       onFault: (error) => {
-        process.log(`the agent has a fault, and ends: ${messageOf(error)}`);
+        process.log(`the agent is exiting because of an internal error: ${messageOf(error)}`);
         process.exit();
       },
     });
@@ -165,7 +165,7 @@ export class Resident<Snapshot, Step extends AnyStep, Findings, Memory extends C
 
   #exitAfter(sending: Promise<void>): void {
     within(FINAL_SEND_TIMEOUT, sending)
-      .catch((error) => this.log(`ends without telling koi-runner: ${messageOf(error)}`))
+      .catch((error) => this.log(`exiting without notifying koi-runner: ${messageOf(error)}`))
       .finally(() => this.#process.exit());
   }
 }

@@ -3,5 +3,5 @@ import type { Task } from './database.ts';
 
 /** Logs the name of a rule and the move that it has decided on. */
 export function logRule(task: Pick<Task, 'say'>, rule: string, move: string): void {
-  task.say(`the rule ${rule} decides: ${move}`);
+  task.say(`rule ${rule} decided: ${move}`);
 }

@@ -20,6 +20,8 @@ test('a limit that the host does not allow is lowered and named', (t) => {
   const { out } = under('', 'ulimit -Hn');
   t.deepEqual(under('UMask=0022\nLimits=nofile unlimited unlimited\n', 'ulimit -Sn'), {
     out,
-    said: [`the server's limit nofile is ${out} instead of unlimited: this host allows no more`],
+    said: [
+      `the server's nofile limit is ${out} instead of unlimited, because that is the maximum on this host`,
+    ],
   });
 });

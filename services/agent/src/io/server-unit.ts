@@ -20,8 +20,8 @@ const LIMITS = [
 export async function readUnit(task: Task): Promise<void> {
   if (!existsSync('/run/systemd/system') || (await task.asRoot('read-unit'))) return;
   task.say(
-    "warning: koi cannot read the server's unit, so its variables and limits may be outdated or missing: " +
-      'once systemctl answers, use koi-admin restart',
+    "warning: koi cannot read the server's systemd unit, so the server's environment variables " +
+      'and limits may be outdated or missing. Once systemctl responds again, run koi-admin restart',
   );
 }
 
@@ -54,7 +54,7 @@ function limitOptions(run: UnitFile, task: Pick<Task, 'say'>): readonly string[]
     const allowed = (limit: string) => (size(limit) > size(most) ? most : limit);
     if (allowed(soft) !== soft)
       task.say(
-        `the server's limit ${name} is ${most} instead of ${soft}: this host allows no more`,
+        `the server's ${name} limit is ${most} instead of ${soft}, because that is the maximum on this host`,
       );
     return `--${name}=${allowed(soft)}:${allowed(hard)}`;
   });

@@ -46,7 +46,7 @@ export async function findPooler({ service }: CopyRequest): Promise<ConfiguredSe
     opensFile: () => true,
     mistakes: (stage) => tryFiles(settings, stage),
     reload: async () => [
-      'koi reloads it in a moment, and `koi-admin get-cluster` then shows what needs a restart',
+      'koi will reload it in a moment, and `koi-admin get-cluster` will then show what needs a restart',
     ],
   };
 }

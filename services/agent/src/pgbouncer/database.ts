@@ -200,7 +200,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
       this.#run.write('accepted', JSON.stringify(ini.lines));
       this.#run.write('skipped', skipped);
       this.#run.write('stamp', stamp);
-      task.say(`${file} is in force`);
+      task.say(`the configuration in ${file} is now in effect`);
       removeOtherCopies(ini, this.#run);
     }
   }
@@ -232,7 +232,7 @@ export class PgBouncer implements Database<PoolerSnapshot, PoolerStep, object> {
     );
     const misdirected = following.find(({ host }) => host !== address);
     if (misdirected !== undefined)
-      throw new Error(`after a reload, ${misdirected.name} still leads to ${misdirected.host}`);
+      throw new Error(`after a reload, ${misdirected.name} still points to ${misdirected.host}`);
     // The same host may have been a standby meanwhile, and PgBouncer would still tell new clients so.
     if (address === this.#run.read('target'))
       for (const { name } of following) await this.#console.send('RECONNECT', name);

@@ -77,7 +77,7 @@ export function linesOf(
 function requireReadable(file: string, prefix: string): void {
   if (mayAccess(file, 'read') && !statSync(file).isDirectory()) return;
   throw new Error(
-    `${prefix}${userInfo().username} cannot read ${file}: check its name, owner and mode`,
+    `${prefix}${userInfo().username} cannot read ${file}: check its name, owner and permissions`,
   );
 }
 

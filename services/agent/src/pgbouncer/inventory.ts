@@ -61,7 +61,7 @@ export async function answerInventory({
   const { configuration: file } = settingsOf(PGBOUNCER_SETTINGS, service.settings);
   const ini = DISK.textOf(file, INI);
   if (step !== 'configure') return { found: ini === undefined ? {} : { pooler: poolerIn(ini) } };
-  if (ini === undefined) throw new Error(`${file} does not exist: write it first`);
+  if (ini === undefined) throw new Error(`${file} does not exist: create it first`);
   if (poolerIn(ini).isConfigured) return {};
   const usersFile = join(dirname(file), 'userlist.txt');
   const users = DISK.textOf(usersFile, USERS);

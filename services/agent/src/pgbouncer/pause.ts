@@ -15,7 +15,7 @@ import type { PoolerRun } from './files.ts';
 const EXPIRY = `sleep "$1"
 grep -qaF "$3" "/proc/$2/cmdline" && kill -s HUP "$2" && kill -s USR2 "$2"
 rm -f "$0"
-echo 'the pause has reached pause-limit: clients continue without a new primary'`;
+echo 'pause-limit reached: resuming clients without a new primary'`;
 
 const LOGIN_MAX: Duration = 2_000;
 

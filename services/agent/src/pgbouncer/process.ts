@@ -76,7 +76,9 @@ export class PoolerProcess {
     if (!hasEnded()) return;
     // Its own log may be the cause, so koi reads the reason from the output of a second start.
     const { errors } = await runProgram(program, [file], { directory, limit: 1_000 });
-    throw new Error(complaintsIn(errors).join('; ') || 'it ends at once, and its log says why');
+    throw new Error(
+      complaintsIn(errors).join('; ') || 'it exited immediately: see its log for the reason',
+    );
   }
 
   /** Stops PgBouncer. Open transactions may finish within `timeout`, and then it is killed. */
@@ -90,7 +92,7 @@ export class PoolerProcess {
       if (id !== undefined) signalQuietly(id, name);
       if (await becomesTrue(() => this.id === undefined, { limit, signal })) return;
     }
-    throw new Error(`process ${this.id} outlives SIGKILL`);
+    throw new Error(`process ${this.id} is still running after SIGKILL`);
   }
 }
 
@@ -111,10 +113,12 @@ async function requireFreePort(ini: PoolerIni): Promise<void> {
     } catch (error) {
       if (hasCode(error, 'EADDRINUSE'))
         throw new Error(
-          `another program listens on ${host}:${port}: stop it, or change listen_port`,
+          `another program is already listening on ${host}:${port}: stop it, or change listen_port`,
         );
       if (hasCode(error, 'EADDRNOTAVAIL'))
-        throw new Error(`this host has no address ${host}: correct listen_addr, or set it to *`);
+        throw new Error(
+          `this host does not have the address ${host}: correct listen_addr, or set it to *`,
+        );
       throw error;
     }
   }

@@ -11,7 +11,7 @@ import { linesOf } from './files.ts';
 
 /** Returns the refusal of a relative path, which would start in another directory under systemd. */
 function relativePath(place: string): Failure {
-  return refused(`${place} has a relative path`, 'write the whole path');
+  return refused(`${place} contains a relative path`, 'use an absolute path');
 }
 
 function readIni(main: string): PoolerIni {
@@ -58,7 +58,7 @@ export class PoolerRelease implements ReleasedServer {
       await this.#files.edit(file, (text) => text.split('\n').map(point).join('\n'));
     }
     return {
-      notes: [...this.#changes.keys()].map((file) => `the databases in ${file} have host= now`),
+      notes: [...this.#changes.keys()].map((file) => `added host= to the databases in ${file}`),
     };
   }
 }

@@ -39,9 +39,9 @@ export async function tryIni(
   const complaints = complaintsIn(errors).filter((text) => !text.includes(NO_USER));
   if (errors.includes(NO_USER) && !errors.includes(' ERROR '))
     return { skipped: complaints.join('; ') };
-  const why = complaints.join('; ') || 'PgBouncer has ended without a word';
+  const why = complaints.join('; ') || 'PgBouncer exited without an error message';
   return {
     mistake:
-      refusedLineIn(errors, lines) ?? `${file}: ${why}: correct the file that it names for that`,
+      refusedLineIn(errors, lines) ?? `${file}: ${why}: correct the file that this error refers to`,
   };
 }

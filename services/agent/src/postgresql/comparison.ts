@@ -50,7 +50,7 @@ const READ_MAX: Duration = 4_000;
 async function readProfile(session: Session): Promise<string> {
   const text = await within(READ_MAX, session.ask(PUBLISHED));
   if (text.length < 2 * PROFILE_BYTES_MAX) return text;
-  throw new Error('it is too long. Join lines of pg_hba.conf, or compare the hosts yourself');
+  throw new Error('it is too long. Combine lines in pg_hba.conf, or compare the hosts yourself');
 }
 
 /** Keeps this server's profile up to date, compares it with the primary's, and reports the differences as checks. */
@@ -131,7 +131,7 @@ export class PostgresComparison {
     const answer = await readProfile(session).then(
       (text) => ({ text }),
       (error: unknown) => ({
-        failure: `it cannot read the description of ${host}: ${messageOf(error)}`,
+        failure: `cannot read the configuration summary of ${host}: ${messageOf(error)}`,
       }),
     );
     if (host !== this.#present.primary) return;
@@ -155,12 +155,12 @@ export class PostgresComparison {
     const own = this.#update.result?.failure;
     const { value, result } = this.#search;
     const search = value ?? {
-      failure: result?.failure && `the search of the databases: ${result.failure.why}`,
+      failure: result?.failure && `scanning the databases failed: ${result.failure.why}`,
     };
     return {
       ...this.#present.result,
       failure:
-        (own && `it cannot describe this server: ${own.why}`) ??
+        (own && `cannot summarize this server's configuration: ${own.why}`) ??
         this.#fetched?.failure ??
         search.failure,
       excuse: this.#excuse,
@@ -174,7 +174,10 @@ export class PostgresComparison {
   get #excuse(): string | undefined {
     const [own, heard, host] = [this.#own.profile, this.#fetched, this.#present.primary];
     if (heard?.isMissing)
-      return `${host} does not describe its server. Upgrade koi there, or see the checks of that host`;
+      return (
+        `${host} does not publish a summary of its configuration. ` +
+        "Upgrade koi there, or look at that host's checks"
+      );
     const version = heard?.profile?.version;
     return own === undefined || version === undefined || version === own.version
       ? undefined

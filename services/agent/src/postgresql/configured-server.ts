@@ -60,7 +60,7 @@ async function reload({ data }: Places, address: LocalAddress): Promise<readonly
   if (status !== 'ready') {
     signalServer(data, 'SIGHUP');
     return [
-      'the server does not answer yet: `koi-admin get-cluster` will show what needs a restart',
+      'the server is not responding yet: `koi-admin get-cluster` will show what needs a restart',
     ];
   }
   // A new session has what the main process has loaded.
@@ -70,11 +70,11 @@ async function reload({ data }: Places, address: LocalAddress): Promise<readonly
   signalServer(data, 'SIGHUP');
   const waiting = { limit: RELOAD_MAX, signal: new AbortController().signal, every: 50 };
   if (!(await becomesTrue(async () => (await loadedAt()) !== before, waiting)))
-    throw new Error('the server has not reloaded its configuration: its log may say why');
+    throw new Error('the server did not reload its configuration: check its log');
   const pending = await withShortSession(address, (one) => one.ask(PENDING, [MIRRORED.join()]));
   return pending.map(({ name, running, filed, isRaised }) => {
     const note = restartNote(name, shownSetting(name, running), shownSetting(name, filed));
-    return isRaised ? `${note}, but a standby keeps as much as its primary has` : note;
+    return isRaised ? `${note}, but a standby's value cannot be lower than its primary's` : note;
   });
 }
 
@@ -84,7 +84,7 @@ function lockOutFaults({ rules }: Places, tree: Tree): readonly string[] {
   // The server rejects a client that no line admits.
   const line = ruleAgainstPostgres(`${text.trimEnd()}\nlocal all all reject`);
   if (line === undefined) return [];
-  return [`${rules}:${line} would keep koi out. Put this line first: local all postgres peer`];
+  return [`${rules}:${line} would lock koi out. Put this line first: local all postgres peer`];
 }
 
 /** Adds the path of pg_ident.conf to the server's paths. */
@@ -93,12 +93,14 @@ async function trialPlaces(places: Places): Promise<TrialPlaces> {
   const file = join(configuration, 'postgresql.conf');
   if (existsSync(file)) {
     const { succeeded, out, errors } = await askSetting(bin, 'ident_file', configuration, file);
-    if (!succeeded) throw new Error(`PostgreSQL refuses its configuration: ${errors}`);
+    if (!succeeded) throw new Error(`PostgreSQL rejects its configuration: ${errors}`);
     return { ...places, mappings: out };
   }
   // Then the files come with the copy of the data.
   if (configuration === data) return { ...places, mappings: join(data, 'pg_ident.conf') };
-  throw new Error(`${file} does not exist: create the server's files, as with pg_createcluster`);
+  throw new Error(
+    `${file} does not exist: create the server's files, for example with pg_createcluster`,
+  );
 }
 
 /**

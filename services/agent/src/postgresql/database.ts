@@ -143,7 +143,9 @@ export class Postgres implements Database<PostgresSnapshot, PostgresStep, Findin
       case 'set-confirmers':
         return await setSynchronousStandbys(instance, serverStatus, step, task);
       case 'begin-repair':
-        return instance.repair.begin('waits for the master', (job) => repairData(instance, job));
+        return instance.repair.begin('is waiting for the master', (job) =>
+          repairData(instance, job),
+        );
       case 'end-jobs':
         await Promise.all([instance.repair.end(), instance.archiving.end()]);
         return;

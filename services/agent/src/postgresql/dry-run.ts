@@ -74,9 +74,11 @@ async function askSource(instance: Instance, source: string, command: string): P
     );
     if (succeeded) return out;
     // libpq quotes the values that it does not understand.
-    why = harmlessPart(errors) || 'psql has failed';
+    why = harmlessPart(errors) || 'psql failed';
   }
-  throw new Error(`${source} does not answer this host, which cannot compare its data: ${why}`);
+  throw new Error(
+    `cannot compare this host's data with ${source}, because the query to ${source} failed: ${why}`,
+  );
 }
 
 /** The position after which the data here differ from the primary's; undefined if they do not. */
@@ -91,10 +93,10 @@ async function divergencePoint(
   ).split('|');
   const offset = offsetOf(end);
   if (!/^\d+$/.test(timeline) || offset === undefined)
-    throw new Error(`${source} sends text where koi expects its timeline`);
+    throw new Error(`${source} sent text where koi expects a timeline number`);
   if (identity !== control.identity) {
     throw new Error(
-      `${instance.data} belongs to another database than that of ${source}: move it away`,
+      `${instance.data} belongs to a different database than the one on ${source}: move it elsewhere`,
     );
   }
   const present = { history: Number(timeline), offset };
@@ -111,8 +113,8 @@ async function copyVerdict(instance: Instance, why: string): Promise<string> {
   await checkCopyTarget(instance);
   const spaces = linkedTablespacesOf(instance.data);
   if (spaces.length === 0) return `copied: ${why}`;
-  const remedy = `first move away the old data in ${instance.data} ${spaces.join(' ')}`;
-  throw new Error(`${why}. koi copies no tablespace over another one: ${remedy}`);
+  const remedy = `first move the old data out of ${instance.data} ${spaces.join(' ')}`;
+  throw new Error(`${why}. koi never overwrites an existing tablespace: ${remedy}`);
 }
 
 /**
@@ -124,31 +126,35 @@ async function verdictOf(instance: Instance): Promise<string> {
   const objection = state === 'none' ? await objectionToTakeover(instance) : undefined;
   if (getsFirstPrimary(instance) && state === 'none') {
     if (objection !== undefined) throw new Error(objection);
-    if (!hasData(data)) return `created: an empty database in ${data}, which the other hosts copy`;
-    return `kept: the data in ${data}. This host becomes the primary, and its server restarts once`;
+    if (!hasData(data))
+      return `created: an empty database in ${data}, which the other hosts will copy`;
+    return `kept: the data in ${data}. This host will become the primary, and its server will restart once`;
   }
   const master = invocation.isPromoted ? invocation.host : invocation.master?.name;
   const source = (invocation.value === '' ? undefined : master) ?? invocation.firstHost;
   const control = await readControl(instance.places);
-  if (!hasData(data)) return copyVerdict(instance, `there are no data in ${data}`);
+  if (!hasData(data)) return copyVerdict(instance, `there is no data in ${data}`);
   if (state !== 'none' && state !== 'broken' && source === invocation.host)
-    return `kept: the data in ${data} are the cluster's`;
+    return `kept: the data in ${data} already belongs to the cluster`;
   if (objection !== undefined) {
     const isOwn =
       control !== undefined &&
       identityOf(data, control.identity) === clusterIdentityIn(invocation.value)?.database;
     if (hasDatabases(data) || isOwn || (await formerSetting(instance, 'primary_conninfo')) !== '')
       throw new Error(objection);
-    return copyVerdict(instance, `${data} has no databases. It is kept in ${data}.before-koi.TIME`);
+    return copyVerdict(
+      instance,
+      `${data} has no databases. Its contents will be kept in ${data}.before-koi.TIME`,
+    );
   }
   if (state === 'broken' || control === undefined)
-    return copyVerdict(instance, `the data in ${data} are incomplete`);
+    return copyVerdict(instance, `the data in ${data} is incomplete`);
   if (state === 'outdated')
     return copyVerdict(instance, `${source} has removed WAL that ${data} needs`);
   const parted = await divergencePoint(instance, source, control);
   if (parted === undefined)
-    return `kept: the data in ${data}. This host follows ${source}, and its server restarts once`;
-  const changes = `${data} has changes since ${lsnOf(parted)} that ${source} does not have. They are lost`;
+    return `kept: the data in ${data}. This host will replicate from ${source}, and its server will restart once`;
+  const changes = `${data} has changes since ${lsnOf(parted)} that ${source} does not have. They will be lost`;
   if (!control.canBeRewound)
     return copyVerdict(
       instance,

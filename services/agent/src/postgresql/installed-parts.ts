@@ -92,13 +92,16 @@ export async function findNeeds(
 function localeFault(name: string, user: string, present: readonly string[]): string | undefined {
   const plain = (locale: string) => locale.toLowerCase().replaceAll('-', '');
   if (['', 'C', 'POSIX', ...present].map(plain).includes(plain(name))) return undefined;
-  return `this host lacks the locale ${name}, which ${user} uses: generate it, as with dpkg-reconfigure locales`;
+  return (
+    `the locale ${name}, which ${user} uses, is missing on this host: ` +
+    'generate it, for example with dpkg-reconfigure locales'
+  );
 }
 
 /** Returns a message if postgres cannot fill this directory. A copy puts each tablespace at the primary's path. */
 function tablespaceFault(place: string): string | undefined {
   if (mayCreateFilesIn(place)) return undefined;
-  return `the primary has a tablespace in ${place}: create that directory here, and give it to postgres`;
+  return `the primary has a tablespace in ${place}: create that directory on this host, and make postgres its owner`;
 }
 
 /**
@@ -118,7 +121,7 @@ export async function missingForStart(
       const need = needs.find((one) => one.kind === 'library' && one.name === name);
       return missingNeedFault(
         need,
-        `this host lacks the library ${name}, which the configuration preloads`,
+        `the library ${name}, which the configuration preloads, is missing on this host`,
       );
     });
   const names = ['messages', 'monetary', 'numeric', 'time'].map((kind) => `lc_${kind}`);
@@ -143,7 +146,9 @@ async function missingPrograms(
     if (
       !(await runProgram('/bin/sh', ['-c', 'command -v "$0"', program], { environment })).succeeded
     )
-      faults.push(`this host lacks the program ${program}, which ${name} runs: install it`);
+      faults.push(
+        `the program ${program}, which ${name} runs, is missing on this host: install it`,
+      );
   }
   return faults;
 }
@@ -167,7 +172,10 @@ export async function missingForClients(
     if (kind === 'tablespace') return tablespaceFault(name) ?? [];
     if (kind === 'locale') return localeFault(name, user, present) ?? [];
     if (hasOwnPath || existsSync(files.extension(name))) return [];
-    return missingNeedFault(need, `this host lacks the extension ${name}, which ${user} uses`);
+    return missingNeedFault(
+      need,
+      `the extension ${name}, which ${user} uses, is missing on this host`,
+    );
   });
   return [...faults, ...(await missingPrograms(places, tree, differs))];
 }

@@ -76,7 +76,9 @@ const LOGINS = {
 function debianClusters(settings: PostgresqlSettings): readonly PostgresqlSettings[] {
   const { cluster: named, data, configuration } = settings;
   if (named === '' && (data !== '' || configuration !== ''))
-    throw new Error('with data= or configuration=, also name the version, as in cluster=17/main');
+    throw new Error(
+      'with data= or configuration=, you must also specify the version, as in cluster=17/main',
+    );
   const clustersIn = (top: string, file: string) =>
     namesIn(top)
       .filter((version) => /^\d+$/.test(version))
@@ -114,7 +116,7 @@ export function contentsOfCluster(data: string): readonly string[] {
 
 async function ask<Answer>({ data, version }: Places, question: Question<Answer>): Promise<Answer> {
   const listener = listenerOf(data);
-  if (listener === undefined) throw new Error(`no server runs in ${data}`);
+  if (listener === undefined) throw new Error(`no server is running in ${data}`);
   const address = { ...listener, version, database: 'template1' };
   return await within(
     ANSWER_MAX,
@@ -167,7 +169,7 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
     if (!hasServerProgram(bin) || !existsSync(file)) return '';
     const end = await askSetting(bin, name, hasData(directory) ? directory : configuration, file);
     // With a broken configuration, the data may be anywhere.
-    if (!end.succeeded) throw new Error(`PostgreSQL refuses ${file}: ${end.errors}`);
+    if (!end.succeeded) throw new Error(`PostgreSQL rejects ${file}: ${end.errors}`);
     return end.out;
   };
   const filedPort = Number(await setting('port')) || USUAL_PORT;
@@ -203,7 +205,7 @@ async function findServer(settings: PostgresqlSettings): Promise<FoundServer> {
     // koi-setup installs missing programs.
     obstacle: hasServerProgram(bin) ? doubt : undefined,
     ...(lacksFile && {
-      obstacle: `${directory} has no ${file}: restore that file, or move the directory away`,
+      obstacle: `${file} is missing for the data in ${directory}: restore that file, or move the directory elsewhere`,
     }),
   };
 }
@@ -233,7 +235,7 @@ export async function answerInventory({
   if (step === 'find') return { found: await findServers(settings) };
   if (step === 'find-own') return { found: { servers: [await findServer(settings)] } };
   const logins = await ask(await findPlaces(settings), LOGINS).catch((error) => {
-    throw new Error(`PostgreSQL does not tell its users: ${messageOf(error)}`);
+    throw new Error(`cannot list the PostgreSQL users: ${messageOf(error)}`);
   });
   return { logins };
 }

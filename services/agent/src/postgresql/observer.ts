@@ -313,8 +313,11 @@ export class PostgresObserver {
     if (postmaster === undefined) return;
     const { agent, data } = this.#instance;
     const complain = (error: unknown) => {
-      const remedy = 'If the kernel has no watch left, raise fs.inotify.max_user_instances';
-      agent.log(`notices ALTER SYSTEM only within a second: ${messageOf(error)}. ${remedy}`);
+      const remedy =
+        'If the kernel has run out of inotify watches, raise fs.inotify.max_user_instances';
+      agent.log(
+        `koi may take up to a second to notice ALTER SYSTEM: ${messageOf(error)}. ${remedy}`,
+      );
     };
     try {
       const watcher = watch(data, (_, name) => {

@@ -76,7 +76,7 @@ function stampOf(file: string): string {
  */
 function asWithheld(error: unknown): never {
   if (codeOf(error) !== LACKS_RIGHT) throw error;
-  throw new Withheld(`${messageOf(error)}. If this lasts, grant that to the role koi`);
+  throw new Withheld(`${messageOf(error)}. If this persists, grant that privilege to the role koi`);
 }
 
 export class PostgresProbes {
@@ -221,9 +221,9 @@ export class PostgresProbes {
   async #logIn(host: string): Promise<Peer> {
     const { settings, run } = this.#instance;
     const remedies: Readonly<Record<string, string>> = {
-      [WRONG_PASSWORD]: `Put the same password into ${settings.passfile} on all hosts`,
+      [WRONG_PASSWORD]: `Put the same password in ${settings.passfile} on all hosts`,
       [NOT_ADMITTED]:
-        'If this host connects from another address than koi knows, add that to the setting peer-networks',
+        'If this host connects from an address that koi does not know, add that address to the "peer-networks" setting',
     };
     const peer = await this.#instance
       .withPeer(host, 5_000, async (session) => {
@@ -239,7 +239,9 @@ export class PostgresProbes {
         throw remedy === undefined ? error : new Refusal(`${error.message}. ${remedy}`);
       });
     if (!peer.hasRights)
-      throw new Refusal("the role koi lacks rights there. The master's agent grants them again");
+      throw new Refusal(
+        "the role koi is missing privileges on that host. The master's agent will grant them again",
+      );
     const told = { ...peer, host, isMaster: host === this.#instance.invocation.master?.name };
     run.setFlags(notesAfterLogin(run.flags, told, Date.now()));
     return peer;

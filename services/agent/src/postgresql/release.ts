@@ -79,14 +79,17 @@ async function requireOwnConfiguration(places: Places): Promise<void> {
   const { bin, data, configuration } = places;
   const file = join(configuration, 'postgresql.conf');
   const { succeeded, out, errors } = await askSetting(bin, 'data_directory', configuration, file);
-  if (!succeeded) throw refused(`PostgreSQL refuses ${file}: ${errors}`, 'correct it');
+  if (!succeeded) throw refused(`PostgreSQL rejects ${file}: ${errors}`, 'correct it');
   if (!isSameFile(out, data))
-    throw refused(`${file} does not name the data`, `write there: data_directory = '${data}'`);
+    throw refused(
+      `${file} does not point to the data directory`,
+      `add this line to it: data_directory = '${data}'`,
+    );
   for (const [name, value] of await valuesOf(places, TLS_FILES)) {
     if (!value.startsWith(KOI_DIRECTORY)) continue;
     throw refused(
-      `${name} is in ${KOI_DIRECTORY}, which goes with koi`,
-      `move that file, and correct ${file}`,
+      `${name} is in ${KOI_DIRECTORY}, which is removed when koi is uninstalled`,
+      `move that file elsewhere, and update ${file}`,
     );
   }
 }
@@ -119,7 +122,7 @@ async function dismissStandbys(session: Session, hosts: readonly string[]): Prom
     await session.run('drop role koi');
     return [];
   } catch (error) {
-    return [`the role koi stays, but cannot log in: ${messageOf(error)}`];
+    return [`the role koi could not be dropped, but can no longer log in: ${messageOf(error)}`];
   }
 }
 
@@ -153,7 +156,7 @@ export class PostgresRelease implements ReleasedServer {
     const units = [places.unit || this.#debianUnit(places)];
     await requireOwnConfiguration(places);
     const filed = await valuesOf(places, COMPARED, run.pathOf('postgresql.conf'));
-    if (filed.size === 0) throw refused('koi has not started the server since the boot');
+    if (filed.size === 0) throw refused('koi has not started the server since this host booted');
     const underKoi = new Map([...filed, ...run.commandLine]);
     const settings = keptSettings(this.#request, underKoi, await valuesOf(places, COMPARED));
     return { units, places: notedPlaces(places), settings };
@@ -186,7 +189,8 @@ export class PostgresRelease implements ReleasedServer {
       if (keepsStandbys) return undefined;
       const notes = await dismissStandbys(session, hosts);
       await this.#files.edit(this.#places.rules, withoutOwnRules);
-      if (this.#files.forRoot.length > 0) return { missing: "pg_hba.conf still has koi's lines" };
+      if (this.#files.forRoot.length > 0)
+        return { missing: "pg_hba.conf still contains koi's lines" };
       signalServer(this.#places.data, 'SIGHUP');
       return { notes };
     }).catch((error) => (isStarting(error) ? notYet(error) : Promise.reject(error)));
@@ -208,7 +212,7 @@ export class PostgresRelease implements ReleasedServer {
     if (!hasProgram || !isSameFile(configuration, debian.configuration))
       throw refused(
         `no systemd unit starts PostgreSQL with ${configuration} and ${bin}`,
-        'install the package of the distribution, which has one',
+        "install your distribution's package, which includes one",
       );
     this.#files.announce(this.#startFile);
     return `postgresql@${this.#settings.cluster.replace('/', '-')}.service`;

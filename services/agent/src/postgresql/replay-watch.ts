@@ -21,7 +21,7 @@ export class ReplayWatch {
     this.#busy = isReplaying ? { replayed, since } : undefined;
     const duration = at - since;
     if (!isReplaying || duration < LONG_RECORD_MIN) return [];
-    const fact = `its replay has worked on one record for ${Math.round(duration / 1_000)} s`;
+    const fact = `it has been replaying a single WAL record for ${Math.round(duration / 1_000)} s`;
     return [{ duration, text: `${fact}. Wait, or check this host's disk` }];
   }
 }

@@ -128,7 +128,7 @@ export function settingNeedingRestart(instance: Instance): string | undefined {
   const started = run.commandLine;
   // A promotion with lower settings was cut short.
   if (started.get('hot_standby') === 'off') return 'hot_standby = on';
-  if (wantedDelay(invocation) > 0 && hasFixedDelay(started)) return 'its delay';
+  if (wantedDelay(invocation) > 0 && hasFixedDelay(started)) return 'its replay delay';
   if (isReadReplica(invocation) && ownSlot(instance) !== undefined)
     return 'sync_replication_slots = off';
   const lacksSlot = !isNamedReplica(invocation) && started.get('sync_replication_slots') === 'off';

@@ -180,7 +180,7 @@ export class SessionlessView {
     const circumstances = `${seal} ${this.#lastWrite()}`;
     const before = this.#reading;
     if (before?.circumstances === circumstances) return before;
-    if (before?.isOver === false) throw new Error('an earlier reading has not ended yet');
+    if (before?.isOver === false) throw new Error('an earlier read is still in progress');
     const end = durableEndOf(instance, control);
     const reading: Reading = { circumstances, since: now(), end, isOver: false };
     this.#reading = reading;

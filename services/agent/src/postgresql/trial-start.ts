@@ -89,10 +89,10 @@ type Start = (first: readonly string[], more?: ServerSettings) => ReturnType<typ
 async function memoryFaults(start: Start, { tree }: Stage): Promise<readonly string[]> {
   const ask = async (name: string) => Number((await start(['-C', name])).out);
   const [needed, present] = [await ask('shared_memory_size'), Math.floor(totalmem() / MEGABYTE)];
-  const remedy = (name: string) => `set ${name} here, and add it to the setting differs`;
+  const remedy = (name: string) => `set ${name} on this host, and add it to the "differs" setting`;
   if (needed > present)
     return [
-      `the server needs ${needed} MB, and this host has ${present} MB: ${remedy('shared_buffers')}`,
+      `the server needs ${needed} MB of memory, but this host has only ${present} MB: ${remedy('shared_buffers')}`,
     ];
   if (!isOn(lastValue(tree, 'huge_pages'))) return [];
   const pages = await ask('shared_memory_size_in_huge_pages');
@@ -100,7 +100,7 @@ async function memoryFaults(start: Start, { tree }: Stage): Promise<readonly str
     /^HugePages_Total: *(\d+)/m.exec(textOf('/proc/meminfo') ?? '')?.[1] ?? 0,
   );
   if (pages <= reserved) return [];
-  const fault = `the server needs ${pages} huge pages, and this host has ${reserved}`;
+  const fault = `the server needs ${pages} huge pages, but this host has ${reserved}`;
   return [`${fault}: raise the sysctl vm.nr_hugepages, or ${remedy('huge_pages')}`];
 }
 
@@ -128,5 +128,5 @@ export async function tryConfiguration(
     const line = stage.tree.lines.findLast(({ name }) => text.includes(`parameter "${name}"`));
     return line === undefined || /\bline \d/.test(text) ? text : `${line.place}: ${text}`;
   });
-  return [`PostgreSQL refuses the configuration: ${placed.join('; ')}`];
+  return [`PostgreSQL rejects the configuration: ${placed.join('; ')}`];
 }

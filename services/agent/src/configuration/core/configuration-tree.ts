@@ -170,9 +170,9 @@ export function readTree(roots: readonly Root[], disk: Disk): Tree {
 /** Returns why koi does not follow an include with this path, or undefined if it does. */
 function whyNotFollowed({ path }: Include, { needsAbsolutePaths }: Syntax): string | undefined {
   if (!PLAIN_PATH.test(path))
-    return 'koi follows only paths of letters, digits, spaces and /._+=~-: rename the file';
+    return 'koi can only follow paths that consist of letters, digits, spaces and /._+=~-: rename the file';
   return needsAbsolutePaths && !path.startsWith('/')
-    ? 'koi follows no relative path here: write an absolute one'
+    ? 'koi cannot follow a relative path here: use an absolute path'
     : undefined;
 }
 

@@ -123,8 +123,11 @@ for (const [kind, primary, own, expected] of FILES) {
 test('copy-config: a host that keeps its addresses is told which ones it lacks', (t) => {
   const notes = (primary: string, more: Partial<CopyFacts> = {}) =>
     planOf('redis', main(primary), main('bind 192.0.2.2'), more).notes.join('\n');
-  t.regex(notes('bind 192.0.2.1 192.0.2.10'), /not get 192.0.2.10 in bind.* edit \/etc\/main:1 /);
-  t.regex(notes('bind *', { isNew: true }), /not get \* in bind/);
+  t.regex(
+    notes('bind 192.0.2.1 192.0.2.10'),
+    /not have 192.0.2.10 added to bind.* edit \/etc\/main:1 /,
+  );
+  t.regex(notes('bind *', { isNew: true }), /not have \* added to bind/);
   t.is(notes('bind *', { differs: ['bind'] }), 'keeps its own bind');
   t.is(notes('bind 127.0.0.1 192.0.2.1'), 'keeps its own bind');
 });
@@ -264,12 +267,12 @@ for (const [text, message] of [
 }
 
 const OBSTACLES: readonly (readonly [Kind, string, string, RegExp])[] = [
-  ['postgresql', '', "include 'own'", /^\/etc\/own:1: data_directory belongs to this host/],
+  ['postgresql', '', "include 'own'", /^\/etc\/own:1: data_directory is specific to this host/],
   ['postgresql', "include 'main'", '', /includes itself/],
   ['postgresql', "include 'absent'", '', /^\/etc\/main:1: \/etc\/absent does not exist/],
   ['postgresql', "include_dir 'absent'", '', /\/etc\/absent does not exist/],
-  ['postgresql', "include 'a$b'", '', /only paths of letters/],
-  ['redis', 'include more.conf', '', /write an absolute one/],
+  ['postgresql', "include 'a$b'", '', /paths that consist of letters/],
+  ['redis', 'include more.conf', '', /use an absolute path/],
 ];
 
 for (const [kind, primary, own, reason] of OBSTACLES) {

@@ -178,12 +178,12 @@ export function planCopy(facts: CopyFacts): CopyPlan {
     obstacles: [
       ...unplaced.map(
         ([, path]) =>
-          `the primary reads ${path}, and this server does not: install the same package`,
+          `the primary reads ${path}, but this server does not: install the same package as on the primary`,
       ),
       ...next.faults,
       ...lost.map((name) => {
         const { place } = [...own.lines, ...next.lines].find((one) => one.name === name) ?? {};
-        const fault = `${name} belongs to this host, but the primary's includes would change it`;
+        const fault = `${name} is specific to this host, but the primary's included files would change it`;
         return `${place}: ${fault}. Set it only once, in a file that the primary reads too`;
       }),
     ],

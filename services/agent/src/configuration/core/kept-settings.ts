@@ -97,9 +97,10 @@ function addressNote(name: string, { own, primary, addresses }: Hosts): string |
     .filter((address) => countNetworkAddresses([address]) > 0 && !present.includes(address));
   if (lacking.length === 0 || countNetworkAddresses(present) === Number.POSITIVE_INFINITY)
     return undefined;
-  const place = own.lines.findLast((line) => line.name === name)?.place ?? 'the files';
-  const remedy = `edit ${place} on this host, or use * on the primary and type \`koi-setup copy-config\``;
-  return `does not get ${lacking.join(', ')} in ${name}. If clients need that, ${remedy}`;
+  const place =
+    own.lines.findLast((line) => line.name === name)?.place ?? 'the configuration files';
+  const remedy = `edit ${place} on this host, or use * on the primary and run \`koi-setup copy-config\``;
+  return `will not have ${lacking.join(', ')} added to ${name}. If clients need that, ${remedy}`;
 }
 
 /**

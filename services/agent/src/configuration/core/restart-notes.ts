@@ -8,7 +8,7 @@ import { shownValue } from './line-difference.ts';
  */
 export function restartNote(name: string, running: string, filed: string): string {
   const [now, next] = [running, filed].map((value) => shownValue(name, value) || 'empty');
-  return `${name} is ${now}, and becomes ${next} with \`koi-admin restart\``;
+  return `${name} is ${now}, and will become ${next} after \`koi-admin restart\``;
 }
 
 export interface RunningServer {
@@ -36,6 +36,6 @@ export function restartNotes({ changed, lines, running, plain }: RunningServer):
   const files = changed.join(', ');
   return [
     ...values,
-    `the server has not read ${files} since the last change: type \`koi-admin restart\``,
+    `the server has not read ${files} since the last change: run \`koi-admin restart\``,
   ];
 }

@@ -32,8 +32,8 @@ export function withoutSetSince(
 export function earlierLeaderText({ memory, now }: SetWait): string | undefined {
   if (now - (memory.withoutSetSince ?? now) < SET_WAIT_MAX) return undefined;
   return (
-    'the leading koi-elector or the master has koi ef68232 or older, and keeps no in-sync set. ' +
-    'Type koi-admin maintenance on, upgrade all hosts, and type koi-admin maintenance off'
+    'the leading koi-elector or the master runs koi ef68232 or older, which does not track the hosts in sync. ' +
+    'Run koi-admin maintenance on, upgrade all hosts, and then run koi-admin maintenance off'
   );
 }
 

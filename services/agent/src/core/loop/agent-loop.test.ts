@@ -185,7 +185,7 @@ test('A11: a promotion whose server may take writes fails instead of declining',
     mayTakeWrites: true,
   } as const;
   t.deepEqual(new LoopTrial().decide('promote', snapshot), [
-    'say the promotion fails, and the server may take writes already: why',
+    'say the promotion failed, but the server may already be accepting writes: why',
     'answer failed',
   ]);
   t.deepEqual(new LoopTrial().decide('before-demote', snapshot), ['answer declined']);

@@ -297,7 +297,7 @@ export class AgentLoop<
     const declines =
       invocation.action === 'promote' && move.kind === 'end' && move.ending === 'declined';
     if (!declines || !this.#decisions.mayTakeWrites(snapshot, invocation)) return move;
-    const say = `the promotion fails, and the server may take writes already: ${move.say}`;
+    const say = `the promotion failed, but the server may already be accepting writes: ${move.say}`;
     return { ...move, ending: 'failed', say };
   }
 

@@ -92,7 +92,7 @@ export function probeResultOf(
 
 /** Returns the result of the check that this host's server accepts a new connection. */
 export function clientResult({ client }: Pick<Probes, 'client'>, now: Instant): Result {
-  return probeResultOf(client, now, (why) => `a new connection fails: ${why}`);
+  return probeResultOf(client, now, (why) => `a new connection failed: ${why}`);
 }
 
 /** Whether clients use all connections of this host's server. */

@@ -30,8 +30,10 @@ const PASSED = ['serves-same-clients passed', 'same-settings passed'];
 test('T5: only a difference that turns clients away fails a check', (t) => {
   t.deepEqual(shown([]), PASSED);
   t.deepEqual(shown(BOTH), [
-    'serves-same-clients failed Port is empty here, and 2 on a. Set it, or add Port to the setting differs',
-    'same-settings warning cache is empty here, and 2 on a. Set it, or add cache to the setting differs',
+    'serves-same-clients failed Port is empty here, and 2 on a. Set it. ' +
+      'If the difference is intended, add Port to the "differs" setting',
+    'same-settings warning cache is empty here, and 2 on a. Set it. ' +
+      'If the difference is intended, add cache to the "differs" setting',
   ]);
 });
 
@@ -41,16 +43,16 @@ test('T5: the setting differs declares a difference as intended', (t) => {
 
 test('T5: a read replica gets one warning, which starts with the worst difference', (t) => {
   const [warning = '', ...others] = shown(BOTH, { isReadReplica: true });
-  t.regex(warning, /^same-settings warning Port is .* Further differences: cache$/);
+  t.regex(warning, /^same-settings warning Port is .* Other differences: cache$/);
   t.deepEqual(others, []);
 });
 
 test('T5: many differences fit into one check', (t) => {
   const many = [...'abcdefg'].map((name) => difference(name, false));
-  t.regex(shown(many)[1] ?? '', /Further differences: b, c, d, e and 2 more$/);
+  t.regex(shown(many)[1] ?? '', /Other differences: b, c, d, e and 2 more$/);
 });
 
-const CANNOT = 'koi cannot compare standby and primary';
+const CANNOT = 'koi cannot compare the standby with the primary';
 const OVERDUE = { madeAt: undefined, uncomparedFor: 60_000 };
 const WARNS = `same-settings warning ${CANNOT}: why`;
 
@@ -72,7 +74,7 @@ for (const [title, comparison, expected] of GAPS) {
 }
 
 test('T5: a comparison that never ends warns', (t) => {
-  t.regex(shown([], {}, OVERDUE).join(), /^same-settings warning .*: no attempt has had/);
+  t.regex(shown([], {}, OVERDUE).join(), /^same-settings warning .*: no attempt has finished/);
 });
 
 test('T5: a known difference stays known without a new comparison', (t) => {

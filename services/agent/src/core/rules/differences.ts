@@ -37,13 +37,14 @@ export const SERVES_CLIENTS = 'serves-same-clients';
 export const SAME_SETTINGS = 'same-settings';
 
 /** The remedy for a difference in the configuration files. */
-export const COPY_CONFIG = 'Type koi-setup copy-config';
+export const COPY_CONFIG = 'Run koi-setup copy-config';
 
 /** The same for a server that cannot reload. A value that was only set at run time is in no file. */
 export const COPY_AND_RESTART =
-  "Once the primary's files have it, type koi-setup copy-config and koi-admin restart";
+  "Make sure that the value is in the primary's configuration files, " +
+  'then run koi-setup copy-config and koi-admin restart';
 
-const NO_RESULT = 'no attempt has had a result for a minute, as the other checks may explain';
+const NO_RESULT = 'no attempt has finished in the last minute. The other checks may show why';
 
 /** The age up to which a comparison counts as current. Comparisons are at most 20 s apart. */
 const CURRENT_MAX: Duration = 30_000;
@@ -98,8 +99,10 @@ export function unboundAddress(name: string, address: string, primary: string): 
   return {
     name,
     turnsAway: true,
-    text: `${name} has ${address} here and on ${primary}, but this server could not bind it at its start`,
-    remedy: `Listen on *, or set the sysctl ${sysctl} to 1 here, and restart the server`,
+    text:
+      `${name} includes ${address} both here and on ${primary}, ` +
+      'but this server could not bind to that address when it started',
+    remedy: `Listen on *, or set the sysctl ${sysctl} to 1 on this host. Then restart the server`,
   };
 }
 
@@ -117,9 +120,11 @@ export function isOverdue({ uncomparedFor }: Pick<Comparison, 'uncomparedFor'>):
 /** Describes the first difference in full, and names the others. Undefined if there are none. */
 function describe([first, ...others]: readonly Difference[]): string | undefined {
   if (first === undefined) return undefined;
-  const text = `${first.text}. ${first.remedy}, or add ${first.name} to the setting differs`;
+  const text =
+    `${first.text}. ${first.remedy}. If the difference is intended, ` +
+    `add ${first.name} to the "differs" setting`;
   const names = [...new Set(others.map(({ name }) => name))].filter((name) => name !== first.name);
-  return names.length === 0 ? text : `${text}. Further differences: ${listed(names, NAMES_MAX)}`;
+  return names.length === 0 ? text : `${text}. Other differences: ${listed(names, NAMES_MAX)}`;
 }
 
 /**
@@ -140,7 +145,7 @@ export function differenceChecks(
   const isCurrent =
     (failure ?? excuse) === undefined && madeAt !== undefined && now - madeAt <= CURRENT_MAX;
   const isMissing = !isCurrent && isOverdue(comparison);
-  const gap = `koi cannot compare standby and primary: ${failure ?? excuse ?? NO_RESULT}`;
+  const gap = `koi cannot compare the standby with the primary: ${failure ?? excuse ?? NO_RESULT}`;
   const warnings = [
     (failure !== undefined || isMissing) && gap,
     describe(isReadReplica ? [...grave, ...slight] : slight),

@@ -11,7 +11,7 @@ function faultOfFirstHost({ value, firstHost, host, members }: Invocation): stri
   const names = [...new Set([host, ...members.map(({ name }) => name)])].sort();
   if (names.includes(firstHost)) return undefined;
   const cause = `first-host is ${firstHost}, but the hosts are ${names.join(', ')}`;
-  return `${cause}: correct the name in the service's file, or start koi-runner on that host`;
+  return `${cause}: correct the name in the service file, or start koi-runner on that host`;
 }
 
 /**
@@ -30,7 +30,10 @@ export function firstHostChecks(invocation: Invocation, triedAt: number): readon
 export function whyNotFirst(invocation: Invocation): string | undefined {
   const { value, firstHost, host } = invocation;
   if (value !== '' || host === firstHost) return undefined;
-  return faultOfFirstHost(invocation) ?? `first-host is ${firstHost}, which has to be master first`;
+  return (
+    faultOfFirstHost(invocation) ??
+    `first-host is ${firstHost}, so that host must become master first`
+  );
 }
 
 /**
@@ -39,5 +42,5 @@ export function whyNotFirst(invocation: Invocation): string | undefined {
  */
 export function adviceForOwnData({ value, firstHost, host }: Invocation): string | undefined {
   if (value !== '' || host === firstHost) return undefined;
-  return `first-host is ${firstHost}. If these are the data to keep, write first-host: ${host}`;
+  return `first-host is ${firstHost}. To keep this host's data instead, set first-host: ${host}`;
 }

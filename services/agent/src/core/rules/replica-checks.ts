@@ -8,22 +8,28 @@ import { isNamedReplica, isReadReplica } from './read-replica.ts';
 function faultOfSettings(invocation: Invocation): string | undefined {
   const { readReplicas, members, host, isPromoted } = invocation;
   if (isNamedReplica(invocation) && !isReadReplica(invocation))
-    return `${isPromoted ? 'the primary ' : ''}${host} is named as a read replica, ${interimRoleText(invocation)}`;
+    return `${isPromoted ? 'the primary ' : ''}${host} is listed as a read replica, ${interimRoleText(invocation)}`;
   const unknown = readReplicas.filter((named) => !members.some(({ name }) => name === named));
   if (!isPromoted || unknown.length === 0) return undefined;
   const known = members.map(({ name }) => name).join(', ');
-  const cause = `the service's file names ${unknown.join(' and ')} as a read replica, but the hosts are ${known}`;
+  const cause = `the service file lists ${unknown.join(' and ')} as a read replica, but the hosts are ${known}`;
   return `${cause}: correct the name, or add the host`;
 }
 
 /** Returns the end of the warning: what a host that is named as a read replica does while the cluster depends on it. */
 function interimRoleText({ host, isPromoted, inSync, commits }: Invocation): string {
   if (isPromoted)
-    return "and will be one when another host is master. If that is not meant, remove it from the service's file";
+    return (
+      'and will become one when another host is master. ' +
+      'If that is not intended, remove it from the list in the service file'
+    );
   if (inSync?.members.join() === host)
-    return 'but is the only host in sync: it replays without a delay, and takes over';
-  const until = commits === 'strict' ? 'two other hosts are in sync' : 'the leader has removed it';
-  return `but is still in sync: it works as a standby, without a delay, until ${until}`;
+    return 'but is the only host in sync, so it replays without a delay and can take over';
+  const until =
+    commits === 'strict'
+      ? 'two other hosts are in sync'
+      : 'the leader has removed it from the hosts in sync';
+  return `but is still in sync. It acts as a normal standby, without a delay, until ${until}`;
 }
 
 /**

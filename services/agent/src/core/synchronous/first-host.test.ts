@@ -14,6 +14,9 @@ test('a first-host that names no host is a failed check, until there has been a 
 });
 
 test('before the first primary, another host declines with the name of the first one', (t) => {
-  t.is(whyNotFirst({ ...WRONG, firstHost: 'a' }), 'first-host is a, which has to be master first');
+  t.is(
+    whyNotFirst({ ...WRONG, firstHost: 'a' }),
+    'first-host is a, so that host must become master first',
+  );
   t.is(whyNotFirst(ON_B), undefined);
 });

@@ -5,7 +5,7 @@ import { AT, ends, moveAfter, ON_A, primary, sealed } from './snapshots.fixture.
 test('a host whose repair has just begun declines its promotion', (t) => {
   const repair = { activity: 'copies the data of a', trouble: undefined };
   const move = moveAfter({ ...sealed(), repair }, { ...ON_A, host: 'b', action: 'promote' });
-  t.like(move, { ...ends('declined'), say: 'its data are being repaired' });
+  t.like(move, { ...ends('declined'), say: 'its data is being repaired' });
 });
 
 test('D5: a demotion reports the last record only of data that koi has made writable', (t) => {

@@ -126,8 +126,8 @@ test('the primary warns of an unknown name, and if it is named itself', (t) => {
       ''
     );
   };
-  t.regex(warningWith(['bb']), /names bb as a read replica, but the hosts are a, b, c: correct/);
-  t.regex(warningWith(['a']), /the primary a is named/);
+  t.regex(warningWith(['bb']), /lists bb as a read replica, but the hosts are a, b, c: correct/);
+  t.regex(warningWith(['a']), /the primary a is listed/);
   t.is(warningWith(['b']), '');
 });
 

@@ -32,13 +32,13 @@ const CHECKS: readonly CheckRule<Facts>[] = [
     name: 'configuration-starts',
     isWarning: true,
     prevents: 'restart',
-    failure: ({ refusal }) => refusal && `${refusal}; the previous configuration stays in force`,
+    failure: ({ refusal }) => refusal && `${refusal}; the previous configuration remains in effect`,
   },
   {
     name: 'configuration-applies',
     isWarning: true,
     failure: ({ skipped }) =>
-      skipped === '' ? undefined : `PgBouncer skips a part of its files: ${skipped}`,
+      skipped === '' ? undefined : `PgBouncer is ignoring part of its configuration: ${skipped}`,
   },
   {
     name: 'serves-clients',
@@ -49,8 +49,9 @@ const CHECKS: readonly CheckRule<Facts>[] = [
     name: 'holds-clients',
     isWarning: true,
     failure: ({ sessionPools }) => {
-      const unheld = `a switchover disconnects the clients of ${listed(sessionPools, 3)}`;
-      const remedy = 'pool_mode is session, and only transaction or statement can be held';
+      const unheld = `a switchover will disconnect the clients of ${listed(sessionPools, 3)}`;
+      const remedy =
+        'pool_mode is session, but koi can only pause clients in transaction or statement mode';
       return sessionPools.length > 0 ? `${unheld}: ${remedy}` : undefined;
     },
   },
@@ -70,8 +71,8 @@ export function poolerChecksOf(
     return evaluateChecks(CHECKS, { ...seen, unservedFor, now }, now);
   const failure =
     pooler.kind === 'silent'
-      ? `PgBouncer does not answer: ${pooler.why}`
-      : `PgBouncer does not run: ${refusal ?? pooler.failedStart?.why ?? 'it has ended'}`;
+      ? `PgBouncer is not responding: ${pooler.why}`
+      : `PgBouncer is not running: ${refusal ?? pooler.failedStart?.why ?? 'it has exited'}`;
   return [checkOf('answers', 'failed', failure, now, 'serving')];
 }
 
@@ -82,8 +83,12 @@ export function poolerChecksOf(
 export function whyUnserved({ pooler, isPaused }: PoolerSnapshot): string | undefined {
   if (pooler.kind !== 'answering' || isPaused) return undefined;
   const pool = pooler.pools.find(({ busy, waiting }) => busy === 0 && waiting > 0);
-  const cause = "somebody has paused PgBouncer, or it cannot log in: see PgBouncer's log";
-  return pool && `clients of ${pool.user} in ${pool.database} get no server: ${cause}`;
+  const cause =
+    "PgBouncer has been paused manually, or cannot log in to the server. See PgBouncer's log";
+  return (
+    pool &&
+    `clients of user ${pool.user} in database ${pool.database} are waiting for a server connection: ${cause}`
+  );
 }
 
 /** Returns why clients cannot reach the primary through this pooler, or undefined if no lasting fault is known. */
@@ -92,12 +97,13 @@ function whyUnreached(
   now: Instant,
 ): string | undefined {
   if (primary !== undefined && primary !== target)
-    return `koi cannot point PgBouncer at ${primary}: the log of koi-runner says why`;
+    return `koi cannot point PgBouncer at ${primary}: see koi-runner's log for the reason`;
   if (target === '') {
-    const remedy = 'it must be in the same group, and the setting "service" must have its name';
+    const remedy =
+      'that service must be in the same group, and the "service" setting must match its name';
     return `no master has promoted a service named ${service} yet: ${remedy}`;
   }
   const { why, since = now } = reach?.failure ?? {};
   if (now - since < UNREACHABLE_MAX) return undefined;
-  return `the primary ${target} cannot be reached: ${why}: check the firewall, and "port=" in [databases]`;
+  return `cannot reach the primary at ${target}: ${why}. Check the firewall, and "port=" in [databases]`;
 }

@@ -17,7 +17,7 @@ for (const [line, told] of [
   ['ERROR load_init_file: value without section: hunter', /without section$/],
   ['WARNING hba line 3: unsupported method: buf=ldapbindpasswd=hunter', /^hba line 3: \w+ method$/],
   ['WARNING hba line 3: failed to parse address - hunter', /parse address$/],
-  ['ERROR words of a later release about hunter', /^a complaint that may quote/],
+  ['ERROR words of a later release about hunter', /^an error that koi hides/],
   ["DEBUG parse_ini_file: 'shop' = 'password= ERROR invalid client_tls_hunter'", /^$/],
   ['FATAL unix socket is in use, cannot continue', /^unix socket is in use/],
 ] as const) {

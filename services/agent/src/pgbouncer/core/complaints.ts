@@ -19,7 +19,7 @@ const HARMLESS = [
 ];
 
 const LEFT_OUT =
-  'a complaint that may quote a password, which PgBouncer prints if you start it by hand';
+  'an error that koi hides because it may contain a password (start PgBouncer manually to see it)';
 
 /** A line of PgBouncer's log: time, process ID, level and text. The last two are captured. */
 const LOG_LINE = /^\d\S+ \S+ \S+ \[\d+\] ([A-Z]+) (.*)$/s;

@@ -53,7 +53,7 @@ const UPKEEP: readonly PoolerRule[] = [
     move: (situation) => {
       const { pooler, now } = situation;
       if (pooler.kind !== 'silent' || now - pooler.since < SILENCE_MAX) return undefined;
-      const why = `PgBouncer does not answer, so koi restarts it: ${pooler.why}`;
+      const why = `PgBouncer is not responding, so koi is restarting it: ${pooler.why}`;
       return once(situation, { kind: 'kill-pooler' }, why);
     },
   },
@@ -184,11 +184,13 @@ function follow(situation: PoolerSituation): PoolerMove | undefined {
   const left = primary === target || !isNewEpoch ? [] : pooler.pools.filter(({ busy }) => busy > 0);
   const stuck = [...new Set(left.map(({ database }) => database))];
   const dropped =
-    stuck.length === 0 ? '' : `, and disconnects those of ${stuck.join(', ')} from ${target}`;
+    stuck.length === 0
+      ? ''
+      : `, and disconnecting the clients of ${stuck.join(', ')} from ${target}`;
   return {
     kind: 'step',
     step: { kind: 'point', address: primary, stuck },
-    say: `koi sends clients to ${primary}${dropped}`,
+    say: `koi is sending clients to ${primary}${dropped}`,
   };
 }
 
@@ -196,7 +198,7 @@ function follow(situation: PoolerSituation): PoolerMove | undefined {
 function drain(situation: PoolerSituation): PoolerMove {
   const { pooler, invocation, isPaused } = situation;
   if (pooler.kind === 'stopped') return end('ok');
-  if (pooler.kind === 'silent') return end('failed', `PgBouncer does not answer: ${pooler.why}`);
+  if (pooler.kind === 'silent') return end('failed', `PgBouncer is not responding: ${pooler.why}`);
   const pause = once(situation, { kind: 'pause' });
   if (pause !== undefined) return pause;
   // A client in session mode keeps its server even while it is idle, so waiting would only hold the others longer.
@@ -209,10 +211,10 @@ function drain(situation: PoolerSituation): PoolerMove {
 
 function describeOpen(pools: readonly Pool[]): string {
   const list = pools
-    .map(({ busy, user, database }) => `${busy} of ${user} in ${database}`)
+    .map(({ busy, user, database }) => `${busy} of user ${user} in database ${database}`)
     .join(', ');
-  const remedy = 'A longer timeout of before-switchover gives them more time';
-  return `the switchover ends the transactions that are still open: ${list}. ${remedy}`;
+  const remedy = 'To give them more time, raise the timeout of before-switchover';
+  return `the switchover will abort the transactions that are still open: ${list}. ${remedy}`;
 }
 
 export const POOLER_DECISIONS: Decisions<PoolerSnapshot, PoolerStep, object, PoolerMemory> = {

@@ -18,7 +18,7 @@ const VALUE_MAX = 1_000;
 
 const DEFAULTS = { client_tls_sslmode: 'disable', auth_type: 'md5', max_client_conn: '100' };
 
-const MASTER = "the master's pooler";
+const MASTER = "the master's PgBouncer";
 
 /** Returns the user names in the text of an auth_file. */
 export function usersIn(text: string): readonly string[] {
@@ -91,7 +91,7 @@ export function poolerDifferences(
   const lacking = (kind: string, name: string): Difference => ({
     name: `${kind}:${name}`,
     turnsAway: true,
-    text: `${MASTER} has the ${kind} ${shortened(name)}, and this one does not`,
+    text: `${MASTER} has the ${kind} ${shortened(name)}, but this one does not`,
     remedy: COPY_CONFIG,
   });
   return [...value.matchAll(/(\w+) ([^;]+)/g)].flatMap(([, name = '', wanted = '']) => {
@@ -108,7 +108,7 @@ export function poolerDifferences(
       text: bothValues(name, own, wanted, MASTER),
       remedy:
         name === 'listen_addr'
-          ? "Add this host's addresses to it, and type koi-admin restart"
+          ? "Add this host's addresses to it, and run koi-admin restart"
           : COPY_CONFIG,
     };
   });

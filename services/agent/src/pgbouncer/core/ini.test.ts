@@ -57,7 +57,7 @@ test('session mode is found as the default, for a database and for a user', (t) 
 });
 
 test('a pooler without a following database or a socket is refused', (t) => {
-  t.regex(ini('[databases]', 'a = host=127.0.0.1').objection ?? '', /no database follows/);
+  t.regex(ini('[databases]', 'a = host=127.0.0.1').objection ?? '', /no database entry points/);
   t.regex(
     ini('[databases]', 'a =', '[pgbouncer]', 'unix_socket_dir =').objection ?? '',
     /set unix_socket_dir/,

@@ -180,10 +180,13 @@ export class PoolerIni {
   /** Why koi cannot use this configuration although PgBouncer could, or undefined if it can. */
   get objection(): string | undefined {
     if (!this.#entries.some(followsPrimary))
-      return 'no database follows the primary: write one without "host=" below [databases], or "* =" for all';
-    if (this.settings.size === 0) return 'it has no settings: write them below [pgbouncer]';
+      return (
+        'no database entry points to the primary: ' +
+        'under [databases], add one without "host=", or "* =" for all databases'
+      );
+    if (this.settings.size === 0) return 'it has no settings: add them under [pgbouncer]';
     if (this.socketDirectory.startsWith('/')) return undefined;
-    return 'koi gives its commands through the socket: set unix_socket_dir to a directory';
+    return 'koi controls PgBouncer through its Unix socket: set unix_socket_dir to a directory';
   }
 
   /** The databases and users whose clients keep a server for their whole session, each with its place. */

@@ -85,7 +85,7 @@ function otherLines(
     rules.filter(isShared).map((rule) => (rule.method === 'reject' ? keyOf(rule) : ''));
   return rejections(wanted).join() === rejections(own).join()
     ? undefined
-    : `the lines with reject have other places than on ${primary.host.name}`;
+    : `the reject lines are in different positions than on ${primary.host.name}`;
 }
 
 function ruleDifference(pair: ProfilePair): Difference | undefined {
@@ -96,28 +96,29 @@ function ruleDifference(pair: ProfilePair): Difference | undefined {
   const refusal = firstRefusal(pair, wanted, own);
   if (refusal === 'unknown') {
     const fact =
-      otherLines(pair, wanted, own) ?? `${name} has another order than on ${primary.host.name}`;
-    const text = `${fact}, and the file is too long to tell whether that turns clients away`;
+      otherLines(pair, wanted, own) ??
+      `the lines of ${name} are in a different order than on ${primary.host.name}`;
+    const text = `${fact}, and the file is too long to tell whether any clients would be rejected`;
     return { name, turnsAway: false, text, remedy: COPY_CONFIG };
   }
   const rule = wanted[refusal?.index ?? -1];
   if (rule !== undefined) {
-    const admits = `${primary.host.name} admits clients by ${shown(rule)}`;
+    const admits = `${primary.host.name} admits clients through ${shown(rule)}`;
     const isEdited = !primary.access.next.map(keyOf).includes(keyOf(rule));
 
     const fault =
       refusal?.by === undefined
-        ? 'no line here admits them'
-        : `here ${shown(refusal.by)} treats them in another way`;
+        ? 'no line on this host admits them'
+        : `on this host, ${shown(refusal.by)} treats them differently`;
     const remedy = isEdited
-      ? `The file on ${primary.host.name} no longer has that line: type ${RELOAD} there`
+      ? `The file on ${primary.host.name} no longer has that line: run ${RELOAD} there`
       : COPY_CONFIG;
     return { name, turnsAway: true, text: `${admits}, but ${fault}`, remedy };
   }
   const loaded = withoutKoi(here.access.loaded);
   if (!areSame(loaded, own) && firstRefusal(pair, wanted, loaded) !== undefined) {
     const text = `this server has not loaded the changes in ${here.access.file}`;
-    return { name, turnsAway: false, text, remedy: `Type ${RELOAD}` };
+    return { name, turnsAway: false, text, remedy: `Run ${RELOAD}` };
   }
   const text = otherLines(pair, wanted, own);
 

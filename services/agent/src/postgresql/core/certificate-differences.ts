@@ -12,7 +12,7 @@ function certificateDifference({ here, primary }: ProfilePair): Difference | und
     name: 'ssl_cert_file',
     turnsAway,
     text: `the certificate ${own.file} ${fault}`,
-    remedy: 'Replace it and reload',
+    remedy: 'Replace it, and reload the server',
   });
   // If the primary's has expired or has signed itself, its clients hardly verify it.
   const isVerified = wanted.authority !== null && !wanted.isExpired;
@@ -22,7 +22,7 @@ function certificateDifference({ here, primary }: ProfilePair): Difference | und
     const from = (authority: string | null) => shortened(authority ?? 'no CA', NAME_MAX);
     return difference(
       true,
-      `is from ${from(own.authority)}, and that of ${host} from ${from(wanted.authority)}`,
+      `was issued by ${from(own.authority)}, but the one on ${host} by ${from(wanted.authority)}`,
     );
   }
   const firstLabel = (name: string) => name.toLowerCase().split('.')[0];
@@ -35,7 +35,10 @@ function certificateDifference({ here, primary }: ProfilePair): Difference | und
   if (lacking === undefined) return undefined;
   // With as many names here, it may be a name of that host alone. Otherwise it is that of the service.
   const isShared = own.names.length < wanted.names.length;
-  return difference(isShared, `lacks the name ${shortened(lacking)}, which that of ${host} has`);
+  return difference(
+    isShared,
+    `does not include the name ${shortened(lacking)}, unlike the one on ${host}`,
+  );
 }
 
 function authorityDifference({ here, primary }: ProfilePair): Difference | undefined {
@@ -50,8 +53,8 @@ function authorityDifference({ here, primary }: ProfilePair): Difference | undef
   return {
     name: 'ssl_ca_file',
     turnsAway: checksClients,
-    text: `only ${primary.host.name} trusts clients' certificates from ${shortened(lacking.name, NAME_MAX)}`,
-    remedy: "Add that CA to this host's ssl_ca_file and reload",
+    text: `only ${primary.host.name} trusts client certificates from ${shortened(lacking.name, NAME_MAX)}`,
+    remedy: "Add that CA to this host's ssl_ca_file, and reload the server",
   };
 }
 

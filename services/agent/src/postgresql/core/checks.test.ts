@@ -101,10 +101,13 @@ for (const [title, wanted, lacks] of [
 }
 
 test('the advice for a file that the archive refuses depends on its kind', (t) => {
-  t.regex(unpassed({ unarchived: 'X' }), /has X incomplete, move that copy away$/);
+  t.regex(
+    unpassed({ unarchived: 'X' }),
+    /truncated copy of X, .* move that copy out of the archive$/,
+  );
   t.regex(unpassed({ unarchived: 'X.partial' }), /koi skips it$/);
   t.regex(
     unpassed({ unarchived: 'X.history' }),
-    /a different X.history, as after a promotion by hand/,
+    /a different X.history \(for example after a manual promotion/,
   );
 });

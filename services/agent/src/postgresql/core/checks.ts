@@ -53,18 +53,21 @@ export const GAP_SETTING = 'koi.archive_gap';
 
 /** Returns the warning, with its remedy, that the WAL archive may lack these files. */
 export function gapWarning(files: string): string {
-  const remedy = `Take a new base backup, then type ALTER ROLE koi RESET ${GAP_SETTING}`;
+  const remedy = `Take a new base backup, then run ALTER ROLE koi RESET ${GAP_SETTING}`;
   return `the archive may have a gap at ${files}. ${remedy}`;
 }
 
 /** Returns the advice for a refused file. Most commands never replace one in the archive, even if it is incomplete. */
 function archiveRemedy(name: string): string {
-  if (isPartial(name)) return 'No restore needs that file, so koi skips it';
+  if (isPartial(name)) return 'That file is not needed for a restore, so koi skips it';
   if (name.endsWith('.history')) {
     const remedy = "move that timeline's files out of the archive";
-    return `Only if the archive has a different ${name}, as after a promotion by hand, ${remedy}`;
+    return (
+      `If the archive already contains a different ${name} (for ` +
+      `example after a manual promotion), and only then, ${remedy}`
+    );
   }
-  return `Only if the archive has ${name} incomplete, move that copy away`;
+  return `If the archive contains a truncated copy of ${name}, and only then, move that copy out of the archive`;
 }
 
 function mistakeIn(configuration: Configuration): string | undefined {
@@ -89,15 +92,18 @@ function firstOf([first, ...others]: readonly string[]): string | undefined {
 function subscriptionFault({ asyncCommitSubscriptions }: Configuration): string | undefined {
   const which = firstOf(asyncCommitSubscriptions);
   if (which === undefined) return undefined;
-  const remedy = 'Type ALTER SUBSCRIPTION with SET (synchronous_commit = on)';
-  return `the subscription ${which} confirms rows that no standby has, so a failover may lose them. ${remedy}`;
+  const remedy = 'Run ALTER SUBSCRIPTION ... SET (synchronous_commit = on)';
+  return (
+    `the subscription ${which} acknowledges rows before any standby has them, ` +
+    `so a failover may lose them. ${remedy}`
+  );
 }
 
 function roleWarning({ asyncCommitRole }: Configuration): string | undefined {
   if (asyncCommitRole === null) return undefined;
-  const remedy = 'Reset that setting unless you want this';
+  const remedy = 'Unless this is intended, reset that setting';
   const who = asyncCommitRole || 'every role';
-  return `${who} has a synchronous_commit with which a failover may lose confirmed commits. ${remedy}`;
+  return `${who} has a synchronous_commit setting that can lose confirmed commits in a failover. ${remedy}`;
 }
 
 export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
@@ -106,8 +112,8 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
     failure: ({ configuration }) => {
       if (configuration.loads) return undefined;
       const consequence =
-        'The server ignores every reload until you correct that, and a takeover needs one';
-      return `${mistakeIn(configuration) ?? 'its configuration has a mistake'}. ${consequence}`;
+        'Until you correct that, the server ignores every reload, and a takeover requires a reload';
+      return `${mistakeIn(configuration) ?? "the server's configuration contains an error"}. ${consequence}`;
     },
   },
   {
@@ -119,7 +125,7 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
       const mistake =
         mistakeIn(configuration) ??
         (configuration.ruleError &&
-          `${configuration.ruleError} has a mistake, which the view pg_hba_file_rules explains`) ??
+          `${configuration.ruleError} contains an error (see the view pg_hba_file_rules for details)`) ??
         tlsFault;
       return mistake
         ? `${mistake}. The server will not start again until you correct that`
@@ -132,7 +138,8 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
     failure: ({ configuration, commits }) => {
       if (!confirmsTooEarly(configuration, commits)) return undefined;
       const value = serverValue(configuration, 'synchronous_commit');
-      const remedy = 'Type ALTER SYSTEM RESET synchronous_commit and reload, or: koi-admin restart';
+      const remedy =
+        'Run ALTER SYSTEM RESET synchronous_commit and reload the server, or run koi-admin restart';
       return `with synchronous_commit = ${value}, a failover may lose confirmed commits. ${remedy}`;
     },
   },
@@ -155,8 +162,10 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
         return `koi cannot look for unlogged tables: ${unlogged.failure}`;
       const databases = firstOf(unlogged?.databases ?? []);
       if (databases === undefined) return undefined;
-      const remedy = 'Unless you want this, type ALTER TABLE or ALTER SEQUENCE with SET LOGGED';
-      const fact = 'has unlogged tables or sequences, which each change of the primary resets';
+      const remedy =
+        'Unless this is intended, run ALTER TABLE ... SET LOGGED or ALTER SEQUENCE ... SET LOGGED';
+      const fact =
+        'has unlogged tables or sequences, which are reset by every failover and switchover';
       return `the database ${databases} ${fact}. ${remedy}`;
     },
   },
@@ -165,7 +174,10 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
     isWarning: true,
     failure: ({ configuration }) => {
       if (!isOn(serverValue(configuration, 'default_transaction_read_only'))) return undefined;
-      return 'with default_transaction_read_only = on, clients cannot write here, also after a takeover: remove that';
+      return (
+        'with default_transaction_read_only = on, ' +
+        'clients cannot write to this server, even after a takeover: remove that setting'
+      );
     },
   },
   {
@@ -173,7 +185,10 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
     isWarning: true,
     failure: ({ configuration }) => {
       if (serverValue(configuration, 'fsync') !== 'off') return undefined;
-      return 'with fsync = off, a power cut can lose confirmed commits and damage the data: turn it on, and reload';
+      return (
+        'with fsync = off, a power cut can lose confirmed commits and corrupt the data: ' +
+        'turn it on, and reload the server'
+      );
     },
   },
   { name: 'passfile', failure: ({ passfileFault }) => passfileFault },
@@ -182,11 +197,16 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
     applies: ({ failoverSlots }) => failoverSlots !== undefined,
     failure: ({ failoverSlots, log }) => {
       if (failoverSlots?.wanted === undefined)
-        return "has not seen the primary's logical slots yet";
+        return "this standby has not seen the primary's logical slots yet";
       const missing = failoverSlots.wanted.filter((name) => !failoverSlots.usable.includes(name));
       if (missing.length === 0) return undefined;
-      const remedy = `PostgreSQL copies a slot while its client reads changes. If it does not, ${log} says why`;
-      return `has no usable copy of the logical slot ${missing.join(', ')}, which a takeover would lose. ${remedy}`;
+      const remedy =
+        'PostgreSQL copies a slot only while its client is reading changes. ' +
+        `If it still does not, see ${log} for the reason`;
+      return (
+        `this standby has no usable copy of the logical slot ${missing.join(', ')}, ` +
+        `so a takeover would lose it. ${remedy}`
+      );
     },
   },
   {
@@ -205,9 +225,9 @@ export const POSTGRES_CHECKS: readonly CheckRule<CheckedFacts>[] = [
       (!isStandby && serverValue(configuration, 'archive_mode') !== 'off'),
     failure: ({ configuration: { unarchived }, refusedFile, log }) => {
       if (refusedFile !== undefined)
-        return `koi cannot archive ${refusedFile} of the old primary. ${archiveRemedy(refusedFile)}`;
+        return `koi cannot archive ${refusedFile} from the old primary. ${archiveRemedy(refusedFile)}`;
       if (unarchived === null) return undefined;
-      const cause = `${log} says why, unless its command hangs`;
+      const cause = `see ${log} for the reason, or check whether the archive command is hanging`;
       return `the server cannot archive ${unarchived}: ${cause}. ${archiveRemedy(unarchived)}`;
     },
   },

@@ -10,7 +10,7 @@ const URI = /^postgres(?:ql)?:\/\/(?:([^:@/]*)(?::([^@/]*))?@)?([^/?]*)(?:\/([^?
 const SECRET = /password|secret|_key$/;
 
 function unreadable(): Error {
-  return new Error('primary_conninfo is not a connection string: correct it');
+  return new Error('primary_conninfo is not a valid connection string: correct it');
 }
 
 function pairsInWords(text: string): readonly Pair[] {
@@ -83,14 +83,15 @@ export function clientParametersOf(connection: Connection): ClientParameters {
   if (connection.has('service')) {
     if (pairs.some(([name]) => SECRET.test(name)))
       throw new Error(
-        "primary_conninfo has a service, and a secret such as sslpassword: move that to the service's file",
+        'primary_conninfo contains both a service and a secret such as sslpassword: ' +
+          'move the secret to the connection service file',
       );
     const quoted = pairs.map(([name, value]) => `${name}=${quotedValue(value)}`);
     return { words: ['-d', quoted.join(' ')], environment };
   }
   if (pairs.some(([, value]) => /\n|[ \t\r\v\f]$/.test(value)))
     throw new Error(
-      'a value in primary_conninfo has a line break or ends with a space, which koi cannot pass on: change it',
+      'a value in primary_conninfo contains a line break or ends with a space, which koi cannot pass on: change it',
     );
   const lines = pairs.map(([name, value]) => `${name}=${value}\n`);
   return {

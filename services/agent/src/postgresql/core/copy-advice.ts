@@ -9,7 +9,7 @@ export function copyAdvice({
   data: string;
 }): string {
   return (
-    'If its data are damaged and another host is the primary, order a copy: ' +
+    'If its data is damaged and another host is the primary, force a copy: ' +
     `koi-admin stop ${host} --wait; echo broken >${data}.koi; koi-admin start ${host}`
   );
 }

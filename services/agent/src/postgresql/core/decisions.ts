@@ -73,7 +73,7 @@ const POSTGRESQL: Dbms = {
   historyName: 'timeline',
   logName: 'WAL',
   keepingSetting: 'wal_keep_size',
-  adoption: 'If pg_upgrade has made them, type: koi-setup upgrade-postgresql VERSION --adopt',
+  adoption: 'If pg_upgrade created them, run: koi-setup upgrade-postgresql VERSION --adopt',
 };
 
 function ofSilent(...rules: readonly PostgresRule<PostgresSilent>[]): readonly PostgresRule[] {

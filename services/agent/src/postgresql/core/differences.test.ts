@@ -96,13 +96,13 @@ const RULES: readonly (readonly [string, string, string, RegExp])[] = [
     'a missing line',
     SHOP,
     '',
-    /^fails pg_hba.conf: a admits clients by "host shop shop 10.0.0.0\/24 scram-sha-256" \(hba:1\)/,
+    /^fails pg_hba.conf: a admits clients through "host shop shop 10.0.0.0\/24 scram-sha-256" \(hba:1\)/,
   ],
   [
     'a line after a rejection',
     `${SHOP}; ${BAN}`,
     `${BAN}; ${SHOP}`,
-    /^fails .* here "host all all 10.0.0.0\/8 reject"/,
+    /^fails .* on this host, "host all all 10.0.0.0\/8 reject"/,
   ],
   ['a line that is dead on the primary', `${BAN}; ${SHOP}`, BAN, WARNS],
   ['an order that admits more', `${BAN}; ${SHOP}`, `${SHOP}; ${BAN}`, WARNS],
@@ -236,14 +236,14 @@ const SETTINGS: readonly (readonly [string, string, string | undefined, RegExp])
     'max_connections',
     '200',
     '200>100',
-    /^fails .* is 100 in this host's configuration, and 200 on a\. .* Type koi-setup copy-config$/,
+    /^fails .* is 100 in this host's configuration, but 200 on a\. .* Run koi-setup copy-config$/,
   ],
   ['max_connections', '200>100', '200>100', NOTHING],
   ['shared_preload_libraries', 'pg_cron, x', 'x', /^fails .* is x here, and pg_cron, x on a/],
   ['shared_preload_libraries', 'x,y', '"$libdir/x", y.so', NOTHING],
   ['shared_preload_libraries', 'x', 'x,y', WARNS],
   ['shared_preload_libraries', 'repmgr>', '', NOTHING],
-  ['shared_preload_libraries', 'x', '>x', /^fails .* has the right value already/],
+  ['shared_preload_libraries', 'x', '>x', /^fails .* already has the right value/],
   ['shared_preload_libraries', '/lib/x.so,y', 'y,x', WARNS],
   ['listen_addresses', 'LOCALHOST,192.0.2.1,192.0.2.1', '192.0.2.2', NOTHING],
   ['wal_level', 'logical', 'replica', FAILS],
@@ -256,7 +256,7 @@ const SETTINGS: readonly (readonly [string, string, string | undefined, RegExp])
   ['listen_addresses', '192.0.2.1,198.51.100.1', 'localhost,192.0.2.2', FAILS],
   ['listen_addresses', '*', '::', FAILS],
   ['listen_addresses', '192.0.2.1', '192.0.2.2', NOTHING],
-  ['archive_command', 'send secret', 'send other', /^warns (?!.*secret).* has another value/],
+  ['archive_command', 'send secret', 'send other', /^warns (?!.*secret).* has a different value/],
   ['app.key', 'secret', undefined, /^warns app.key(?!.*secret)/],
 ];
 
@@ -271,10 +271,10 @@ test('T5: a preloaded library needs its package before the files, and before a r
   const libraries = ['pg_cron'];
   const remedyWith = (here: Changes) =>
     found({ ...setting(name, 'pg_cron'), libraries }, here).replace(/.* on a\. /, '');
-  const install = 'Install the package that has pg_cron.so on a, and type';
+  const install = 'Install the package that provides pg_cron.so on a here too, and run';
   t.is(remedyWith(setting(name, '')), `${install} koi-setup copy-config`);
   t.is(remedyWith(setting(name, '>pg_cron')), `${install} koi-admin restart`);
-  t.is(remedyWith({ ...setting(name, ''), libraries }), 'Type koi-setup copy-config');
+  t.is(remedyWith({ ...setting(name, ''), libraries }), 'Run koi-setup copy-config');
 });
 
 test("T5: no restart lowers a standby's limit, unless the primary's files lower it too", (t) => {
@@ -318,7 +318,7 @@ test('T5: an extension that a database uses needs its files', (t) => {
   const [primary, usages] = [cron('1.9'), [USAGE]];
   t.regex(found(primary, primary, usages), NOTHING);
   t.regex(found(primary, {}, []), NOTHING);
-  t.regex(found(primary, {}, usages), /^fails cron: the database shop .* lacks cron\.control/);
+  t.regex(found(primary, {}, usages), /^fails cron: the database shop .* cron\.control is missing/);
   t.regex(found(primary, { ...primary, libraries: [] }, usages), /^fails cron: .* \/lib\/cron\.so/);
   t.regex(found(primary, cron('1.8'), usages), /^fails .* is 1.8 here, and 1.9 on a/);
   t.regex(found(primary, cron('1.10'), usages), WARNS);
@@ -350,9 +350,12 @@ test("T5: a standby's certificate must suit the primary's clients", (t) => {
   t.regex(found(tls({}), tls({ isExpired: true })), /^fails .* crt has expired/);
   t.regex(
     found(tls({}), tls({ authority: null })),
-    /^fails .* from no CA, and that of a from CN=ours/,
+    /^fails .* by no CA, but the one on a by CN=ours/,
   );
-  t.regex(found(tls({ names: ['db.test'] }), tls({})), /^fails .* lacks the name db.test/);
+  t.regex(
+    found(tls({ names: ['db.test'] }), tls({})),
+    /^fails .* does not include the name db.test/,
+  );
   t.regex(found(tls({ names: ['one.test'] }), tls({ names: ['two.test'] })), WARNS);
   t.regex(found(tls({ names: ['db.test'] }), tls({ names: ['*.test'] })), NOTHING);
   t.regex(found(tls({ authority: null }), tls({ authority: null, isExpired: true })), WARNS);

@@ -39,11 +39,11 @@ function extensionDifferences({ here, primary }: ProfilePair, usage: Usage): rea
       ({ extensions }) => extensions.find((one) => one.name === name)?.version,
     );
     if (wanted === undefined || own === wanted) return [];
-    const uses = `the database ${usage.database} has the extension ${name} ${version}`;
+    const uses = `the database ${usage.database} uses the extension ${name} ${version}`;
     const fault =
       own === undefined
-        ? `this host lacks ${name}.control`
-        : bothValues('its package', own, wanted, host);
+        ? `${name}.control is missing on this host`
+        : bothValues('the installed version', own, wanted, host);
     return [
       {
         name,
@@ -62,7 +62,9 @@ function libraryDifferences({ here, primary }: ProfilePair, usage: Usage): reado
     .map((name) => ({
       name,
       turnsAway: true,
-      text: `the database ${usage.database} uses a library that this host lacks: ${here.libraryDirectory}/${name}.so`,
+      text:
+        `the database ${usage.database} uses a library that is missing on this host: ` +
+        `${here.libraryDirectory}/${name}.so`,
       remedy: `Install the same package as on ${primary.host.name}`,
     }));
 }
@@ -72,7 +74,7 @@ function lackingLocale(locale: string, database: string): Difference {
     name: locale,
     turnsAway: true,
     text: `the database ${database} uses the locale ${shortened(locale)}, which this server cannot load`,
-    remedy: 'Generate it, as with dpkg-reconfigure locales, and type koi-admin restart',
+    remedy: 'Generate it, for example with dpkg-reconfigure locales, and run koi-admin restart',
   };
 }
 
@@ -84,8 +86,8 @@ function otherSorting(
   return {
     name: 'collation-versions',
     turnsAway: true,
-    text: `${what} has the collation version ${recorded}, but this host has ${actual}: indexes may miss rows`,
-    remedy: `Give this host the same C library and ICU as ${host}`,
+    text: `${what} has collation version ${recorded}, but this host has version ${actual}, so indexes may miss rows`,
+    remedy: `Install the same versions of the C library and ICU as on ${host}`,
   };
 }
 

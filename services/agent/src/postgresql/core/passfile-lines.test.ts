@@ -49,12 +49,15 @@ test('a passfile with which some connection would fail is refused, and is not qu
   const faults = [
     ['', /^has no line for a, port 5432 /],
     ['*:*:postgres:koi:secret', /the database replication/],
-    ['*:*:replication:*:secret\n*:*:*:koi:other', /different passwords in lines 2 and 1/],
-    [`*:*:*:koi:\n${USUAL}`, /no password in line 1/],
-    ['*:*:*:koi:secret:two', /has a colon/],
+    [
+      '*:*:replication:*:secret\n*:*:*:koi:other',
+      /different passwords for the role koi on lines 2 and 1/,
+    ],
+    [`*:*:*:koi:\n${USUAL}`, /no password on line 1/],
+    ['*:*:*:koi:secret:two', /cut short by a colon/],
     ['*:*:*:koi:secret\ufffd', /as UTF-8/],
-    ['*:*:*:koi:secret\u00ad', /different ways/],
-    ['*:*:*:koi:secret\u00bd\u{1f41f}', /different ways/],
+    ['*:*:*:koi:secret\u00ad', /read differently/],
+    ['*:*:*:koi:secret\u00bd\u{1f41f}', /read differently/],
   ] as const;
   for (const [text, words] of faults) {
     const { fault = '' } = passwordFor(text, 'a', 5432);

@@ -58,32 +58,33 @@ function isReadAlike(password: string): boolean {
 }
 
 function passwordOf({ field, number }: Entry): Password {
-  if (field === '') return { fault: `has no password in line ${number}: write ${USUAL_LINE}` };
+  if (field === '')
+    return { fault: `has no password on line ${number}: use the form ${USUAL_LINE}` };
   if (field.replace(/\\./gs, '').includes(':')) {
     const remedy = 'write \\: instead';
     return {
-      fault: `has a password in line ${number} that has a colon, where it would end: ${remedy}`,
+      fault: `has a password on line ${number} that is cut short by a colon: ${remedy}`,
     };
   }
   const password = field.replace(/\\(.)/gs, '$1');
   if (isReadAlike(password)) return { password };
-  const remedy = 'save the file as UTF-8, or choose a password in ASCII';
+  const remedy = 'save the file as UTF-8, or choose an ASCII password';
   return {
     password,
-    fault: `has a password in line ${number} that clients read in different ways: ${remedy}`,
+    fault: `has a password on line ${number} that different clients would read differently: ${remedy}`,
   };
 }
 
 /** Returns the password of these lines, or a fault if there is none or they disagree: the role has only one. */
 function commonPassword(entries: readonly Entry[]): Password {
   const [first] = entries;
-  if (first === undefined) return { fault: `has no line ${USUAL_LINE}` };
+  if (first === undefined) return { fault: `has no line of the form ${USUAL_LINE}` };
   const chosen = passwordOf(first);
   const other = entries.find((entry) => passwordOf(entry).password !== chosen.password);
   if (other === undefined || chosen.password === undefined) return chosen;
   const lines = `${first.number} and ${other.number}`;
   return {
-    fault: `gives the role koi different passwords in lines ${lines}: put ${USUAL_LINE} first`,
+    fault: `has different passwords for the role koi on lines ${lines}: put ${USUAL_LINE} first`,
   };
 }
 

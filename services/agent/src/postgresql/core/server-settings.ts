@@ -195,7 +195,11 @@ export function overridesOf({
   // With `synchronous: off`, the administrator decides whether commits wait.
   if (commits !== 'off') {
     const safe = value('synchronous_commit') === 'remote_apply' ? 'remote_apply' : 'on';
-    replace('synchronous_commit', safe, 'commits would not be safe (synchronous: off)');
+    replace(
+      'synchronous_commit',
+      safe,
+      'commits would not be safe otherwise. To use your own value, set synchronous: off',
+    );
   }
   // An archive that hangs would delay each start and each takeover. A standby gets the WAL from its primary.
   if (value('restore_command') !== '') {
@@ -207,23 +211,27 @@ export function overridesOf({
     const command = `sed 's,@koi-r@,%r,g' ${endCommandFile}`;
     settings.set('recovery_end_command', `(eval "$(${command})") || exit 1`);
   }
-  if (value('wal_level') === 'minimal') replace('wal_level', 'replica', 'standbys need that');
+  if (value('wal_level') === 'minimal') replace('wal_level', 'replica', 'standbys require it');
   const listened = value('listen_addresses')
     .split(/[\s,]+/)
     .filter(Boolean);
   const covering = [address, '*', address.includes(':') ? '::' : '0.0.0.0'];
   if (address !== '' && !listened.some((one) => covering.includes(one.replaceAll('"', '')))) {
-    replace('listen_addresses', [...listened, address].join(','), 'the other hosts connect there');
+    replace(
+      'listen_addresses',
+      [...listened, address].join(','),
+      'the other hosts connect to that address',
+    );
   }
   // Logical slots follow the primary only if each standby has a slot there.
   if (value('sync_replication_slots') === 'on' && isReadReplica) {
     replace('sync_replication_slots', 'off', "a read replica's slot could fill the primary's disk");
   } else if (value('sync_replication_slots') === 'on') {
-    replace('hot_standby_feedback', 'on', 'sync_replication_slots needs that');
+    replace('hot_standby_feedback', 'on', 'sync_replication_slots requires it');
     settings.set('primary_slot_name', slotOf(host));
   }
   if (own.has('max_wal_senders') && Number(value('max_wal_senders')) < hostCount) {
-    replace('max_wal_senders', `${hostCount}`, 'the other hosts follow this one');
+    replace('max_wal_senders', `${hostCount}`, 'the other hosts need to replicate from this one');
   }
   return { settings, notes };
 }

@@ -90,7 +90,7 @@ export const SESSIONLESS_RULES: readonly PostgresRule<Sessionless>[] = [
     move: (situation) => {
       const { server, invocation } = situation;
       if (server.outdatedStart === undefined || invocation.master === undefined) return undefined;
-      const why = `koi restarts the server, which needs ${server.outdatedStart}`;
+      const why = `koi is restarting the server to apply ${server.outdatedStart}`;
       return invocation.isSealing ? undefined : once(situation, stopStep(situation), why);
     },
   },
@@ -127,7 +127,8 @@ export const SESSIONLESS_RULES: readonly PostgresRule<Sessionless>[] = [
         diskHangsSince(situation) === undefined &&
         !isReadReplica(invocation) &&
         !isBarredFromPromotion(invocation);
-      const say = 'the server gives koi no session, so koi reads its position from its files';
+      const say =
+        "koi cannot connect to the server, so it reads the WAL position from the server's files";
       return end(mayRise ? 'standby' : 'live', say, reportsOf(situation));
     },
   },
@@ -142,7 +143,7 @@ export const REPLAY_FIRST: PostgresRule<Sessionless> = {
     if (server.replayed >= server.position.offset) return undefined;
     return (
       waitForReplay(situation, invocation.timeLimit / 2) ??
-      end('declined', 'its server has not replayed its log yet')
+      end('declined', 'its server has not finished replaying its WAL')
     );
   },
 };
@@ -175,7 +176,11 @@ export const FOLLOW_AFTER_A_REWIND: PostgresRule<PostgresSilent> = {
     const finding = outcomeOf(situation, step)?.finding;
     if (finding === 'follows' || finding === 'removed') return once(situation, followStep(master));
     if (finding !== 'diverged') return once(situation, step);
-    return markForRepair(situation, 'broken', `${master.name} lacks WAL that this server needs`);
+    return markForRepair(
+      situation,
+      'broken',
+      `${master.name} does not have WAL that this server needs`,
+    );
   },
 };
 
@@ -194,9 +199,13 @@ export const FETCH_LACKED_WAL: PostgresRule<PostgresSilent> = {
     if (finding !== 'follows' && finding !== 'removed' && finding !== 'diverged')
       return once(situation, step);
     if (finding === 'diverged' || isChangedByHand(situation))
-      return markForRepair(situation, 'broken', `${master.name} lacks WAL that this server needs`);
+      return markForRepair(
+        situation,
+        'broken',
+        `${master.name} does not have WAL that this server needs`,
+      );
     if (!isStartedByKoi) return once(situation, stopStep(situation));
-    const why = `the server cannot start on its own WAL, and asks ${master.name} for that`;
+    const why = `the server needs more WAL in order to start, and is requesting it from ${master.name}`;
     if (undecidedMaster(situation)) return once(situation, followStep(master), why);
     const limit = lackedWal.archive === 'used' ? STILL_MAX_WITH_ARCHIVE : STILL_MAX;
     if (finding === 'follows' || lackedWal.stillFor < limit) return undefined;
@@ -217,7 +226,8 @@ export const RESTART_A_DEAD_RECOVERY: PostgresRule = {
     const { server, invocation } = situation;
     const isDead = (server.kind === 'silent' || server.kind === 'standby') && server.isRecoveryDead;
     if (!isDead || invocation.isPromoted) return undefined;
-    const why = 'the server is in recovery, but its startup process has ended: koi restarts it';
+    const why =
+      'the server is in recovery, but its startup process has exited, so koi is restarting the server';
     return (
       once(situation, { kind: 'tell-errors' }, why) ??
       once(situation, { kind: 'stop-server', timeout: 1_000, leavesRemains: false })

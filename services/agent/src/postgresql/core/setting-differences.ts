@@ -114,8 +114,8 @@ function hiddenLimit(
     name,
     turnsAway: true,
     text:
-      `${name} is ${filed} in this host's configuration, and ${wanted.value} on ${primary}. ` +
-      `The server runs with ${own.value} only because a standby needs that`,
+      `${name} is ${filed} in this host's configuration, but ${wanted.value} on ${primary}. ` +
+      `The server is using ${own.value} only because it has to while it is a standby`,
     remedy: COPY_CONFIG,
   };
 }
@@ -132,12 +132,12 @@ function remedyFor(
   );
   if (lacked !== undefined) {
     const command = hasValue ? 'koi-admin restart' : 'koi-setup copy-config';
-    return `Install the package that has ${lacked}.so on ${primary.host.name}, and type ${command}`;
+    return `Install the package that provides ${lacked}.so on ${primary.host.name} here too, and run ${command}`;
   }
-  if (hasValue) return 'The configuration has the right value already: type koi-admin restart';
+  if (hasValue) return 'The configuration already has the right value: run koi-admin restart';
   // The copy leaves a host its own addresses.
   return own.name === 'listen_addresses'
-    ? "Add this host's addresses to it, and type koi-admin restart"
+    ? "Add this host's addresses to it, and run koi-admin restart"
     : COPY_CONFIG;
 }
 
@@ -161,7 +161,7 @@ function differenceIn(
     turnsAway: isGrave,
     text: isPublic
       ? bothValues(name, value, wanted.value, primary)
-      : `${name} has another value here than on ${primary}`,
+      : `${name} has a different value here than on ${primary}`,
     remedy: remedyFor(own, wanted, pair),
   };
 }

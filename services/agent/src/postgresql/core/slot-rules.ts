@@ -70,12 +70,12 @@ export function slotWarnings(slots: readonly PrimarySlot[], areCopied: boolean):
   const holder = slots.find(({ isIdlePhysical, holdsRows }) => isIdlePhysical && holdsRows);
   const names = lost.map(({ name }) => name).join(', ');
   const loss =
-    `each change of the primary, also by koi-admin restart, loses the logical slot ${names} ` +
-    'with its unread changes. Let its client read them first, or use the failover slots of PostgreSQL 17';
+    `every failover or switchover, including one by koi-admin restart, loses the logical slot ${names} ` +
+    'and its unread changes. Let its client read them first, or use the failover slots of PostgreSQL 17';
   return [
     ...(lost.length > 0 ? [loss] : []),
     ...(holder
-      ? [`the unused slot ${holder.name} holds back VACUUM: drop it if its client is gone`]
+      ? [`the unused slot ${holder.name} is holding back VACUUM: drop it if its client is gone`]
       : []),
   ];
 }

@@ -105,7 +105,7 @@ test('no copy goes into the wrong directory, over another database, or over a mo
     [{ state: 'none', identity: '2' }, /^$/],
     [{ state: 'none', hasData: false, clusters: [] }, /^$/],
     [{ state: 'none', hasData: false }, /is not a data directory.* dumps/],
-    [{ identity: '2' }, /another database/],
+    [{ identity: '2' }, /a different database/],
     [{ mounts: ['pg_wal'] }, /^\/data\/pg_wal is a mount point/],
     [{ mounts: ['pg_wal'], files: { ...usual.files, spare: ['pg_wal/summaries'] } }, /mount point/],
     [{ mounts: ['base/pgsql_tmp'] }, /is a mount point/],
@@ -136,11 +136,11 @@ test('no rewind runs if it would remove foreign files', (t) => {
     });
   t.is(obstacle({ hasSpaces: true, mounts: ['dumps', 'pg_wal', 'base/pgsql_tmp'] }), undefined);
   const rows: readonly (readonly [Partial<RewindTarget>, RegExp, boolean])[] = [
-    [{ files: { ...files, foreign: ['base/old'] } }, /: \/data\/base\/old\. So koi copies/, true],
+    [{ files: { ...files, foreign: ['base/old'] } }, /: \/data\/base\/old\. koi copies/, true],
     [{ linked: ['/wal/archive'] }, /: \/wal\/archive\. /, true],
     [
       { linked: ['/space/PG_14_1'], hasSpaces: true },
-      /PG_14_1\. Move them away, .*--finish$/,
+      /PG_14_1\. Move them elsewhere, .*--finish$/,
       false,
     ],
     [{ mounts: ['base'] }, /is a mount point/, false],

@@ -149,12 +149,12 @@ function mountText(data: string, mount: string): string {
 export function objectionToCopy(target: CopyTarget): string | undefined {
   const { data, state, hasData, identity, clusterIdentity, files, clusters, mounts } = target;
   if (state === 'none' && !hasData && clusters.length > 0) {
-    const remedy = 'correct the setting data, or move that cluster away';
-    return `${data} is not a data directory, and has a cluster in ${clusters[0]}: ${remedy}`;
+    const remedy = 'correct the "data" setting, or move that cluster elsewhere';
+    return `${data} is not a data directory, but contains a cluster in ${clusters[0]}: ${remedy}`;
   }
   // Data without a mark are kept next to the new ones.
   if (state !== 'none' && identity && clusterIdentity && identity !== clusterIdentity)
-    return `${data} belongs to another database than the cluster's: move it away`;
+    return `${data} belongs to a different database than the cluster's: move it elsewhere`;
   const stays = [...files.foreign, ...files.configuration];
   const mount = mounts.find((one) => !stays.some((path) => isWithin(one, path)));
   return mount === undefined ? undefined : mountText(data, mount);
@@ -206,11 +206,15 @@ export function obstacleToRewind(target: RewindTarget): Obstacle | undefined {
   if (paths.length === 0) return undefined;
   const text = `pg_rewind would remove files that koi does not recognise: ${pathsText(paths)}`;
   // A copy needs empty tablespaces.
-  if (!hasSpaces) return { text: `${text}. So koi copies the primary`, allowsCopy: true };
+  if (!hasSpaces)
+    return { text: `${text}. koi copies the primary's data instead`, allowsCopy: true };
   const finish =
-    ', or after a major upgrade, finish that: koi-setup upgrade-postgresql VERSION --finish';
+    ', or if they are left over from a major upgrade, run koi-setup upgrade-postgresql VERSION --finish';
   const hasOtherVersion = paths.some((path) => /\/PG_\d+_\d+$/.test(path));
-  return { text: `${text}. Move them away${hasOtherVersion ? finish : ''}`, allowsCopy: false };
+  return {
+    text: `${text}. Move them elsewhere${hasOtherVersion ? finish : ''}`,
+    allowsCopy: false,
+  };
 }
 
 /**

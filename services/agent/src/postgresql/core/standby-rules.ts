@@ -42,7 +42,7 @@ function tryTheArchive(
 ): PostgresMove | undefined {
   const { archive } = situation.server;
   if (archive === 'unused') {
-    const say = `gets WAL from the archive that ${master.name} has removed`;
+    const say = `fetching WAL from the archive, because ${master.name} has already removed it`;
     return once(situation, { kind: 'use-archive' }, say);
   }
   if (archive === 'used' && stillFor(situation) < ARCHIVE_MAX) return undefined;
@@ -72,7 +72,7 @@ export const NOTICE_A_FOREIGN_TIMELINE: PostgresRule<PostgresStandby> = {
     if (server.position.history <= clusterIdentity.history) return undefined;
     return (
       markAsChangedByHand(situation) ??
-      end('live', 'its data have a timeline that koi has not begun')
+      end('live', 'its data is on a timeline that koi did not start')
     );
   },
 };
@@ -87,7 +87,8 @@ export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = 
       const { server, invocation } = situation;
       if (!server.keepsOldSource || isReadReplica(invocation)) return undefined;
       const why =
-        'its configuration has a mistake, so the server cannot leave the old primary: koi stops it';
+        "the server's configuration contains an error, " +
+        'so it cannot stop replicating from the old primary: koi is stopping it';
       return once(situation, stopStep(situation), why);
     },
   },
@@ -99,7 +100,7 @@ export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = 
       const { lackingSetting } = situation.server;
       // Not in the status that has made it follow: the new primary's first commits wait for it.
       if (lackingSetting === undefined || lastOutcome(situation, 'follow')) return undefined;
-      const why = `the server has stopped replaying, since it needs ${lackingSetting}: koi restarts it`;
+      const why = `the server has stopped replaying because it needs ${lackingSetting}: koi is restarting it`;
       return once(situation, stopStep(situation), why);
     },
   },
@@ -110,7 +111,7 @@ export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = 
     move: (situation) => {
       const { server } = situation;
       if (server.outdatedStart === undefined || !mayRestart(situation)) return undefined;
-      const why = `koi restarts the server, which needs ${server.outdatedStart}`;
+      const why = `koi is restarting the server to apply ${server.outdatedStart}`;
       return once(situation, stopStep(situation), why);
     },
   },
@@ -120,7 +121,9 @@ export const POSTGRES_STANDBY_RULES: readonly PostgresRule<PostgresStandby>[] = 
     move: (situation) => {
       const { server } = situation;
       if (server.abandonedTimeline === undefined || !mayRestart(situation)) return undefined;
-      const why = `koi restarts the server, which may wait for the abandoned timeline ${server.abandonedTimeline}`;
+      const why =
+        'koi is restarting the server, ' +
+        `which may be waiting for the abandoned timeline ${server.abandonedTimeline}`;
       return once(situation, stopStep(situation), why);
     },
   },

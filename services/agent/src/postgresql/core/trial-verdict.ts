@@ -26,5 +26,5 @@ export function trialMistakesIn(log: string): readonly string[] {
     return kind !== 'LOG' || ABOUT_A_LINE.test(text) ? harmlessPart(text) : [];
   });
   if (mistakes.length > 0 || log.includes(PASSED)) return mistakes;
-  return [harmlessPart(log.split('\n').at(-1) ?? '') || 'it has ended without a message'];
+  return [harmlessPart(log.split('\n').at(-1) ?? '') || 'it exited without an error message'];
 }

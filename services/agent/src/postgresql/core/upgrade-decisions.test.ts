@@ -33,7 +33,7 @@ test('an upgrade refuses directories that lie in each other', (t) => {
     [{}, /^accepted/],
     [{ old: { data: '/pg/data', configuration: '/pg/data' } }, /^accepted/],
     [{ tablespaces: ['/pg'], wal: undefined }, /^accepted/],
-    [{ old: { data: '/pg/data', configuration: '/pg' } }, /one of \/pg and \/pg\/data is inside/],
+    [{ old: { data: '/pg/data', configuration: '/pg' } }, /^\/pg and \/pg\/data are nested/],
     [{ old: { data: '/pg/data', configuration: '/pg/data/etc' } }, /inside the other/],
     [{ tablespaces: ['/pg/data/space'] }, /tablespace in \/pg\/data\/space/],
     [{ tablespaces: ['/etc/pg/space'] }, /tablespace in \/etc\/pg\/space/],

@@ -56,8 +56,8 @@ export function whyNotUpgradable({
   for (const { data, configuration } of [old, next]) {
     if (data === configuration || !overlap(data, configuration)) continue;
     return (
-      `one of ${configuration} and ${data} is inside the other. Move postgresql.conf and its files ` +
-      'into the data directory itself or into a separate directory, and set configuration: in the service'
+      `${configuration} and ${data} are nested, one inside the other. Move postgresql.conf and its related files ` +
+      'into the data directory itself or into a separate directory, and set configuration: in the service file'
     );
   }
   for (const directory of [old.data, old.configuration]) {

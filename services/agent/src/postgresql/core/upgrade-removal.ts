@@ -120,9 +120,9 @@ export function whyNoWayBack({
   isUsable,
   emptied,
 }: WayBackEvidence): string | undefined {
-  if (isAnother) return 'another database is there now';
-  if (!isUsable) return 'they are gone or incomplete';
-  return emptied.length === 0 ? undefined : `their files in ${emptied.join(' and ')} are gone`;
+  if (isAnother) return 'that directory now contains a different database';
+  if (!isUsable) return 'it is missing or incomplete';
+  return emptied.length === 0 ? undefined : `its files in ${emptied.join(' and ')} are missing`;
 }
 
 /** What koi has noted in its work directory about the new data directory. */
@@ -146,10 +146,10 @@ export interface NextEvidence {
 
 /** Returns why koi must not empty the directories of the new version, or undefined if they hold only koi's own work. */
 export function whyNextStays({ data, isOpen, isEmpty, system, claim }: NextEvidence) {
-  if (isOpen) return `${data} may have taken writes, so koi keeps it`;
+  if (isOpen) return `${data} may have accepted writes, so koi keeps it`;
   if (isEmpty || claim === 'unnoted') return undefined;
   const isOwn =
     claim?.data === data &&
     (claim.isFilling || system === undefined || claim.systems.includes(system));
-  return isOwn ? undefined : `koi has not made the data in ${data}: move them away`;
+  return isOwn ? undefined : `koi did not create the data in ${data}: move it elsewhere`;
 }

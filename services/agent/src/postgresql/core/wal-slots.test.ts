@@ -66,11 +66,15 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
     /^drop .* invalidated it$/,
   ],
   ['much WAL gets a warning', { hosts: [AWAY], end: 12n * GB }, /3 GB .*_slot\('koi__wal_db_1'\)$/],
-  ['the disk comes first', { hosts: [AWAY], end: 15n * GB }, /^drop .* more room/],
+  ['the disk comes first', { hosts: [AWAY], end: 15n * GB }, /^drop .* more space/],
   ['a slot without room is not made again', { slots: [], end: 15n * GB }, NOTHING],
   ['a lost slot goes', { slots: [{ ...SLOT, start: null }] }, /^drop .* invalidated/],
   ['koi gives a slot back to the owner', { spareSlots: -1 }, /^drop .* max_replication_slots/],
-  ['koi does not take the last slots', { slots: [], spareSlots: 0 }, /^no slot is free/],
+  [
+    'koi does not take the last slots',
+    { slots: [], spareSlots: 0 },
+    /^there is no free replication slot/,
+  ],
   [
     'an absent host is the last to lose its slot',
     {
@@ -78,7 +82,7 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
       slots: [SLOT, { ...SLOT, name: 'koi__wal_b' }],
       spareSlots: -1,
     },
-    /^drop koi__wal_b .*up$/,
+    /^drop koi__wal_b .*almost been reached$/,
   ],
   [
     'a forgotten host keeps its WAL',
@@ -86,7 +90,7 @@ const ROWS: readonly (readonly [string, Partial<WalFacts>, RegExp])[] = [
     /^drop koi_db_1 .*VACUUM$/,
   ],
   ['but it gets a warning', { hosts: [], end: 12n * GB }, /3 GB .*_slot\('koi__wal_db_1'\)$/],
-  ['and fills no disk', { hosts: [], end: 15n * GB }, /^drop .* more room/],
+  ['and fills no disk', { hosts: [], end: 15n * GB }, /^drop .* more space/],
   ['a server keeps no WAL for itself', { host: 'DB-1', hosts: [] }, /^drop koi__wal_db_1 /],
   ['a read replica keeps no slot', { keepsWal: false, hosts: [] }, /^drop koi__wal_db_1 /],
   [

@@ -103,16 +103,16 @@ export function planWalSlots(facts: WalFacts) {
     const reached = least(flushed, end);
     const to = neededFrom(reached, facts);
     if (!keepsWal || slot === walSlotOf(facts.host))
-      drop(slot, 'this server keeps no WAL for that host');
+      drop(slot, 'this server does not keep WAL for that host');
     else if (start === null) drop(slot, 'PostgreSQL has invalidated it');
     else if (end - reached > freeBytes)
-      drop(slot, 'its WAL takes more room than the disk has left');
-    else if (spare < 0) drop(slot, 'max_replication_slots is nearly used up');
+      drop(slot, 'its WAL takes up more space than is left on the disk');
+    else if (spare < 0) drop(slot, 'max_replication_slots has almost been reached');
     else if (to - start >= STEP) changes.push({ kind: 'advance', slot, to });
     else if (flushedFor(slot) === undefined && end - start > USUAL_WAL_BYTES)
       warnings.push(
-        `a slot keeps over ${(end - start) >> 30n} GB of WAL for an absent host. If that host is gone for good, ` +
-          `type on each server: select pg_drop_replication_slot('${slot}')`,
+        `a slot is retaining more than ${(end - start) >> 30n} GB of WAL for an absent host. ` +
+          `If that host is gone for good, run this on each server: select pg_drop_replication_slot('${slot}')`,
       );
   }
   for (const { name, isInSync, flushed } of hosts) {
@@ -121,7 +121,10 @@ export function planWalSlots(facts: WalFacts) {
     const isOfUse = flushed === undefined ? isInSync : end - flushed <= freeBytes;
     if (!isOfUse || freeBytes < STEP || slots.some((one) => one.name === slot)) continue;
     if (spare > 0) changes.push({ kind: 'create', slot });
-    else warnings.push(`no slot is free to keep WAL for ${name}: raise max_replication_slots`);
+    else
+      warnings.push(
+        `there is no free replication slot to keep WAL for ${name}: raise max_replication_slots`,
+      );
     spare -= 1;
   }
   return { changes, warnings };

@@ -30,7 +30,7 @@ import { askSetting, hasData } from './places.ts';
 /** Logs that koi leaves these foreign files in the directory untouched. Logs nothing if there are none. */
 export function logForeignFiles(directory: string, foreign: readonly string[], task: Task): void {
   if (foreign.length > 0)
-    task.say(`leaves these files in ${directory} as they are: ${pathsText(foreign)}`);
+    task.say(`leaving these files in ${directory} untouched: ${pathsText(foreign)}`);
 }
 
 function entryOf(path: string) {
@@ -146,7 +146,7 @@ export function checkWorkNames(data: string): void {
   const name = WORK_NAMES.find((one) => isForeignWorkDirectory(data, one));
   if (name !== undefined)
     throw new Error(
-      `koi needs the name ${join(data, name)}, and has not made that file: move it away`,
+      `koi needs the path ${join(data, name)}, but a file that koi did not create is in the way: move it elsewhere`,
     );
 }
 

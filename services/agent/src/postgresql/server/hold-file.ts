@@ -12,7 +12,7 @@ export function readHold(data: string): Hold | undefined {
   const [kind, ...lines] = rareTextOf(fileOf(data))?.trim().split('\n') ?? [];
   if (kind === undefined) return undefined;
   return {
-    text: lines.join(' ') || `${fileOf(data)} keeps the server down: remove that file`,
+    text: lines.join(' ') || `${fileOf(data)} prevents the server from starting: remove that file`,
     replacedFor: kind === 'replaced' ? Math.abs(Date.now() - writtenAt(fileOf(data))) : undefined,
   };
 }

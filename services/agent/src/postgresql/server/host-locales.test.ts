@@ -7,7 +7,7 @@ import { listLocales } from './host-locales.ts';
 
 test('T5: a host without the program locale has no locales, but a failure of it is an error', async (t) => {
   t.deepEqual(await listLocales('koi-has-no-such-program'), []);
-  await t.throwsAsync(listLocales('false'), { message: 'false -a has failed' });
+  await t.throwsAsync(listLocales('false'), { message: 'false -a failed' });
 });
 
 test.serial('a directory on PATH that may not be searched changes neither answer', async (t) => {
@@ -24,5 +24,5 @@ test.serial('a directory on PATH that may not be searched changes neither answer
   // Like the agent, since root may search every directory.
   if (isRoot) process.seteuid?.(65_534);
   t.deepEqual(await listLocales('koi-has-no-such-program'), []);
-  await t.throwsAsync(listLocales('false'), { message: 'false -a has failed' });
+  await t.throwsAsync(listLocales('false'), { message: 'false -a failed' });
 });

@@ -12,5 +12,5 @@ export async function listLocales(program = 'locale'): Promise<readonly string[]
   const { succeeded, out, errors } = await runProgram(program, ['-a'], { limit: LIST_MAX });
   if (succeeded) return out.split('\n').filter(Boolean);
   if (isProgramMissing(program, errors)) return [];
-  throw new Error(`${program} -a has failed${errors && `: ${errors}`}`);
+  throw new Error(`${program} -a failed${errors && `: ${errors}`}`);
 }

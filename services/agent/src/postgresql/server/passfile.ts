@@ -14,11 +14,15 @@ function readPassfile(file: string, choose: (text: string) => Password): Passwor
   const found = mayAccess(file, 'read') ? statSync(file) : undefined;
   if (!found?.isFile()) {
     return {
-      fault: `postgres cannot read ${file}: it needs a line ${USUAL_LINE}, the same on all hosts`,
+      fault:
+        `postgres cannot read ${file}. ` +
+        `That file must contain the line ${USUAL_LINE}, with the same password on all hosts`,
     };
   }
   if ((found.mode & 0o077) !== 0) {
-    return { fault: `others may read ${file}, so PostgreSQL ignores it: chmod 600 ${file}` };
+    return {
+      fault: `other users have access to ${file}, so PostgreSQL ignores it: run chmod 600 ${file}`,
+    };
   }
   const chosen = choose(readFileSync(file, 'utf8'));
   return chosen.fault === undefined ? chosen : { ...chosen, fault: `${file} ${chosen.fault}` };

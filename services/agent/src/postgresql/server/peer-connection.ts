@@ -49,9 +49,7 @@ function tlsOptions(settings: PostgresqlSettings, host: Member): ConnectionOptio
   const file = settings.tlsCa || join(homedir(), '.postgresql/root.crt');
   if (!mayAccess(file, 'read')) {
     if (!settings.tls.startsWith('verify-')) return { rejectUnauthorized: false };
-    throw new Refusal(
-      `postgres cannot read ${file}: name the file with the CA in the setting tls-ca`,
-    );
+    throw new Refusal(`postgres cannot read ${file}: specify the CA file in the "tls-ca" setting`);
   }
   // libpq checks the chain in every mode if it has a CA.
   return {
@@ -106,6 +104,8 @@ export async function openPeer(
   } catch (error) {
     if (!isTlsFailure(error)) throw error;
     if (settings.tls === 'prefer') return await openWith(false);
-    throw new Refusal(`${messageOf(error)}. Correct its certificate, or the setting tls`);
+    throw new Refusal(
+      `${messageOf(error)}. Correct that server's certificate, or the "tls" setting`,
+    );
   }
 }

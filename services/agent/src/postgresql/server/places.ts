@@ -145,7 +145,7 @@ function redHatPrograms({ cluster, programs }: PostgresqlSettings): Pick<Layout,
   const example = dirname(newest).slice('/usr/pgsql-'.length);
   return {
     bin: `/usr/${wanted}/bin`,
-    remedy: `name one of the installed versions, as in cluster: ${example}`,
+    remedy: `specify one of the installed versions, as in cluster: ${example}`,
   };
 }
 
@@ -214,27 +214,28 @@ export async function findPlaces(
   const given = settings.data.replace(/\/$/, '');
   const doubt = (text: string): Places => ({ ...placesWith(given || usual), doubt: text });
   if (!mayAccess(join(bin, 'postgres'), 'run'))
-    return doubt(`there is no PostgreSQL in ${bin}: ${layout.remedy}`);
+    return doubt(`PostgreSQL is not installed in ${bin}: ${layout.remedy}`);
   if (version < oldest)
     return doubt(`PostgreSQL ${version} is too old: koi needs ${oldest} or later`);
   if (!existsSync(file)) return placesWith(given || usual);
 
   const ask = (name: string) => askSetting(bin, name, configuration, file);
   const [rules, named] = await Promise.all([ask('hba_file'), ask('data_directory')]);
-  if (!rules.succeeded) return doubt(`PostgreSQL refuses its configuration: ${rules.errors}`);
+  if (!rules.succeeded) return doubt(`PostgreSQL rejects its configuration: ${rules.errors}`);
   const own = ['', configuration].includes(named.out) ? usual : named.out.replace(/\/$/, '');
   if (/\p{Cc}/u.test(`${given || own}${rules.out}`)) {
-    return doubt(`data_directory or hba_file has a control character: correct ${file}`);
+    return doubt(`data_directory or hba_file contains a control character: correct ${file}`);
   }
   if (given !== '') return placesWith(given, rules.out);
   const data = hasData(usual) ? chooseData(own, usual) : own;
   if (data === undefined) {
     return doubt(
-      `the data may be in ${own}, as set in postgresql.conf, or in ${usual}: move one away, or add data: DIRECTORY`,
+      `the data could be in ${own}, as set in postgresql.conf, or in ${usual}: ` +
+        'move one of them elsewhere, or add data: DIRECTORY',
     );
   }
   if (data === usual || canBeCreated(data)) return placesWith(data, rules.out);
   return doubt(
-    `postgres cannot create ${data}, its data_directory: mount or create it, or add data: ${data}`,
+    `postgres cannot create its data_directory, ${data}: mount or create it, or add data: ${data}`,
   );
 }

@@ -25,7 +25,7 @@ export function tlsFaultOf(configuration: Configuration, data: string): string |
     const value = valueFor(name);
     if (!value) continue;
     const file = resolve(data, value);
-    if (!mayAccess(file, 'read')) return `postgres cannot read ${file}, its ${name}`;
+    if (!mayAccess(file, 'read')) return `postgres cannot read its ${name}, ${file}`;
     const fault = name === 'ssl_key_file' ? keyFault(file) : undefined;
     if (fault !== undefined) return fault;
   }
@@ -35,7 +35,7 @@ export function tlsFaultOf(configuration: Configuration, data: string): string |
 function keyFault(file: string): string | undefined {
   const { uid, mode } = statSync(file);
   if (uid !== 0 && uid !== process.getuid?.())
-    return `the key ${file} belongs neither to postgres nor to root`;
+    return `the key ${file} must be owned by postgres or root`;
   if ((mode & (uid === 0 ? TOO_OPEN.root : TOO_OPEN.own)) === 0) return undefined;
-  return `the key ${file} is open to others: chmod ${uid === 0 ? 640 : 600} ${file}`;
+  return `other users have access to the key ${file}: run chmod ${uid === 0 ? 640 : 600} ${file}`;
 }

@@ -96,7 +96,9 @@ export class StandIn {
       })
       .catch((error) => {
         if (this.#session === session)
-          this.#log(`has stopped confirming commits in a standby's place: ${messageOf(error)}`);
+          this.#log(
+            `koi has stopped confirming commits in place of a standby: ${messageOf(error)}`,
+          );
       })
       .finally(() => {
         clearInterval(timer);

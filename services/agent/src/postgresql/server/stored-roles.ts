@@ -41,6 +41,6 @@ export function storedRoles(data: string): readonly string[] {
   try {
     return [...new Set(pages.flatMap(rolesOn))].toSorted();
   } catch (cause) {
-    throw new Error(`${file} is damaged, encrypted, or has pages of another size`, { cause });
+    throw new Error(`${file} is damaged or encrypted, or uses a different page size`, { cause });
   }
 }

@@ -54,7 +54,7 @@ async function readTimeline(
   const { out, errors } = await runProgram(instance.program('pg_waldump'), words);
   const offset = offsetOf(RANGE.exec(out)?.[1]);
   if (offset === undefined && errors.includes('could not find a valid record')) return undefined;
-  if (offset === undefined) throw new Error(`pg_waldump has failed: ${errors}`);
+  if (offset === undefined) throw new Error(`pg_waldump failed: ${errors}`);
   for (const name of segments) await syncPath(instance.inData('pg_wal', name));
   await syncPath(wal);
   return { history, offset };

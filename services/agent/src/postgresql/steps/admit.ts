@@ -85,12 +85,14 @@ async function rewrite(
   if (mayAccess(dirname(file), 'write')) {
     if (!(await replaceDurably(file, after, before))) return false;
   } else if (!(await task.asRoot('admit', file, ...rules))) {
-    throw new Error(`koi cannot write its rules to ${file}: let postgres write that file`);
+    throw new Error(
+      `koi cannot write its rules to ${file}: give postgres write permission on that file`,
+    );
   }
   if (isLink) {
     task.say(
-      `replaces the link ${file} by a file, because postgres cannot write ${target}: changes there no longer apply. ` +
-        'To keep a link, let postgres write its target',
+      `replaced the symbolic link ${file} with a regular file, because postgres cannot write ${target}. ` +
+        'Changes to the target no longer apply. To keep a link, make its target writable by postgres',
     );
   }
   return true;
@@ -108,6 +110,6 @@ export async function admitPeers(instance: Instance, task: Task, isPrimary = fal
   const due = connected && (await dueRewrite(instance, connected));
   task.signal.throwIfAborted();
   if (due === undefined || !(await rewrite(file, due, task))) return;
-  task.say(`admits the role koi in ${file} from: ${networksIn(due.rules).join(' ')}`);
+  task.say(`${file} now admits the role koi from: ${networksIn(due.rules).join(' ')}`);
   signalServer(instance.data, 'SIGHUP');
 }

@@ -31,15 +31,13 @@ export async function archiveRest(
 ): Promise<string | undefined> {
   const command = names.length === 0 ? undefined : await archiveCommand(instance);
   if (command === '')
-    task.say(
-      'there is no archive_command: koi cannot archive the remaining WAL of the old primary',
-    );
+    task.say("archive_command is not set, so koi cannot archive the old primary's remaining WAL");
   if (!command) return undefined;
   for (const name of names) {
     // After a switchover back, the server's own archiver continues.
     if (instance.postmaster && !existsSync(instance.inData('standby.signal'))) break;
     if (!existsSync(instance.inData('pg_wal', name))) {
-      task.say(`${name} was removed before this host has archived it`);
+      task.say(`${name} was removed before this host could archive it`);
       await unmarkFile(instance, name);
       continue;
     }
@@ -48,7 +46,7 @@ export async function archiveRest(
       (await equalsArchived(instance, command, name, task));
     instance.refusedFile = isStored || isPartial(name) ? undefined : name;
     if (instance.refusedFile !== undefined) return name;
-    task.say(`has ${isStored ? 'archived' : 'skipped'} ${name} of the old primary`);
+    task.say(`${isStored ? 'archived' : 'skipped'} ${name} from the old primary`);
     await markFiles(instance, [name], 'done');
   }
   return undefined;
@@ -77,12 +75,12 @@ export async function archiveAtStop(
     unlessAborted(instance.lastArchiving, task.signal),
   ).catch((error) => {
     if (!(error instanceof NoAnswer)) throw error;
-    task.say('archive_command has not ended: its file in the archive may stay incomplete');
+    task.say('archive_command has not finished, so its file in the archive may be left incomplete');
   });
   const left = unarchivedFiles(instance).find((name) => name !== stored);
   if (left !== undefined)
     task.say(
-      `the archive lacks ${left} until this host runs again, or the next primary archives it`,
+      `${left} will be missing from the archive until this host runs again, or the next primary archives it`,
     );
 }
 
@@ -104,8 +102,9 @@ export async function archiveAsStandby(instance: Instance, task: Task): Promise<
   keepUnarchivedWal(instance, true);
   if (autoSetting(instance.data, 'wal_keep_size') !== undefined)
     task.say(
-      'warning: the server may remove WAL that the archive lacks, since koi cannot raise a value of ALTER SYSTEM. ' +
-        'Put the value into postgresql.conf, type ALTER SYSTEM RESET wal_keep_size here, and reload',
+      'warning: the server may remove WAL that has not been archived, ' +
+        'because koi cannot raise a value that was set with ALTER SYSTEM. ' +
+        'Put the value in postgresql.conf, run ALTER SYSTEM RESET wal_keep_size on this host, and reload the server',
     );
   // The server removes the mark of a file together with it. So only this list shows a gap.
   let names = unarchivedFiles(instance);
@@ -119,7 +118,7 @@ export async function archiveAsStandby(instance: Instance, task: Task): Promise<
       names = names.slice(names.indexOf(failed));
       if (failed !== told)
         task.say(
-          `archive_command fails for ${failed} of the old primary: koi repeats it every 5 s`,
+          `archive_command failed for ${failed} from the old primary: koi will retry every 5 s`,
         );
       told = failed;
     }

@@ -150,7 +150,7 @@ function choreHandlersOf(
     'drops-former-slot': (task, { host, slot }) => dropFormerSlot(instance, host, slot, task),
     'uses-the-archive': async () => instance.run.write(USES_ARCHIVE),
     'archives-the-rest': async (_, which) =>
-      instance.archiving.begin('archives WAL', archiving[which]),
+      instance.archiving.begin('is archiving WAL', archiving[which]),
     'releases-archived-wal': async () => keepUnarchivedWal(instance, false),
   };
 }

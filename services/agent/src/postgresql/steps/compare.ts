@@ -120,8 +120,8 @@ export async function compare(
   if (log.version !== version) {
     const remedy = `koi-setup upgrade-postgresql ${Math.max(log.version, version)}`;
     const detail =
-      `it has PostgreSQL ${log.version}, and this host ${version}. If this host has missed a step, type again: ` +
-      `${remedy}`;
+      `it runs PostgreSQL ${log.version}, but this host runs ${version}. ` +
+      `If this host missed a step of the upgrade, run this again: ${remedy}`;
     return { finding: 'refused', detail };
   }
   const end = masterEndOf(position.history, log);
@@ -155,7 +155,7 @@ export async function fetchFrom(
 ): Promise<void> {
   const asking = instance.withPeer(host, ANSWER_MAX, (session) => session.ask(TIMELINE_LIMIT));
   if ((await unlessAborted(asking, task.signal)) > position.history) {
-    throw new Error('it has begun a timeline of its own after them');
+    throw new Error('it has started a timeline of its own since those commits');
   }
   await follow(instance, serverStatus, { host, epoch: undefined }, task);
 }

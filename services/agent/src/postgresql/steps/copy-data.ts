@@ -71,9 +71,11 @@ async function checkCopy(
       () => false,
     );
     if (isUsable) continue;
-    const remedy = 'koi replaces no tablespace: move away what is there, or drop the tablespace';
+    const remedy =
+      'koi never overwrites a tablespace: move the existing files elsewhere, or drop the tablespace';
     throw new Error(
-      `${master} has a tablespace in ${space}, which is not an empty directory of postgres here. ${remedy}`,
+      `${master} has a tablespace in ${space}, ` +
+        `but on this host that is not an empty directory that postgres can use. ${remedy}`,
     );
   }
   for (const places of Map.groupBy([data, ...spaces], (place) => statSync(place).dev).values()) {
@@ -87,12 +89,14 @@ async function checkCopy(
     );
     if (size * 1024 * 1024 < freeBytesIn(disk)) continue;
     const remedy =
-      'koi removes the old data only after the copy: make room, or remove them yourself';
+      'koi removes the old data only after the copy is complete: free up space, or remove the old data yourself';
     throw new Error(
-      `no room in ${disk} for a copy of ${master}, which has ${size} MB there.\n${remedy}`,
+      `not enough space in ${disk} for a copy of ${master}, which has ${size} MB there.\n${remedy}`,
     );
   }
-  const cause = run.flags.copyError ?? `the server did not follow, and ${instance.log} says why`;
+  const cause =
+    run.flags.copyError ??
+    `the server did not start replicating (see ${instance.log} for the reason)`;
   checkCopyCount(run, { host: invocation.host, master, cause });
   return spaces;
 }
@@ -132,7 +136,9 @@ async function copyBackup(
   } catch (error) {
     task.signal.throwIfAborted();
     const why = messageOf(error).split('\n').slice(-5).join('\n');
-    task.say(`the backup is of no use, so koi copies ${instance.invocation.master?.name}: ${why}`);
+    task.say(
+      `the backup cannot be used, so koi is copying from ${instance.invocation.master?.name} instead: ${why}`,
+    );
     const isRestored = (name: string) => isTablespaceName(name, instance.places.version);
     const inSpaces = spaces.flatMap((space) =>
       namesIn(space)
@@ -154,12 +160,12 @@ async function copyPrimary(
 ): Promise<void> {
   const { data, settings, run } = instance;
   const copy = newCopyIn(data);
-  task.say(`copies all data of ${master.name} to ${copy}`);
+  task.say(`koi now copies all data from ${master.name} to ${copy}`);
   const places = ['-D', copy, ...(wal === undefined ? [] : [`--waldir=${wal}`])];
   // By this name the servers keep the WAL that follows the copy. With the host's own name it would confirm commits.
   const source = `${conninfoOf(settings, [master])} application_name=${walSlotOf(instance.invocation.host)}`;
   const words = [...places, '-X', 'stream', '-c', 'fast', '-d', source];
-  const activity = `copies the data of ${master.name}`;
+  const activity = `is copying the data from ${master.name}`;
   const { succeeded, errors } = await runWithProgress(
     instance,
     { program: 'pg_basebackup', words, activity },
@@ -170,7 +176,9 @@ async function copyPrimary(
   if (!succeeded) {
     // A network failure says nothing about the next copy.
     if (!/connect|terminat|timeout/.test(errors)) countCopy(run, 'failed');
-    throw new Error(`${errors}\ncould not copy ${master.name}: the data in ${data} stay there`);
+    throw new Error(
+      `${errors}\ncould not copy from ${master.name}: the existing data in ${data} has been left in place`,
+    );
   }
   // pg_basebackup has synced its own files.
   await createDurably(join(copy, 'standby.signal'));
@@ -180,7 +188,7 @@ async function copyPrimary(
 async function moveAside(data: string, paths: readonly string[], task: JobTask): Promise<void> {
   if (paths.length === 0) return;
   const kept = `${realPathOf(data)}.before-koi.${new Date().toISOString().replace(/\D/g, '').slice(0, 14)}`;
-  task.say(`keeps the old data of ${data} in ${kept}: ${pathsText(paths)}`);
+  task.say(`keeping the old data from ${data} in ${kept}: ${pathsText(paths)}`);
   await makeDirectory(kept, task);
   for (const path of paths) {
     const [from, to] = [join(data, path), join(kept, path)];
@@ -223,7 +231,7 @@ async function trimCopy(data: string, copy: string, task: JobTask): Promise<read
   const { spare, foreign, configuration } = surveyData(data, copy);
   for (const path of [...foreign, ...configuration, ...WORK_NAMES])
     await removeTree(join(copy, path));
-  if (spare.length > 0) task.say(`a complete copy is there: removes the old data in ${data}`);
+  if (spare.length > 0) task.say(`the copy is complete: removing the old data in ${data}`);
   logForeignFiles(data, foreign, task);
   return spare;
 }
@@ -233,7 +241,7 @@ async function trimCopy(data: string, copy: string, task: JobTask): Promise<read
  * host's configuration and foreign files stay.
  */
 export async function placeData({ data }: Instance, task: JobTask): Promise<void> {
-  task.progress('puts the copy in its place');
+  task.progress('is moving the copy into place');
   const copy = waitingCopyIn(data);
   const spare = copy === undefined ? [] : await trimCopy(data, copy, task);
   await writeMark(data, { state: 'broken' }, task);

@@ -55,10 +55,10 @@ async function noteGap(instance: Instance, names: readonly string[], task: Task)
 async function pad(instance: Instance, name: string, task: Task): Promise<boolean> {
   try {
     const hasChanged = await padSegment(instance.inData('pg_wal', name));
-    if (hasChanged) task.say(`has added the zeros behind the WAL switch in ${name}`);
+    if (hasChanged) task.say(`padded ${name} with zeros after the WAL switch`);
     return hasChanged;
   } catch (error) {
-    task.say(`cannot check the end of ${name}, so the archive may refuse it: ${messageOf(error)}`);
+    task.say(`cannot check the end of ${name}, so the archive may reject it: ${messageOf(error)}`);
     return false;
   }
 }
@@ -88,7 +88,7 @@ export async function inheritWal(
     }
     wakeArchiver(instance);
     if (due.length > 0)
-      task.say(`lets the server archive the last WAL of the old primary, from ${due[0]} on`);
+      task.say(`the server will archive the old primary's last WAL, starting at ${due[0]}`);
     const last = missing.at(-1);
     if (last !== undefined && !heir.isStandby && !(await isRestorable(instance, last, task)))
       await noteGap(instance, missing, task);
@@ -136,7 +136,9 @@ async function skipUnseen(
   task: Task,
 ): Promise<void> {
   if (refused.length === 0) return;
-  task.say(`archive_command takes no file twice, so koi skips the WAL up to ${refused.at(-1)}`);
+  task.say(
+    `archive_command rejects files that are already archived, so koi is skipping the WAL up to ${refused.at(-1)}`,
+  );
   for (const name of refused) await unmarkFile(instance, name);
   wakeArchiver(instance);
   const left = new Set(refused);
@@ -186,7 +188,9 @@ export async function freeArchiver(
   const waiting = unarchivedFiles(instance).filter((name) => timelineOf(name) < heir.timeline);
   if (waiting.includes(failing)) {
     if (isPartial(failing)) {
-      task.say(`the archive does not take ${failing}. koi skips it, since no restore needs it`);
+      task.say(
+        `the archive rejects ${failing}. koi is skipping it, since it is not needed for a restore`,
+      );
       await markFiles(instance, [failing], 'done');
     } else if (!(await pad(instance, failing, task))) {
       // The archiver takes history files first, and repeats a file until it is stored.

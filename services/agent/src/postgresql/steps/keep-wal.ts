@@ -71,7 +71,7 @@ export async function keepWal(
     warnings.push(...slotWarnings(slots, ownSlot(instance) !== undefined));
   // On a full disk, the slots must still advance.
   await storeBacklog(instance, serverStatus.isStandby).catch((error) =>
-    warnings.push(`koi cannot note which WAL the archive lacks: ${messageOf(error)}`),
+    warnings.push(`koi cannot record which WAL has not been archived yet: ${messageOf(error)}`),
   );
   if (changes.length === 0) return warnings;
   // These statements wait for the disk, and the status queries must not wait behind them.
@@ -79,7 +79,7 @@ export async function keepWal(
     for (const change of changes) {
       const { kind, slot } = change;
       await session.run(STATEMENTS[kind], kind === 'advance' ? [slot, lsnOf(change.to)] : [slot]);
-      if (kind === 'drop') agent.log(`drops its replication slot ${slot}: ${change.why}`);
+      if (kind === 'drop') agent.log(`dropped the replication slot ${slot}: ${change.why}`);
     }
   });
   return warnings;

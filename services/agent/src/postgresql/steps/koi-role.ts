@@ -20,11 +20,11 @@ export function roleCorrection(instance: Instance, { role }: Details): string | 
   const { settings } = instance;
   const { password } = readRolePassword(instance);
   if (password === undefined) return undefined;
-  if (role === null) return 'creates the role koi again';
-  if (!role.hasRights) return 'gives the role koi its rights again';
+  if (role === null) return 'recreating the role koi';
+  if (!role.hasRights) return 'restoring the privileges of the role koi';
   return isVerifierOf(password, role.verifier ?? '')
     ? undefined
-    : `gives the role koi the password in ${settings.passfile}`;
+    : `setting the password of the role koi to the one in ${settings.passfile}`;
 }
 
 /**
@@ -46,7 +46,7 @@ export async function makeRole(instance: Instance): Promise<void> {
       if (code === undefined) throw error;
       // The server's text may quote the statement, and with the hash one can guess the password.
       throw new Error(
-        `the server refuses the password of koi, with the code ${code}: ${instance.log} says why`,
+        `the server rejected the password for the role koi with error code ${code}: see ${instance.log} for the reason`,
       );
     });
     await session.run(`grant pg_monitor, pg_checkpoint to koi;

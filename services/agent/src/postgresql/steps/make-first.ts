@@ -30,11 +30,13 @@ export async function createData(instance: Instance, task: Task): Promise<void> 
   const { data } = instance;
   checkWorkNames(data);
   if (!isHalfPlaced(data)) {
-    task.say(`creates an empty database in ${data}`);
+    task.say(`creating an empty database in ${data}`);
     await makeDirectory(data, task);
     await removeUnfinishedCopy(data);
     if (oldNamesIn(data).length > 0)
-      throw new Error(`${data} has files of no database: move them away`);
+      throw new Error(
+        `${data} contains files that do not belong to a database: move them elsewhere`,
+      );
     const options = [
       '-k',
       '--auth-local=peer',
@@ -81,7 +83,7 @@ async function flushBeforeRestart(instance: Instance, task: Task): Promise<void>
     for (const _ of [1, 2]) await flush(instance, hasTime ? FLUSH_MAX * 0.45 : timeLimit / 4, task);
   } catch (error) {
     task.signal.throwIfAborted();
-    task.say(`the server has not made a checkpoint before its restart: ${messageOf(error)}`);
+    task.say(`the server did not complete a checkpoint before its restart: ${messageOf(error)}`);
   }
   await task.needTime(timeLimit);
 }
@@ -102,16 +104,18 @@ async function startUnderKoi(
   if (objection !== undefined) throw new Declined(objection);
   const other = await hostOfForgottenCluster(instance, serverStatus);
   if (other !== undefined)
-    throw new Declined(`${other} has data of a cluster that koi's electors have forgotten`);
+    throw new Declined(
+      `${other} has data from a cluster that koi's electors no longer have a record of`,
+    );
   await disableDebianStart(instance, task);
   const settings = await prepareStart(instance, task, serverStatus?.isStandby === false);
   if (instance.postmaster !== undefined) {
-    task.say(`restarts the server in ${instance.data} under koi`);
+    task.say(`restarting the server in ${instance.data} under koi's control`);
     await flushBeforeRestart(instance, task);
   }
   await stopServer(instance, { timeout: timeLimit / 2, serverStatus }, task);
   if (!(await task.hasLease()))
-    throw new Error('the lease has ended before the start of the first primary');
+    throw new Error('the lease expired before the first primary could be started');
   await launch(instance, settings, task);
 }
 
@@ -132,10 +136,8 @@ export async function makeFirstPrimary(
   await becomesTrue(isOver, { limit: timeLimit * 0.7, signal: task.signal });
   const silence = await whySilent(instance);
   if (silence !== undefined)
-    throw new Error(
-      `the first primary does not answer, and ${instance.log} may say why: ${silence}`,
-    );
+    throw new Error(`the first primary is not responding (check ${instance.log}): ${silence}`);
   await makeRole(instance).catch((error) => {
-    throw new Error(`the role koi cannot be created: ${messageOf(error)}`);
+    throw new Error(`cannot create the role koi: ${messageOf(error)}`);
   });
 }

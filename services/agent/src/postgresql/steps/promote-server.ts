@@ -82,7 +82,9 @@ async function lowerSettings(
   }
   // An interrupted call may have stopped the server.
   if (lowered.size === 0 && before === undefined) return;
-  task.say('restarts the server with lower settings than the last primary had');
+  task.say(
+    "restarting the server with this host's own settings, which are lower than the last primary's",
+  );
   run.setFlags({ lowering: { epoch: invocation.epoch, before: Object.fromEntries(running) } });
   await stopServer(instance, { timeout: invocation.timeLimit / 3, serverStatus }, task);
 
@@ -91,7 +93,9 @@ async function lowerSettings(
     instance.postmaster?.status !== 'starting' && instance.postmaster?.status !== '';
   await becomesTrue(hasStarted, { limit: invocation.timeLimit / 3, signal: task.signal });
   if (instance.postmaster?.status === 'standby') return;
-  task.say('the server does not start with them: koi promotes it with the higher ones');
+  task.say(
+    'the server did not start with the lower settings, so koi is promoting it with the higher ones',
+  );
   await launch(instance, running, task);
   await becomesTrue(hasStarted, { limit: invocation.timeLimit / 6, signal: task.signal });
 }
@@ -134,11 +138,13 @@ async function skipTimelines(
   // A promotion that continues after a crash has the history file of its own timeline.
   if (isPassedOver && wanted > from)
     throw new Declined(
-      `a later epoch has passed over timeline ${wanted}: the next epoch gets a new one`,
+      `a later epoch has already skipped timeline ${wanted}, ` +
+        'so the promotion must wait for the next epoch, which gets a new timeline',
     );
   if (timeline !== wanted)
     task.say(
-      `the archive has a timeline ${wanted} of another server, so this one takes ${timeline}`,
+      `the archive already contains timeline ${wanted} from another server, ` +
+        `so this server will use timeline ${timeline}`,
     );
   for (let skipped = from + 1; skipped < timeline; skipped += 1) {
     const name = historyName(skipped);
@@ -162,7 +168,7 @@ async function checkpointSoon(instance: Instance): Promise<void> {
   } catch (error) {
     const { id, status } = instance.postmaster ?? {};
     if (id === server && status === 'ready')
-      instance.agent.log(`the first checkpoint of the new primary has failed: ${messageOf(error)}`);
+      instance.agent.log(`the new primary's first checkpoint failed: ${messageOf(error)}`);
   }
 }
 
@@ -181,7 +187,9 @@ async function recordSlotsAndBacklog(
     wasPrimary: existsSync(instance.inData(STANDING_SLOTS)),
   };
   await recordStandingSlots(instance).catch((error) =>
-    task.say(`cannot note the slots of this standby, and may drop them later: ${messageOf(error)}`),
+    task.say(
+      `cannot record this standby's replication slots, so koi may drop them later: ${messageOf(error)}`,
+    ),
   );
   try {
     const hasBacklog = storedBacklog(instance) !== undefined;
@@ -194,7 +202,7 @@ async function recordSlotsAndBacklog(
         BigInt(segmentBytesOf(details.configuration)),
       );
   } catch (error) {
-    task.say(`cannot note which WAL the old primary has not archived: ${messageOf(error)}`);
+    task.say(`cannot record which WAL the old primary has not archived: ${messageOf(error)}`);
   }
 }
 
@@ -229,9 +237,10 @@ async function prepare(
 
 async function signalPromotion(instance: Instance, task: Task): Promise<void> {
   // A5: the host may have stood still since koi has started this call.
-  if (!(await task.hasLease())) throw new Declined('its lease has ended before the promotion');
+  if (!(await task.hasLease())) throw new Declined('its lease expired before the promotion');
   const server = instance.postmaster?.id;
-  if (server === undefined) throw new Error(`the server has ended: ${instance.log} says why`);
+  if (server === undefined)
+    throw new Error(`the server has exited: see ${instance.log} for the reason`);
   // The file alone may promote the server, whose own processes send it the same signal.
   instance.run.setFlags({ promotion: { server, isSignalled: false } });
   // The same as pg_promote(), which a server without queries could not take. The file tells what the signal means.

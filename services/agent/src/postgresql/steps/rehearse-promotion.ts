@@ -14,6 +14,8 @@ export async function rehearsePromotion(data: string, segmentBytes: number): Pro
   const wal = join(data, 'pg_wal');
   const needed = NEW_SEGMENTS * segmentBytes + MEGABYTE;
   if (freeBytesIn(wal) < needed)
-    throw new Refusal(`a promotion needs ${needed / MEGABYTE} MB in ${wal}: make room there`);
+    throw new Refusal(
+      `a promotion needs ${needed / MEGABYTE} MB of free space in ${wal}: free up space there`,
+    );
   await rehearseMark(data);
 }

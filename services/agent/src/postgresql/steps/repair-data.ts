@@ -43,9 +43,9 @@ async function writableMaster(instance: Instance, task: JobTask): Promise<Writab
     if (master !== undefined && log !== undefined) return { master, log };
     if (now() < deadline) continue;
     if (finding === 'refused')
-      throw new Error(`cannot copy ${master?.name}, which refuses this host: ${detail}`);
+      throw new Error(`cannot copy from ${master?.name}, which is rejecting this host: ${detail}`);
     throw new Error(
-      `${master?.name ?? 'the next master'} does not accept writes yet: koi waits for that`,
+      `koi is waiting for ${master?.name ?? 'the next master'}, which does not accept writes yet`,
     );
   }
 }
@@ -99,7 +99,7 @@ async function rescueWal(
   }
   const failed = await archiveRest(instance, task, onlyHere);
   if (failed !== undefined)
-    task.say(`archive_command fails for ${failed}: koi keeps that WAL through the repair`);
+    task.say(`archive_command failed for ${failed}: koi will preserve that WAL during the repair`);
   await saveWal(instance, needed(), task);
 }
 
@@ -120,7 +120,7 @@ export async function repairData(instance: Instance, task: JobTask): Promise<voi
   const { master, log } = await writableMaster(instance, task);
   if (log.version !== places.version) {
     throw new Error(
-      `${master.name} has PostgreSQL ${log.version}, and this host ${places.version}: install the same version`,
+      `${master.name} runs PostgreSQL ${log.version}, but this host has ${places.version}: install the same version`,
     );
   }
   await disableDebianStart(instance, task);

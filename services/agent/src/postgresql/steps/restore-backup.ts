@@ -143,7 +143,7 @@ function watchForMissedEnd(copy: string): (line: string) => boolean {
  */
 async function loggedFailure({ output }: Instance, cause: string, errors: string): Promise<Error> {
   await appendFile(output, `koi could not use a backup:\n${errors}\n`, { mode: OUTPUT_MODE });
-  return new Error(`${cause}. ${output} says more`);
+  return new Error(`${cause}. See ${output} for details`);
 }
 
 /** Runs a temporary server on the restored backup until it streams from the primary. Rejects if it never does. */
@@ -171,7 +171,8 @@ async function replay(instance: Instance, copy: string, task: JobTask): Promise<
     signalServer(copy, isKept ? 'SIGINT' : 'SIGQUIT');
     const { succeeded, errors } = await unlessAborted(running, task.signal);
     if (!isKept || !succeeded) {
-      const cause = fatalMessagesIn(errors).at(-1) ?? 'its replay does not reach the primary';
+      const cause =
+        fatalMessagesIn(errors).at(-1) ?? 'replaying the backup did not catch up with the primary';
       throw await loggedFailure(instance, cause, errors);
     }
   } finally {
@@ -190,8 +191,8 @@ export async function restoreBackup(
   task: JobTask,
 ): Promise<void> {
   const { restore } = instance.settings;
-  task.say(`restores a backup to ${copy}`);
-  task.progress('restores a backup');
+  task.say(`restoring a backup to ${copy}`);
+  task.progress('is restoring a backup');
   await makeDirectory(copy, task);
   const words = ['-c', `exec >&2; ${restore} "$0"`, copy];
   // A tool that obeys PGDATA must not write over the old data.
@@ -201,7 +202,7 @@ export async function restoreBackup(
     environment,
   });
   if (!succeeded)
-    throw await loggedFailure(instance, 'the command in the setting restore has failed', errors);
+    throw await loggedFailure(instance, 'the command in the "restore" setting failed', errors);
   if (wal !== undefined) {
     await outputOf('mv', [join(copy, 'pg_wal'), wal]);
     await symlink(wal, join(copy, 'pg_wal'));
@@ -209,7 +210,7 @@ export async function restoreBackup(
   await rm(join(copy, 'recovery.signal'), { force: true });
   await writeFile(join(copy, 'standby.signal'), '');
   await hideForkSegments(instance, copy, log);
-  task.progress('replays the WAL since the backup');
+  task.progress('is replaying the WAL written since the backup');
   await replay(instance, copy, task);
   // The tool has left its own settings there.
   const master = instance.invocation.master?.name ?? '';

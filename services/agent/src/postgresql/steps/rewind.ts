@@ -85,7 +85,7 @@ async function runDry(instance: Instance, master: Master, task: JobTask): Promis
     signal: AbortSignal.any([task.signal, planned.signal]),
     progress: (activity, bytes) => (bytes ? planned.abort() : task.progress(activity)),
   };
-  const call = { program: 'pg_rewind', words, activity: 'prepares a rewind' };
+  const call = { program: 'pg_rewind', words, activity: 'is preparing a rewind' };
   return await runWithProgress(instance, call, untilPlanned).catch((error) => {
     task.signal.throwIfAborted();
     if (!planned.signal.aborted) throw error;
@@ -104,7 +104,7 @@ export async function tryRewind(
   log: PrimaryLog,
   task: JobTask,
 ): Promise<RewindTrial> {
-  task.progress(`waits for a checkpoint of ${master.name}`);
+  task.progress(`is waiting for a checkpoint on ${master.name}`);
   const checkpoint = instance.withPeer(master.name, CHECKPOINT_MAX, async (session) => {
     await session.ask(READS_ITS_FILES);
     if (await session.ask(NEEDS_CHECKPOINT, [`${log.timeline}`])) await session.run('checkpoint');
@@ -134,11 +134,11 @@ export async function rewind(
   task: JobTask,
 ): Promise<NonNullable<RepairFacts['rewind']>> {
   const { data } = instance;
-  task.say(`pg_rewind removes from ${data} the changes that ${master.name} does not have`);
+  task.say(`running pg_rewind on ${data} to remove the changes that ${master.name} does not have`);
   logForeignFiles(data, surveyData(data).foreign, task);
   // An interrupted pg_rewind leaves mixed data, with which the server would start.
   await writeMark(data, { state: 'broken' }, task);
-  const activity = `removes the changes that ${master.name} does not have`;
+  const activity = `is removing the changes that ${master.name} does not have`;
   const { succeeded, errors } = await withStagedData(data, (stage) => {
     const words = rewindArguments(instance, master, stage);
     return runWithProgress(instance, { program: 'pg_rewind', words, activity }, task);

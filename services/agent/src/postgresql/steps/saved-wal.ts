@@ -38,7 +38,9 @@ async function transfer(
     task.signal.throwIfAborted();
     room -= statSync(join(from, name)).size;
     if (room < 0) {
-      task.say(`${to} has no room for the WAL from ${name} on, which the archive may lack`);
+      task.say(
+        `not enough space in ${to} for the WAL starting at ${name}, which may not have been archived`,
+      );
       break;
     }
     await duplicate(join(from, name), join(to, name));
@@ -82,6 +84,7 @@ export async function returnSavedWal(instance: Instance, task: Task): Promise<vo
   await markFiles(instance, returned, 'ready');
   for (const name of returned) await rm(join(from, name));
   if (returned.length === names.length) await removeTree(from);
-  else task.say(`keeps the rest in ${from}: make room for it, and restart this server`);
+  else
+    task.say(`keeping the remaining WAL in ${from}: free up space for it, and restart this server`);
   await syncPath(instance.data);
 }

@@ -98,7 +98,9 @@ async function load(
   signal.throwIfAborted();
   signalServer(instance.data, 'SIGHUP');
   if (!(await becomesTrue(isSet, { limit: change.limit, signal, every: 4 })))
-    throw new Error(`the server does not load its configuration: ${instance.log} says why`);
+    throw new Error(
+      `the server is not reloading its configuration: see ${instance.log} for the reason`,
+    );
 }
 
 /** Makes commits wait for the standbys in `names`, and records the proof. */
@@ -120,7 +122,9 @@ async function waitForHosts(
     !standbyNames.isWaitingOn(server, serverStatus),
   );
   if (!(await becomesTrue(hasSettled, { limit, signal: task.signal, every: 4 })))
-    throw new Error('the server has not applied that yet, as during a fast checkpoint');
+    throw new Error(
+      'the server has not applied the change yet, which can happen during a fast checkpoint',
+    );
   standbyNames.noteWaiting({ server, names, isSeen: true });
   standbyNames.noteProved({ server, names });
 }
@@ -154,7 +158,7 @@ async function waitForNobody(
   if (isPrimary) {
     const streams = () => instance.local.ask(STAND_IN_STREAMS);
     if (!(await becomesTrue(streams, { limit, signal, every: 4 })))
-      throw new Error('commits wait until a checkpoint has ended');
+      throw new Error('commits have to wait until a checkpoint has finished');
   }
   instance.standbyNames.noteProved({ server, names: STAND_IN_NAMES });
 }
@@ -181,13 +185,15 @@ async function setWithoutSession(
   const { standbyNames } = instance;
   await write(instance, change, names);
   if ((await valueAfterReload(instance, STANDBY_NAMES_SETTING)) !== names)
-    throw new Error(`the server does not load its configuration: ${instance.log} says why`);
+    throw new Error(
+      `the server is not reloading its configuration: see ${instance.log} for the reason`,
+    );
   if (names === '' || standbyNames.isWaitingOn(change.server, undefined)) {
     signalServer(instance.data, 'SIGHUP');
   } else if (!existsSync(instance.inData('standby.signal'))) {
-    throw new Error('the server does not answer');
+    throw new Error('the server is not responding');
   } else {
-    task.say('restarts the server, so that commits will wait for standbys');
+    task.say('restarting the server so that commits will wait for standbys');
     await stopServer(instance, { timeout: STOP_MAX, serverStatus: undefined }, task);
     await launch(instance, instance.run.commandLine, task);
   }
@@ -198,7 +204,7 @@ async function setWithoutSession(
     connectionsOf(server, 'walsender').every((sender) => sleepsAfterHangup(sender.id)) &&
     (names === '' || standbyNames.isWaitingOn(server, undefined));
   if (!(await becomesTrue(hasSettled, { limit: change.limit, signal: task.signal })))
-    throw new Error('the server has not applied that yet');
+    throw new Error('the server has not applied the change yet');
   // Commits that still wait lose nothing, and the first session looks after them.
   standbyNames.noteProved({ server, names, isPresumed: names === '' });
 }
@@ -219,7 +225,7 @@ export async function setSynchronousStandbys(
 ): Promise<void> {
   const names = standbyNamesText(synchronousStandbys);
   const server = instance.postmaster?.id;
-  if (server === undefined) throw new Error('the server has ended');
+  if (server === undefined) throw new Error('the server has exited');
   const change = { server, serverStatus, limit: timeout };
   instance.standbyNames.noteProved(undefined);
   if (serverStatus === undefined) await setWithoutSession(instance, change, names, task);

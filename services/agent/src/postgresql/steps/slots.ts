@@ -94,8 +94,8 @@ export async function dropOldSlots(
   for (const slot of slots) {
     await dropSlot(instance, slot, task);
     task.say(
-      `drops the replication slot ${slot.name} of the old primary, which would fill this disk: ` +
-        `unless ${master} has it too, its client needs a new one there, and may have missed changes`,
+      `dropped the old primary's replication slot ${slot.name}, which would have filled this disk. ` +
+        `Unless ${master} has the same slot, its client needs a new one there, and may have missed changes`,
     );
   }
   await removeDurably(instance.inData(STANDING_SLOTS));
@@ -113,7 +113,8 @@ export async function dropFormerSlot(
   const statement = dropSlotsSql(`slot_type = 'physical' and slot_name = ${quoted(slot)}`);
   await instance.withPeer(master, ANSWER_MAX, (session) => session.run(statement));
   task.say(
-    `drops the replication slot ${slot} on ${master} that this standby had before koi, unless it is in use`,
+    `dropping the replication slot ${slot} on ${master} unless it is in use. ` +
+      'This standby used it before koi managed the server',
   );
   instance.run.setFlags({ formerSlot: undefined });
 }

@@ -74,7 +74,7 @@ export async function commandLineOf(
     answers.flatMap(([name, { succeeded, out }]) => (succeeded ? [[name, out] as const] : [])),
   );
   if (own.size === 0)
-    throw new Error(`PostgreSQL refuses its configuration: ${answers[0]?.[1].errors}`);
+    throw new Error(`PostgreSQL rejects its configuration: ${answers[0]?.[1].errors}`);
   const overrides = overridesOf({
     own,
     commits: invocation.commits,
@@ -118,7 +118,8 @@ export async function raisedSettings(
   const raised = settingsBelow((await readControl(places))?.least ?? new Map(), own);
   for (const [name, value] of raised) {
     task.say(
-      `the server runs with ${name} = ${value} instead of ${own.get(name)}: a standby needs as much as its primary has`,
+      `the server runs with ${name} = ${value} instead of ${own.get(name)}: ` +
+        "a standby's value cannot be lower than its primary's",
     );
   }
   return raised;
@@ -140,16 +141,18 @@ export async function logServerErrors(instance: Instance, task: Task): Promise<s
   // The first line may be the rest of a statement.
   const lines = out.slice(Buffer.byteLength(out) < LOG_TAIL ? 0 : out.indexOf('\n'));
   const errors = fatalMessagesIn(lines).filter((text) => !text.includes('the database system is'));
-  for (const text of errors.slice(-5)) task.say(`the server has logged: ${text}`);
+  for (const text of errors.slice(-5)) task.say(`the server logged: ${text}`);
   const last = errors.at(-1);
   const said =
-    last === undefined ? `${instance.log} says why` : `${last}. ${instance.log} says more`;
+    last === undefined
+      ? `see ${instance.log} for the reason`
+      : `${last}. See ${instance.log} for details`;
   // The server's words for a full disk may be "wrote only 4096 of 8192 bytes".
   const full = await findFullDirectory(
     [instance.data, instance.inData('pg_wal')].filter(existsSync),
   );
   if (full === undefined) return said;
-  const cause = `the disk of ${full} is full`;
+  const cause = `the disk that holds ${full} is full`;
   task.say(cause);
   return `${cause}: ${said}`;
 }
@@ -193,7 +196,7 @@ const UNITS = '/run/systemd/system';
 /** Keeps systemd from starting or stopping a server with these data. */
 async function takeFromSystemd({ places, settings, run }: Instance, task: Task): Promise<void> {
   if (places.unit !== '' && !(await task.asRoot('disable-unit', places.unit))) {
-    throw new Error(`koi cannot disable ${places.unit}, which would start this server, too`);
+    throw new Error(`koi cannot disable ${places.unit}, which would also start this server`);
   }
   const unit = places.unit || `postgresql@${settings.cluster.replace('/', '-')}`;
   // When Debian's server has ended, its unit runs `pg_ctlcluster stop`, which would stop the new one. This waits for
@@ -231,7 +234,7 @@ function openOutput({ output }: Instance): number {
   try {
     return openSync(output, 'a', OUTPUT_MODE);
   } catch (error) {
-    const remedy = `Let postgres write to ${output}, or name another file in the setting log`;
+    const remedy = `Make ${output} writable by postgres, or specify another file in the "log" setting`;
     throw new Error(`postgres cannot open the server's log: ${messageOf(error)}. ${remedy}`);
   }
 }
@@ -281,7 +284,7 @@ export async function launch(
   run.remove('up');
   const cause = await logServerErrors(instance, task);
   instance.crashes.note(cause);
-  throw new Error(`the server does not start: ${cause}. ${copyAdvice(instance)}`);
+  throw new Error(`the server failed to start: ${cause}. ${copyAdvice(instance)}`);
 }
 
 /**

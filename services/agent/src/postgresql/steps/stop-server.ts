@@ -53,7 +53,7 @@ function sendersToEnd(
   try {
     if (foreign.length + replicas.length > 0) instance.run.setFlags({ shutdown });
   } catch (error) {
-    task.say(`cannot note the clients of the replication before the shutdown: ${messageOf(error)}`);
+    task.say(`cannot record the replication clients before the shutdown: ${messageOf(error)}`);
   }
   return shutdown;
 }
@@ -76,9 +76,9 @@ export async function killServer(instance: Instance, task: Task): Promise<void> 
   const left = await killAllIn(instance.data, PROCESS_NAMES, task.signal);
   if (left.length === 0) return;
   if (!left.every(hasPendingKill))
-    throw new Error(`the server outlives SIGKILL: ${left.join(' ')}`);
+    throw new Error(`server processes are still running after SIGKILL: ${left.join(' ')}`);
   task.say(
-    `processes of the server hang in the kernel, and end when their disk answers: ${left.join(' ')}`,
+    `some server processes are stuck in the kernel, and will exit when their disk responds: ${left.join(' ')}`,
   );
 }
 
@@ -115,7 +115,7 @@ async function shutDown(
   if (await isDownAfter(Math.min(timeout, FOREIGN_CLIENTS_MAX), 3)) return true;
 
   for (const { id, name } of foreign.filter(({ id }) => worksIn(id, data))) {
-    task.say(`disconnects a client of the replication that delays the shutdown: ${name || id}`);
+    task.say(`disconnecting a replication client that is delaying the shutdown: ${name || id}`);
     signalQuietly(id, 'SIGTERM');
   }
   // Commits on the new primary may wait until this server has started as its standby.
@@ -126,7 +126,9 @@ async function shutDown(
   const archiver = backgroundProcessOf(postmaster.id, 'archiver');
   if (archiver !== undefined) {
     if (await valueAfterReload(instance, 'archive_library'))
-      task.say('waits for the archiver, since koi cannot archive the rest for an archive_library');
+      task.say(
+        'waiting for the archiver, because koi cannot archive the remaining WAL itself when archive_library is set',
+      );
     else signalQuietly(archiver.id, 'SIGTERM');
   }
   return await isDownAfter(timeout);
@@ -145,7 +147,8 @@ export async function stopServer(instance: Instance, stop: Stop, task: Task): Pr
   if (postmaster !== undefined) {
     const isDown = await shutDown(instance, postmaster, stop, task);
     if (isDown && worksIn(postmaster.id, data)) return;
-    if (!isDown) task.say(`the server has not stopped within ${stop.timeout} ms: koi kills it`);
+    if (!isDown)
+      task.say(`the server did not stop within ${stop.timeout} ms, so koi is killing it`);
   }
   await killServer(instance, task);
   // The script takes the file for a running server, and would start the agent for each status.

@@ -44,14 +44,20 @@ export async function checkHost(instance: Instance): Promise<void> {
   ];
   const odd = paths.find((path) => /[^\w/.+-]/.test(path));
   if (odd !== undefined)
-    throw new Error(`a path may have letters, digits and /._+- here, not: ${odd}`);
+    throw new Error(
+      `a path may contain only letters, digits and the characters /._+-, so koi cannot use ${odd}`,
+    );
   if (/[^\w.-]/.test(settings.tlsDomain))
-    throw new Error(`tls-domain is no name of a domain: ${settings.tlsDomain}`);
+    throw new Error(`tls-domain is not a valid domain name: ${settings.tlsDomain}`);
   const version = textOf(instance.inData('PG_VERSION'))?.split('\n')[0];
   const isReplaced = readMark(places.data, false).state === 'broken';
   if (version !== undefined && version !== `${places.version}` && !isReplaced) {
-    const remedy = `name ${version} in the service. koi-setup upgrade-postgresql changes the version`;
-    throw new Error(`${places.data} is of PostgreSQL ${version}, not ${places.version}: ${remedy}`);
+    const remedy =
+      `specify version ${version} in the service file. ` +
+      'To change the version, run koi-setup upgrade-postgresql';
+    throw new Error(
+      `${places.data} contains data for PostgreSQL ${version}, not ${places.version}: ${remedy}`,
+    );
   }
   // With a password the server can work, and a check shows any other fault.
   const { password, fault } = readRolePassword(instance);
@@ -75,7 +81,10 @@ export function otherManager({ data }: Instance): string | undefined {
     processText(one, 'cmdline').split('\0').some(namesData),
   );
   if (id === undefined) return undefined;
-  return `${processText(id, 'comm').trim()} manages the server in ${data}: stop it, and disable it for the next boot`;
+  return (
+    `${processText(id, 'comm').trim()} is managing the server in ${data}: ` +
+    'stop it, and disable it so that it does not start at boot'
+  );
 }
 
 /**
@@ -99,8 +108,8 @@ export async function whySilent(instance: Instance): Promise<string | undefined>
     const needed = 'local all postgres peer';
     const hint =
       rule === undefined
-        ? `koi needs this rule in ${rules}, before others for postgres: ${needed}`
-        : `${rules}:${rule}: postgres needs a password there. Put a line before it: ${needed}`;
+        ? `koi needs this rule in ${rules}, before any other rules for postgres: ${needed}`
+        : `${rules}:${rule} requires a password for postgres. Put this line before it: ${needed}`;
     const isRefused =
       rule !== undefined || [NOT_ADMITTED, WRONG_PASSWORD].includes(codeOf(error) ?? '');
     return isRefused ? `${messageOf(error)}\n${hint}` : messageOf(error);
@@ -116,26 +125,29 @@ export async function objectionToTakeover(instance: Instance): Promise<string | 
   const has = (name: string) => existsSync(instance.inData(name));
   const silence = instance.postmaster && (await whySilent(instance));
   if (silence !== undefined)
-    return `the server in ${data} stays as it is, since koi cannot ask it: ${silence}`;
+    return `koi cannot query the server in ${data}, and is leaving it unchanged: ${silence}`;
   if (has('recovery.signal')) {
-    return `the restore of ${data} is not complete: start its server by hand, and wait until it accepts writes`;
+    return `the restore of ${data} is not complete: start its server manually, and wait until it accepts writes`;
   }
   const [rival, itsData = ''] = (textOf(`${socketOf(settings)}.lock`) ?? '').split('\n');
   if (worksIn(Number(rival), itsData) && !isSameFile(itsData, data)) {
-    return `another server has port ${settings.port}, with its data in ${itsData}: stop it, or add data: ${itsData}`;
+    return (
+      `another server is using port ${settings.port}, with its data in ${itsData}: ` +
+      `stop it, or add data: ${itsData}`
+    );
   }
   // Without that file, it would become a second primary with the same timeline.
   if (getsFirstPrimary(instance)) {
     return has('standby.signal')
-      ? `the server in ${data} is a standby: first-host has to be the host of its primary`
+      ? `the server in ${data} is a standby: set first-host to the host that runs its primary`
       : undefined;
   }
   if (has('standby.signal') || has('backup_label')) return undefined;
   const advice = adviceForOwnData(instance.invocation);
   const remedy =
     advice !== undefined
-      ? `${advice}. Otherwise move them away`
-      : `To lose them, stop this server, and type: touch ${data}/standby.signal`;
+      ? `${advice}. Otherwise, move the data elsewhere`
+      : `To discard those commits, stop this server, and run: touch ${data}/standby.signal`;
   return `the server in ${data} is not a standby, and may have commits that the primary lacks.\n${remedy}`;
 }
 
@@ -154,8 +166,9 @@ export async function logLostSettings(instance: Instance, task: Task): Promise<v
     if ((await formerSetting(instance, name)) === value) continue;
     const file = join(configuration, 'postgresql.conf');
     // A text may be a command with a key.
-    const setting = type === 'string' ? `${name}, as SHOW prints it` : `${name} = '${value}'`;
-    task.say(`the server will lose this setting, unless you write it to ${file}: ${setting}`);
+    const setting =
+      type === 'string' ? `${name} (use the value that SHOW prints)` : `${name} = '${value}'`;
+    task.say(`the server will lose this setting unless you add it to ${file}: ${setting}`);
   }
 }
 
@@ -174,10 +187,12 @@ export async function checkTakeover(instance: Instance, task: Task): Promise<voi
 async function disableCluster(directory: string, task: Task): Promise<void> {
   const file = join(directory, 'start.conf');
   if (/^disabled/m.test(textOf(file) ?? 'disabled')) return;
-  task.say(`from now on koi starts this server, and Debian no longer does: ${file}`);
+  task.say(
+    `from now on, koi starts this server instead of Debian's scripts: disabling it in ${file}`,
+  );
   if (mayAccess(directory, 'write')) await replaceDurably(file, 'disabled\n');
   else if (!(await task.asRoot('disable-cluster', directory)))
-    throw new Error(`${file} cannot be written`);
+    throw new Error(`cannot write ${file}`);
 }
 
 /**

@@ -19,7 +19,7 @@ async function removeDiscarded(
 ): Promise<void> {
   const names = discardedFiles(namesIn(instance.inData('pg_wal')), own, mayEnter);
   if (names.length === 0) return;
-  task.say(`removes from pg_wal the files of a discarded timeline, such as ${names[0]}`);
+  task.say(`removing the files of a discarded timeline from pg_wal, such as ${names[0]}`);
   for (const name of names) {
     for (const path of [`archive_status/${name}.ready`, `archive_status/${name}.done`, name])
       await rm(instance.inData('pg_wal', path), { force: true });

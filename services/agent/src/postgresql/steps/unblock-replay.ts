@@ -47,5 +47,5 @@ export async function endBlockingQueries(
     serverStatus === undefined && postmaster !== undefined
       ? endWithoutSession(postmaster.id)
       : await local.ask(END_BLOCKING_QUERIES);
-  if (ended > 0) task.say('ends queries on this standby that hold up a takeover');
+  if (ended > 0) task.say('terminated queries on this standby that were blocking a takeover');
 }

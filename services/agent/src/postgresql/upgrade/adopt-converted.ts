@@ -24,11 +24,11 @@ function hasUserObjects(data: string): boolean {
 /** Rejects unless the new version's data directory has readable data with a user's databases or tables. */
 export async function checkConverted({ next }: UpgradedHost): Promise<void> {
   const remedy =
-    'Convert the old primary to that directory, or name yours with data: in the service';
-  if (!hasData(next.data)) throw new Error(`there are no data in ${next.data}. ${remedy}`);
+    "Convert the old primary's data into that directory, or specify your own directory with data: in the service file";
+  if (!hasData(next.data)) throw new Error(`there is no data in ${next.data}. ${remedy}`);
   await controlOf(next);
   if (!hasUserObjects(next.data))
-    throw new Error(`${next.data} has no database and no table. ${remedy}`);
+    throw new Error(`${next.data} contains no user databases or tables. ${remedy}`);
 }
 
 /**

@@ -52,13 +52,16 @@ const IS_HELD_BACK = booleanFrom(
 );
 
 const UNTRIED =
-  'its replay is held back, so koi has not tried the schema here: install the same extensions';
+  'its replay is delayed or paused, so koi has not tested the schema on it: ' +
+  'make sure that it has the same extensions installed';
 
 function requireRoom({ next }: UpgradedHost, bytes: number): void {
   const free = freeBytesIn(next.data);
   if (free >= bytes) return;
   const [has, needs] = [free, bytes].map((one) => Math.ceil(one / MEGABYTE));
-  throw new Error(`the disk of ${next.data} has ${has} MB free, and needs ${needs} MB: make room`);
+  throw new Error(
+    `the disk that holds ${next.data} has ${has} MB free, but ${needs} MB is needed: free up space`,
+  );
 }
 
 async function bytesIn(...paths: readonly string[]): Promise<number> {
@@ -75,7 +78,7 @@ async function requireExtensions(host: UpgradedHost, address: LocalAddress): Pro
     const missing = names.filter((name) => !available.includes(name)).join(', ');
     if (missing === '') continue;
     throw new Error(
-      `PostgreSQL ${host.next.version} lacks ${missing}, which the database ${database} uses: ` +
+      `PostgreSQL ${host.next.version} does not have ${missing}, which the database ${database} uses: ` +
         'install it for that version, or drop the extension',
     );
   }
@@ -89,7 +92,7 @@ async function requireNoPrepared(host: UpgradedHost): Promise<void> {
   if (names.length === 0) return;
   throw new Error(
     `prepared transactions cannot be upgraded: ${names.join(', ')}. ` +
-      'End them with COMMIT PREPARED or ROLLBACK PREPARED, and stop the clients that make them',
+      'Finish them with COMMIT PREPARED or ROLLBACK PREPARED, and stop the clients that create them',
   );
 }
 
@@ -106,20 +109,22 @@ async function lossesOf(host: UpgradedHost): Promise<readonly string[]> {
   const unlogged = [...(await host.askDatabases(old, HAS_UNLOGGED))].filter(([, has]) => has);
   const keepsLogical = old.version >= 17;
   const sentences: readonly (readonly [readonly string[] | undefined, string])[] = [
-    [physical, 'these replication slots are lost, and their clients need new ones'],
+    [physical, 'these replication slots will be lost, and their clients will need new ones'],
     [
       logical,
       keepsLogical
-        ? 'these logical slots are kept, but koi goes back unless their clients have confirmed everything'
-        : 'these logical slots are lost with what their clients have not read, so stop the writers first',
+        ? 'these logical slots will be kept, ' +
+          'but koi will roll the upgrade back unless their clients have confirmed all changes'
+        : 'these logical slots will be lost, ' +
+          'along with any changes that their clients have not read, so stop all writes first',
     ],
     [
       keepsLogical ? [] : subscriptions,
-      'these subscriptions are disabled and forget their tables, so create them again afterwards',
+      'these subscriptions will be disabled and lose their table lists, so recreate them afterwards',
     ],
     [
       unlogged.map(([database]) => database),
-      'as in every switchover, unlogged tables are emptied in these databases',
+      'as in every switchover, unlogged tables will be emptied in these databases',
     ],
   ];
   return sentences.flatMap(([names = [], what]) =>
@@ -164,7 +169,9 @@ export async function checkUpgrade(host: UpgradedHost, isPrimary: boolean): Prom
     await emptyNext(host);
     requireRoom(host, FREE_BYTES_MIN + 2 * bytes);
     const spaces = [...tablespacesOf(old).values()].map(decodePath).join(' and ');
-    const early = `unless it is the way back, it removes the old version's files in ${spaces} when the new one starts`;
+    const early =
+      'unless this host is the rollback standby, ' +
+      `it will remove the old version's files in ${spaces} when the new version starts`;
     const losses = isPrimary ? await lossesOf(host) : [];
     return {
       notes: [...notes, ...risks, ...losses, ...(spaces === '' ? [] : [early])],

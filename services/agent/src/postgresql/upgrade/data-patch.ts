@@ -101,7 +101,7 @@ async function unpack(data: string): Promise<void> {
   if (code === 0) process.stdin.unpipe().resume();
   else process.stdin.destroy();
   if (code !== 0 || !existsSync(join(data, LINKS)))
-    throw new Error('the new files of the primary have not arrived');
+    throw new Error('the new files from the primary did not arrive');
 }
 
 /** Moves the unpacked tablespace directories into this host's tablespaces, and links them in pg_tblspc. */

@@ -27,8 +27,12 @@ const END_QUERIES = `select pg_terminate_backend(pid) from pg_stat_activity
 
 /** Writes the hold file that keeps the agent from starting, sealing or promoting the old data during the upgrade. */
 export async function holdOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<void> {
-  const remedy = `If the command has ended, type it again: ${commandOf(upgrade)}`;
-  await writeHold(old.data, 'held', `the server stays down for a major upgrade. ${remedy}`);
+  const remedy = `If the upgrade command is no longer running, run it again: ${commandOf(upgrade)}`;
+  await writeHold(
+    old.data,
+    'held',
+    `the server is being kept stopped for a major upgrade. ${remedy}`,
+  );
 }
 
 /**
@@ -56,7 +60,7 @@ export async function shutdownCheckpointOf({ old }: UpgradedHost): Promise<strin
 export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> {
   const { old } = host;
   if (!(await controlOf(old)).isShutDown)
-    throw new Error(`the primary has not shut down in order: koi-runner's log says why`);
+    throw new Error("the primary did not shut down cleanly: see koi-runner's log for the reason");
   const isGone = () => postmasterOf(old.data) === undefined;
   await becomesTrue(isGone, { limit: ARCHIVE_MAX, signal: STANDALONE_TASK.signal });
   // A kill would cut a file short in the archive. After SIGTERM the archiver begins no other.
@@ -67,8 +71,8 @@ export async function freezePrimary(host: UpgradedHost): Promise<UpgradeAnswer> 
   await killAllIn(old.data, PROCESS_NAMES, STANDALONE_TASK.signal);
   const left = namesIn(`${old.data}/pg_wal/archive_status`).filter((one) => one.endsWith('.ready'));
   const gap =
-    `the archive lacks the last ${left.length} WAL files of PostgreSQL ${old.version}. ` +
-    `They stay in ${old.data}/pg_wal, also after --finish`;
+    `the last ${left.length} WAL files of PostgreSQL ${old.version} have not been archived. ` +
+    `They will remain in ${old.data}/pg_wal, even after --finish`;
   return { end: await shutdownCheckpointOf(host), notes: left.length === 0 ? [] : [gap] };
 }
 
@@ -83,7 +87,7 @@ export async function freezeStandby(host: UpgradedHost, upgrade: Upgrade): Promi
   if (postmasterOf(old.data)?.status === 'ready') {
     await host.withServer(old, 2 * REPLAY_MAX, async (session) => {
       if (!(await session.ask(booleanFrom('pg_is_in_recovery()'))))
-        throw new Error('its server has become a primary meanwhile');
+        throw new Error('its server has become a primary in the meantime');
       await session.run(END_QUERIES);
       const hasReplayed = booleanFrom('pg_last_wal_replay_lsn() > $1::pg_lsn');
       const last = upgrade.end?.split(' ')[0] ?? '0/0';

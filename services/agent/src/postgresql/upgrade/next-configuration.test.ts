@@ -84,6 +84,6 @@ test('linked rules are refused if an include would lead elsewhere', async (t) =>
     'shared/rules': 'include ../../same.conf\ninclude ../all.conf',
   });
   await t.throwsAsync(copyConfiguration(host), {
-    message: /pg_hba\.conf names \.\.\/all\.conf, .* write \S+\/etc\/15\/all\.conf there$/,
+    message: /pg_hba\.conf refers to \.\.\/all\.conf, .* path to \S+\/etc\/15\/all\.conf$/,
   });
 });

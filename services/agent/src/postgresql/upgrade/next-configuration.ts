@@ -99,7 +99,7 @@ async function copyEntries(
       if (!isOwn(status) && (mode & 0o077) === 0)
         notes.push(
           decodePath(
-            `${to} belongs to postgres, unlike its original, and has no rights for the group`,
+            `unlike the original, ${to} is owned by postgres and has no group permissions`,
           ),
         );
     }
@@ -121,9 +121,13 @@ function requireMovableRules({ old, next }: UpgradedHost): void {
       const target = resolvePath(dirname(file), path);
       const later = resolvePath(dirname(movedPath(file, old, next)), path);
       if (later === target || later === movedPath(target, old, next)) continue;
-      const cause = `${file} names ${path}, which leads elsewhere from the new version's directory`;
+      const cause =
+        `${file} refers to ${path}, ` +
+        "which would resolve to a different file from the new version's directory";
       throw new Error(
-        decodePath(`${cause}. koi changes no file behind a link: write ${target} there`),
+        decodePath(
+          `${cause}. koi does not edit files through symbolic links: change that path to ${target}`,
+        ),
       );
     }
   }
@@ -185,8 +189,8 @@ export async function dropUnknownSettings({ next }: UpgradedHost): Promise<reado
       return existsSync(file) && directories.some((one) => isWithin(realPathOf(file), one));
     });
     if (found.length === 0) {
-      const remedy = 'Correct the present configuration, so that both versions accept it';
-      throw new Error(`PostgreSQL ${next.version} refuses the configuration: ${errors}\n${remedy}`);
+      const remedy = 'Correct the current configuration so that both versions accept it';
+      throw new Error(`PostgreSQL ${next.version} rejects the configuration: ${errors}\n${remedy}`);
     }
     for (const [, name, file = '', number] of found) {
       const lines = (textOf(file, 'latin1') ?? '').split('\n');
@@ -195,7 +199,9 @@ export async function dropUnknownSettings({ next }: UpgradedHost): Promise<reado
         realPathOf(file),
         lines.with(place, `# not in PostgreSQL ${next.version}: ${lines[place]}`).join('\n'),
       );
-      notes.push(`PostgreSQL ${next.version} has no ${name}: ${file}:${number} becomes a comment`);
+      notes.push(
+        `PostgreSQL ${next.version} no longer has the setting ${name}, so koi comments out ${file}:${number}`,
+      );
     }
   }
   return notes;

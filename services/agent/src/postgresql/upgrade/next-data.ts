@@ -169,9 +169,10 @@ export async function claimNext(host: UpgradedHost): Promise<readonly string[]> 
   if (used.length > 0) {
     const [, name] = /^\/etc\/postgresql\/\d+\/(.+)$/.exec(next.configuration) ?? [];
     const drop =
-      name && `, or if nobody needs that server: pg_dropcluster --stop ${next.version} ${name}`;
+      name &&
+      `, or if that server is not needed, run pg_dropcluster --stop ${next.version} ${name}`;
     throw new Error(
-      `the new version needs ${used.join(' and ')}: move away what is there${drop ?? ''}`,
+      `the new version needs ${used.join(' and ')}: move the existing files elsewhere${drop ?? ''}`,
     );
   }
   // An earlier attempt has left these.

@@ -44,11 +44,11 @@ function nextData(old: Layout, version: number): string {
   });
   if (found !== undefined && mayAccess(dirname(old.data), 'write')) return found;
   const remedy =
-    `While this host is a stopped standby, move them one level down, as to ${old.data}/${old.version}, ` +
-    'and set data: in its service';
+    'While this host is a stopped standby, move the data one level down, ' +
+    `for example to ${old.data}/${old.version}, and set data: in its service file`;
   throw new Error(
-    `the new data go next to ${old.data}, so its parent directory must be on the same file system, ` +
-      `and postgres must be able to write there. ${remedy}`,
+    `the new data directory is created next to ${old.data}, ` +
+      `so the parent directory must be on the same file system, and writable by postgres. ${remedy}`,
   );
 }
 
@@ -61,7 +61,7 @@ function nextConfiguration(old: Layout, version: number, data: string): string {
     (path) => !path.startsWith(purged) && mayAccess(nearestExisting(path), 'write'),
   );
   if (found !== undefined) return found;
-  throw new Error(`postgres cannot create ${paths[0]}. Type: install -d -o postgres ${paths[0]}`);
+  throw new Error(`postgres cannot create ${paths[0]}. Run: install -d -o postgres ${paths[0]}`);
 }
 
 /**
@@ -74,23 +74,27 @@ export function movedPath(path: string, old: Layout, next: Omit<Layout, 'rules'>
 }
 
 async function requirePrograms({ bin, doubt }: Places, version: number): Promise<void> {
-  const remedy = 'or name their directory with --programs';
+  const remedy = 'or specify the directory of the programs with --programs';
   if (!mayAccess(`${bin}/postgres`, 'run'))
     throw new Error(`${doubt?.split(', or add')[0]}, ${remedy}`);
   const missing = PROGRAMS.find((name) => !mayAccess(`${bin}/${name}`, 'run'));
   if (missing !== undefined)
-    throw new Error(`${bin} has no ${missing}: install all programs of PostgreSQL ${version}`);
+    throw new Error(
+      `${missing} is missing from ${bin}: install all the programs of PostgreSQL ${version}`,
+    );
   const { out, errors } = await runProgram(`${bin}/postgres`, ['--version']);
   if (Number(/\d+/.exec(out)?.[0]) !== version)
     throw new Error(
-      `${bin} has ${(out || errors).trim()}: install the programs of ${version}, ${remedy}`,
+      `${bin} contains ${(out || errors).trim()}: install PostgreSQL ${version}, ${remedy}`,
     );
 }
 
 function layoutOf({ data, configuration, rules, bin, version }: Places): Layout {
   const odd = [data, configuration, rules, bin].find((path) => /[^\w/.+-]|\/\.\.(\/|$)/.test(path));
   if (odd === undefined) return { data, configuration, rules, bin, version };
-  throw new Error(`a path may have letters, digits and /._+- here, and no /../, unlike: ${odd}`);
+  throw new Error(
+    `a path may contain only letters, digits and the characters /._+- and no /../, so koi cannot use ${odd}`,
+  );
 }
 
 /** Returns the layout settings that are not empty. */
@@ -117,7 +121,7 @@ export async function planMove(
   const [old, oldSettings] = [layoutOf(places), nonEmptySettings(settings)];
   if (old.version === version) return { old, next: old, oldSettings, nextSettings: oldSettings };
   if (old.version > version)
-    throw new Error(`it has PostgreSQL ${old.version}, and no upgrade leads to ${version}`);
+    throw new Error(`it has PostgreSQL ${old.version}, and cannot be downgraded to ${version}`);
   const named = {
     ...settings,
     cluster: `${version}/${settings.cluster.split('/')[1] ?? 'main'}`,
@@ -155,7 +159,7 @@ export async function requireOwnPlaces(
     if (shared !== undefined)
       throw new Error(
         `the new version needs ${next[shared]}, which belongs to the service ${name}. ` +
-          'Hand one of the two back, give it another name with pg_renamecluster, and add it again',
+          'Hand one of the two services back, rename its cluster with pg_renamecluster, and add it again',
       );
   }
 }

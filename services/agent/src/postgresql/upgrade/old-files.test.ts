@@ -6,7 +6,7 @@ import { previewRemoval, removeOld } from './old-files.ts';
 import { openNext } from './switch-data.ts';
 import { dataFiles, END, FileHost, upgradeOf } from './upgrade-files.fixture.ts';
 
-const USED = 'the new version uses it, or its configuration names it';
+const USED = 'the new version uses it, or its configuration refers to it';
 
 test('all files of the old version go, with their parts on other disks', async (t) => {
   const host = new FileHost(t, { data: '15/main', configuration: 'etc/15/main' });

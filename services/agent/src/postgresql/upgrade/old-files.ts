@@ -40,12 +40,12 @@ import {
 } from './version-files.ts';
 
 const REASONS: Readonly<Record<Reason | 'foreign', string>> = {
-  used: 'the new version uses it, or its configuration names it',
-  unknown: 'koi does not know it',
+  used: 'the new version uses it, or its configuration refers to it',
+  unknown: 'koi does not recognise it',
   mounted: 'it is a mount point',
-  unarchived: 'the archive lacks it',
-  protected: 'postgres may not remove it',
-  foreign: 'it belongs to another database now',
+  unarchived: 'it has not been archived',
+  protected: 'postgres does not have permission to remove it',
+  foreign: 'it now belongs to a different database',
 };
 
 /** initdb and Debian make these, whether or not the server reads them. */
@@ -221,7 +221,9 @@ export async function removeOld(host: UpgradedHost, end: string | undefined): Pr
   const findings = findSpare(host, end);
   const isData = ({ root, spare }: Finding) => root.kind === 'data' && spare.length > 0;
   if (findings.some(isData) && postmasterOf(old.data) !== undefined)
-    throw new Error(`a server runs in ${old.data}, so koi keeps the old data: stop it`);
+    throw new Error(
+      `a server is running in ${old.data}, so koi is keeping the old data: stop that server`,
+    );
   for (const finding of findings) await removeSpare(finding);
   await removeTree(host.work);
   if (!hasData(old.data)) {

@@ -69,5 +69,5 @@ export async function runPgUpgrade(host: UpgradedHost, mode: 'check' | 'convert'
   const said = `${out}\n${errors}`.split('\n').filter((line) => !/^(|-+|.*\sok\s*)$/.test(line));
   const lines = [...said.slice(-LINES_MAX), ...findingsIn(next.data)];
   const why = lines.map((one) => one.trim()).join('\n');
-  throw new Error(`pg_upgrade has failed:\n${why}`);
+  throw new Error(`pg_upgrade failed:\n${why}`);
 }

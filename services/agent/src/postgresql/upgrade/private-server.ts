@@ -119,8 +119,8 @@ export async function withPrivateServer<Value>(
   if (!isReady()) {
     await shutDown(next);
     const lines = fatalMessagesIn((await running).errors).join('; ');
-    const remedy = `Install what it lacks for ${next.version}, or correct the present configuration`;
-    throw new Error(`PostgreSQL ${next.version} does not start: ${lines}\n${remedy}`);
+    const remedy = `Install whatever is missing for version ${next.version}, or correct the current configuration`;
+    throw new Error(`PostgreSQL ${next.version} failed to start: ${lines}\n${remedy}`);
   }
   try {
     return await work(address);

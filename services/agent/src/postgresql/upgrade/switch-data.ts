@@ -50,8 +50,8 @@ async function renameControl({ data }: Layout, from: string, to: string): Promis
  */
 async function markReplaced({ run }: UpgradedHost, from: Layout, to: Layout): Promise<void> {
   const text =
-    `${to.data} replaces ${from.data}, but the service still names PostgreSQL ${from.version}: ` +
-    `give it the settings for ${to.version}, or type koi-setup upgrade-postgresql again`;
+    `${to.data} has replaced ${from.data}, but the service is still configured for PostgreSQL ${from.version}: ` +
+    `update its settings for ${to.version}, or run koi-setup upgrade-postgresql again`;
   await writeHold(from.data, 'replaced', text);
   if (parsePlaces(run.read('places'))?.data !== from.data) return;
   run.remove('up');
@@ -94,8 +94,8 @@ export async function openNext(host: UpgradedHost, { end }: Upgrade): Promise<vo
  */
 export async function keepOld({ old }: UpgradedHost, upgrade: Upgrade): Promise<void> {
   const text =
-    `this host keeps the data of PostgreSQL ${old.version} from ${upgrade.openedAt} as the way back, ` +
-    `and cannot take over. When all is well: ${commandOf(upgrade, '--finish')}`;
+    `this host is the rollback standby: it keeps the PostgreSQL ${old.version} data from ${upgrade.openedAt}, ` +
+    `and cannot take over. Once you are satisfied with the upgrade, run: ${commandOf(upgrade, '--finish')}`;
   await writeHold(old.data, 'held', text);
 }
 
@@ -117,7 +117,7 @@ export async function checkWayBack({ old }: UpgradedHost, end: string | undefine
   });
   if (refusal === undefined) return;
   throw new Error(
-    `koi cannot go back to the old data in ${old.data}: ${refusal}. Put them back, or restore a backup`,
+    `koi cannot go back to the old data in ${old.data}: ${refusal}. Put the old data back, or restore a backup`,
   );
 }
 
@@ -182,10 +182,10 @@ export async function undoUpgrade(host: UpgradedHost): Promise<UpgradeAnswer> {
   await abandonNext(host);
   await removeHold(old.data);
   const kept =
-    `${next.data} keeps the data of PostgreSQL ${next.version}. ` +
-    `Remove it and ${next.configuration} before the next attempt`;
+    `the PostgreSQL ${next.version} data remains in ${next.data}. ` +
+    `Remove that directory and ${next.configuration} before the next attempt`;
   const spaces = [...tablespacesOf(old).values()].map(decodePath).join(' and ');
-  const blocked = `koi copies only into empty tablespaces: when you have saved what you need, empty ${spaces}`;
+  const blocked = `koi can only copy into empty tablespaces: save what you need, and then empty ${spaces}`;
   return { notes: [kept, ...(spaces === '' ? [] : [blocked])] };
 }
 
@@ -200,7 +200,7 @@ export async function cleanOld(host: UpgradedHost, { end }: Upgrade): Promise<Up
     !host.isOpen ||
     !(await becomesTrue(hasSwitched, { limit: SWITCH_MAX, signal: STANDALONE_TASK.signal }))
   )
-    throw new Error(`koi does not use ${next.data} yet, so the old data stay`);
+    throw new Error(`koi is not using ${next.data} yet, so the old data has been kept`);
   const removal = await removeOld(host, end);
   await rm(run.pathOf('upgrade'), { recursive: true, force: true });
   return { notes: [], removal };

@@ -38,7 +38,7 @@ async function makeStatistics(host: UpgradedHost): Promise<void> {
  * Tests the archiving with a WAL switch. Returns the advice to take a new base backup, and a warning if the test fails.
  */
 async function archiveNotes({ old, next }: UpgradedHost, session: Session) {
-  const backup = `take a new base backup: the earlier ones restore only PostgreSQL ${old.version}`;
+  const backup = `take a new base backup: earlier backups can only restore PostgreSQL ${old.version}`;
   const [command] = await session.ask(ARCHIVING);
   if (command === undefined) return [backup];
   const [segment = ''] = await session.ask(SWITCH);
@@ -48,9 +48,9 @@ async function archiveNotes({ old, next }: UpgradedHost, session: Session) {
     every: 200,
   });
   const remedy = command.includes('pgbackrest')
-    ? `in pgbackrest.conf on all hosts, replace ${old.data} by ${next.data}, and run pgbackrest stanza-upgrade`
-    : "the server's log says why";
-  const fails = `the archive has not taken ${segment}, and WAL piles up until it does: ${remedy}`;
+    ? `in pgbackrest.conf on all hosts, replace ${old.data} with ${next.data}, and run pgbackrest stanza-upgrade`
+    : "see the server's log for the reason";
+  const fails = `${segment} has not been archived, and WAL will pile up until it is: ${remedy}`;
   return [...(works ? [] : [fails]), backup];
 }
 
@@ -63,7 +63,7 @@ export async function tendUpgraded(host: UpgradedHost): Promise<UpgradeAnswer> {
   await makeStatistics(host);
   // An update may change what applications see, so the administrator chooses the moment.
   const updates = [...(await host.askDatabases(next, OUTDATED))].flatMap(([database, lines]) =>
-    lines.length === 0 ? [] : `in the database ${database}, type: ${lines.join(' ')}`,
+    lines.length === 0 ? [] : `in the database ${database}, run: ${lines.join(' ')}`,
   );
   const archive = await host.withServer(next, 2 * ARCHIVE_MAX, (one) => archiveNotes(host, one));
   return { notes: [...updates, ...archive] };

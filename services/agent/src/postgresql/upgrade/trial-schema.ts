@@ -59,9 +59,9 @@ async function restorePart(
     const why = restoreErrorsIn(restoreErrors).at(-1) ?? harmlessPart(restoreErrors.trim());
     const install = 'install what it needs, which may be a later minor version';
     const remedy = `Change or drop that object in the database ${database}, or ${install}`;
-    throw new Error(`PostgreSQL ${version} refuses a part of the schema: ${why}\n${remedy}`);
+    throw new Error(`PostgreSQL ${version} rejects part of the schema: ${why}\n${remedy}`);
   }
-  if (dumpCode !== 0) throw new Error(`the schema cannot be read: ${dumpErrors.trim()}`);
+  if (dumpCode !== 0) throw new Error(`cannot read the schema: ${dumpErrors.trim()}`);
 }
 
 /**
@@ -79,7 +79,7 @@ export async function restoreSchema(
   }
   const names = await withLocal(address, 30_000, (one) => one.ask(OTHER_COLLATIONS));
   const risk =
-    `PostgreSQL ${host.next.version} has another version of the collation, so indexes on text may miss rows. ` +
-    `Afterwards type REINDEX DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in: ${names.join(', ')}`;
+    `PostgreSQL ${host.next.version} uses a different collation version, so indexes on text may miss rows. After ` +
+    `the upgrade, run REINDEX DATABASE and ALTER DATABASE ... REFRESH COLLATION VERSION in: ${names.join(', ')}`;
   return names.length === 0 ? [] : [risk];
 }

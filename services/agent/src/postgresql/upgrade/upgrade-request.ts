@@ -84,7 +84,7 @@ async function answerOf(request: UpgradeRequest, run: RunFiles): Promise<Partial
     const { step, upgrade } = request;
     const name = process.env['KOI_NODE'] ?? '';
     const move = upgrade.moves[name];
-    if (move === undefined) throw new Error(`${name} is no part of this upgrade`);
+    if (move === undefined) throw new Error(`${name} is not part of this upgrade`);
     const host = new UpgradedHost(move, settings, run);
     return (await STEPS[step](host, upgrade, name === upgrade.primary)) ?? {};
   }

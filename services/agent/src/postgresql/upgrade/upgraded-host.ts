@@ -143,5 +143,5 @@ export async function shutDown({ data }: Layout): Promise<void> {
   signalQuietly(postmaster.id, 'SIGINT');
   const isGone = () => !worksIn(postmaster.id, data);
   if (!(await becomesTrue(isGone, { limit: CHECKPOINT_MAX, signal: STANDALONE_TASK.signal })))
-    throw new Error(`the server in ${data} does not stop`);
+    throw new Error(`the server in ${data} did not stop in time`);
 }

@@ -21,7 +21,7 @@ export function stopStep({ invocation }: Situation, leavesRemains = false): Comm
 }
 
 export const CHANGED_BY_HAND =
-  'somebody has promoted, restored or written to this server without koi: its changes since then do not count';
+  'this server was promoted, restored or written to outside koi, so koi disregards its changes since then';
 
 export function markAsChangedByHand(situation: Situation): CommonMove | undefined {
   const mark = { state: 'diverged', role: 'by-hand' } as const;

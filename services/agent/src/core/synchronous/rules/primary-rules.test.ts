@@ -113,7 +113,10 @@ test('a check fails while commits wait long for a standby that gets further', (t
     return checks?.find(({ name }) => name === 'commits-flow');
   };
   t.is(checkAt(3_000, ['b'])?.result, 'passed');
-  t.regex(checkAt(4_000, ['b'])?.text ?? '', /^commits have waited 4 s for b, which lacks 18 MB/);
+  t.regex(
+    checkAt(4_000, ['b'])?.text ?? '',
+    /^commits have waited 4 s for b, which is 18 MB behind/,
+  );
   t.is(checkAt(4_000, ['b', 'c'])?.result, 'passed');
 });
 

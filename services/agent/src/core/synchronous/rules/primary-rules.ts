@@ -80,7 +80,10 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
       const silentFor = Math.min(now - (diskHangsSince(situation) ?? now), idleFor(situation));
       if (silentFor < DISK_SILENCE_MAX || !hasSuccessor(situation)) return undefined;
       const time = `${DISK_SILENCE_MAX / 1000} s`;
-      return end('failed', `the disk of ${data.directory} has taken no write for ${time}`);
+      return end(
+        'failed',
+        `the disk that holds ${data.directory} has not completed a write for ${time}`,
+      );
     },
   },
   {
@@ -94,7 +97,7 @@ export const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
       const servesOthers = !failure.hasWaited && idleFor(situation) < 2 * CLIENT_SILENCE_MAX;
       if (servesOthers || !hasSuccessor(situation)) return undefined;
       const time = `${Math.floor((now - failure.since) / 1000)} s`;
-      return end('failed', `the server has answered no new client for ${time}: ${log} may say why`);
+      return end('failed', `the server has not answered new connections for ${time}: check ${log}`);
     },
   },
   {

@@ -92,7 +92,7 @@ export const SAME_DATABASE: CommonRule<Standby> = {
   move: ({ clusterIdentity, data }) => {
     if (clusterIdentity === undefined || data.identity === clusterIdentity.database)
       return undefined;
-    return end('declined', "its data belong to another database than the cluster's");
+    return end('declined', "its data belongs to a different database than the cluster's");
   },
 };
 
@@ -109,8 +109,8 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
       if (needed === undefined || needed.host === invocation.host) return undefined;
       if (server.position.history <= needed.position.history) return undefined;
       if (resumesChange(situation, 'primary')) return undefined;
-      const why = `it has a later ${dbms.historyName} than ${needed.host}`;
-      return end('declined', `${why}, which the next election takes into account`);
+      const why = `it is on a later ${dbms.historyName} than ${needed.host}`;
+      return end('declined', `${why}. The next election will take that into account`);
     },
   },
   {
@@ -121,12 +121,12 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
       const { invocation } = situation;
       const { needed } = invocation;
       if (needed === undefined || hasNeeded(situation, needed)) return undefined;
-      const why = `${needed.host} has commits that this host lacks, and does not send them`;
+      const why = `${needed.host} has commits that this host lacks, but is not sending them`;
       const failure = lastOutcome(situation, 'fetch')?.failure;
       if (failure !== undefined) return end('declined', `${why}: ${failure}`);
       const step = { kind: 'fetch', host: needed.host, position: needed.position } as const;
       return (
-        once(situation, step, `fetches from ${needed.host} the commits that this host lacks`) ??
+        once(situation, step, `fetching the missing commits from ${needed.host}`) ??
         waitUpTo(situation, invocation.timeLimit / 2) ??
         end('declined', why)
       );
@@ -146,7 +146,8 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
       const { invocation, dbms } = situation;
       return end(
         'declined',
-        `epoch ${invocation.epoch} already has a ${dbms.historyName}: the next epoch gets a new one`,
+        `epoch ${invocation.epoch} already has a ${dbms.historyName}, ` +
+          'so the promotion must wait for the next epoch, which gets a new one',
       );
     },
   },
@@ -158,10 +159,10 @@ export const PREPARING_RULES: readonly CommonRule<Standby>[] = [
       if (areSynchronousStandbysInForce(situation)) return undefined;
       const timeout = Math.floor(situation.invocation.timeLimit / 4);
       const why =
-        lastOutcome(situation, 'set-confirmers')?.failure ?? 'its configuration has changed again';
+        lastOutcome(situation, 'set-confirmers')?.failure ?? 'its configuration changed again';
       return (
         setSynchronousStandbys(situation, timeout) ??
-        end('declined', `its server does not make commits wait for standbys: ${why}`)
+        end('declined', `koi could not make its server's commits wait for standbys: ${why}`)
       );
     },
   },
@@ -188,7 +189,10 @@ export const PROMOTE: CommonRule<Standby> = {
   move: (situation) => {
     const failure = lastOutcome(situation, 'mark')?.failure;
     if (failure !== undefined)
-      return end('declined', `it cannot write next to its data directory: ${failure}`);
+      return end(
+        'declined',
+        `koi cannot write its state file next to the data directory: ${failure}`,
+      );
     return (
       onceWithTime(situation, { kind: 'mark', mark: { state: 'good', role: 'primary' } }) ??
       onceWithTime(situation, promoteStep(situation))
@@ -219,7 +223,7 @@ export const PROMOTION_UNDER_WAY: CommonRule = {
     if (!hasPromotionBegun || !isStandby(situation)) return undefined;
     return (
       waitUpTo(situation, invocation.timeLimit / 2) ??
-      end('failed', `the server has not been promoted in time: ${log} says why`)
+      end('failed', `the promotion of the server timed out: see ${log} for the reason`)
     );
   },
 };
@@ -251,7 +255,7 @@ export const PROMOTING_RULES: readonly CommonRule[] = [
       const limit = isFirst ? invocation.timeLimit : promotionTime(invocation);
       const wait = server.kind === 'stopped' ? undefined : waitUpTo(situation, limit * 0.8);
       if (wait === undefined)
-        return end('failed', `the server has not been promoted in time: ${log} says why`);
+        return end('failed', `the promotion of the server timed out: see ${log} for the reason`);
       const hurried = outcomesOf(situation, 'unblock-replay').length;
       const isDue = isStandby(situation) && situation.elapsed > 500 * (hurried + 1);
       return isDue ? { kind: 'step', step: { kind: 'unblock-replay' } } : wait;
@@ -264,7 +268,7 @@ export const ELIGIBILITY_RULES: readonly CommonRule[] = [
   {
     name: 'under-repair',
     about: 'During a repair the host declines.',
-    move: ({ repair }) => repair && end('declined', 'its data are being repaired'),
+    move: ({ repair }) => repair && end('declined', 'its data is being repaired'),
   },
   {
     name: 'make-the-first-primary',
@@ -281,10 +285,10 @@ export const ELIGIBILITY_RULES: readonly CommonRule[] = [
       if (state === 'none' || state === 'broken')
         return end('declined', whyNotFirst(situation.invocation) ?? 'it has no usable data');
       if (awaitsComparison(situation))
-        return end('declined', 'its server may have got other data without koi');
+        return end('declined', 'its data may have been changed outside koi');
       if (state !== 'diverged' && !isChangedByHand(situation)) return undefined;
       if (countsAlone(situation) && isStandby(situation)) return undefined;
-      return end('declined', 'its data have changes that the cluster has not made');
+      return end('declined', 'its data contains changes that were made outside the cluster');
     },
   },
   {
@@ -321,6 +325,6 @@ export const NO_ANSWER: CommonRule = {
     const { server, memory, invocation } = situation;
     const limit = memory.outcomes.length === 0 ? 1_000 : invocation.timeLimit / 2;
     const wait = server.kind === 'silent' ? waitUpTo(situation, limit) : undefined;
-    return wait ?? end('declined', 'its server does not answer');
+    return wait ?? end('declined', 'its server is not responding');
   },
 };

@@ -67,7 +67,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       if (server.kind !== 'silent') return { failure: undefined };
       if (server.isStarting) return { failure: 'the server is starting', untried: true };
       const advice = server.advice === undefined ? '' : `. ${server.advice}`;
-      return { failure: `the server does not answer koi: ${server.why}. See ${log}${advice}` };
+      return { failure: `the server is not responding to koi: ${server.why}. See ${log}${advice}` };
     },
   },
   {
@@ -87,7 +87,7 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       return probeResultOf(
         probes.disk,
         now,
-        (why) => `the disk of ${data.directory} takes no write: ${why}`,
+        (why) => `cannot write to the disk that holds ${data.directory}: ${why}`,
       );
     },
   },
@@ -118,7 +118,8 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       // With the other policies the hosts in sync change within seconds.
       if (situation.invocation.commits === 'strict' && awaited.length < needed)
         return {
-          failure: 'commits wait for a standby, since synchronous is strict. Bring one back',
+          failure:
+            'commits are waiting for a standby, because synchronous is set to strict. Bring a standby back',
         };
       const slow = awaited.filter(({ host }) => delayOf(situation, host) >= COMMIT_DELAY_MAX);
       const [first] = slow;
@@ -127,8 +128,8 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       const time = `${Math.floor(delayOf(situation, first.host) / 1_000)} s`;
       const lag = amountText(lagOf(server, first).unflushed);
       const remedy =
-        'Its link or its disk is too slow for the writes, a copy fills the link, or it pauses';
-      const failure = `commits have waited ${time} for ${first.host}, which lacks ${lag}. ${remedy}`;
+        'Its network link or disk is too slow for the writes, a copy is saturating the link, or the host is stalling';
+      const failure = `commits have waited ${time} for ${first.host}, which is ${lag} behind. ${remedy}`;
       return { failure };
     },
   },
@@ -140,9 +141,10 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       const { server } = situation;
       if (server.kind !== 'primary' || !isMaster(situation)) return undefined;
       const [host] = server.impostors;
-      const remedy = 'Give that client another name. Until then commits may wait for it, too';
+      const remedy = 'Give that client a different name. Until then, commits may wait for it too';
       return {
-        failure: host && `a foreign client of the replication calls itself ${host}. ${remedy}`,
+        failure:
+          host && `a replication client outside the cluster is using the name ${host}. ${remedy}`,
       };
     },
   },
@@ -151,19 +153,20 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
     result: ({ server, memory, now, dbms, invocation, log }) => {
       // The state of a read replica shows a pause, and its lag a replay that stands still.
       if (server.kind !== 'standby' || isReadReplica(invocation)) return undefined;
-      if (server.isPaused) return { failure: 'somebody has paused the replay. Resume it' };
+      if (server.isPaused) return { failure: 'replay has been paused manually. Resume it' };
       const stillFor = now - (memory.following?.stuckSince ?? now);
       if (server.isReplayBlocked) {
         const failure =
-          'a query on this standby has held up the replay for a minute. A takeover would end it';
+          'a query on this standby has blocked replay for a minute. A takeover would terminate that query';
         return { failure: stillFor >= REPLAY_STILL_MAX ? failure : undefined, isWarning: true };
       }
       if (dbms.stepsAwaitReplay && stillFor >= AWAITED_REPLAY_STILL_MAX)
         return {
           failure:
-            server.work?.[0]?.text ?? 'a long statement holds up the replay. Wait for its end',
+            server.work?.[0]?.text ??
+            'a long-running statement is holding up replay. Wait for it to finish',
         };
-      const failure = `the replay has stood still for a minute, and waits for no query. See ${log}`;
+      const failure = `replay has made no progress for a minute, although no query is blocking it. See ${log}`;
       return { failure: stillFor >= REPLAY_STILL_MAX ? failure : undefined };
     },
   },
@@ -175,18 +178,20 @@ export const CHECKS: readonly CheckRule<Situation>[] = [
       const { invocation } = situation;
       if (awaitsComparison(situation))
         return (
-          'this server may have got other data without koi, and counts when it has caught up with a master. ' +
-          `If the last one is lost, choose the data to keep: ${adminCommand(invocation, 'promote HOST --accept-loss')}`
+          "this server's data may have been changed outside koi, " +
+          'so it cannot take over until it has caught up with a master. If the last master is lost, ' +
+          `choose which host's data to keep: ${adminCommand(invocation, 'promote HOST --accept-loss')}`
         );
       const source = awaitedSource(situation);
       if (source !== undefined)
         return (
-          `this server may have lost commits that it has confirmed, and waits for ${source}. ` +
-          `If that host is lost, continue without them: ${adminCommand(invocation, 'promote --accept-loss')}`
+          `this server may have lost commits that it had confirmed, and is waiting for ${source}. If that host ` +
+          `is lost, you can continue without those commits: ${adminCommand(invocation, 'promote --accept-loss')}`
         );
       const text =
-        'this server was promoted or restored without koi. koi removes its changes as soon as another host is ' +
-        `master. To keep them instead: ${adminCommand(invocation, `promote ${invocation.host} --accept-loss`)}`;
+        'this server was promoted or restored outside koi. ' +
+        'koi will discard its changes as soon as another host is master. To keep them instead, run: ' +
+        `${adminCommand(invocation, `promote ${invocation.host} --accept-loss`)}`;
       return isChangedByHand(situation) ? text : undefined;
     },
   },

@@ -58,7 +58,7 @@ test('D7: changed data without a known fork seal only on the only host in sync',
 test('a standby cannot take over from a master that refuses it, but can from a silent one', (t) => {
   const after = (finding: 'refused' | 'silent') =>
     moveAfter(LOST, ON_B, { outcomes: [{ finding, detail: 'why' }] });
-  t.like(after('refused'), { ...ends('live'), say: 'a does not answer: why' });
+  t.like(after('refused'), { ...ends('live'), say: 'cannot replicate from a: why' });
   t.like(after('silent'), ends('standby'));
 });
 

@@ -44,7 +44,7 @@ const RECONNECT_MAX: Duration = 3_000;
  */
 export const PROVED_AFTER: Duration = 2_000;
 
-const PAUSED = 'the replay is paused, so this host cannot take over';
+const PAUSED = 'replay is paused, so this host cannot take over';
 
 /** The master, if this server should follow it and has not done so lately. */
 function lostMaster(situation: Situation<Standby>): Master | undefined {
@@ -82,9 +82,9 @@ function whyLost(situation: Situation<Standby>): string | undefined {
   const { finding, detail } = lastOutcome(situation, 'compare') ?? {};
   if (master === undefined || finding === undefined || finding === 'early' || finding === 'silent')
     return undefined;
-  if (finding === 'refused') return `${master.name} does not answer: ${detail}`;
+  if (finding === 'refused') return `cannot replicate from ${master.name}: ${detail}`;
   if (situation.server.isReceiving) return undefined;
-  return `does not follow ${master.name}: ${detail ?? `${situation.log} says why`}`;
+  return `not replicating from ${master.name}: ${detail ?? `see ${situation.log} for the reason`}`;
 }
 
 /**
@@ -122,15 +122,15 @@ function followingOfReplica(situation: Situation<Standby>): Check | undefined {
   if (isFollowing(situation)) return checkOf('follows', 'failed', undefined, now);
   if (invocation.master === undefined || invocation.isSealing) return undefined;
   if (isHeldBack(situation) && !server.isReceiving) {
-    const remedy = `Until then the primary has to keep what is new: see ${dbms.keepingSetting}`;
-    const text = `it receives nothing until it has replayed what it has. ${remedy}`;
+    const remedy = `Until then, the primary must retain all newer changes: see ${dbms.keepingSetting}`;
+    const text = `this replica will receive nothing more until it has replayed what it already has. ${remedy}`;
     return checkOf('follows', 'warning', text, now);
   }
   // Unlike a standby, it has no takeover to stay ready for, and its readers would get ever older data.
   const master = lostMaster(situation);
   const { finding, detail } = lastOutcome(situation, 'compare') ?? {};
   const isSilent = master !== undefined && finding === 'silent';
-  const lost = isSilent ? `${master.name} does not answer: ${detail}` : whyLost(situation);
+  const lost = isSilent ? `${master.name} is not responding: ${detail}` : whyLost(situation);
   return lost === undefined ? undefined : checkOf('follows', 'failed', lost, now);
 }
 
@@ -140,7 +140,9 @@ function followingOfReplica(situation: Situation<Standby>): Check | undefined {
  */
 export function copyForRemovedLog(situation: Situation, master: Master): CommonMove | undefined {
   const { logName, keepingSetting, keepsOutdated } = situation.dbms;
-  const why = `needs ${logName} that ${master.name} has removed: raise ${keepingSetting}`;
+  const why =
+    `this server needs ${logName} that ${master.name} has already removed. ` +
+    `To prevent this in future, raise ${keepingSetting}`;
   if (!keepsOutdated || isChangedByHand(situation)) return markForRepair(situation, 'broken', why);
   // If the master is lost during the copy, these may be the only data.
   return once(situation, { kind: 'mark', mark: { state: 'outdated', role: 'standby' } }, why);
@@ -232,7 +234,7 @@ export const END_A_PAUSE: CommonRule<Standby> = {
     const isNeeded = inSync.members.length === 2 && inSync.members.includes(invocation.host);
     if (!invocation.isSealing || !server.isPaused || !isNeeded) return undefined;
     if (isReadReplica(invocation)) return undefined;
-    const why = 'resumes the replay that somebody has paused: no other host can take over';
+    const why = 'resuming the manually paused replay, because no other host can take over';
     return once(situation, { kind: 'unblock-replay', endsPause: true }, why);
   },
 };

@@ -87,7 +87,7 @@ export const START_RULES: readonly CommonRule[] = [
       if (data.mark.state !== 'none') return undefined;
       if (masterAcceptsWrites(situation))
         return once(situation, { kind: 'check-takeover' }) ?? adopt();
-      const staysOutside = `the server in ${data.directory} continues without koi until koi has a primary`;
+      const staysOutside = `the server in ${data.directory} keeps running outside koi until koi has a primary`;
       return (
         askMaster(situation) ??
         (server.kind === 'stopped' && !data.isPresumed ? adopt() : end('ok', staysOutside))
@@ -104,10 +104,10 @@ export const START_RULES: readonly CommonRule[] = [
     about: "If a copy would replace a user's databases, the start fails.",
     move: ({ data, dbms, invocation }) => {
       if (data.mark.state !== 'none' || !data.hasDatabases) return undefined;
-      const remedy = `move them away${dbms.adoption ? `. ${dbms.adoption} ${invocation.host}` : ''}`;
+      const remedy = `move them elsewhere${dbms.adoption ? `. ${dbms.adoption} ${invocation.host}` : ''}`;
       return end(
         'failed',
-        `${data.directory} has databases of its own, which a copy would replace: ${remedy}`,
+        `${data.directory} already contains databases, which a copy of the primary would replace: ${remedy}`,
       );
     },
   },
@@ -128,7 +128,7 @@ export const START_RULES: readonly CommonRule[] = [
       return once(
         situation,
         { kind: 'mark', mark: { state: 'broken' } },
-        `${data.directory} is gone`,
+        `${data.directory} no longer exists`,
       );
     },
   },

@@ -25,7 +25,7 @@ export const SILENT_STANDBY: CommonRule<Silent> = {
   about: 'A standby that does not answer koi cannot take over.',
   move: ({ invocation, server, data }) => {
     if (invocation.isPromoted) return undefined;
-    const why = `the server does not answer koi, so this host cannot take over: ${server.why}`;
+    const why = `the server is not responding to koi, so this host cannot take over: ${server.why}`;
     // Others may be writing to it, so koi has to demote it.
     return end(data.wereWritable && server.servesOthers ? 'promoted' : 'live', why);
   },
@@ -41,7 +41,7 @@ export const SILENT_PRIMARY_RULES: readonly CommonRule<Silent>[] = [
       const isAlone = isMaster(situation) && server.alone !== undefined;
       return end(
         'promoted',
-        `the server works, but does not answer koi, which cannot check its standbys: ${server.why}`,
+        `the server is running, but is not responding to koi, so koi cannot check its standbys: ${server.why}`,
         isAlone ? { replicas: { commits: invocation.commits, hosts: [] } } : undefined,
       );
     },
@@ -50,7 +50,7 @@ export const SILENT_PRIMARY_RULES: readonly CommonRule<Silent>[] = [
     name: 'silent-primary',
     about: 'A primary that answers nobody for 10 s has failed.',
     move: (situation) => {
-      const why = `the server has not answered for ${SILENCE_MAX / 1000} s: ${situation.log} may say why`;
+      const why = `the server has not responded for ${SILENCE_MAX / 1000} s: check ${situation.log}`;
       // T6: the time before this call counts. That of its steps does not: the server was answering then.
       const elapsed = Math.max(elapsedBesideSteps(situation), situation.server.silentFor ?? 0);
       return waitUpTo({ elapsed }, SILENCE_MAX) ?? end('failed', why);
@@ -85,12 +85,13 @@ export const STATUS_RULES: readonly CommonRule[] = [
     move: (situation) => {
       const { data, server, invocation, log, memory } = situation;
       if (data.mark.state !== 'none' && server.kind !== 'stopped') return undefined;
-      if (isMaster(situation)) return end('failed', `the server has ended: ${log} says why`);
+      if (isMaster(situation))
+        return end('failed', `the server has exited: see ${log} for the reason`);
       if (situation.isStartedByKoi && memory.outcomes.length === 0) {
         return once(
           situation,
           { kind: 'tell-errors' },
-          `the server has ended unexpectedly: ${log} says why`,
+          `the server exited unexpectedly: see ${log} for the reason`,
         );
       }
       const needsCopy = data.mark.state === 'none' || data.mark.state === 'broken';

@@ -59,7 +59,7 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
       const { needed = 0, hosts = [] } = situation.server.synchronousStandbys ?? {};
       const working = workingStandbys(situation).filter((host) => hosts.includes(host));
       return lastOutcome(situation, 'flush') && working.length < needed
-        ? end('declined', 'a standby has failed meanwhile, and commits wait for it')
+        ? end('declined', 'a standby has failed in the meantime, and commits are waiting for it')
         : undefined;
     },
   },
@@ -81,7 +81,7 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
         kind: 'step',
         step: { kind: 'flush', timeout },
         ...(outcomes.length === 1 && {
-          say: 'writes pending data to disk first, while clients still work',
+          say: 'flushing pending data to disk first, while clients can still work',
           ...(mayAskForTime(situation) && { needsTime: left + RESERVE }),
         }),
       };
@@ -91,9 +91,9 @@ const PRIMARY_RULES: readonly CommonRule<Primary>[] = [
     name: 'flush-stays-slow',
     about: 'If that stays slow, the switchover is given up.',
     move: ({ elapsed }) => {
-      const fact = `its disk is still behind with the server's writes after ${Math.round(elapsed / 1_000)} s`;
+      const fact = `its disk has not caught up with the server's writes after ${Math.round(elapsed / 1_000)} s`;
       const remedy = 'Try again when the disk is less busy, or add --force';
-      return end('declined', `${fact}, and clients would wait for the rest. ${remedy}`);
+      return end('declined', `${fact}, and clients would have to wait for it to finish. ${remedy}`);
     },
   },
 ];

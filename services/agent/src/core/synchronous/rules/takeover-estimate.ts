@@ -64,8 +64,8 @@ export function replayWork(situation: Situation<Standby>): TakeoverWork {
   const [first, ...others] = amounts.map(amountText);
   const size = others.length === 0 ? first : `${first} (${others.join(', ')})`;
   const remedy = situation.memory.replay?.isHeldUp
-    ? 'A query on this standby probably holds that up: end it'
-    : 'Wait, or find out why it is slower than the primary';
+    ? 'A query on this standby is probably blocking replay: terminate that query'
+    : 'Wait, or find out why this standby is slower than the primary';
   return {
     duration,
     text: `it needs about ${Math.ceil(duration / 1_000)} s to replay ${size}. ${remedy}`,
