@@ -15,7 +15,8 @@ use constant { LOAD_WORD => 0x20, LOAD_BYTE => 0x30, IF_EQUAL => 0x15, IF_BITS =
 # A socket for whole frames of one protocol. Without a protocol it can only send.
 sub packet_socket {
     my ($kind) = @_;
-    socket my $socket, AF_PACKET, SOCK_RAW, unpack('S', pack 'n', $kind // 0) or die "no packet socket: $!\n";
+    socket my $socket, AF_PACKET, SOCK_RAW, unpack('S', pack 'n', $kind // 0)
+        or die "cannot create a packet socket: $!\n";
     return $socket;
 }
 
@@ -24,13 +25,13 @@ sub link_of {
     my ($interface) = @_;
     my $index = unpack 'x16 i', interface_value($interface, SIOCGIFINDEX);
     my ($type, $mac) = unpack 'x16 S a6', interface_value($interface, SIOCGIFHWADDR);
-    die "$interface is no Ethernet\n" if $type != ARPHRD_ETHER;
+    die "$interface is not an Ethernet interface\n" if $type != ARPHRD_ETHER;
     return (pack('S n i S C C a8', AF_PACKET, 0, $index, 0, 0, 6, ''), $mac);
 }
 
 sub interface_value {
     my ($interface, $request) = @_;
-    socket my $any, AF_INET, SOCK_DGRAM, 0 or die "no socket: $!\n";
+    socket my $any, AF_INET, SOCK_DGRAM, 0 or die "cannot create a socket: $!\n";
     my $value = pack 'a16 x24', $interface;
     ioctl $any, $request, $value or die "$interface: $!\n";
     return $value;
@@ -40,7 +41,7 @@ sub interface_value {
 sub bytes_of {
     my ($address) = @_;
     $address =~ s{/.*}{};
-    return inet_pton($address =~ /:/ ? AF_INET6 : AF_INET, $address) // die "$address is no address\n";
+    return inet_pton($address =~ /:/ ? AF_INET6 : AF_INET, $address) // die "$address is not an IP address\n";
 }
 
 # An ARP frame to all hosts on the link.
@@ -99,7 +100,8 @@ sub listeners {
     $sockets{+ETH_P_IPV6} = listener($link, ETH_P_IPV6, @only_icmp, @matches);
     # A solicitation goes to a multicast group of its target, which the network card would not pass on.
     my $membership = pack 'i S x10', unpack('x4 i', $link), PACKET_MR_ALLMULTI;
-    setsockopt $sockets{+ETH_P_IPV6}, SOL_PACKET, PACKET_ADD_MEMBERSHIP, $membership or die "no multicast: $!\n";
+    setsockopt $sockets{+ETH_P_IPV6}, SOL_PACKET, PACKET_ADD_MEMBERSHIP, $membership
+        or die "cannot receive multicast: $!\n";
     return %sockets;
 }
 
@@ -119,7 +121,8 @@ sub attach_filter {
     my ($socket, @filter) = @_;
     my @program = map { pack 'S C C L', @$_ } @filter, [RETURN, 0, 0, 0];
     my $code = join '', @program;
-    setsockopt $socket, SOL_SOCKET, SO_ATTACH_FILTER, pack 'S x![P] P', scalar @program, $code or die "no filter: $!\n";
+    setsockopt $socket, SOL_SOCKET, SO_ATTACH_FILTER, pack 'S x![P] P', scalar @program, $code
+        or die "cannot attach a packet filter: $!\n";
 }
 
 # The instructions that accept a frame with these four bytes at an offset.

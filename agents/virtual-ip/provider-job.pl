@@ -46,7 +46,7 @@ sub write_result {
     # If /run is full, the old result makes room. Otherwise each status would start a job, and use up the rate limit.
     if (!store($line) && !(unlink('result') && store($line))) {
         exit 0 if !is_wanted();
-        die "cannot store what the provider has answered: $!\n";
+        die "cannot store the provider's response: $!\n";
     }
     system 'sh', '-c', '. "$KOI_AGENT/../command/basics" && koi_ask_status' if $result ne ($before // '');
 }
@@ -55,8 +55,8 @@ sub write_result {
 sub require_of_root {
     my ($path) = @_;
     die "$path does not exist on this host: copy it there\n" if !-e $path;
-    die "another user than root can change $path, so koi does not use it: give it and its directories to root, "
-        . "and chmod go-w them\n"
+    die "a user other than root can change $path, so koi will not use it: "
+        . "make root the owner of the file and its directories, and run chmod go-w on them\n"
         if system 'sh', '-c', '. "$KOI_AGENT/../command/named-paths" && leads_to_root "$0"', $path;
     die "$path is not a file: correct the path\n" if !-f $path;
 }
@@ -89,9 +89,9 @@ sub kill_call {
 # Starts a process that leads a new process group, and kills that group when the returned handle is closed. So a call
 # ends with its job, even if the job is killed.
 sub start_group {
-    pipe my $watched, my $lifeline or die "no pipe: $!\n";
+    pipe my $watched, my $lifeline or die "cannot create a pipe: $!\n";
     my $job = $$;
-    my $leader = fork // die "no new process: $!\n";
+    my $leader = fork // die "cannot create a process: $!\n";
     if ($leader == 0) {
         setpgrp;
         close $lifeline;
@@ -107,9 +107,9 @@ sub start_group {
 # Returns the process, and the pipes of its output and its errors.
 sub start_program {
     my ($group, $variables, @arguments) = @_;
-    pipe my $output, my $output_end or die "no pipe: $!\n";
-    pipe my $errors, my $errors_end or die "no pipe: $!\n";
-    my $process = fork // die "no new process: $!\n";
+    pipe my $output, my $output_end or die "cannot create a pipe: $!\n";
+    pipe my $errors, my $errors_end or die "cannot create a pipe: $!\n";
+    my $process = fork // die "cannot create a process: $!\n";
     return ($process, $output, $errors) if $process != 0;
     POSIX::close(LOCK_DESCRIPTOR);
     POSIX::dup2(fileno $output_end, 1);
@@ -118,7 +118,7 @@ sub start_program {
     %ENV = ((map { ($_ => $ENV{$_} // '') } qw(PATH HOME LANG KOI_CLUSTER KOI_NODE KOI_SERVICE)), %$variables);
     no warnings 'exec';
     exec {$program} $program, @arguments if setpgrp(0, $group) && chdir '/';
-    syswrite $errors_end, "it cannot be started ($!): check its first line, and chmod +x it";
+    syswrite $errors_end, "it cannot be started ($!): check its first line, and run chmod +x on it";
     POSIX::_exit(126);
 }
 
@@ -168,9 +168,9 @@ sub call_provider {
     read_pipes(0, @pipes);
     my ($output, $errors) = map { printable($_->{text}, \%variables) } @pipes;
     return $output if defined $status && $status == 0;
-    my $end = !defined $status ? 'has not ended within provider-timeout (' . $timeout / 1000 . ' s)'
-        : $status & 127 ? 'has ended by signal ' . ($status & 127)
-        : 'has failed with ' . ($status >> 8);
+    my $end = !defined $status ? 'did not finish within provider-timeout (' . $timeout / 1000 . ' s)'
+        : $status & 127 ? 'was killed by signal ' . ($status & 127)
+        : 'failed with exit code ' . ($status >> 8);
     die join(': ', "`$program $action $address` $end", $errors || $output || ()) . "\n";
 }
 

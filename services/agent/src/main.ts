@@ -123,7 +123,10 @@ function isUninstalled(): boolean {
 
 /** Prints how koi-agent is started, and exits with a usage error. */
 function refuseUsage(): never {
-  writeSync(2, 'koi-agent is started by the scripts of an agent: see koi-service(7)\n');
+  writeSync(
+    2,
+    "koi-agent is meant to be started by an agent's scripts, not by hand: see koi-service(7)\n",
+  );
   process.exit(EXIT_USAGE);
 }
 

@@ -28,11 +28,11 @@ const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
 function objectionTo({ hosts, volume, device, directory }: DrbdSettings): string | undefined {
   if (new Set(hosts).size !== 2 || hosts.length !== 2)
-    return `hosts names ${hosts.join(', ')}, but DRBD 8.4 keeps exactly two copies: name two hosts`;
+    return `the \`hosts\` setting lists ${hosts.join(', ')}, but DRBD 8.4 keeps exactly two copies: list two hosts`;
   if (!isVolumeId(volume))
-    return `volume is not a UUID: restore the one that koi-setup has written`;
+    return 'the `volume` setting is not a UUID: restore the value that koi-setup wrote';
   if (!isAbsolute(device) || !isAbsolute(directory))
-    return 'device and directory need absolute paths';
+    return 'the `device` and `directory` settings must be absolute paths';
   return undefined;
 }
 
@@ -242,13 +242,14 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const link = this.#linkOf(generation);
     if (isIP(link.own) === 0 || isIP(link.own) !== isIP(link.peer))
       throw new Error(
-        `DRBD needs IP addresses of one family instead of "${link.own}" and "${link.peer}": set runner.address`,
+        `DRBD needs two IPv4 addresses or two IPv6 addresses, not "${link.own}" and "${link.peer}": ` +
+          'set runner.address',
       );
     await this.#resource.connect(link);
   }
 
   async #requireLease(task: Task): Promise<void> {
-    if (!(await task.hasLease())) throw new Error('the lease has ended');
+    if (!(await task.hasLease())) throw new Error('the lease has expired');
   }
 
   async #takeDown(action: 'demote' | 'stop', task: Task): Promise<void> {
@@ -277,7 +278,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const growing = outputOf('resize2fs', [`/dev/drbd${this.#settings.minor}`]).catch(
       (error: Error) => {
         this.#fittedBytes = before;
-        throw new Error(`the file system cannot grow: ${error.message}`);
+        throw new Error(`cannot grow the file system: ${error.message}`);
       },
     );
     await waitAtMost(1_000, growing, (error) => this.#agent.log(messageOf(error)));

@@ -14,18 +14,20 @@ export function isMounted(minor: number, directory: string): boolean {
 export function objectionToMountPoint(directory: string): string | undefined {
   try {
     if (realpathSync(directory) !== directory)
-      return `${directory} leads through a symbolic link: name the directory itself`;
+      return `the path ${directory} contains a symbolic link: use the real path of the directory`;
     if (readdirSync(directory).length === 0) return undefined;
-    return `${directory} has files, which the volume would hide: move them away`;
+    return `${directory} contains files, which the volume would hide: move them elsewhere`;
   } catch (error) {
-    return `the volume needs the empty directory ${directory}: ${messageOf(error)}`;
+    return `the volume needs an empty directory at ${directory}: ${messageOf(error)}`;
   }
 }
 
 /** V9: not even root can create files in the empty directory, so no application starts there with no data. */
 export async function guardMountPoint(directory: string): Promise<void> {
   await outputOf('chattr', ['+i', directory]).catch((error: Error) => {
-    throw new Error(`koi cannot keep applications out of the empty ${directory}: ${error.message}`);
+    throw new Error(
+      `koi cannot stop applications from writing to the empty mount point ${directory}: ${error.message}`,
+    );
   });
 }
 

@@ -44,7 +44,7 @@ export class OwnerSurvey {
   ownersOf(directory: string, epoch: number): readonly Owner[] | undefined {
     this.#owners.refresh(`${epoch}`, LOOKS_EVERY, () =>
       outputOf('sh', ['-c', LIST_OWNERS, 'sh', directory]).then(ownersIn, (error) => {
-        this.#log(`the owners of the files in ${directory} are unknown: ${messageOf(error)}`);
+        this.#log(`cannot find out who owns the files in ${directory}: ${messageOf(error)}`);
         return undefined;
       }),
     );

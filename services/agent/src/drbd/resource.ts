@@ -86,7 +86,9 @@ export class Resource {
     await this.#loadModule();
     const { device, isOurs } = this.look();
     if (device !== undefined && !isOurs)
-      throw new Error(`another resource has /dev/drbd${this.#settings.minor}: choose a free minor`);
+      throw new Error(
+        `another DRBD resource is using /dev/drbd${this.#settings.minor}: choose a free minor number`,
+      );
     if (device !== undefined) {
       if (device.connection !== 'StandAlone') await this.disconnect();
       await outputOf('drbdsetup', ['down', this.#name]);
@@ -151,22 +153,30 @@ export class Resource {
   async #loadModule(): Promise<void> {
     if (!existsSync('/proc/drbd')) {
       const { succeeded, errors } = await runProgram('modprobe', ['drbd']);
-      if (!succeeded) throw new Error(`this kernel has no DRBD: boot one that has (${errors})`);
+      if (!succeeded)
+        throw new Error(
+          `this kernel has no DRBD module: boot a kernel that includes it (${errors})`,
+        );
     }
     const version = versionIn(readFileSync('/proc/drbd', 'utf8'));
     if (!version.startsWith('8.4.'))
-      throw new Error(`this host has DRBD ${version}, and koi supports only the kernel's own 8.4`);
+      throw new Error(
+        `this host has DRBD ${version}, but koi supports only version 8.4, which comes with the kernel`,
+      );
   }
 
   /** V8: throws unless the device is a copy of this volume. Returns its generation. */
   async #inspect() {
     const { device, volume } = this.#settings;
     if (statSync(device, { throwIfNoEntry: false })?.isBlockDevice() !== true)
-      throw new Error(`${device} is missing, or is no block device: activate or replace the disk`);
-    const remedy = 'If this is a new disk, type the same `koi-setup add-service drbd` as at first';
+      throw new Error(
+        `${device} is missing, or is not a block device: activate or replace the disk`,
+      );
+    const remedy =
+      'If this is a new disk, run your original `koi-setup add-service drbd` command again';
     if (await this.#hasLabelAtOldEnd()) await this.#metadata('check-resize');
     const label = await this.#metadata('read-dev-uuid').catch((error: Error) => {
-      throw new Error(`${device} has no usable metadata of DRBD (${error.message}). ${remedy}`);
+      throw new Error(`${device} has no usable DRBD metadata (${error.message}). ${remedy}`);
     });
     if (label.trim() !== labelOf(volume))
       throw new Error(`${device} belongs to another volume, so koi leaves it alone. ${remedy}`);
@@ -174,7 +184,9 @@ export class Resource {
     const uuid = (await readBlock(device, 0)).toString('hex', 0x468, 0x478);
     const isWhole = /^(\w{16}:){4}1/m.test(text);
     if (isWhole && uuid !== volume.replaceAll('-', ''))
-      throw new Error(`${device} has another file system than ${volume}, so koi leaves it alone`);
+      throw new Error(
+        `${device} contains a file system other than ${volume}, so koi leaves it alone`,
+      );
     // This notes the device's size.
     await this.#metadata('check-resize');
     return generationIn(text);

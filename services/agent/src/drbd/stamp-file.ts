@@ -107,7 +107,7 @@ export class StampFile {
         `/proc/${process.pid}/fd/${file.fd}`,
       ]);
       const block = /^ *0: +0\.\. *0: +(\d+)\.\./m.exec(extents)?.[1];
-      if (block === undefined) throw new Error(`filefrag finds no block: ${extents.trim()}`);
+      if (block === undefined) throw new Error(`filefrag found no block: ${extents.trim()}`);
       return Number(block);
     });
   }

@@ -148,7 +148,9 @@ class Copy {
     const check = () => {
       try {
         if (roomAt(top.path) <= 0)
-          throw new NoRoom(`the disk of ${local.facts.path} is nearly full: make room`);
+          throw new NoRoom(
+            `the disk that holds ${local.facts.path} is nearly full: free up some space`,
+          );
       } catch (error) {
         full.abort(error);
       }
@@ -261,7 +263,7 @@ async function provideDirectory(local: LocalDirectory): Promise<void> {
   using parent = openDirectory(parentOf(local.raw) || '/');
   if (parent === undefined)
     throw new Error(
-      `there is no directory ${shown(parentOf(local.raw))}: install the application, or create it`,
+      `the directory ${shown(parentOf(local.raw))} does not exist: install the application, or create the directory`,
     );
   mkdirSync(bytesOf(`${parent.path}/${basename(local.raw)}`), 0o700);
   await local.inspect();

@@ -256,7 +256,7 @@ export class Files implements Database<FilesSnapshot, FilesStep, object>, HostFi
     this.#rsync = await rsyncVersion();
     if (!this.#hasRsync(RSYNC.oldest))
       throw new Error(
-        `this host has no rsync ${RSYNC.oldest} or later: apt install rsync, or dnf install rsync`,
+        `rsync ${RSYNC.oldest} or later is not installed on this host: run apt install rsync, or dnf install rsync`,
       );
   }
 

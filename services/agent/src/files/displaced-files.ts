@@ -185,9 +185,9 @@ async function moveToShelf(tree: string, fate: string, sorting: Sorting): Promis
   const work = shown(`${directory}/${WORK_DIRECTORY}`);
   if (place === undefined)
     throw new Error(
-      `${stateDirectory} has no room for the files in ${work}: free some, or move them`,
+      `${stateDirectory} has no room for the files in ${work}: free up some space, or move them elsewhere`,
     );
-  sorting.log(`files that the master lacks are set aside in ${place}`);
+  sorting.log(`files that the master does not have were set aside in ${place}`);
 }
 
 /** Whether the file that has taken the place has the same content, as when only their dates differ. */

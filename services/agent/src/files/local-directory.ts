@@ -182,7 +182,8 @@ export class LocalDirectory {
     const objection =
       this.#objection ??
       (database &&
-        `would include a database, as ${shown(database)} shows: exclude it, and use its own agent`);
+        `would include a database (koi found ${shown(database)}): ` +
+          'exclude the database, and manage it with its own agent');
     return this.#settings.refusal ?? (objection && `${this.#settings.path} ${objection}`);
   }
 

@@ -62,7 +62,7 @@ export class MarkStore {
     const text = textOf(file, 'latin1');
     const { success, output } = v.safeParse(STORED_MARK, text);
     if (!success && text !== undefined)
-      log(`${file} is damaged, so no copy here counts as complete`);
+      log(`${file} is damaged, so koi treats all copies on this host as incomplete`);
     this.mark = success ? output : NO_MARK;
   }
 

@@ -125,7 +125,7 @@ export async function receiveFiles(transfer: Transfer, signal: AbortSignal): Pro
   signal.throwIfAborted();
   if (code === 0 || code === EXIT_VANISHED) return;
   const cause = errors.split('\n').find((line) => line !== '' && !line.includes('has vanished'));
-  throw breakdown ?? new Error(cause ?? `rsync has ended with ${code ?? killer}`);
+  throw breakdown ?? new Error(cause ?? `rsync exited with ${code ?? killer}`);
 }
 
 /** Node's pipes are sockets. */

@@ -151,7 +151,7 @@ export class StandbyFiles {
     const { log, number, completeUntil, exclude } = answer;
     const more = this.#host.exclude.find((pattern) => !exclude.includes(pattern));
     if (more !== undefined)
-      throw new Error(`it excludes ${more}, and the master does not: type koi-setup copy-services`);
+      throw new Error(`it excludes ${more}, but the master does not: run koi-setup copy-services`);
     await this.#forgetOtherDirectories();
     const origin = {
       epoch: this.#master.epoch,

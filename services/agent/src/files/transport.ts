@@ -19,7 +19,7 @@ import type { Chunks } from './rsync.ts';
 const CONNECTS_WITHIN: Duration = 3_000;
 
 const NO_CERTIFICATES =
-  "files are copied only with the cluster's certificates: set tls in koi.yaml, as koi-setup init does";
+  "koi cannot copy files without the cluster's certificates: set tls in koi.yaml, as koi-setup init does";
 
 async function* dataOf(requests: AsyncIterator<CopyRequest>): Chunks {
   for (let next = await requests.next(); !next.done; next = await requests.next())
@@ -74,7 +74,9 @@ export class Transport {
     });
     const everywhere = existsSync('/proc/net/if_inet6') ? '[::]' : '0.0.0.0';
     this.#listener = await listen(server, `${everywhere}:${port}`).catch((cause) => {
-      throw new Error(`${messageOf(cause)}. Each service with files needs its own port`, { cause });
+      throw new Error(`${messageOf(cause)}. Each service that copies files needs its own port`, {
+        cause,
+      });
     });
   }
 
@@ -85,7 +87,7 @@ export class Transport {
     const target = `${isIPv6(address) ? `[${address}]` : address}:${port}`;
     return await Connection.dial(target, { tls, signal, within: CONNECTS_WITHIN }).catch(
       (cause) => {
-        const remedy = `The hosts must reach each other's port ${port}`;
+        const remedy = `The hosts must be able to reach each other on port ${port}`;
         throw new Error(`cannot connect to ${name}: ${messageOf(cause)}. ${remedy}`, { cause });
       },
     );
@@ -96,7 +98,7 @@ export class Transport {
     const { members, host } = this.#host.invocation;
     const standby = members.find(({ name }) => mayActAs(caller, 'runner', name))?.name;
     if (standby === undefined)
-      throw koiError('PERMISSION_DENIED', `${host} does not know this host as a runner`);
+      throw koiError('PERMISSION_DENIED', `${host} does not recognize this host as a runner`);
     const master = this.#master();
     if (master === undefined) throw refusal(`${host} has not promoted this service`);
     return { master, standby };

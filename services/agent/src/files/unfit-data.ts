@@ -41,16 +41,18 @@ export function objectionToPlace(
   mounts: ReadonlyMap<RawPath, string>,
 ): string | undefined {
   const real = unlessGone(() => realpathSync.native(bytesOf(path), 'latin1')) ?? path;
-  if (real !== path) return `leads through a symbolic link: name ${shown(real)} instead`;
-  if (statusOf(path)?.isDirectory() === false) return 'is no directory: name the one that has it';
+  if (real !== path) return `is reached through a symbolic link: use ${shown(real)} instead`;
+  if (statusOf(path)?.isDirectory() === false)
+    return 'is not a directory: use the directory that contains it';
   const type = mounts.get(mountOf(path, mounts)) ?? '';
   if (SHARED_TYPES.test(type))
-    return `is on ${type}, which the hosts may share: such a directory needs no copy`;
+    return `is on ${type}, which may be shared between the hosts: a shared directory does not need to be copied`;
   const inner = [...mounts.keys()].find(
     (one) => one !== path && isWithin(one, path) && isCopied(one),
   );
   return (
-    inner && `has a mount at ${shown(inner)}: exclude that, or name the directories one by one`
+    inner &&
+    `contains a mount point, ${shown(inner)}: exclude it, or list the directories one by one`
   );
 }
 

@@ -37,7 +37,7 @@ export function prepareWork(directory: RawPath, top: OpenDirectory): OpenDirecto
   mkdirSync(`${top.path}/${WORK_DIRECTORY}`, { recursive: true, mode: 0o700 });
   const work = openWork(directory, top);
   if (work !== undefined) return work;
-  throw new Error(`somebody has changed ${WORK_DIRECTORY} in ${shown(directory)}`);
+  throw new Error(`${WORK_DIRECTORY} in ${shown(directory)} was changed outside of koi`);
 }
 
 /**

@@ -177,7 +177,7 @@ export class MysqlUpkeep {
       shutOut: primary ? flags.get('shutOut') : [],
       unknownEvents: this.#details.events.unknown.map(({ schema, name }) => `${schema}.${name}`),
       unsafeTables: primary ? instance.tables.unsafe : [],
-      importers: primary?.running?.connections.map(({ id, user }) => `${id} of ${user}`),
+      importers: primary?.running?.connections.map(({ id, user }) => `${id} of user ${user}`),
       missingTables: primary ? this.#missingTables(primary) : [],
       unread: accountFault?.why ?? this.#trouble,
       isUnreadForLong: accountFault?.isLong === true,

@@ -70,8 +70,9 @@ function mistakesIn(errors: string, tree: Tree): readonly string[] {
       const name = written.toLowerCase().replaceAll('-', '_');
       const { place = name } = tree.lines.findLast((one) => one.name === name) ?? {};
       return text.includes('unknown ')
-        ? `${place}: ${name} is unknown. If INSTALL PLUGIN has brought it, write loose_${name}`
-        : `${place}: ${name} cannot have this value`;
+        ? `${place}: ${name} is unknown. ` +
+            `If it belongs to a plugin that was added with INSTALL PLUGIN, write it as loose_${name}`
+        : `${place}: the value of ${name} is invalid`;
     });
 }
 
@@ -110,15 +111,15 @@ async function furtherMistakes(
   const isLoaded = options.some(
     ({ name, value }) => name.startsWith('plugin-load') && value.includes(engine.toLowerCase()),
   );
-  const remedy = 'set it here, and add it to the setting differs';
+  const remedy = 'set it separately on this host, and add it to the `differs` setting';
   return [
-    filter && `with ${filter.written} the standbys would not get all changes: remove it`,
+    filter && `with ${filter.written} the standbys would not receive all changes: remove it`,
     outside && `koi cannot copy files outside of ${places.data}: remove ${outside.written}`,
     Number(plainValue(pool)) > totalmem() &&
-      `innodb_buffer_pool_size is ${pool}, more than this host's memory: ${remedy}`,
+      `innodb_buffer_pool_size is ${pool}, which is more than this host's memory: ${remedy}`,
     !isKnown &&
       !isLoaded &&
-      `default_storage_engine is ${engine}: correct it, or load it by plugin_load_add`,
+      `default_storage_engine is ${engine}: correct it, or load that engine with plugin_load_add`,
   ].filter((text) => typeof text === 'string');
 }
 
@@ -134,9 +135,9 @@ async function mistakesOf(server: Server, stage: Stage): Promise<readonly string
   const { succeeded, errors } = await runProgram(program, words, { limit: TRIAL_MAX });
   const mistakes = [...new Set(mistakesIn(errors, stage.tree))];
   if (!succeeded && mistakes.length === 0 && !SEMI_SYNC_OPTION_ERROR.test(errors))
-    mistakes.push(`${dialect.program} ${check.join(' ')} fails without a message`);
+    mistakes.push(`${dialect.program} ${check.join(' ')} failed without a message`);
   if (mistakes.length > 0)
-    return [`${dialect.name} refuses the configuration: ${mistakes.join('; ')}`];
+    return [`${dialect.name} rejects the configuration: ${mistakes.join('; ')}`];
   return await furtherMistakes(server, stage.tree, entry);
 }
 
@@ -178,17 +179,18 @@ export async function findMysql({ service, password }: CopyRequest): Promise<Con
   const settings = settingsIn({ values: service.settings, password });
   const program = findProgram(settings, dialect.program);
   if (program === undefined)
-    throw new Error(`this host lacks ${dialect.program}: install ${dialect.name}`);
+    throw new Error(`${dialect.program} is not installed on this host: install ${dialect.name}`);
   const places = placesIn(await askPlaces(settings, dialect));
   if (places.data === '')
     throw new Error(
-      `${dialect.name} refuses its configuration: "${dialect.program} --verbose --help" shows why`,
+      `${dialect.name} rejects its configuration: run "${dialect.program} --verbose --help" to see why`,
     );
   const { configuration, differs } = settings;
   const files = await optionFiles(settings, dialect.program);
   if (files.length === 0)
     throw new Error(
-      `"${dialect.program} --verbose --help" names no configuration files: name my.cnf in the setting configuration`,
+      `"${dialect.program} --verbose --help" lists no configuration files: ` +
+        'put the path of my.cnf in the `configuration` setting',
     );
   const server = { settings, dialect, program, places, files };
   const persisted = join(places.data, 'mysqld-auto.cnf');

@@ -174,7 +174,9 @@ class MysqlDatabase implements Database<CommonSnapshot, MysqlStep, Findings> {
         await endAllServers(instance, task);
         // Root may have to create the directory, and accepts no path with a link.
         await makeDirectory(futureRealPathOf(instance.data), task);
-        return instance.repair.begin('waits for the master', (job) => copyPrimary(server, job));
+        return instance.repair.begin('is waiting for the master', (job) =>
+          copyPrimary(server, job),
+        );
       case 'end-jobs':
         return void (await Promise.all([instance.repair.end(), instance.sending.end()]));
       case 'make-first':

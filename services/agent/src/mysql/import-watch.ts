@@ -57,7 +57,7 @@ export class ImportWatch {
       const ids = (await clientsOf(instance, session)).map(({ id }) => id);
       await replaceDurably(file, [newAnchor(), ...ids].join(' '));
       agent.log(
-        'somebody has set gtid_purged, as a dump with GTIDs does: the standbys need new copies',
+        'gtid_purged was set outside of koi, for example by importing a dump with GTIDs: the standbys need new copies',
       );
     }
     this.#logged = serverStatus.logged;

@@ -69,8 +69,11 @@ export async function dataIn(
   );
   const losses = all
     ?.filter(locksKoiOut)
-    .map((one) => `koi removes the anonymous account ${accountName(one)}, which would lock it out`);
-  const doubt = `koi may remove anonymous accounts, and cannot tell whether there are any: ${accountsError}`;
+    .map(
+      (one) =>
+        `koi will remove the anonymous account ${accountName(one)}, which would lock koi out`,
+    );
+  const doubt = `koi may have to remove anonymous accounts, but cannot tell whether there are any: ${accountsError}`;
   return {
     ...found,
     accountsError,
@@ -113,14 +116,14 @@ async function findServer({ service, password, ports }: InventoryRequest): Promi
   const banner = await outputOf(program, ['--no-defaults', '--version']);
   const installed = banner.includes('MariaDB') ? 'mariadb' : 'mysql';
   if (installed !== agent)
-    return { obstacle: `${program} is for the agent ${installed}, not ${agent}` };
+    return { obstacle: `${program} needs the agent ${installed}, not ${agent}` };
   const version = /Ver (\d+\.\d+)/.exec(banner)?.[1] ?? '';
   if (!program.endsWith(dialect.program))
     return { obstacle: `${dialect.name} ${version} is too old for koi: upgrade it first` };
   const places = placesIn(await askPlaces(settings, dialect));
   if (places.data === '') {
     const command = [program, ...defaultsFileArguments(settings), '--verbose', '--help'].join(' ');
-    return { obstacle: `the server refuses its configuration: \`${command}\` shows why` };
+    return { obstacle: `the server rejects its configuration: run \`${command}\` to see why` };
   }
   const [filedPort, lacksPort, isGalera] = await askValues(settings, dialect, [
     'port',

@@ -161,7 +161,7 @@ export class MysqlObserver {
     try {
       leaveTrace(this.#instance);
     } catch (error) {
-      const text = `would not notice a start of the server without koi: ${messageOf(error)}`;
+      const text = `koi will not be able to notice if the server is started without it: ${messageOf(error)}`;
       if (text !== this.#traceFault) this.#instance.agent.log(text);
       this.#traceFault = text;
     }
@@ -425,7 +425,7 @@ export class MysqlObserver {
     const hasSkipped = this.#filtering.kind === 'skipped';
     if (hasSkipped && before.kind !== 'skipped')
       agent.log(
-        'a filter or a skip counter may have kept changes from this standby: it needs a new copy',
+        'a replication filter or a skip counter may have made this standby miss changes: it needs a new copy',
       );
     return hasSkipped;
   }

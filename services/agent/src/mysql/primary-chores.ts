@@ -79,14 +79,16 @@ export function choresOfPrimary(
     'releases-commits': () => releaseReceived(server, serverStatus, connections),
     // The primary refuses those that it cannot serve when they log in again. Their agents then order copies.
     async 'refuses-standbys-with-gaps'(task) {
-      task.say('disconnects the standbys that lack transactions which no binary log has');
+      task.say(
+        'disconnecting the standbys that are missing transactions which are not in any binary log',
+      );
       const session = await instance.stepSession.get();
       for (const one of connections.filter(isBinlogDump))
         if (usersWithGaps.includes(one.user)) await session.kill(`${one.id}`);
     },
     'leaves-a-damaged-log'(task) {
       task.say(
-        `begins a new binary log, since it cannot send the present one to ${stuck.join(' and ')}`,
+        `starting a new binary log, because the current one cannot be sent to ${stuck.join(' and ')}`,
       );
       return writes.begin(['flush local binary logs']);
     },
@@ -98,7 +100,7 @@ export function choresOfPrimary(
     'anchors-history'(task) {
       const isReset = offset < highest || history === 0;
       if (isReset)
-        task.say('somebody has reset the binary log, so the standbys may need new copies');
+        task.say('the binary log was reset outside of koi, so the standbys may need new copies');
       return writes.begin(
         server.anchorStatements(serverStatus, isReset ? highest + RESET_MARGIN : undefined),
       );

@@ -94,7 +94,8 @@ export class MysqlRelease implements ReleasedServer {
     const { configuration, port } = this.#settings;
     const usual = await optionFiles({ ...this.#settings, configuration: '' }, 'my_print_defaults');
     const main = configuration || usual.findLast((file) => existsSync(file));
-    if (main === undefined) throw refused('the server has no configuration: create /etc/my.cnf');
+    if (main === undefined)
+      throw refused('the server has no configuration file: create /etc/my.cnf');
     this.#places = { data, socket, main };
     this.#files.announce(optionFileOf(main));
     const log = keptLog ? { 'log-bin': keptLog } : logOptions(binaryLog);
@@ -124,7 +125,9 @@ export class MysqlRelease implements ReleasedServer {
     await this.#files.write(file, optionText(this.#dialect, role, findings.settings));
     if (dirname(file) === dirname(main))
       await this.#files.edit(main, (text) => withLastLine(text, `!include ${bytesOf(file)}`));
-    return { notes: [`${file} has the options that only koi's start gave`] };
+    return {
+      notes: [`${file} now contains the options that koi used to pass when it started the server`],
+    };
   }
 
   async finish(): Promise<StepResult> {
@@ -163,8 +166,8 @@ export class MysqlRelease implements ReleasedServer {
       }
     }
     throw refused(
-      `koi can no longer log in on ${this.#request.host}, so it cannot see whether the server follows`,
-      `\`${this.#dialect.showChannels}\` shows that. Drop the anonymous account ''@localhost, if there is one`,
+      `koi can no longer log in on ${this.#request.host}, so it cannot check whether the server is replicating`,
+      `run \`${this.#dialect.showChannels}\` to check. Drop the anonymous account ''@localhost, if there is one`,
     );
   }
 

@@ -30,10 +30,10 @@ export function inspectHost({ settings }: RedisInstance, task: Task): void {
     );
   }
   if (password.includes('\ufffd')) {
-    task.say(`clients cannot log in with the password of ${passwordFile}: save that file as UTF-8`);
+    task.say(`clients cannot log in with the password in ${passwordFile}: save that file as UTF-8`);
   }
   if ((configuration.get('requirepass') ?? password) !== password) {
-    task.say(`requirepass in ${file} has no effect: clients need the password of ${passwordFile}`);
+    task.say(`requirepass in ${file} has no effect: clients need the password in ${passwordFile}`);
   }
   if (configuration.get('port') === '0') {
     task.say(`port 0 in ${file} has no effect: replicas need port ${port}, without TLS`);
@@ -56,7 +56,7 @@ async function isPortTaken(instance: RedisInstance): Promise<boolean> {
 export async function inspectDisk(instance: RedisInstance, task: Task): Promise<DiskData> {
   const { port, configuration: file, isConfigurationNamed } = instance.settings;
   if (await isPortTaken(instance)) {
-    throw new Error(`port ${port} is taken: another server runs here, which koi has not started`);
+    throw new Error(`port ${port} is already in use by another server, which koi did not start`);
   }
   const configuration = configurationIn(file);
   // Only root sees where another user's process works. It names the process in the log.
@@ -67,7 +67,7 @@ export async function inspectDisk(instance: RedisInstance, task: Task): Promise<
       configuration.get('port') ?? '6379',
     ))
   ) {
-    throw new Error('two servers must not have the same files');
+    throw new Error('two servers must not share the same files');
   }
   const usual = isConfigurationNamed ? undefined : `/var/lib/${userInfo().username}`;
   const disk = diskDataOf(configuration, usual);

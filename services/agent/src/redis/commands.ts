@@ -24,7 +24,7 @@ function notePromotion({ run }: RedisInstance, promotion: Promotion, task: Task)
     run.write('promotion', promotionText(promotion));
   } catch (error) {
     if (!isFull(error) || promotion.passedOver.length > 0) throw error;
-    task.say(`koi cannot note the promotion, and continues: ${messageOf(error)}`);
+    task.say(`koi cannot record the promotion, but is continuing: ${messageOf(error)}`);
   }
 }
 
@@ -38,7 +38,7 @@ export async function promote(
   task: Task,
 ): Promise<void> {
   const { connection, run } = instance;
-  if (!(await task.hasLease())) throw new Declined('its lease has ended before the promotion');
+  if (!(await task.hasLease())) throw new Declined('its lease expired before the promotion');
   notePromotion(instance, promotion, task);
   await connection.use(ANSWER_MAX, async (own) => {
     task.signal.throwIfAborted();
@@ -134,7 +134,9 @@ export async function giveTypedPassword(instance: RedisInstance, task: Task): Pr
   await acceptPassword(instance).catch((error: unknown) => {
     ignoreErrorReply(error);
     const file = instance.settings.passwordFile;
-    task.say(`the password includes the byte-order mark or Windows line end of ${file}: remove it`);
+    task.say(
+      `the password includes a byte-order mark or a Windows line ending from ${file}: remove it`,
+    );
   });
 }
 
@@ -150,7 +152,7 @@ export async function givePassword(instance: RedisInstance, task: Task): Promise
   await connection.send('CONFIG', 'SET', 'masterauth', password).catch(ignoreErrorReply);
   run.write('old-password');
   run.write('password', password);
-  task.say(`gives the server the new password in ${passwordFile}`);
+  task.say(`giving the server the new password from ${passwordFile}`);
 }
 
 /**
@@ -181,5 +183,6 @@ export async function writeAof(
     signal,
     every: ASK_EVERY,
   });
-  if (!isDone || (await ask()).hasRewriteFailed) throw new Error('the server cannot write its log');
+  if (!isDone || (await ask()).hasRewriteFailed)
+    throw new Error('the server cannot write its append-only file');
 }

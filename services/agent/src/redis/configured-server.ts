@@ -75,7 +75,7 @@ async function tryFiles(
   await running;
   if (isReady()) return [];
   if (errors && isProgramMissing(program, errors))
-    return [`this host lacks ${program}: install it`];
+    return [`${program} is not installed on this host: install it`];
   if (errors) return publicErrors(errors, configurationIn(`${directory}${file}`).lines);
   const warnings = [...(textOf(log) ?? '').matchAll(/^\d+:\w .*? # (.*)/gm)].map(
     ([, text = '']) => text,
@@ -88,7 +88,7 @@ async function tryFiles(
   const why = isAboutUsers
     ? `correct the users in ${aclFile}`
     : causes.map(publicLogLine).join('; ');
-  return [`Redis does not start with the configuration: ${why}`];
+  return [`Redis fails to start with this configuration: ${why}`];
 }
 
 /** Asks the running server for its settings, and returns notes on the changes in the files that need a restart. */

@@ -46,7 +46,9 @@ export function whyOtherPassword(
   if (aclFile === '' && !hashes.has(name)) return undefined;
   if (password !== '' && hashes.get(name)?.includes(hashOf(Buffer.from(password))))
     return undefined;
-  const cause = `the user ${name} in ${aclFile || file} lacks koi's password, and requirepass has no effect then`;
+  const cause =
+    `the user ${name} in ${aclFile || file} does not have koi's password, ` +
+    'and requirepass has no effect in that case';
   const line = `user ${name} on >PASSWORD ~* &* +@all`;
-  return `${cause}: give it the line \`${line}\` there, with the PASSWORD that ${passwordFile} has`;
+  return `${cause}: define the user there with the line \`${line}\`, where PASSWORD is the password in ${passwordFile}`;
 }

@@ -58,8 +58,10 @@ function isLocalOnly(configuration: Configuration): boolean {
 function lostAccess({ configuration, passwordFile }: ServerSettings): readonly string[] {
   const { aclFile, hashes } = filedUsers(configuration);
   if (aclFile !== '' || hashes.has('default')) return [];
-  const remedy = `clients are locked out until they use the one in ${passwordFile}, which you can write beforehand`;
-  return [`the server has no password, and gets one: ${remedy}`];
+  const remedy =
+    `clients will be locked out until they use the password in ${passwordFile}, ` +
+    'which you can write there beforehand';
+  return [`the server has no password, so koi will set one: ${remedy}`];
 }
 
 /**
@@ -76,10 +78,11 @@ function lostUsers({ configuration }: ServerSettings, list: unknown): readonly s
     },
   );
   const remedy =
-    aclFile === '' ? `write its line from ACL LIST into ${configuration}` : 'type ACL SAVE';
+    aclFile === '' ? `write its line from ACL LIST into ${configuration}` : 'run ACL SAVE';
   return lost.map(
     ([name]) =>
-      `the restart discards the user ${name} or its password, which no file has: to keep it, ${remedy}`,
+      `the restart will discard the user ${name} or its password, which is not saved in any file: ` +
+      `to keep it, ${remedy}`,
   );
 }
 
@@ -110,7 +113,8 @@ async function askServer(
     bytes,
     losses,
     obstacle: savesNothing
-      ? 'Redis saves nothing, so its restart would lose all keys: first type CONFIG SET save "3600 1" there'
+      ? 'Redis is not saving its data, so restarting it would lose all keys: ' +
+        'first run CONFIG SET save "3600 1" on it'
       : undefined,
   };
 }
@@ -130,10 +134,10 @@ async function contentsInMemory(
     if (silence === 'closed' && endpoint.port === 0) return undefined;
     const remedy =
       silence === 'denied'
-        ? 'write its password to the password-file, and name its user= if it has ACLs'
-        : 'its log may say why';
-    const obstacle = `Redis does not answer koi (${messageOf(error)}): ${remedy}`;
-    return { data: 'own', contents: ['unknown keys'], obstacle };
+        ? 'write its password to the password-file, and also set user= if it has ACLs'
+        : 'its log may show the cause';
+    const obstacle = `koi cannot query Redis (${messageOf(error)}): ${remedy}`;
+    return { data: 'own', contents: ['an unknown number of keys'], obstacle };
   }
 }
 
@@ -166,9 +170,9 @@ function endpointOf(configuration: Configuration, port: number, ports: readonly 
 function whyUnreadable(file: string, directory: string): string | undefined {
   const { username } = userInfo();
   if (!mayAccess(file, 'read'))
-    return `${username} cannot read ${file}: check that it exists, and its owner and mode`;
+    return `${username} cannot read ${file}: check that it exists, and check its owner and mode`;
   if (mayAccess(directory, 'read')) return undefined;
-  return `${username} cannot read ${directory}: type install -d -m 750 -o ${username} -g ${username} ${directory}`;
+  return `${username} cannot read ${directory}: run install -d -m 750 -o ${username} -g ${username} ${directory}`;
 }
 
 async function findServer(

@@ -46,7 +46,7 @@ test('T5: a user, a command and a limit that a replica lacks are named', async (
 
 test('a right that a takeover needs is missed before the takeover', async (t) => {
   const { texts } = await status(t, 'a replica lacks a right');
-  t.regex(texts['has-rights'] ?? '', /'replicaof'.* Give koi's user all rights/);
+  t.regex(texts['has-rights'] ?? '', /'replicaof'.* Give koi's user all permissions/);
 });
 
 test('a paused replica shows the writes that it has not applied', async (t) => {

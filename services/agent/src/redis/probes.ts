@@ -40,7 +40,8 @@ export class RedisProbes {
   constructor(instance: RedisInstance) {
     this.#instance = instance;
     const remedy = () =>
-      `Let koi's user in with the password of ${instance.settings.passwordFile}, or write the new one there`;
+      `Allow koi's user to log in with the password in ${instance.settings.passwordFile}, ` +
+      'or write the new password to that file';
     const wake = () => instance.agent.wake();
     this.#probes = new TakeoverProbes(
       {

@@ -105,7 +105,8 @@ async function shutDown(instance: RedisInstance, id: number, timeout: Duration, 
       hasRefused = error instanceof ServerError && error.message.startsWith('ERR Errors trying');
     });
   await becomesTrue(isOver, { limit: timeout - first, signal });
-  if (hasRefused) task.say('the server cannot save its data, so koi kills it: its log says why');
+  if (hasRefused)
+    task.say('the server cannot save its data, so koi is killing it: see its log for the cause');
 }
 
 /**
@@ -128,7 +129,7 @@ export async function stopServer(
     const waiting = { limit: invocation.timeLimit * 0.4, signal };
     const isGone = () => instance.process?.state === undefined && !hasMembers(server.group);
     if (!(await becomesTrue(isGone, waiting))) {
-      throw new Error(`process ${server.id} outlives SIGKILL`);
+      throw new Error(`process ${server.id} is still running after SIGKILL`);
     }
   }
   run.remove('server', 'loaded', 'password', 'old-password', 'errors');

@@ -36,7 +36,10 @@ const SAVING_MAX: Duration = 3_600_000;
 async function untilSaved(isSo: () => Promise<boolean>): Promise<void> {
   const waiting = { limit: SAVING_MAX, signal: new AbortController().signal, every: 100 };
   if (!(await becomesTrue(isSo, waiting)))
-    throw refused('the server still saves', 'type the command again when it has finished');
+    throw refused(
+      'the server is still saving its data',
+      'run the command again when it has finished',
+    );
 }
 
 export class RedisRelease implements ReleasedServer {
@@ -66,14 +69,14 @@ export class RedisRelease implements ReleasedServer {
     if (role === 'parked') return found;
     if (typedPasswordOf(this.#settings) !== password)
       throw refused(
-        `${passwordFile} has a byte-order mark or a line end of Windows, which clients may omit`,
-        'remove those, and wait until koi is READY',
+        `${passwordFile} contains a byte-order mark or a Windows line ending, which clients may omit`,
+        'remove those characters, and wait until koi is READY',
       );
     const config = await this.#config();
     if (role === 'primary' && config === undefined && !(await this.#info()).writesAof)
       throw refused(
-        'without the command CONFIG, koi cannot make sure that the server saves its data when it stops',
-        `write "appendonly yes" into ${main}, and type \`koi-admin restart\``,
+        'without the CONFIG command, koi cannot make sure that the server saves its data when it stops',
+        `add "appendonly yes" to ${main}, and run \`koi-admin restart\``,
       );
     const lockOut = whyOtherPassword(main, this.#settings);
     if (lockOut !== undefined) throw refused(lockOut);
@@ -96,11 +99,11 @@ export class RedisRelease implements ReleasedServer {
     const began = now();
     await untilSaved(isIdle);
     const { hasSaveFailed, writesAof } = await this.#info();
-    if (hasSaveFailed) throw refused('the server cannot save its data: its log says why');
+    if (hasSaveFailed) throw refused('the server cannot save its data: see its log for the cause');
     if (now() - began > DUMP_MAX && !writesAof)
       throw refused(
-        'a dump takes so long that the stop could end the last one, and lose writes',
-        'write "appendonly yes" into redis.conf: koi turns the log on within seconds',
+        'saving a dump takes so long that stopping the server could interrupt the final one, and lose writes',
+        'add "appendonly yes" to redis.conf: koi will turn on the append-only file within seconds',
       );
     // Only now: with this setting, a server whose dump has failed would refuse all writes.
     if (config.get('save') === '') await this.#connection.send('CONFIG', 'SET', 'save', '3600 1');
@@ -125,14 +128,16 @@ export class RedisRelease implements ReleasedServer {
     await this.#files.write(file, `${lines.join('\n')}\n`, { isSecret: true });
     await this.#files.edit(main, (text) => withLastLine(text, `include ${quoted(file)}`));
     return {
-      notes: [`the password stays, and clients still need it: ${file} has it, and the role`],
+      notes: [
+        `clients still need the password: it is now set in ${file}, along with the server's role`,
+      ],
     };
   }
 
   async finish(): Promise<StepResult> {
     if (this.#request.role === 'parked') return undefined;
     return await this.#info().then(
-      ({ loading }) => loading && { missing: 'the server loads its data' },
+      ({ loading }) => loading && { missing: 'the server is still loading its data' },
       (error) => (hasCode(error, 'ECONNREFUSED') ? notYet(error) : Promise.reject(error)),
     );
   }

@@ -128,7 +128,7 @@ export class RedisConnection implements Disposable {
   async ask(): Promise<Answer> {
     const [text, refusal] = await Promise.all([this.send('INFO'), this.#refusal()]);
     const info = typeof text === 'string' ? infoIn(text) : undefined;
-    if (info === undefined) throw new Error('its answer to INFO is not that of Redis');
+    if (info === undefined) throw new Error('its reply to INFO does not look like one from Redis');
     return { ...info, refusal };
   }
 

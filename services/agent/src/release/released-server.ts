@@ -35,7 +35,7 @@ type ServerKind = new (request: ReleaseRequest, files: ReleasedFiles) => Release
 
 function explainSilence(error: unknown): never {
   if (!(error instanceof NoAnswer)) throw error;
-  throw refused(`the server gives ${error.message}`, 'type the command again when it answers');
+  throw refused(`the server gave ${error.message}`, 'run the command again when it responds');
 }
 
 /**
@@ -64,8 +64,8 @@ export function passwordOf({ password, service }: ReleaseRequest): string {
 /** Returns the error that refuses a hand-back because koi has not found this host's server since the boot. */
 export function notFound({ host }: ReleaseRequest): Failure {
   return refused(
-    'koi has not found the server since the boot',
-    `\`koi-admin why ${host}\` shows the cause: correct it, or remove the service there`,
+    'koi has not found the server since this host booted',
+    `run \`koi-admin why ${host}\` to see the cause, then fix it or remove the service from that host`,
   );
 }
 

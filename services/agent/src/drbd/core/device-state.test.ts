@@ -43,5 +43,7 @@ test('a generation is the same on a primary, and V6: its flags show how the disk
   });
   for (const flags of ['1:1:1:0', '1:1:0:1'])
     t.true(generationIn(`${uuids}:${flags}:0:0:0`).wasInUse);
-  t.throws(() => generationIn('no valid meta data'), { message: /names no generation/ });
+  t.throws(() => generationIn('no valid meta data'), {
+    message: /did not report a data generation/,
+  });
 });

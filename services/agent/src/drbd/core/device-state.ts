@@ -59,7 +59,7 @@ export function generationIn(
   const [, current, base, isPrimary, isConnected] =
     /^([0-9A-F]{16}):([0-9A-F]{16}):\w{16}:\w{16}:\d:\d:(\d):(\d)/m.exec(text) ?? [];
   if (current === undefined || base === undefined)
-    throw new Error(`DRBD names no generation of the data: ${text.trim()}`);
+    throw new Error(`DRBD did not report a data generation ID: ${text.trim()}`);
   const wasPrimary = isPrimary === '1';
   const wasInUse = wasPrimary || isConnected === '1';
   return { current: withoutRole(current), base: withoutRole(base), wasInUse, wasPrimary };

@@ -53,14 +53,16 @@ export function answerTo(invitation: Invitation, copy: Copy): Answer {
     const isUntouched = device.disk === 'UpToDate' && generation.base === NO_BASE && !isStale;
     return isUntouched && generation.current === invitation.current ? 'connect' : 'wait';
   }
-  if (isStale) return { whyAnew: 'its disk has failed, or differs from that of the master' };
+  if (isStale) return { whyAnew: "its disk has failed, or differs from the master's disk" };
   if (generation.current === JUST_CREATED) return 'connect';
   if (generation.base !== NO_BASE && isWhole(device))
-    return { whyAnew: 'it has writes that the master lacks, which are now discarded' };
+    return {
+      whyAnew: 'it has writes that the master does not have, and these are now being discarded',
+    };
   if (generation.current !== invitation.base)
-    return { whyAnew: 'it is not the copy from which the master has parted' };
+    return { whyAnew: 'its disk is not the copy that the master was last connected to' };
   // One stamp may have been on its way when the hosts parted.
   if (isWhole(device) && Math.abs(stamp.count - invitation.count) > 1)
-    return { whyAnew: 'one of the disks was set back, as to a snapshot' };
+    return { whyAnew: 'one of the disks was rolled back, for example to a snapshot' };
   return 'connect';
 }

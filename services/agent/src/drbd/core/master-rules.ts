@@ -72,8 +72,8 @@ export const PROMOTE_RULES: readonly DrbdRule[] = [
       if (stamp.last && BigInt(stamp.last.count + 1) >= (needed?.position.offset ?? 0n))
         return undefined;
       const why = stamp.last
-        ? `its disk is older than that of ${needed?.host}, as after a return to a snapshot`
-        : `${situation.volume.device} does not answer`;
+        ? `its disk is older than the disk on ${needed?.host}, perhaps because it was restored from a snapshot`
+        : `${situation.volume.device} is not responding`;
       return waitUpTo(situation, 2_000) ?? end('declined', why);
     },
   },
@@ -112,7 +112,7 @@ export const PROMOTE_RULES: readonly DrbdRule[] = [
       const isDue = requests.length <= situation.elapsed / 1_000;
       if (isDue && situation.elapsed < RECORDED_WITHIN)
         return { kind: 'step', step: { kind: 'stall' } };
-      const why = `the leader has not let it write without ${peerOf(situation).name}: upgrade koi on all hosts`;
+      const why = `the leader has not allowed it to write without ${peerOf(situation).name}: upgrade koi on all hosts`;
       return waitUpTo(situation, RECORDED_WITHIN) ?? end('declined', why);
     },
   },
@@ -153,11 +153,14 @@ export const MASTER_RULES: readonly DrbdRule[] = [
     about: 'A master whose disk has failed or hangs, or whose volume is no longer mounted, fails.',
     move: (situation) => {
       const { volume, stamp, isMounted } = situation;
-      if (!hasCopy(situation)) return end('failed', 'the setting hosts no longer names this host');
+      if (!hasCopy(situation))
+        return end('failed', 'this host is no longer listed in the `hosts` setting');
       if (!hasData(situation)) return end('failed', `the disk ${volume.device} has failed`);
       if (stamp.readsFor > DISK_ANSWERS_WITHIN)
-        return end('failed', `the disk ${volume.device} does not answer`);
-      return isMounted ? undefined : end('failed', `somebody has unmounted ${volume.directory}`);
+        return end('failed', `the disk ${volume.device} is not responding`);
+      return isMounted
+        ? undefined
+        : end('failed', `${volume.directory} was unmounted outside of koi`);
     },
   },
   {
@@ -188,7 +191,7 @@ export const MASTER_RULES: readonly DrbdRule[] = [
     move: (situation) => {
       const { device } = situation;
       if (device === undefined || !isMirroring(device) || isPaired(device)) return undefined;
-      const say = `the disk of ${peerOf(situation).name} differs from this one, and is copied again`;
+      const say = `the disk on ${peerOf(situation).name} differs from this one, so it will be copied again`;
       return attempt(situation, { kind: 'disconnect' }, say);
     },
   },
@@ -262,7 +265,10 @@ export const BEFORE_DEMOTE_RULES: readonly DrbdRule[] = [
     move: (situation) =>
       isPaired(situation.device)
         ? undefined
-        : end('declined', `the disk of ${peerOf(situation).name} does not keep up`),
+        : end(
+            'declined',
+            `the disk on ${peerOf(situation).name} is not keeping up with the master`,
+          ),
   },
   {
     name: 'prove-the-link',

@@ -36,15 +36,16 @@ export function ownersIn(text: string): readonly Owner[] {
 export function ownerFault(strangers: readonly Owner[], master: string): string | undefined {
   if (strangers.length === 0) return undefined;
   const facts = strangers.map(
-    ({ table, name, number }) => `the ${table === 'group' ? table : 'user'} ${name} is ${number}`,
+    ({ table, name, number }) =>
+      `the ${table === 'group' ? table : 'user'} ${name} has the ID ${number}`,
   );
   const commands = strangers.map(
     ({ table, name, number }) =>
       `\`${table === 'group' ? 'groupmod -g' : 'usermod -u'} ${number} ${name}\``,
   );
   return (
-    `on ${master}, ${facts.join(' and ')}. This host has other numbers for them, or none, so the application could ` +
-    `not use its files here. Install the application if it is missing, and run ${commands.join(' and ')}. ` +
-    'If a number is taken, see "Users and groups" in reference/drbd.md'
+    `on ${master}, ${facts.join(' and ')}. On this host, the IDs are different or missing, ` +
+    'so the application could not use its files here. Install the application if it is missing, ' +
+    `and run ${commands.join(' and ')}. If an ID is already in use, see "Users and groups" in reference/drbd.md`
   );
 }

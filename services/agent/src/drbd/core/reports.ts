@@ -25,7 +25,7 @@ const READ_MAX: Duration = 10_000;
 /** Returns why this host cannot be master, or undefined if it can. */
 export function whyWithoutData(situation: DrbdSituation): string | undefined {
   const { volume, refusal } = situation;
-  if (!hasCopy(situation)) return `only ${volume.hosts.join(' and ')} have the volume`;
+  if (!hasCopy(situation)) return `the volume exists only on ${volume.hosts.join(' and ')}`;
   const fault = refusal ?? diskFault(situation);
   return fault ?? (hasData(situation) ? undefined : 'its copy of the volume is not complete');
 }
@@ -35,27 +35,27 @@ function diskFault(situation: DrbdSituation): string | undefined {
   const accepting = adminCommand(invocation, `promote ${invocation.host} --accept-loss`);
   if (isCutOff && device?.role === 'Primary')
     return (
-      `something still holds /dev/drbd${volume.minor}, such as a loop device, an NFS export, a container or a disk ` +
-      'that hangs: end that, or reboot this host'
+      `something is still holding /dev/drbd${volume.minor} open, such as a loop device, ` +
+      'an NFS export, a container or a hung disk: release the device, or reboot this host'
     );
   if (device === undefined || !isAttached(device))
     return (
       memory.attempts.attach?.failure ??
-      `the disk ${volume.device} has failed: see the kernel's log, and repair or replace the disk`
+      `the disk ${volume.device} has failed: check the kernel log, and repair or replace the disk`
     );
   if (situation.isStale && invocation.master === undefined)
     return (
-      'its disk has failed or was found to differ, so it may lack writes. If the other copy is lost for good, ' +
-      `remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
+      'its disk has failed or was found to differ, so it may be missing writes. ' +
+      `If the other copy is lost for good, remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
     );
   if (mayLackLastWrites(situation) && invocation.master === undefined)
     return (
-      'it has crashed as the standby, and may lack the writes of the last moment. Start ' +
-      `${peerOf(situation).name}. If that host is lost for good, run \`${accepting}\``
+      'it crashed while it was the standby, and may be missing the most recent writes. ' +
+      `Start ${peerOf(situation).name}. If that host is lost for good, run \`${accepting}\``
     );
   if (stamp.readFailure !== undefined)
     return `${volume.device} cannot be read: ${stamp.readFailure}`;
-  return stamp.readsFor > READ_MAX ? `the disk ${volume.device} does not answer` : undefined;
+  return stamp.readsFor > READ_MAX ? `the disk ${volume.device} is not responding` : undefined;
 }
 
 function linkFault(situation: DrbdSituation): string | undefined {
@@ -66,14 +66,14 @@ function linkFault(situation: DrbdSituation): string | undefined {
   if (connect?.failure ?? anew?.failure) return connect?.failure ?? anew?.failure;
   if (now - (memory.apartSince ?? now) < APART_MAX) return undefined;
   return (
-    `DRBD has no connection to ${peerOf(situation).name}: open the TCP port ${volume.port} between both hosts, and ` +
-    "give both the same password-file. The kernel's log may name another cause"
+    `DRBD has no connection to ${peerOf(situation).name}: open TCP port ${volume.port} between the two hosts, ` +
+    'and make sure that both have the same password-file. The kernel log may show another cause'
   );
 }
 
 function writeFault({ memory, now, stamp, volume }: DrbdSituation): string | undefined {
   if (now - (memory.frozenSince ?? now) > FROZEN_MAX)
-    return `all writes to ${volume.directory} wait, since the standby is away: see the kernel's log`;
+    return `all writes to ${volume.directory} are blocked because the standby is unreachable: check the kernel log`;
   return stamp.failure && `koi cannot write to ${volume.directory}: ${stamp.failure}`;
 }
 
@@ -89,7 +89,8 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
     failure: ({ isUnverified, memory }) =>
       isUnverified
         ? (memory.attempts.compare?.failure ??
-          "its disk was not shut down in order, so koi compares it with the master's. It could take over meanwhile")
+          "its disk was not shut down cleanly, so koi is comparing it with the master's. " +
+            'It can still take over in the meantime')
         : undefined,
   },
   {
@@ -109,7 +110,8 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
     isWarning: true,
     failure: ({ countsUsage }) =>
       countsUsage
-        ? "drbdadm reports this host to DRBD's makers: write `usage-count no;` in /etc/drbd.d/global_common.conf"
+        ? 'drbdadm sends usage reports about this host to the developers of DRBD: ' +
+          'set `usage-count no;` in /etc/drbd.d/global_common.conf'
         : undefined,
   },
 ];
@@ -118,8 +120,8 @@ const NO_COPY: CheckRule<DrbdSituation> = {
   name: 'volume',
   isWarning: true,
   failure: ({ volume }) =>
-    `only ${volume.hosts.join(' and ')} have a copy, so this host never becomes ready. Remove the service's ` +
-    'directory here, and name the service in runner.differs',
+    `only ${volume.hosts.join(' and ')} have a copy, so this host will never become ready. ` +
+    "Remove the service's directory on this host, and list the service in runner.differs",
 };
 
 function checksOf(situation: DrbdSituation) {
@@ -147,11 +149,15 @@ function progressOf(situation: DrbdSituation): Repair | undefined {
   if (device === undefined) return undefined;
   if (isComparing(device)) {
     const bytes = { done: total * (device.compared ?? 0), total };
-    return { activity: `compares its disk with that of ${name}`, bytes, trouble: undefined };
+    return {
+      activity: `is comparing its disk with the disk on ${name}`,
+      bytes,
+      trouble: undefined,
+    };
   }
   if (device.disk !== 'Inconsistent' || device.peerDisk !== 'UpToDate') return undefined;
   const bytes = { done: Math.max(0, total - device.differingBytes), total };
-  return { activity: `copies the data of ${name}`, bytes, trouble: undefined };
+  return { activity: `is copying the data from ${name}`, bytes, trouble: undefined };
 }
 
 export function standbyReports(situation: DrbdSituation): Reports {

@@ -62,7 +62,7 @@ export const COMPARE: DrbdRule = {
     if (!isUnverified || device === undefined || !isPaired(device) || isComparing(device))
       return undefined;
     if (link !== '' && memory.comparesOn === link)
-      return attempt(situation, { kind: 'mark-verified' }, 'both disks are equal');
+      return attempt(situation, { kind: 'mark-verified' }, 'both disks are identical');
     return attempt(situation, { kind: 'compare' });
   },
 };

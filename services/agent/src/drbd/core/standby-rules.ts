@@ -69,7 +69,7 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
       // A copy that the electors still count on is never given up.
       const { members = [invocation.host], next = [] } = invocation.inSync ?? {};
       if ([...members, ...next].includes(invocation.host)) return undefined;
-      const say = `this host gets a new copy from ${invocation.master?.name}: ${answer.whyAnew}`;
+      const say = `this host is getting a new copy from ${invocation.master?.name}: ${answer.whyAnew}`;
       return attempt(situation, { kind: 'start-anew' }, say);
     },
   },

@@ -30,7 +30,7 @@ function adoptNext(situation: FilesSituation, directories: readonly Directory[])
     .filter(({ refusal, exists }) => exists && refusal === undefined)
     .map(({ path, key }) => {
       const step = { kind: 'adopt', path, token: tokens.get(key) } as const;
-      return once(situation, step, `the other hosts get ${path} as it is here`);
+      return once(situation, step, `${path} will be copied from this host to the other hosts`);
     })
     .find((move) => move !== undefined);
 }
@@ -98,7 +98,7 @@ const LACKS_LAST_FILES = objection(
     // A second attempt in the same epoch means that no other host can take over (F9).
     if (needed === undefined || memory.declinedIn === invocation.epoch) return undefined;
     const hasAll = compareServiceData(positionOf(situation), needed.data) >= 0;
-    return hasAll ? undefined : `it lacks the last files of ${needed.host}`;
+    return hasAll ? undefined : `it does not have the latest files from ${needed.host}`;
   },
 );
 

@@ -47,10 +47,10 @@ function isCatchingUp({ hasAll, isComplete, silentFor, trouble }: Standby): bool
 }
 
 function describeDelay({ host, trouble, silentFor, isComplete }: Standby): string {
-  const lack = `${host} lacks the last files`;
+  const lack = `${host} does not have the latest files`;
   if (trouble !== '') return `${lack}: ${trouble}`;
   if (silentFor >= SILENT_AFTER)
-    return `${lack}: it has not asked for any for ${describeDuration(silentFor)}. See koi-admin why`;
+    return `${lack}: it has not requested any for ${describeDuration(silentFor)}. Run koi-admin why for details`;
   return `${lack}: it is still ${isComplete ? 'catching up' : 'making its first copy'}`;
 }
 

@@ -54,10 +54,13 @@ function describeAside({ filesAside, stateDirectory, service }: FilesSituation) 
   const command = `koi-setup restore-files ${quotePath(service)}`;
   const advice =
     last > 0
-      ? `Type ${command}: it brings back the last writes of a failed master, and says what to do with the rest`
-      : 'Such files were usually written on a standby, or before it joined. ' +
-        `${command} --all --dry-run lists them, and --dismiss ends this warning`;
-  return `${files} set aside in ${stateDirectory}/aside. The master has another version, or none. ${advice}`;
+      ? `Run ${command}: it restores the last writes of a failed master, and tells you what to do with the rest`
+      : 'Such files were usually written on a standby, or before the host joined the cluster. ' +
+        `To list them, run ${command} --all --dry-run. To clear this warning, use --dismiss`;
+  return (
+    `${files} set aside in ${stateDirectory}/aside, because the master has a different version or none at all. ` +
+    `${advice}`
+  );
 }
 
 function describeOwners({ mark, invocation }: FilesSituation): string | undefined {
@@ -65,8 +68,8 @@ function describeOwners({ mark, invocation }: FilesSituation): string | undefine
     owner.replace(/^passwd/, 'user').replace(':', ' '),
   );
   if (names.length === 0) return undefined;
-  const remedy = `add the accounts${invocation.isPromoted ? ', and give them those files by chown' : ''}`;
-  return `this host has no ${names.join(' and no ')}, so some files belong to bare numbers: ${remedy}`;
+  const remedy = `add the accounts${invocation.isPromoted ? ', and use chown to give them those files' : ''}`;
+  return `this host has no ${names.join(' and no ')}, so some files have only a numeric owner or group: ${remedy}`;
 }
 
 function describeRisk(fragile: readonly string[]): string | undefined {
@@ -74,9 +77,9 @@ function describeRisk(fragile: readonly string[]): string | undefined {
   const fits = (_: string, index: number) => fragile.slice(0, index).join().length < NAMES_LENGTH;
   const named = fragile.slice(0, NAMES_LENGTH).filter(fits);
   const more = fragile.length - named.length;
-  const names = `${named.join(', ')}${more > 0 ? ` and ${more} more, which koi-runner's log names,` : ''}`;
+  const names = `${named.join(', ')}${more > 0 ? ` and ${more} more (listed in koi-runner's log)` : ''}`;
   const copies = fragile.length === 1 ? 'copy' : 'copies';
-  const remedy = 'Such data need a mirrored disk: see guides/drbd.md in the manual';
+  const remedy = 'Such data needs a mirrored disk: see guides/drbd.md in the manual';
   return `the ${copies} of ${names} can be inconsistent after a power cut. ${remedy}`;
 }
 
@@ -90,8 +93,8 @@ export function describePlan(directory: Directory, invocation: Invocation): read
     : `${path} does not exist`;
   const plan =
     source === host
-      ? `the other hosts get it as it is here${tokensIn(value).has(key) ? ', if it is complete' : ''}`
-      : `it becomes a copy of that on ${source}, and files that differ are set aside`;
+      ? `it will be copied from this host to the other hosts${tokensIn(value).has(key) ? ', if it is complete' : ''}`
+      : `it will become a copy of the directory on ${source}, and files that differ will be set aside`;
   return [`${here}: ${plan}`, ...directory.fragile.map((one) => `warning: ${describeRisk([one])}`)];
 }
 
@@ -100,7 +103,8 @@ function commonChecks(situation: FilesSituation, missing?: string): readonly Che
   const { now, fault, outdatedRsync, invocation } = situation;
   const outdated =
     outdatedRsync &&
-    `with rsync ${outdatedRsync}, a user who changes links on a standby can make root write elsewhere: install 3.5`;
+    `with rsync ${outdatedRsync}, ` +
+      'a user who changes symbolic links on a standby can make root write to other directories: install rsync 3.5';
   const refusal = fault ?? firstOf(situation, (one) => one.refusal) ?? missing;
   return [
     checkOf('can-copy', 'failed', refusal, now),
@@ -123,10 +127,12 @@ function masterChecks(situation: FilesSituation): readonly Check[] {
   const lack = whyIncomplete(directories, value);
   const loss =
     lack &&
-    `${lack}, so the standbys keep their files there. Switch over to one by koi-admin promote HOST. ` +
-      `If this is intended, type on ${invocation.host}: ${acceptance(situation)}`;
+    `${lack}, so the standbys are keeping their copies of it. To switch over to one of them, run koi-admin ` +
+      `promote HOST. If the change was intended, run this on ${invocation.host}: ${acceptance(situation)}`;
   const missing = firstOf(situation, ({ path, exists }) =>
-    exists || lack ? undefined : `there is no directory ${path}: create it, or correct the setting`,
+    exists || lack
+      ? undefined
+      : `the directory ${path} does not exist: create it, or correct the setting`,
   );
   const unwatched = firstOf(situation, (one) => one.unwatched);
   const delay = unwatched && `some files are copied only once a minute: ${unwatched}`;
@@ -168,7 +174,8 @@ function followingChecks(role: Following, isComplete: boolean, now: number): rea
   const isLate = isComplete && behind > BEHIND_MAX;
   const cause = trouble ?? 'it is still copying or comparing files';
   const text = isComplete
-    ? `it may lack the files that ${master.name} has got in the last ${describeDuration(behind)}: ${cause}`
+    ? `it may be missing the files that were written on ${master.name} in the last ${describeDuration(behind)}: ` +
+      `${cause}`
     : cause;
   const isShown = isLate || (trouble !== undefined && behind > TROUBLE_SHOWS_AFTER);
   return [checkOf('follows', isLate ? 'failed' : 'warning', isShown ? text : undefined, now)];
@@ -180,9 +187,9 @@ function describeLack(situation: FilesSituation): string | undefined {
   const lack = whyIncomplete(directories, invocation.value);
   const [first] = incompleteOf(directories, invocation.value);
   if (first?.lack === 'unmounted')
-    return `${lack}: mount it. If it has moved for good, type on ${invocation.host}: ${acceptance(situation)}`;
+    return `${lack}: mount it. If it has moved for good, run this on ${invocation.host}: ${acceptance(situation)}`;
   if (first === undefined || role.kind !== 'following') return lack;
-  return `${lack}: ${role.trouble ?? `koi copies it from ${role.master.name}`}`;
+  return `${lack}: ${role.trouble ?? `koi is copying it from ${role.master.name}`}`;
 }
 
 export function standbyReports(situation: FilesSituation): Reports {
@@ -197,7 +204,7 @@ export function standbyReports(situation: FilesSituation): Reports {
     ...(isSealing && { position: positionOf(situation), replicas: { commits: 'off', hosts: [] } }),
     ...(isCopying && {
       progress: {
-        activity: `copies the files of ${role.master.name}`,
+        activity: `is copying the files from ${role.master.name}`,
         bytes: { done: role.bytes, total: undefined },
         trouble: role.trouble,
       },

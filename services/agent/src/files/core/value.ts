@@ -25,7 +25,7 @@ export function incompleteOf(directories: readonly Directory[], value: string) {
 }
 
 const LACKS = {
-  'never-copied': 'is no complete copy yet',
+  'never-copied': 'is not a complete copy yet',
   unmounted: 'is not mounted',
   replaced: 'was removed or replaced',
   emptied: 'was emptied',
@@ -42,5 +42,5 @@ export function whyIncomplete(directories: readonly Directory[], value: string) 
   if (first !== undefined) return `${first.path} ${LACKS[first.lack ?? 'never-copied']}`;
   const isNamed = (key: string) => directories.some((one) => one.key === key);
   if ([...tokensIn(value).keys()].every(isNamed)) return undefined;
-  return "its settings lack a directory of the master's: koi-setup copy-services brings them";
+  return 'a directory that the master has is missing from its settings: run koi-setup copy-services to update them';
 }

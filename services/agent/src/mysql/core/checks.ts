@@ -46,7 +46,7 @@ function ifAny(names: readonly string[], text: (names: string) => string): strin
   return names.length === 0 ? undefined : text(some(names));
 }
 
-const NO_CONFIRMATIONS = 'Turn semi-synchronous replication off on that replica';
+const NO_CONFIRMATIONS = 'Turn off semi-synchronous replication on that replica';
 
 export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
   { name: 'has-password', failure: ({ passwordFault }) => passwordFault },
@@ -55,7 +55,7 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     prevents: 'serving',
     failure: ({ isOffline }) =>
       isOffline
-        ? 'offline_mode keeps clients and the other hosts out: turn it off, and use koi-admin stop'
+        ? 'offline_mode keeps clients and the other hosts out: turn it off, and use koi-admin stop instead'
         : undefined,
   },
   {
@@ -65,7 +65,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
       ifAny(
         feeds,
         (names) =>
-          `it replicates from ${names}: koi ends that when its role changes, and moves it nowhere`,
+          `it replicates from ${names}: ` +
+          "koi will stop that replication when the host's role changes, and will not move it to another host",
       ),
   },
   {
@@ -74,8 +75,9 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     prevents: 'restart',
     failure: ({ hasTemporaryTables }) =>
       hasTemporaryTables
-        ? "a restart would lose temporary tables of the primary's sessions, and cost a copy. Let those sessions end. " +
-          'binlog_format = ROW avoids that, but large tables need a primary key'
+        ? 'a restart would lose temporary tables that sessions on the primary are using, ' +
+          'and require a full copy. Wait for those sessions to end. ' +
+          'binlog_format = ROW avoids this, but large tables then need a primary key'
         : undefined,
   },
   {
@@ -83,17 +85,18 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     failure: ({ filters }) =>
       ifAny(
         filters,
-        (names) => `with ${names} a standby would not get all changes: remove that setting`,
+        (names) => `with ${names} a standby would not receive all changes: remove that setting`,
       ),
   },
   {
     name: 'logs-everything',
     failure: ({ importers }) =>
       importers &&
-      'an import with GTIDs goes past the binary log: make dumps with --set-gtid-purged=OFF. koi copies the standbys ' +
+      'an import with GTIDs is bypassing the binary log: create dumps with --set-gtid-purged=OFF. ' +
+        'koi will make new copies for the standbys ' +
         (ifAny(
           importers,
-          (names) => `when the connection ${names} has ended: KILL it if it imports nothing`,
+          (names) => `once connection ${names} has closed: KILL it if it is not importing anything`,
         ) ?? 'now'),
   },
   {
@@ -102,8 +105,9 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
       ifAny(
         missingTables,
         (names) =>
-          `the table ${names} is missing or outdated, as after sql_log_bin = 0: import it again with the binary log, ` +
-          "or move that standby's data away to get a copy. If it was only rebuilt, repeat that with the log",
+          `the table ${names} is missing or outdated, perhaps because of sql_log_bin = 0. ` +
+          "Import it again with binary logging on, or move that standby's data away so that it gets a new copy. " +
+          'If the table was only rebuilt, rebuild it again with binary logging on',
       ),
   },
   {
@@ -114,8 +118,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     name: 'confirms',
     failure: ({ refusal }) =>
       refusal &&
-      `it confirms no commit, since the primary refuses its account: ${refusal}. ` +
-        "koi restores that account for the host '%': drop any other of that name",
+      `it cannot confirm commits, because the primary refuses its account: ${refusal}. ` +
+        "koi restores that account for the host '%': drop any other account with the same name",
   },
   {
     name: 'sees-standbys',
@@ -125,8 +129,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
       ifAny(
         unseen.map(({ host, why }) => `${host} (${why})`),
         (names) =>
-          `the primary cannot ask ${names}, and such a host cannot be in sync. ` +
-          'If it runs, check its firewall, its bind-address and its account koi',
+          `the primary cannot query ${names}, and a host that it cannot query cannot be in sync. ` +
+          'If that host is running, check its firewall, its bind-address and its koi account',
       ),
   },
   {
@@ -134,14 +138,16 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     isWarning: true,
     failure: ({ applier }) =>
       applier?.isStopped
-        ? 'somebody has stopped the SQL thread, as some backups do. koi starts it when the primary changes'
+        ? 'the SQL thread was stopped outside of koi, which some backup tools do. ' +
+          'koi will start it when the primary changes'
         : undefined,
   },
   {
     name: 'only-own-confirmations',
     failure: ({ suspects }) =>
       suspects &&
-      `a replica that is not koi's confirms commits, as one of ${some(suspects)}. ${NO_CONFIRMATIONS}`,
+      `a replica that koi does not manage is confirming commits, logged in as one of ${some(suspects)}. ` +
+        `${NO_CONFIRMATIONS}`,
   },
   {
     name: 'admits-other-replicas',
@@ -150,8 +156,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
       ifAny(
         shutOut,
         (names) =>
-          `koi has taken REPLICATION SLAVE from ${names}, whose replica confirmed commits. ` +
-          `${NO_CONFIRMATIONS}, and grant the right again`,
+          `koi has revoked REPLICATION SLAVE from ${names}, because its replica was confirming commits. ` +
+          `${NO_CONFIRMATIONS}, and grant the privilege again`,
       ),
   },
   {
@@ -159,7 +165,7 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
     isWarning: ({ isUnreadForLong }) => !isUnreadForLong,
     failure: ({ unread }) =>
       unread &&
-      `koi cannot read the accounts or the events: ${unread}. End the lock on their table, or repair it`,
+      `koi cannot read the accounts or the events: ${unread}. Release the lock on their table, or repair the table`,
   },
   {
     name: 'knows-events',
@@ -168,8 +174,8 @@ export const MYSQL_CHECKS: readonly CheckRule<MysqlFacts>[] = [
       ifAny(
         unknownEvents,
         (names) =>
-          `the event ${names} does not run: koi does not know whether it was enabled. ` +
-          'Type ALTER EVENT with ENABLE or DISABLE',
+          `the event ${names} is not running, because koi does not know whether it was enabled. ` +
+          'Run ALTER EVENT with ENABLE or DISABLE',
       ),
   },
   {

@@ -11,5 +11,5 @@ export function copyCommands({ invocation: { host }, data }: Host): string {
 }
 
 export function copyAdvice(host: Host): string {
-  return `If its data are damaged and another host is the primary, order a copy: ${copyCommands(host)}`;
+  return `If its data is damaged and another host is the primary, request a new copy: ${copyCommands(host)}`;
 }

@@ -40,7 +40,7 @@ test("MySQL's promotion: a stuck standby advises only what brings writes back", 
   t.like(decidePromotion({ ...PROMOTED, execution: STUCK }).move, {
     why:
       'it cannot execute all transactions: error 1062. ' +
-      'Remove the cause on this server, or skip that transaction: koi tries again within seconds',
+      'Fix the cause on this server, or skip that transaction: koi will retry within seconds',
   });
 });
 

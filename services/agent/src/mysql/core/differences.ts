@@ -116,8 +116,8 @@ function ofPlugins({ own, primary, primaryName, needs }: Servers): readonly Diff
   return lacked.map(({ name, type }) => ({
     name: shortened(name),
     turnsAway: OF_TABLES.includes(type) || needs.accounts.some(({ plugin }) => plugin === name),
-    text: `${primaryName} has the plugin ${shortened(name)}, and this server does not`,
-    remedy: 'Install its package, and load it by plugin_load_add with koi-setup copy-config',
+    text: `${primaryName} has the plugin ${shortened(name)}, but this server does not`,
+    remedy: 'Install its package, load it with plugin_load_add, and run koi-setup copy-config',
   }));
 }
 
@@ -138,15 +138,15 @@ function ofHost({ own, primary, primaryName, needs }: Servers): readonly Differe
       !own.hasTls && {
         name: 'ssl_cert',
         turnsAway: true,
-        text: `${primaryName} offers TLS, and this server does not`,
-        remedy: 'Give it a certificate',
+        text: `${primaryName} offers TLS, but this server does not`,
+        remedy: 'Give this server a certificate',
       },
     // Clients may use nothing but its own address.
     primary.listensEverywhere &&
       !own.listensEverywhere && {
         name: 'bind_address',
         turnsAway: false,
-        text: `${primaryName} listens on all addresses, and this server only on some`,
+        text: `${primaryName} listens on all addresses, but this server listens on only some`,
         remedy: 'Set bind_address to *',
       },
     // An upgrade passes through this state.

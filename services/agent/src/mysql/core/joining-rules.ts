@@ -27,7 +27,10 @@ export const JOINING_RULES: readonly NamedRule<JoiningFacts, JoiningMove>[] = [
     about: 'The first host must not be a replica.',
     move: ({ isFirst, wasReplica }) =>
       isFirst && wasReplica
-        ? { kind: 'refuse', text: 'its server is a replica: name its primary first-host' }
+        ? {
+            kind: 'refuse',
+            text: 'its server is a replica: set first-host to the host that runs its primary',
+          }
         : undefined,
   },
   {
@@ -45,7 +48,7 @@ export const JOINING_RULES: readonly NamedRule<JoiningFacts, JoiningMove>[] = [
       role === undefined && wasReplica
         ? {
             kind: 'keep',
-            text: `the replica in ${data} continues, if the primary has all its transactions`,
+            text: `the replica in ${data} keeps its data, provided that the primary has all its transactions`,
           }
         : undefined,
   },
@@ -56,7 +59,7 @@ export const JOINING_RULES: readonly NamedRule<JoiningFacts, JoiningMove>[] = [
       role === undefined && !isHalfPlaced && databases.length > 0
         ? {
             kind: 'refuse',
-            text: `${data} has databases that a copy would replace: ${databases.join(' ')}. Move them away`,
+            text: `${data} contains databases that a copy would replace: ${databases.join(' ')}. Move them elsewhere`,
           }
         : undefined,
   },
@@ -65,7 +68,7 @@ export const JOINING_RULES: readonly NamedRule<JoiningFacts, JoiningMove>[] = [
     about: 'Any other host gets a copy of the primary.',
     move: ({ data }) => ({
       kind: 'copy',
-      text: `a copy of the primary replaces the server's files in ${data}`,
+      text: `a copy of the primary will replace the server's files in ${data}`,
     }),
   },
 ];

@@ -7,16 +7,16 @@ test('a password has the limit of its replication, in bytes', (t) => {
   const fault = (server: 'MariaDB' | 'MySQL', bytes: number) =>
     passwordFault({ password: 'x', bytes, file: '/p', server });
   t.deepEqual([fault('MariaDB', 96), fault('MySQL', 32)], [undefined, undefined]);
-  t.regex(fault('MariaDB', 97) ?? '', /too long: MariaDB's replication allows 96 bytes/);
-  t.regex(fault('MySQL', 33) ?? '', /too long: MySQL's replication allows 32 bytes/);
+  t.regex(fault('MariaDB', 97) ?? '', /too long: MariaDB replication allows at most 96 bytes/);
+  t.regex(fault('MySQL', 33) ?? '', /too long: MySQL replication allows at most 32 bytes/);
 });
 
 test('a refused login names what an editor does not show of a password', (t) => {
   for (const [password, hint] of [
     ['\uFEFFword', /has a byte order mark$/],
     ['w\uFFFDrd', /has bytes that are not UTF-8$/],
-    ['word\t', /has a blank/],
-    ['two wörds', /are part of it$/],
+    ['word\t', /has whitespace/],
+    ['two wörds', /count as part of the password$/],
   ] as const)
     t.regex(deniedRemedy(password, '/p'), hint);
 });
@@ -38,10 +38,10 @@ test("no statement gets from a server's log into koi's", (t) => {
     ],
     [
       "[ERROR] [MY-010584] [Repl] Replica SQL: Duplicate entry 'hush', Error_code: MY-001062",
-      'exists already',
+      'already exists',
     ],
     ["[ERROR] [MY-000061] [Server] 1064  You have an error near 'hush'", 'failed: error 1064'],
-    ["[ERROR] Bootstrap file error, return code (2). Nearest query: 'hush'", 'has failed'],
+    ["[ERROR] Bootstrap file error, return code (2). Nearest query: 'hush'", 'init file failed'],
     ["[ERROR] mariadbd: unknown variable 'pasword=hush'", "unknown variable 'pasword'"],
     ["[ERROR] Can't open /replica/slave-bin.index", 'slave-bin.index'],
   ] as const) {

@@ -18,14 +18,14 @@ export function passwordFault({
 }: PasswordFacts): string | undefined {
   if (password === '') return `${file} has no password in its first line`;
   if (bytes <= BYTES_MAX[server]) return undefined;
-  return `the password in ${file} is too long: ${server}'s replication allows ${BYTES_MAX[server]} bytes`;
+  return `the password in ${file} is too long: ${server} replication allows at most ${BYTES_MAX[server]} bytes`;
 }
 
 /** The invisible characters that a password may have, each with its description. */
 const INVISIBLE_CHARACTERS = [
   [/^\uFEFF/, 'a byte order mark'],
   [/\uFFFD/, 'bytes that are not UTF-8'],
-  [/^\s|\s$/, 'a blank at its start or end'],
+  [/^\s|\s$/, 'whitespace at its start or end'],
 ] as const;
 
 /** Returns advice for a refused login. Password files that look alike may differ in invisible characters. */
@@ -33,7 +33,7 @@ export function deniedRemedy(password: string, file: string): string {
   const unseen = INVISIBLE_CHARACTERS.find(([form]) => form.test(password))?.[1];
   const hint =
     unseen === undefined
-      ? 'Blanks and a byte order mark are part of it'
-      : `On this host it has ${unseen}`;
+      ? 'Whitespace and a byte order mark count as part of the password'
+      : `On this host, the password has ${unseen}`;
   return `Put the same password into ${file} on all hosts. ${hint}`;
 }

@@ -41,7 +41,7 @@ export const PROMOTION_RULES: readonly NamedRule<PromotionFacts, PromotionMove>[
     move: ({ synchronousStandbys, server }) =>
       refuseIf(
         synchronousStandbys === undefined || synchronousStandbys.needed > 1,
-        `${server} cannot make commits wait for these hosts in sync`,
+        `${server} cannot make commits wait for this set of in-sync hosts`,
       ),
   },
   {
@@ -62,7 +62,7 @@ export const PROMOTION_RULES: readonly NamedRule<PromotionFacts, PromotionMove>[
       refuseIf(
         execution?.state === 'stuck' && needsPosition,
         `it cannot execute all transactions: ${execution?.error}. ` +
-          'Remove the cause on this server, or skip that transaction: koi tries again within seconds',
+          'Fix the cause on this server, or skip that transaction: koi will retry within seconds',
       ),
   },
   {
@@ -110,7 +110,10 @@ export const FIRST_PRIMARY_RULES: readonly NamedRule<
     name: 'first-host-is-a-replica',
     about: 'A replica does not become the first primary, since its own primary may have more.',
     move: ({ wasReplica }) =>
-      refuseIf(wasReplica, 'its server is a replica: first-host has to be the host of its primary'),
+      refuseIf(
+        wasReplica,
+        'its server is a replica: first-host must be the host that runs its primary',
+      ),
   },
   {
     name: 'first-host-has-no-database',

@@ -23,8 +23,8 @@ for (const [title, files, gap] of [
   ],
   ['with an empty index', [], 'r.index does not list r.2'],
   ['with a new index', [{ name: 'r.3', bytes: 90n }], 'r.index does not list r.2'],
-  ['with a shorter file', [{ name: 'r.2', bytes: 4n }], 'r.2 has lost its end'],
-  ['with a removed file', [{ name: 'r.2', bytes: undefined }], 'r.2 is gone'],
+  ['with a shorter file', [{ name: 'r.2', bytes: 4n }], 'r.2 is truncated'],
+  ['with a removed file', [{ name: 'r.2', bytes: undefined }], 'r.2 no longer exists'],
 ] as const) {
   test(`a relay log ${title}: ${gap ?? 'no gap'}`, (t) => {
     t.is(relayLogGap({ index: 'r.index', files, place }), gap);

@@ -18,8 +18,8 @@ export function relayLogGap({ index, files, place }: RelayLogFiles): string | un
   const start = files.findIndex(({ name }) => name === place.file);
   if (start < 0) return `${index} does not list ${place.file || 'its last file'}`;
   const missing = files.slice(start).find(({ bytes }) => bytes === undefined);
-  if (missing !== undefined) return `${missing.name} is gone`;
-  return (files[start]?.bytes ?? 0n) < place.offset ? `${place.file} has lost its end` : undefined;
+  if (missing !== undefined) return `${missing.name} no longer exists`;
+  return (files[start]?.bytes ?? 0n) < place.offset ? `${place.file} is truncated` : undefined;
 }
 
 export interface RelayLogFacts {

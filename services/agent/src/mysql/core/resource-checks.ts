@@ -19,7 +19,7 @@ const CHECKS: readonly CheckRule<ResourceFacts>[] = [
     isWarning: ({ isPrimary }) => isPrimary,
     failure: ({ temporaryFault }) =>
       temporaryFault &&
-      `large statements fail: ${temporaryFault}. Make room there, or change tmpdir`,
+      `large statements will fail: ${temporaryFault}. Free up space there, or change tmpdir`,
   },
   {
     name: 'answers-all-queries',
@@ -27,7 +27,8 @@ const CHECKS: readonly CheckRule<ResourceFacts>[] = [
     // A promotion needs those queries.
     isWarning: ({ isPrimary }) => isPrimary,
     failure: ({ queryError }) =>
-      queryError && `the server works, but koi cannot check it: ${queryError}. Remove that cause`,
+      queryError &&
+      `the server is running, but koi cannot check it: ${queryError}. Fix the cause of that error`,
   },
 ];
 

@@ -55,8 +55,8 @@ export const FETCH_WHAT_A_POWER_CUT_TOOK: MysqlRule<Standby> = {
     const host = awaitedSource(situation);
     if (host === undefined) return undefined;
     const step = { kind: 'catch-up', host } as const;
-    const { detail = 'it has them' } = outcomeOf(situation, step) ?? {};
-    const why = `may have lost commits that it has confirmed, and waits for ${host}: ${detail}`;
+    const { detail = 'it has fetched them' } = outcomeOf(situation, step) ?? {};
+    const why = `may have lost commits that it had confirmed, and is waiting for ${host}: ${detail}`;
     return (
       once(situation, step) ??
       end('live', why, { data: positionText(server.position), asksStatus: true })
@@ -79,7 +79,9 @@ export const DEMOTE_IN_PLACE: MysqlRule = {
     if (outcome === undefined && !wasPrimary) return undefined;
     if (outcome === undefined) return once(situation, step);
     if (outcome.failure !== undefined || server.kind !== 'standby') {
-      const why = `the server does not become a standby: ${outcome.failure ?? 'it does not answer as one'}`;
+      const why =
+        'the server could not be turned into a standby: ' +
+        `${outcome.failure ?? 'it does not respond as a standby'}`;
       return once(situation, stopStep(situation, true), why);
     }
     // D5: a host that has this position has every commit.

@@ -1,23 +1,23 @@
 // Shortens a server's errors. Their text may repeat any part of a statement, and so a password or a user's
 // data, while everybody can read koi's checks. So of such an error koi reports the number, with koi's own words.
 
-const LOCKED = 'it has waited too long for a lock';
+const LOCKED = 'timed out waiting for a lock';
 const NO_ROOM = 'the disk is full';
 
 const WORDS: ReadonlyMap<number, string> = new Map([
   [1021, NO_ROOM],
   [1032, 'a row is missing'],
-  [1045, 'the login is refused'],
-  [1062, 'a key exists already'],
+  [1045, 'the login was refused'],
+  [1062, 'a key already exists'],
   [1146, 'a table is missing'],
   [1205, LOCKED],
-  [1290, 'an option of the server forbids it'],
+  [1290, 'a server option forbids it'],
   [1470, 'a name or the password is too long'],
-  [1819, "the password does not satisfy the server's rules for passwords"],
+  [1819, "the password does not satisfy the server's password policy"],
   [3864, 'the hosts have different versions of MySQL'],
   [3865, 'the hosts have different operating systems'],
   [3866, 'the hosts have different platforms'],
-  [3870, 'the primary has a plugin that the server for the copy lacks'],
+  [3870, 'the primary has a plugin that the server receiving the copy does not have'],
   [3873, NO_ROOM],
 ]);
 
@@ -50,6 +50,6 @@ export function redactLogLine(line: string): string {
   if (option !== undefined) return `${option}'`;
   if (!ABOUT_A_STATEMENT.test(line)) return line;
   const number = /(?:code: (?:MY-0*)?|\[Server\] )(\d{4,5})\b/.exec(line)?.[1];
-  const subject = '[ERROR] the replication or a statement of the init file has failed';
+  const subject = '[ERROR] replication or a statement in the init file failed';
   return number === undefined ? subject : `${subject}: ${errorText(Number(number))}`;
 }

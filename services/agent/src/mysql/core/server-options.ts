@@ -100,8 +100,8 @@ export function logWarning(options: readonly ServerOption[], hasLog: boolean): s
   const trust = optionNamed(options, 'log-bin-trust-function-creators')?.value ?? 'off';
   if (hasLog || /^(1|on|true|)$/i.test(trust)) return undefined;
   return (
-    'koi turns the binary log on, and then only users with SUPER can create triggers and functions. ' +
-    'If your applications do that, set log_bin_trust_function_creators = 1 on all hosts'
+    'koi turns on the binary log, after which only users with SUPER can create triggers and functions. ' +
+    'If your applications create them, set log_bin_trust_function_creators = 1 on all hosts'
   );
 }
 

@@ -30,10 +30,10 @@ for (const [title, changes, durations] of [
 }
 
 for (const [info, rows, text] of [
-  ["UPDATE `shop`.`log` SET secret = 'x'", 900n, /^it searches the table shop\.log for each/],
-  ['delete from log', 900n, /^it searches the table log for each/],
-  ['update one join other using (id) set n = 1', 900n, /^it searches a table for each/],
-  ['update keyed set n = 1', 400_000n, /^it executes a long statement/],
+  ["UPDATE `shop`.`log` SET secret = 'x'", 900n, /^it is scanning the table shop\.log for each/],
+  ['delete from log', 900n, /^it is scanning the table log for each/],
+  ['update one join other using (id) set n = 1', 900n, /^it is scanning a table for each/],
+  ['update keyed set n = 1', 400_000n, /^it is executing a long statement/],
 ] as const) {
   test(`the text for a standby that has found ${rows} rows of ${info}`, (t) => {
     const threads = [{ state: 'Update_rows_log_event::find_row()', info }];
@@ -51,7 +51,7 @@ for (const [info, rows, text] of [
 for (const [title, rows, commitsWait, obstacle] of [
   ['small transactions', 5_000n, false, /^none$/],
   ['a large transaction', 900_000n, false, /^connection 7 has changed 900000 rows/],
-  ['commits that wait', 1n, true, /wait for a standby/],
+  ['commits that wait', 1n, true, /waiting for a standby/],
 ] as const) {
   test(`the obstacle to a demotion with ${title}`, (t) => {
     t.regex(obstacleToDemotion([{ id: 7n, rows }], commitsWait) ?? 'none', obstacle);

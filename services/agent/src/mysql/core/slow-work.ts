@@ -41,7 +41,10 @@ function searchText({ lasted, rows, threads }: Standstill): string | undefined {
   if (thread === undefined || Number(rows) > SEARCHED_PER_MS * lasted) return undefined;
   const name = CHANGED_TABLE.exec(thread.info)?.[1]?.replaceAll('`', '');
   const table = name === undefined ? 'a table' : `the table ${shortened(name)}`;
-  return `it searches ${table} for each changed row: wait for the end, and add a primary key if it has none`;
+  return (
+    `it is scanning ${table} for each changed row: ` +
+    'wait for it to finish, and add a primary key if the table has none'
+  );
 }
 
 /**
@@ -57,11 +60,12 @@ export function estimateTakeoverWork(standstill: Standstill): readonly TakeoverW
       {
         duration: Math.round(lasted),
         text:
-          searchText(standstill) ?? 'it executes a long statement or transaction: wait for its end',
+          searchText(standstill) ??
+          'it is executing a long statement or transaction: wait for it to finish',
       },
     ];
   const text =
-    'it would have to roll back a large transaction that is still arriving: wait for its end';
+    'it would have to roll back a large transaction that is still arriving: wait for it to finish';
   return [{ duration: rollbackOf(rows), text }];
 }
 
@@ -80,12 +84,12 @@ export function obstacleToDemotion(
   commitsWait: boolean,
 ): string | undefined {
   if (commitsWait)
-    return 'commits on the primary wait for a standby: try again when they have ended';
+    return 'commits on the primary are waiting for a standby: try again when they have completed';
   const slow = writers.find(({ rows }) => rollbackOf(rows) > ROLLBACK_MAX);
   return (
     slow &&
-    `connection ${slow.id} has changed ${slow.rows} rows, and clients would wait for their rollback: ` +
-      'try again when its transaction has ended'
+    `connection ${slow.id} has changed ${slow.rows} rows, and clients would have to wait for their rollback: ` +
+      'try again when its transaction has finished'
   );
 }
 

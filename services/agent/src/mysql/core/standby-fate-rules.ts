@@ -36,7 +36,7 @@ export const STANDBY_FATE_RULES: readonly NamedRule<StandbyFacts, StandbyFate>[]
       !isContained && isPaused
         ? fate(
             'follows',
-            'it has changes that the primary lacks, and is copied when its pause ends',
+            'it has changes that the primary does not have, and will get a new copy when it is resumed',
           )
         : undefined,
   },
@@ -51,7 +51,7 @@ export const STANDBY_FATE_RULES: readonly NamedRule<StandbyFacts, StandbyFate>[]
     move: ({ repeatedError }) =>
       repeatedError === undefined
         ? undefined
-        : fate('diverged', `cannot execute a transaction of the primary: ${repeatedError}`),
+        : fate('diverged', `cannot execute a transaction from the primary: ${repeatedError}`),
   },
   {
     name: 'use-the-own-relay-log',
@@ -60,7 +60,7 @@ export const STANDBY_FATE_RULES: readonly NamedRule<StandbyFacts, StandbyFate>[]
       needsRelayLog
         ? fate(
             'follows',
-            "it first executes its relay log, since the primary's binary log begins later",
+            "it is executing its relay log first, because the primary's binary log does not go back far enough",
           )
         : undefined,
   },
@@ -73,7 +73,10 @@ export const STANDBY_FATE_RULES: readonly NamedRule<StandbyFacts, StandbyFate>[]
     name: 'can-follow',
     about: 'Any other standby keeps its data, and follows.',
     move: ({ hasBacklog, receiveError }) =>
-      fate('follows', hasBacklog ? 'it first executes what it has received' : receiveError),
+      fate(
+        'follows',
+        hasBacklog ? 'it is first executing what it has already received' : receiveError,
+      ),
   },
 ];
 

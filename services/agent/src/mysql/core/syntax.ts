@@ -96,7 +96,9 @@ function parsed(text: string): unknown {
     return JSON.parse(text.trim() || '{}');
   } catch {
     // The parser's message would quote the file.
-    throw new Error('mysqld-auto.cnf is not valid JSON: remove it, and repeat SET PERSIST');
+    throw new Error(
+      'mysqld-auto.cnf is not valid JSON: remove it, and repeat your SET PERSIST statements',
+    );
   }
 }
 
@@ -105,7 +107,9 @@ export const PERSISTED: Syntax = {
   linesIn(text) {
     const sections = entriesOf(parsed(text));
     if (sections.some(([name, version]) => name === 'Version' && version !== 2))
-      throw new Error('mysqld-auto.cnf has an unknown format: any SET PERSIST writes it again');
+      throw new Error(
+        'mysqld-auto.cnf has an unknown format: run any SET PERSIST statement to rewrite it',
+      );
     return sections.flatMap(([section, variables]) =>
       entriesOf(variables).map(([variable, entry]) => {
         const name = section === SENSITIVE ? SENSITIVE : variable;

@@ -64,7 +64,7 @@ interface LogEvent {
  * the file ends within an event, as after a crash.
  */
 async function* eventsIn(file: string, only: Selection = {}): AsyncGenerator<LogEvent> {
-  if (!existsSync(file)) throw new Unreadable(`${file} is gone`);
+  if (!existsSync(file)) throw new Unreadable(`${file} no longer exists`);
   await using handle = await open(file);
   const { size } = await handle.stat();
   let [chunk, start] = [Buffer.alloc(0), 0];

@@ -68,7 +68,10 @@ export function sourceStatement(
   const login = { host: literal(address), port, user: literal(user), password: literal(password) };
   const values = Object.entries({ ...login, ...more }).map(([name, value]) => `${name} = ${value}`);
   const options = [...values, byGtid].map((option) => `${prefix}_${option}`);
-  return { purpose: `make ${address} its source`, secret: `${change} ${options.join(', ')}` };
+  return {
+    purpose: `make ${address} its replication source`,
+    secret: `${change} ${options.join(', ')}`,
+  };
 }
 
 const UNLIMITED = 'sql_big_selects = 1, tmp_table_size = 16777216, max_heap_table_size = 16777216';

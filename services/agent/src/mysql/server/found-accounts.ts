@@ -39,7 +39,7 @@ function storedByMysql(data: string): Accounts {
   );
   // Every server has this account.
   if (accounts.some(({ user }) => user === 'mysql.session')) return accounts;
-  throw new Error(`${file} is encrypted, or has an unknown form`);
+  throw new Error(`${file} is encrypted, or has an unknown format`);
 }
 
 /** Reads MariaDB's accounts by running the server's program on a private copy of their table. */

@@ -184,7 +184,7 @@ export class MysqlInstance {
 
   async changeRole(changes: Partial<Role>): Promise<void> {
     const { role } = this;
-    if (role === undefined) throw new Error(`${this.inData('koi.role')} is gone`);
+    if (role === undefined) throw new Error(`${this.inData('koi.role')} no longer exists`);
     await this.writeRole({ ...role, ...changes });
   }
 

@@ -95,7 +95,9 @@ export class LocalWrites {
       } catch (error) {
         if (!(error instanceof Unreadable)) throw error;
         if (from === undefined)
-          instance.agent.log(`cannot tell what this standby has written itself: ${error.message}`);
+          instance.agent.log(
+            `cannot tell what was written locally on this standby: ${error.message}`,
+          );
       }
       if (hasSeenLast) return true;
     }

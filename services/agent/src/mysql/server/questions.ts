@@ -125,7 +125,7 @@ function channelIn(answer: Readonly<Record<string, unknown>>): Channel {
     executeError:
       row.Last_SQL_Errno === 0n
         ? undefined
-        : `${errorText(Number(row.Last_SQL_Errno))} (the server's log has the details)`,
+        : `${errorText(Number(row.Last_SQL_Errno))} (see the server's log for details)`,
     filters: filters.map(([name, value]) => `${name.toLowerCase()}=${value}`),
   };
 }

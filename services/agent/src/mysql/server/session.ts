@@ -222,7 +222,7 @@ function withoutText(error: unknown, { purpose }: SecretStatement): Error {
   if (error instanceof NoAnswer) return error;
   // The system's errors have negative numbers.
   const errno = unwrapCloneErrorNumber(errorNumberOf(error) ?? 0, messageOf(error));
-  const why = errno > 0 ? errorText(errno) : 'the connection has ended';
+  const why = errno > 0 ? errorText(errno) : 'the connection was closed';
   return Object.assign(new Error(`cannot ${purpose}: ${why}`), { errno });
 }
 

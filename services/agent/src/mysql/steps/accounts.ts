@@ -169,7 +169,7 @@ export async function setAccounts(server: MysqlServer, task: Task): Promise<void
   const session = await instance.stepSession.get();
   await server.withAccounts(async () => {
     for (const account of await accountsOf(session, LOCKS_OUT)) {
-      task.say(`removes the anonymous account for ${account.host}, which would lock koi out`);
+      task.say(`removing the anonymous account for ${account.host}, which would lock koi out`);
       await instance.execute([dropStatement(account)]);
     }
     const synchronousStandbys = await existingStandbyUsers(instance, session);

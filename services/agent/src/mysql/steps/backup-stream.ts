@@ -45,14 +45,14 @@ export async function forwardBackup(
   for await (const chunk of output.iterator()) {
     link.write(chunk);
     do {
-      if (link.destroyed) throw link.errored ?? new Error('it has closed the connection');
+      if (link.destroyed) throw link.errored ?? new Error('it closed the connection');
       if (link.writableNeedDrain && performance.now() >= askAt) {
         isUrgent = await holdsUpClients();
         askAt = performance.now() + ASK_EVERY;
       }
       if (isUrgent && link.writableLength < BUFFER_MAX) break;
       if (isUrgent && yieldsToClients)
-        throw new Error('clients wait for its lock. Convert large tables to InnoDB');
+        throw new Error("clients are waiting for the copy's lock. Convert large tables to InnoDB");
     } while (link.writableNeedDrain && !(await unlessAborted(drains(link, ASK_EVERY), signal)));
   }
 }

@@ -39,7 +39,7 @@ import {
 
 async function checkLease(task: Task): Promise<void> {
   if (!(await task.hasLease()))
-    throw new Declined('its lease has ended before the server became writable');
+    throw new Declined('its lease expired before the server became writable');
 }
 
 /**
@@ -69,7 +69,7 @@ async function correctAccounts(
   if (instance.dialect.opensForAccounts) await instance.execute(['set global super_read_only = 0']);
   await dropOtherStandbyAccounts(instance, hosts);
   await createMissingStandbyAccounts(instance, hosts).catch((error) =>
-    task.say(`creates the accounts of its standbys later: ${messageOf(error)}`),
+    task.say(`the standbys' accounts will be created later: ${messageOf(error)}`),
   );
 }
 
@@ -82,7 +82,9 @@ async function restoreSuperReadOnly(instance: MysqlInstance, task: Task): Promis
   // This changes nothing on a server that has become writable, or already has `super_read_only`.
   const closing = 'set global super_read_only = @@global.read_only';
   await instance.execute([closing]).catch((error) => {
-    task.say(`kills the server, to which administrators may be writing: ${messageOf(error)}`);
+    task.say(
+      `killing the server, because administrators may be writing to it: ${messageOf(error)}`,
+    );
     return killServer(instance, task);
   });
 }
@@ -192,7 +194,9 @@ export async function makeFirstPrimary(server: MysqlServer, task: Task): Promise
 export async function checkDemotion(instance: MysqlInstance, task: Task): Promise<void> {
   // The demotion may have to kill the server, and the standbys need not have its last commits.
   if (instance.invocation.commits === 'off' && (await isLogDiskFull(instance)))
-    throw new Declined("the disk of the primary's binary log is full: make room first");
+    throw new Declined(
+      "the disk that holds the primary's binary log is full: free up some space first",
+    );
   const session = await instance.statusSession.get();
   const commitsWait = (await connectionsOf(session)).some(isStalled);
   const obstacle = obstacleToDemotion(await writersOf(session), commitsWait);
@@ -214,7 +218,9 @@ export async function demoteServer(
   instance.flags.set('writableIn', undefined);
   const { channel, feeds } = await instance.serverStatus();
   if (feeds.length > 0)
-    task.say(`no longer replicates from ${feeds.join(', ')}: set that up on the next primary`);
+    task.say(
+      `this server no longer replicates from ${feeds.join(', ')}: set that up again on the next primary`,
+    );
   if (channel !== undefined || feeds.length > 0) await server.stopFeeds(task);
   const refuseWrites = async () => {
     // Somebody may have got READ_ONLY ADMIN since the last status.

@@ -30,10 +30,10 @@ export function passwordFaultOf({ settings, dialect }: MysqlInstance): string | 
 async function checkConfiguration(instance: MysqlInstance, task: Task): Promise<void> {
   const unreadable = await unreadableFiles(instance.settings);
   if (unreadable.length === 0) return;
-  const objection = `koi runs the server as the user mysql, who cannot read ${unreadable.join(', ')}`;
-  const remedy = 'let that user read it, for example with chgrp mysql and chmod g+rX';
+  const objection = `koi runs the server as the user mysql, which cannot read ${unreadable.join(', ')}`;
+  const remedy = 'give that user read access, for example with chgrp mysql and chmod g+rX';
   if (instance.role === undefined) throw new Error(`${objection}: ${remedy}`);
-  task.say(`warning: ${objection}, so its settings do not apply: ${remedy}`);
+  task.say(`warning: ${objection}, so the settings there do not apply: ${remedy}`);
 }
 
 /**
@@ -50,18 +50,18 @@ export async function checkHost(server: MysqlServer, task: Task): Promise<void> 
   const { data, settings, dialect } = instance;
   if (data === '') {
     const command = `${dialect.program} --verbose --help`;
-    throw new Error(`${dialect.name} refuses its configuration: "${command}" shows why`);
+    throw new Error(`${dialect.name} rejects its configuration: run "${command}" to see why`);
   }
   const options = await optionsOf(settings, dialect);
   const filter = filterIn(options);
   if (filter !== undefined) {
     const remedy = `remove ${filter.written}=${filter.value} from the configuration`;
-    throw new Error(`the standbys would not get all changes: ${remedy}`);
+    throw new Error(`the standbys would not receive all changes: ${remedy}`);
   }
   const isData = (path: string) => realPathOf(resolve(data, path)) === realPathOf(data);
   const outside = outsideOption(options, isData);
   if (outside !== undefined) {
-    const remedy = `move them there, and remove ${outside.written} from the configuration`;
+    const remedy = `move them into that directory, and remove ${outside.written} from the configuration`;
     throw new Error(`koi cannot copy files outside of ${data}: ${remedy}`);
   }
   await requireMounted(data);

@@ -52,7 +52,7 @@ async function waitsForRow(
     return (await writersOf(session)).some(waits);
   } catch (error) {
     if (!isServerError(error)) throw error;
-    task.say(`assumes that the replay waits for the lock of a row: ${messageOf(error)}`);
+    task.say(`assuming that replication is waiting for a row lock: ${messageOf(error)}`);
     return true;
   }
 }
@@ -62,6 +62,6 @@ export async function endBlockingClients(instance: MysqlInstance, task: Task): P
   const session = await instance.stepSession.get();
   const threads = (await connectionsOf(session)).filter(isReplicationThread);
   if (!threads.some(waitsForLock) && !(await waitsForRow(session, threads, task))) return;
-  task.say('ends the clients for whose locks this standby waits');
+  task.say('disconnecting the clients whose locks are blocking this standby');
   await endClients(instance);
 }

@@ -222,7 +222,7 @@ export async function shutOutForeignReplicas(instance: MysqlInstance, task: Task
     const accounts = await accountsOf(session, "repl_slave_priv = 'Y'");
     for (const account of accounts.filter((one) => one.user === user)) {
       task.say(
-        `takes REPLICATION SLAVE from ${accountName(account)}: its replica confirms commits`,
+        `revoking REPLICATION SLAVE from ${accountName(account)}, because its replica is confirming commits`,
       );
       await session.run(`revoke replication slave on *.* from ${accountName(account)}`);
     }

@@ -23,17 +23,21 @@ export async function copyPrimary(server: MysqlServer, task: JobTask): Promise<v
   const layout = await layoutOf(instance);
   const isNew = !isHalfPlaced(data);
   if (isNew) {
-    const { primary, detail = 'koi waits for that' } = await askPrimary(instance, 3_000, task);
+    const { primary, detail = 'koi is waiting until it does' } = await askPrimary(
+      instance,
+      3_000,
+      task,
+    );
     if (primary === undefined) throw new Error(`${name} does not accept writes yet: ${detail}`);
     await checkLostTable(instance, name);
-    checkCopyCount(run, { host, master: name, cause: `${places.log} may say why` });
+    checkCopyCount(run, { host, master: name, cause: `${places.log} may show the cause` });
     const copy = newCopyIn(data);
     await removeTree(copy);
     checkReplaceable(layout);
     if (instance.dialect.name === 'MySQL') await checkEngines(instance, name);
     await saveLocalWrites(instance, layout, task);
-    task.say(`copies all data of ${name} to ${copy}`);
-    task.progress(`copies the data of ${name}`);
+    task.say(`koi now copies all data from ${name} to ${copy}`);
+    task.progress(`is copying the data from ${name}`);
     await server.fetchCopy(name, copy, task).catch(async (error) => {
       // The unfinished copy may have filled the disk.
       await removeTree(copy);
@@ -42,7 +46,7 @@ export async function copyPrimary(server: MysqlServer, task: JobTask): Promise<v
     await writeSynced(join(copy, 'koi.role'), roleText(newRole(value, 'copied')), 'w', 0o644);
     await syncFileSystems([copy]);
   }
-  task.progress('puts the copy in its place');
+  task.progress('is moving the copy into place');
   countCopy(run, 'complete');
   // Only now are the names in the copy known.
   if (isNew) checkReplaceable(layout);

@@ -70,7 +70,7 @@ export async function connectAsReplica(
   if (fateAtReplicaChange(dialect.gtids, { executed, primary, isNeeded }) === 'keep') return;
   const failure = serverStatus.channel?.executeError;
   if (failure !== undefined) {
-    task.say(`cannot execute its relay log, and fetches it from ${host} again: ${failure}`);
+    task.say(`cannot execute the relay log, so it will be fetched from ${host} again: ${failure}`);
     flags.set('refetchedAt', executed);
   }
   const own = instance.role?.own ?? dialect.gtids.lastOf(executed, serverStatus.writer);

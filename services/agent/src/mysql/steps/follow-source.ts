@@ -81,7 +81,7 @@ async function connectTo(
   if (fate === 'keep') return false;
   if (fate === 'refetch') {
     task.say(
-      `cannot execute its relay log, and fetches it from ${host} again: ${serverStatus.channel?.executeError}`,
+      `cannot execute the relay log, so it will be fetched from ${host} again: ${serverStatus.channel?.executeError}`,
     );
     flags.set('refetchedAt', executed);
     flags.set('isRelayLogComplete', false);
@@ -173,7 +173,7 @@ export async function fetchFrom(server: MysqlServer, host: string, task: Task): 
   const connects = () => connectTo(server, { host, epoch: undefined }, 'koi', task);
   if (!(await becomesTrue(connects, { limit: FETCH_MAX, signal: task.signal, every: 100 })))
     throw new Error(
-      'one of the two still executes its relay log, or has changes that the other lacks',
+      'one of the two servers is still executing its relay log, or has changes that the other does not have',
     );
 }
 

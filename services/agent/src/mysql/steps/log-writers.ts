@@ -36,11 +36,11 @@ export async function awaitLogWriters(
     const all = await clientsOf(instance, await instance.stepSession.get());
     // On a full disk, any statement may begin to wait before it is killed.
     if (all.some((one) => waitsForRoom(one) || (isFull && one.info !== '')))
-      throw new Error('a statement waits for room on its disk');
+      throw new Error('a statement is waiting for disk space');
     slow = slowCommits(all, slow);
     // If a commit waits for a standby, the others wait for that commit, and not for the disk.
     return all.some(waitsForStandby) || slow.length === 0;
   };
   if (!(await becomesTrue(haveEnded, { limit, signal, every: 50 })))
-    throw new Error('a commit does not end, as after a full disk');
+    throw new Error('a commit is stuck, which can happen after the disk has been full');
 }

@@ -48,7 +48,7 @@ export class LoggedWrites {
     } catch (error) {
       if (!(error instanceof NoAnswer)) throw error;
       running.catch((late) =>
-        this.#instance.agent.log(`a statement of koi has failed: ${late.message}`),
+        this.#instance.agent.log(`one of koi's statements failed: ${late.message}`),
       );
     }
   }

@@ -68,7 +68,7 @@ async function completePosition(
   const { list } = await peer.use((session) =>
     session.row(query, v.object({ list: Text }), 60_000),
   );
-  if (list === '') throw new Error(`${host} has removed ${log} during the copy`);
+  if (list === '') throw new Error(`${host} removed ${log} during the copy`);
   await writeFile(file, `${log}\t${offset}\t${MARIADB_GTIDS.merge([list])}\n`);
 }
 
@@ -85,7 +85,7 @@ async function unpack(
   const end = endOf(unpacker);
   socket.setTimeout(SILENCE_MAX, () => socket.destroy());
   const timer = setInterval(() => {
-    task.progress(`copies the data of ${host}`, { done: socket.bytesRead, total: undefined });
+    task.progress(`is copying the data from ${host}`, { done: socket.bytesRead, total: undefined });
     // A sender need not close the connection.
     if (existsSync(join(directory, COMPLETE))) socket.destroy();
   }, 500);
@@ -96,8 +96,10 @@ async function unpack(
   const [first = ''] = text.split('\n');
   if (existsSync(join(directory, COMPLETE))) return;
   if (succeeded || first.includes('xb_stream_read_chunk'))
-    throw new Error(`the copy of ${host} is incomplete: the log of koi-runner there may say why`);
-  throw new Error(`mbstream cannot write the copy of ${host} to ${directory}: ${first}`);
+    throw new Error(
+      `the copy from ${host} is incomplete: koi-runner's log on that host may show the cause`,
+    );
+  throw new Error(`mbstream cannot write the copy from ${host} to ${directory}: ${first}`);
 }
 
 /**
@@ -125,7 +127,9 @@ export async function receiveCopy(
     const arrival = once(listener, 'secureConnection').then(([socket]) => socket as TLSSocket);
     sender = await unlessAborted(Promise.race([arrival, asked.then(() => undefined)]), task.signal);
     if (sender === undefined)
-      throw new Error(`${host} sends no copy: the log of koi-runner there may say why`);
+      throw new Error(
+        `${host} did not send a copy: koi-runner's log on that host may show the cause`,
+      );
     listener.close();
     await unpack(sender.setKeepAlive(true, 5_000), host, directory, task);
   } finally {
@@ -135,7 +139,7 @@ export async function receiveCopy(
   }
   await rm(join(directory, COMPLETE));
   await completePosition(instance, host, directory);
-  task.progress(`prepares the copy of ${host}`);
+  task.progress(`is preparing the copy from ${host}`);
   const words = ['--prepare', `--target-dir=${directory}`];
   const { succeeded, errors } = await runProgram('mariadb-backup', words, { signal: task.signal });
   if (!succeeded) throw new Error(`the copy cannot be used: ${errors.split('\n').at(-1)}`);
@@ -206,7 +210,7 @@ async function sendBackup(
     if (!succeeded) {
       // The program had the password, so only the server's user may read its messages.
       await writeFile(run.pathOf('backup.log'), `${text}\n`, { mode: 0o600 });
-      throw new Error(`mariadb-backup has failed: ${run.pathOf('backup.log')} says why`);
+      throw new Error(`mariadb-backup failed: see ${run.pathOf('backup.log')} for the cause`);
     }
   } finally {
     clearInterval(timer);
@@ -234,8 +238,8 @@ export async function sendCopy(
   const host = instance.invocation.members.find((member) => member.name === name)?.address;
   let socket: TLSSocket | undefined;
   try {
-    if (!host) return task.say('refuses a copy for a host that koi does not know yet');
-    task.say(`sends all data to ${name}`);
+    if (!host) return task.say('refusing to send a copy to a host that koi does not know yet');
+    task.say(`sending all data to ${name}`);
     const pskCallback = () => ({ psk: Buffer.from(key, 'hex'), identity: 'Client_identity' });
     socket = connect({
       host,
@@ -246,14 +250,14 @@ export async function sendCopy(
     });
     // Without a listener, an error would end the agent. It is read from `errored`.
     socket.on('error', () => {});
-    socket.setTimeout(SILENCE_MAX, () => socket?.destroy(new Error('it takes no more data')));
+    socket.setTimeout(SILENCE_MAX, () => socket?.destroy(new Error('it stopped accepting data')));
     await once(socket.setKeepAlive(true, 5_000), 'secureConnect', { signal: task.signal });
     const closed = new Promise((resolve) => socket?.once('close', resolve));
     await sendBackup(instance, name, socket.resume(), task);
     // The receiver gives up when its request ends, and megabytes may still wait for a slow link or disk.
     await unlessAborted(closed, task.signal);
     if (socket.errored)
-      task.say(`cannot tell whether ${name} has the whole copy: ${messageOf(socket.errored)}`);
+      task.say(`cannot tell whether ${name} received the whole copy: ${messageOf(socket.errored)}`);
     await pause(EARLIER_RECEIVER_WAIT, task.signal);
   } catch (error) {
     task.signal.throwIfAborted();

@@ -71,7 +71,9 @@ export class MariadbFlavor implements MysqlServer {
         findProgram(instance.settings, name),
       )
     )
-      throw new Error('this host lacks a program: apt install mariadb-server mariadb-backup');
+      throw new Error(
+        'a required program is missing on this host: run apt install mariadb-server mariadb-backup',
+      );
     const version = await outputOf(instance.program('mariadbd'), ['--no-defaults', '--version']);
     const [, major, minor] = /Ver (\d+)\.(\d+)/.exec(version) ?? [];
     if (Number(major) * 100 + Number(minor) < 1011)
@@ -156,7 +158,7 @@ export class MariadbFlavor implements MysqlServer {
         if (isExecuted(gtid) && first === undefined) continue;
         if (isExecuted(gtid)) {
           first = undefined;
-          throw new Unreadable('its domains were executed out of order');
+          throw new Unreadable('its replication domains were executed out of order');
         }
         const isNext = first !== undefined || isExecuted({ ...gtid, number: gtid.number - 1n });
         // Transactions before this one may be missing.
@@ -170,7 +172,7 @@ export class MariadbFlavor implements MysqlServer {
     }
     const list = [...last.values()].join();
     if (!hasPassedAll(`${executed},${list}`, received))
-      gap ??= 'it lacks transactions that the server has received';
+      gap ??= 'it is missing transactions that the server had received';
     if (gap !== undefined) distrustRelayLog(instance, gap, task);
     return { rest: first && { ...first, list }, isComplete: gap === undefined };
   }
@@ -288,7 +290,10 @@ export class MariadbFlavor implements MysqlServer {
     const areGone = async () => !(await clients()).some((id) => open.has(id));
     const wait = { limit: Math.min(limit, SESSION_END_MAX), signal: task.signal };
     if (!(await becomesTrue(areGone, wait)))
-      task.say('continues while sessions still roll back: what they log can cost this host a copy');
+      task.say(
+        'continuing while sessions are still rolling back: ' +
+          'if they write to the binary log, this host may need a new copy',
+      );
     await instance.execute([
       'set global rpl_semi_sync_master_enabled = 0',
       `set global server_id = ${instance.hostId}, global gtid_strict_mode = 0`,

@@ -84,7 +84,7 @@ async function watchClone(
     );
     silences = takesWrites ? 0 : silences + 1;
     const { done, total } = await helper.row(query, v.object({ done: Count, total: Count }), WEEK);
-    task.progress(`copies the data of ${host}`, {
+    task.progress(`is copying the data from ${host}`, {
       done: Number(done),
       total: Number(total) || undefined,
     });
@@ -124,8 +124,8 @@ export async function checkEngines(instance: MysqlInstance, host: string): Promi
   const tables = await (await instance.openPeer(host)).use(unclonedTablesOf);
   if (tables.length === 0) return;
   throw new Error(
-    `MySQL copies only the rows of InnoDB, and would leave ${tables.join(', ')} empty: ` +
-      `type ALTER TABLE with ENGINE = InnoDB on ${host}`,
+    `MySQL copies rows only from InnoDB tables, and would leave ${tables.join(', ')} empty: ` +
+      `run ALTER TABLE with ENGINE = InnoDB on ${host}`,
   );
 }
 
@@ -143,7 +143,9 @@ export async function cloneFrom(
   const options = await helperOptions(instance, host, helper);
   await removeTree(helper);
   await mkdir(helper, { mode: 0o700 });
-  const failure = `the server for the copy does not start: ${instance.places.log} may say why`;
+  const failure =
+    'the temporary server that receives the copy failed to start: ' +
+    `${instance.places.log} may show the cause`;
   if (!(await runProgram(program, [...options, '--initialize-insecure'], { signal })).succeeded)
     throw new Error(failure);
   const server = spawn(program, [...options, '--plugin-load=mysql_clone.so'], { stdio: 'ignore' });
@@ -193,7 +195,9 @@ async function releaseCommits(instance: MysqlInstance, session: MysqlSession, ta
       await instance.execute([`set global ${name} = 1`]);
     }
   }
-  throw new Error('commits go on waiting for a standby, although their clients are gone');
+  throw new Error(
+    'commits are still waiting for a standby, although their clients have disconnected',
+  );
 }
 
 /**

@@ -71,7 +71,7 @@ export class MysqlFlavor implements MysqlServer {
     const program = findProgram(settings, 'mysqld');
     if (program === undefined || findProgram(settings, 'my_print_defaults') === undefined)
       throw new Error(
-        'this host lacks MySQL: install its server, or name its directory in "programs"',
+        'MySQL is not installed on this host: install the server, or put its directory in the "programs" setting',
       );
     const version = await outputOf(program, ['--no-defaults', '--version']);
     if (version.includes('MariaDB'))
@@ -81,7 +81,8 @@ export class MysqlFlavor implements MysqlServer {
       throw new Error('MySQL is too old: koi needs 8.0.33 or later');
     if (invocation.host.length > HOST_NAME_MAX)
       throw new Error(
-        `the name ${invocation.host} is too long for a user of MySQL: it may have ${HOST_NAME_MAX} characters`,
+        `the host name ${invocation.host} is too long to be part of a MySQL user name: ` +
+          `the limit is ${HOST_NAME_MAX} characters`,
       );
   }
 
@@ -217,7 +218,7 @@ export class MysqlFlavor implements MysqlServer {
       } catch (error) {
         if (errorNumberOf(error) !== ERRORS.lockedForBackup || now() > deadline) throw error;
       }
-      if (isFirst) task.say('ends the clients, since a backup has locked the instance');
+      if (isFirst) task.say('disconnecting the clients, because a backup has locked the instance');
       await endClients(instance);
       await pause(10, task.signal);
     }

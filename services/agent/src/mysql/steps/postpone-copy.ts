@@ -46,6 +46,7 @@ export async function checkLostTable(instance: MysqlInstance, master: string): P
   });
   if (!waits) return run.remove('lost-table');
   throw new Error(
-    `a copy would lack a temporary table of connection ${id} on ${master}: let it end, or type KILL ${id} there`,
+    `a copy would be missing a temporary table that connection ${id} is using on ${master}: ` +
+      `wait for that connection to close, or run KILL ${id} there`,
   );
 }

@@ -43,7 +43,9 @@ export async function readOnlyAdminsOf(
 export async function revokeReadOnlyAdmin(instance: MysqlInstance, task: Task): Promise<void> {
   const names = await readOnlyAdminsOf(instance, instance.stepSession);
   for (const name of names) {
-    task.say(`takes READ_ONLY ADMIN from ${name}: only koi may write to a standby`);
+    task.say(
+      `revoking READ_ONLY ADMIN from ${name}, because only koi is allowed to write to a standby`,
+    );
     await instance.execute([`revoke read_only admin on *.* from ${name}`]);
   }
   // A connection keeps its rights. Those of a primary end with its demotion.

@@ -26,7 +26,7 @@ export function hasExecutedAll(instance: MysqlInstance, serverStatus: ServerStat
  * seal until it has fetched them again (D3).
  */
 export function distrustRelayLog({ flags }: MysqlInstance, why: string, task: Task): void {
-  task.say(`cannot execute its relay log, and fetches it from the primary again: ${why}`);
+  task.say(`cannot execute the relay log, so it will be fetched from the primary again: ${why}`);
   flags.set('isRelayLogComplete', false);
 }
 
@@ -51,7 +51,7 @@ export async function stopReceiving(server: MysqlServer, task: Task): Promise<vo
   const { instance } = server;
   const { replica } = instance.dialect;
   if ((await instance.serverStatus()).channel?.delay) {
-    task.say('ends the delay of its replication: a standby has to be able to take over');
+    task.say('turning off the replication delay, because a standby must be able to take over');
     await server.endDelay(task);
   }
   const { channel } = await instance.serverStatus();

@@ -31,7 +31,7 @@ const NAMED_MAX = 20;
 export async function layoutOf({ settings, dialect, data }: MysqlInstance): Promise<Layout> {
   const places = placesIn(await askPlaces(settings, dialect));
   if (places.data !== data)
-    throw new Error(`the configuration no longer has the data in ${data}: koi starts anew`);
+    throw new Error(`the configured data directory is no longer ${data}: koi will start over`);
   const options = await optionsOf(settings, dialect);
   return { places, options, scansDirectories: dialect.name === 'MySQL' };
 }
@@ -41,9 +41,9 @@ export function checkReplaceable(layout: Layout): void {
   const { data } = layout.places;
   const { obstacles } = replacementBy(newCopyIn(data), layout);
   if (obstacles.length === 0) return;
-  const kinds = "a mount point, another user's directory, or not the server's";
+  const kinds = "a mount point, another user's directory, or not one of the server's files";
   throw new Error(
-    `a copy cannot replace ${obstacles.join(', ')} in ${data}, which is ${kinds}: move it away`,
+    `a copy cannot replace ${obstacles.join(', ')} in ${data}, which is ${kinds}: move it elsewhere`,
   );
 }
 
@@ -65,7 +65,7 @@ export async function saveLocalWrites(instance: MysqlInstance, { places }: Layou
     await link(log, saved).catch((error) =>
       hasCode(error, 'EXDEV') ? copyFile(log, saved) : Promise.reject(error),
     );
-    task.say(`saves the changes that only this host has in the binary log ${saved}`);
+    task.say(`saving the changes that only this host has in the binary log ${saved}`);
   }
 }
 
@@ -92,18 +92,22 @@ async function removeSpare(
   const megabytes = Math.ceil(all.reduce((sum, path) => sum + bytesOf(path), 0) / 2 ** 20);
   const names = all.map((path) => path.replace(`${data}/`, ''));
   if (all.length > 0)
-    task.say(`removes ${megabytes} MB of old data from ${data}: ${listed(names, NAMED_MAX)}`);
+    task.say(`removing ${megabytes} MB of old data from ${data}: ${listed(names, NAMED_MAX)}`);
   const links = paths.filter((path) => lstatSync(path).isSymbolicLink());
   const kept = [...staying, ...links.map((path) => resolve(data, readlinkSync(path)))];
   if (kept.length > 0)
-    task.say(`leaves in ${data} what it does not know to be spare: ${listed(kept, NAMED_MAX)}`);
+    task.say(
+      `keeping these files in ${data}, because they may still be needed: ${listed(kept, NAMED_MAX)}`,
+    );
   await removeTree(join(data, lastFile));
   // The logs may be on another disk.
   for (const log of logs) await removeDurably(log);
   for (const path of paths) await removeTree(path);
   for (const path of hidden.map((name) => join(data, name))) {
     const next = join(dirname(path), `.${basename(path)}.${Date.now()}`);
-    task.say(`renames ${path} to ${next}: MySQL would not start with its tablespaces`);
+    task.say(
+      `renaming ${path} to ${next}, because MySQL would not start with the tablespaces in it`,
+    );
     await rename(path, next);
   }
 }

@@ -47,13 +47,14 @@ export async function withRightOfWay<Value>(
     for (let hasSaid = false; ; ) {
       await pause(LOCK_CHECK_INTERVAL, signal);
       if (!(await isHeldUp(instance)) || signal.aborted) continue;
-      if (!hasSaid) task.say('ends the clients for whose locks koi waits');
+      if (!hasSaid) task.say('disconnecting the clients whose locks are blocking koi');
       hasSaid = true;
       await endOthers();
     }
   };
   const watching = watch().catch((error) => {
-    if (!signal.aborted) task.say(`cannot end the clients that hold locks: ${messageOf(error)}`);
+    if (!signal.aborted)
+      task.say(`cannot disconnect the clients that hold locks: ${messageOf(error)}`);
   });
   try {
     return await work();

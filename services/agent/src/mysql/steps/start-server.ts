@@ -113,7 +113,7 @@ export async function logServerErrors(
     .map(redactLogLine);
   for (const line of errors.slice(-5)) task.say(line);
   const last = errors.at(-1)?.replace(/^.*?\[ERROR\]\s*/, '');
-  return last === undefined ? `${log} says why` : `${last}. ${log} says more`;
+  return last === undefined ? `see ${log} for the cause` : `${last}. See ${log} for details`;
 }
 
 /**
@@ -133,10 +133,10 @@ async function untilAnswers(instance: MysqlInstance, task: Task): Promise<void> 
   if (trouble === undefined) return;
   const cause = await logServerErrors(instance, task);
   if (instance.process !== undefined)
-    throw new Error(`the server does not answer: ${messageOf(trouble)}. ${cause}`);
+    throw new Error(`the server is not responding: ${messageOf(trouble)}. ${cause}`);
   instance.flags.set('isStarted', false);
   instance.crashes.note(cause);
-  throw new Error(`the server does not start: ${cause}. ${copyAdvice(instance)}`);
+  throw new Error(`the server failed to start: ${cause}. ${copyAdvice(instance)}`);
 }
 
 /**
@@ -151,8 +151,8 @@ function refuseUnloggedWrites(instance: MysqlInstance, configured: readonly Serv
   if (!hasRunWithoutKoi(instance)) return;
   throw new Error(
     `a server has run in ${data} without koi, and may have changes that no other host has. ` +
-      `If nothing was changed there: rm ${instance.inData(START_TRACE)}; koi-admin recover ${invocation.host}. ` +
-      `Otherwise dump what you need, and order a copy: ${copyCommands(instance)}`,
+      `If nothing was changed there, run: rm ${instance.inData(START_TRACE)}; koi-admin recover ` +
+      `${invocation.host}. Otherwise dump what you need, and request a new copy: ${copyCommands(instance)}`,
   );
 }
 
@@ -162,7 +162,7 @@ function refuseUnclearLog({ places }: MysqlInstance, configured: readonly Server
   if (names.length < 2) return;
   throw new Error(
     `${places.data} has binary logs from several earlier host names: ${names.join(', ')}. ` +
-      "Set log_bin in the server's configuration to the name that it has used last",
+      "Set log_bin in the server's configuration to the name that it used most recently",
   );
 }
 

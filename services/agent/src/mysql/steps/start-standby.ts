@@ -99,7 +99,7 @@ async function objectionTo(server: MysqlServer, task: Task): Promise<string | un
   const { primary, detail } = await askPrimary(instance, 0, task);
   if (primary === undefined)
     return `koi cannot compare ${data} with the primary yet: ${detail ?? 'it is read-only'}`;
-  const remedy = 'move its data away to get a copy';
+  const remedy = 'move its data away so that it gets a new copy';
   const adoption = decideAdoption(dialect.gtids, serverStatus, relayLog, primary);
   const [replica, master] = [`the replica in ${data}`, invocation.master?.name];
   const execute = 'Start it without koi, and let it execute its relay log';
@@ -127,7 +127,7 @@ async function objectionTo(server: MysqlServer, task: Task): Promise<string | un
  */
 export async function takeOverReplica(server: MysqlServer, task: Task): Promise<void> {
   const { instance } = server;
-  task.say(`takes over the replica in ${instance.data}`);
+  task.say(`taking over the replica in ${instance.data}`);
   await launchServer(server, false, task);
   const objection = await objectionTo(server, task);
   if (objection !== undefined) {

@@ -34,8 +34,11 @@ export async function killServer(instance: MysqlInstance, task: Task): Promise<v
     (await becomesTrue(() => hasEnded(id), { limit: KILL_MAX, signal: task.signal }))
   )
     return;
-  if (!hasPendingKill(id)) throw new Error(`the server outlives SIGKILL: ${id}`);
-  task.say(`the server hangs in the kernel, and ends when its disk answers: process ${id}`);
+  if (!hasPendingKill(id))
+    throw new Error(`the server is still running after SIGKILL: process ${id}`);
+  task.say(
+    `the server is stuck in the kernel, and will exit when its disk responds: process ${id}`,
+  );
 }
 
 /** Waits for a moment at which the standby has no temporary table of the primary's sessions: a stop loses them. */
@@ -49,7 +52,9 @@ async function outwaitTemporaryTables(
   // A server that does not answer is stopped at once.
   const hasNone = async () => !(await within(1_000, ask()).catch(() => false));
   if (!(await becomesTrue(hasNone, { limit, signal: task.signal, every: 20 })))
-    task.say("this stop loses temporary tables of the primary's sessions, which may cost a copy");
+    task.say(
+      'stopping now loses temporary tables that sessions on the primary are using, so this host may need a new copy',
+    );
 }
 
 /**
@@ -79,7 +84,7 @@ export async function stopServer(
       signal: task.signal,
       every: 20,
     });
-    if (!hasStopped) task.say(`the server has not stopped within ${timeout} ms: koi kills it`);
+    if (!hasStopped) task.say(`the server did not stop within ${timeout} ms, so koi is killing it`);
   }
   await killServer(instance, task);
   // A server that somebody has started in the primary's place would take writes next to the new master.
@@ -135,10 +140,10 @@ export async function endAllServers(instance: MysqlInstance, task: Task): Promis
   if (!(await task.asRoot('end-old-server', data, units)))
     throw new Error('koi cannot disable the unit that starts this server without koi');
   if (!(await waitWithExtraTime(instance, () => task.asRoot('has-no-old-server', data), task)))
-    throw new Error(`the old server in ${data} does not stop: end its process`);
+    throw new Error(`the old server in ${data} did not stop: kill its process`);
   // koi would take its answers for those of its own server.
   if (await answersAt(places.socket)) {
-    const remedy = 'stop it, and disable it for the next boot';
-    throw new Error(`a server that koi has not started answers at ${places.socket}: ${remedy}`);
+    const remedy = 'stop it, and make sure that it does not start at boot';
+    throw new Error(`a server that koi did not start is listening on ${places.socket}: ${remedy}`);
   }
 }

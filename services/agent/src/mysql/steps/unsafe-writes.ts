@@ -36,7 +36,9 @@ export async function areWritesRevocable(instance: MysqlInstance, task: Task): P
   try {
     return instance.tables.unsafe.length === 0 && (await unsafeWrites(instance)) === undefined;
   } catch (error) {
-    task.say(`lets running writes end, since their tables are unknown: ${messageOf(error)}`);
+    task.say(
+      `letting running writes finish, because koi cannot tell which tables they use: ${messageOf(error)}`,
+    );
     return false;
   }
 }
@@ -59,8 +61,8 @@ export async function declineDuringUnsafeWrite(
   };
   if (await becomesTrue(haveEnded, { limit: STATEMENT_MAX, signal, every: 20 })) return;
   throw new Declined(
-    `connection ${writers[0]?.id} may be changing ${table}, which has no rollback: ` +
-      'try again when its statement has ended',
+    `connection ${writers[0]?.id} may be changing ${table}, which does not support rollback: ` +
+      'try again when its statement has finished',
   );
 }
 

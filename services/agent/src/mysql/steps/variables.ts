@@ -32,7 +32,7 @@ export async function setVariables(
   task: Task,
 ): Promise<void> {
   for (const [name, value] of wrong) {
-    task.say(`sets ${name} to ${value}: koi decides this setting`);
+    task.say(`setting ${name} to ${value}, because koi controls this setting`);
     await instance.execute([`set global ${name} = ${value}`]);
   }
 }
@@ -43,10 +43,12 @@ export async function setVariables(
  */
 export async function restoreLogFormat(instance: MysqlInstance, task: Task): Promise<void> {
   const [format] = await askValues(instance.settings, instance.dialect, ['binlog-format']);
-  if (!format) throw new Error('cannot read binlog_format: correct the configuration of MariaDB');
+  if (!format) throw new Error("cannot read binlog_format: correct MariaDB's configuration");
   const session = await instance.stepSession.get();
   if (format !== 'ROW' && (await variableOf(session, 'binlog_format')) === 'ROW') {
-    task.say(`sets binlog_format back to ${format}: an earlier release of koi has chosen ROW`);
+    task.say(
+      `setting binlog_format back to ${format}: an earlier release of koi had changed it to ROW`,
+    );
     await session.run(`set global binlog_format = ${literal(format)}`);
   }
   instance.flags.set('logFormat', undefined);

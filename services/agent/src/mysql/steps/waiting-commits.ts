@@ -65,7 +65,8 @@ export async function withoutWriters(
   task: Task,
 ): Promise<void> {
   task.say(
-    'disconnects the clients: their commits wait for a standby, and its copy waits for them',
+    'disconnecting the clients: ' +
+      "their commits are waiting for a standby, and the standby's copy is waiting for those commits",
   );
   await (await instance.openLocal()).use(async (session) => {
     const connections = () => connectionsOf(session);

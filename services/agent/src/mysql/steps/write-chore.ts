@@ -12,6 +12,6 @@ export async function doWriteChore(
 ): Promise<void> {
   if (chore.name === 'notes-harmless-statements')
     return await instance.changeRole({ harmless: chore.last });
-  task.say('sets read_only to 0: koi decides this setting');
+  task.say('setting read_only to 0, because koi controls this setting');
   await allowWrites(instance, task);
 }

@@ -33,7 +33,7 @@ test('writes that only one side has fail a check', (t) => {
   };
   const keys = new Map([...REPLICA.keys, ['db1', 2n]]);
   t.is(failedWith({}), '');
-  t.regex(failedWith({}, { keys }), /^has-all-writes: db1 has 0 keys here, and 2 on the master/);
+  t.regex(failedWith({}, { keys }), /^has-all-writes: db1 has 0 keys here, but 2 on the master/);
   t.is(failedWith({}, { keys, offset: 501n }), '');
   t.is(failedWith({}, { keys, replicationId: 'two' }), '');
   t.regex(failedWith({ failedWrites: 3n }), /^has-all-writes: 3 of the master's writes /);
@@ -106,7 +106,10 @@ test('files that the next start would not load are a warning', (t) => {
     return reports?.checks?.find(({ name }) => name === 'finds-its-files');
   };
   t.is(checkWith('/data')?.result, 'passed');
-  t.regex(checkWith('/old')?.text ?? '', /^the server has dir \/data, .* load from \/old\. /);
+  t.regex(
+    checkWith('/old')?.text ?? '',
+    /^the server is running with dir \/data, .* load from \/old\. /,
+  );
 });
 
 test('rights that cannot be tried are not reported as checked', (t) => {
@@ -141,6 +144,6 @@ test('a master fails a check if it or its successor has too few replicas to take
   t.is(checkWith(2, 0, 0)?.result, 'failed');
   t.regex(
     checkWith(1, 0)?.text ?? '',
-    /min-replicas-to-write is 1, and a failover would leave it 0\. /,
+    /min-replicas-to-write is 1, but after a failover the number of replicas would be 0\. /,
   );
 });

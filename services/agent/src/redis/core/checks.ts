@@ -41,7 +41,8 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       probeResultOf(
         probes.rights,
         now,
-        (why) => `${why}. Give koi's user all rights, and rename none of its commands`,
+        (why) =>
+          `${why}. Give koi's user all permissions, and do not rename any of the commands that koi uses`,
       ),
   },
   { name: 'logs-in-to-peers', result: loginResult },
@@ -61,7 +62,8 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
     name: 'own-history',
     failure: ({ hasForeignData }) => {
       const text =
-        "the server has copied one that is not koi's, or may have writes of its own. It copies the master again";
+        'the server has copied data from a server that koi does not manage, or may have writes of its own. ' +
+        "It will copy the master's data again";
       return hasForeignData ? text : undefined;
     },
   },
@@ -69,7 +71,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
     name: 'refuses-writes',
     isWarning: true,
     result: ({ server: { source, isWritableReplica } }) => {
-      const text = 'clients can write to this replica: type CONFIG SET replica-read-only yes there';
+      const text = 'clients can write to this replica: run CONFIG SET replica-read-only yes on it';
       return source && { failure: isWritableReplica ? text : undefined };
     },
   },
@@ -78,10 +80,10 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
     result: ({ server, memory: { keyDifference, failedBeforeLink }, settings }) => {
       if (!server.isLinked) return undefined;
       const copy =
-        'Then have this replica copy the master again, by these four commands in one connection: ' +
+        'Then make this replica copy the master again, by running these four commands in one connection: ' +
         'MULTI, REPLICAOF NO ONE, REPLICAOF 127.0.0.1 0, EXEC';
       if (keyDifference !== undefined)
-        return { failure: `${keyDifference}. End the use of redis.set_repl or DEBUG. ${copy}` };
+        return { failure: `${keyDifference}. Stop using redis.set_repl or DEBUG. ${copy}` };
       const failed = server.failedWrites - failedBeforeLink;
       const text =
         `${failed} of the master's writes have failed here. ` +
@@ -95,8 +97,8 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
     result: ({ server, memory: { stuckOffset }, now }) => {
       if (!server.isLinked) return undefined;
       const text =
-        "the server receives the master's writes, but does not apply them. If somebody has paused it, " +
-        'type CLIENT UNPAUSE there';
+        "the server is receiving the master's writes, but is not applying them. " +
+        'If it has been paused, run CLIENT UNPAUSE on it';
       const isStuck = stuckOffset !== undefined && now - stuckOffset.since >= STUCK_MAX;
       return { failure: isStuck ? text : undefined };
     },
@@ -112,8 +114,8 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       const left = Math.max(0, followersOf(situation).length - 1);
       const text =
         `the next master would refuse writes: min-replicas-to-write is ${minReplicasToWrite}, ` +
-        `and a failover would leave it ${left}. ` +
-        'Bring a replica back, add a host, or lower that setting and type koi-admin restart';
+        `but after a failover the number of replicas would be ${left}. ` +
+        'Bring a replica back, add a host, or lower that setting and run koi-admin restart';
       return { failure: left < minReplicasToWrite ? text : undefined };
     },
   },
@@ -124,7 +126,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       const { server, settings } = situation;
       const needed = settings.minReplicasToWrite;
       if (needed === 0 || !isMaster(situation) || server.source !== undefined) return undefined;
-      const text = `the server refuses writes, since min-replicas-to-write is ${needed}. Bring a replica back`;
+      const text = `the server refuses writes, because min-replicas-to-write is ${needed}. Bring a replica back`;
       const good = server.replicas.filter(keepsUp);
       return { failure: good.length < needed ? text : undefined };
     },
@@ -138,7 +140,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       const why = memory.outcomes.find(({ step }) => step.kind === 'give-password')?.failure;
       return why === undefined
         ? undefined
-        : { failure: `the server needs a restart for the new password: ${why}` };
+        : { failure: `the server needs a restart to apply the new password: ${why}` };
     },
   },
   {
@@ -149,8 +151,8 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       const [name, next] =
         [...nextFiles].find(([one, value]) => (config.get(one) ?? value) !== value) ?? [];
       const text =
-        `the server has ${name} ${config.get(name ?? '')}, but its next start would load from ${next}. ` +
-        `Correct ${settings.configuration}, or move the files while the server is stopped`;
+        `the server is running with ${name} ${config.get(name ?? '')}, but its next start would load ` +
+        `from ${next}. Correct ${settings.configuration}, or move the files while the server is stopped`;
       return { failure: name && text };
     },
   },
@@ -173,7 +175,7 @@ export const REDIS_CHECKS: readonly CheckRule<RedisSituation<Answering>>[] = [
       const master = masterToFollow(situation);
       if (master === undefined) return undefined;
       if (situation.server.isLinked) return { failure: undefined };
-      const why = whyKeepsData(situation, master) ?? `does not follow ${master.name} yet`;
+      const why = whyKeepsData(situation, master) ?? `is not replicating from ${master.name} yet`;
       return { failure: `the server ${why}` };
     },
   },
@@ -188,7 +190,13 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
   if (server.kind === 'stopped') return [];
   if (server.kind === 'silent')
     return [
-      checkOf('answers', 'failed', `the server does not answer koi: ${server.why}`, now, 'serving'),
+      checkOf(
+        'answers',
+        'failed',
+        `the server is not responding to koi: ${server.why}`,
+        now,
+        'serving',
+      ),
     ];
   const own = evaluateChecks(REDIS_CHECKS, { ...situation, server }, now);
   const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };

@@ -32,7 +32,7 @@ export function correctSetting(
 }
 
 function restoredSettingText(name: string): string {
-  return `somebody has changed ${name}, which koi decides: koi puts it back`;
+  return `${name} was changed outside of koi, which controls this setting: koi is changing it back`;
 }
 
 /** Whether the server is configured to replicate from a server that is not koi's. */
@@ -117,7 +117,7 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
       const { server, wantsAof, settings } = situation;
       if (!wantsAof || server.loading !== undefined || hasRestartedWithOlderData(situation))
         return undefined;
-      const why = `${settings.configuration} has appendonly yes now, so koi turns the log on`;
+      const why = `${settings.configuration} now has appendonly yes, so koi is turning on the append-only file`;
       return correctSetting(situation, [['appendonly', 'yes']], () => why);
     },
   },
@@ -144,7 +144,8 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
       const { server, mayHaveOwnWrites } = situation;
       const canCopy = server.isLinked && masterToFollow(situation) !== undefined;
       if (!mayHaveOwnWrites || server.isWritableReplica || !canCopy) return undefined;
-      const why = 'clients could write to this replica, so it copies the master again';
+      const why =
+        "clients were able to write to this replica, so it will copy the master's data again";
       return once(situation, { kind: 'drop-history' }, why);
     },
   },
@@ -154,7 +155,9 @@ export const UPKEEP_RULES: readonly RedisRule<Answering>[] = [
     move: (situation) => {
       const { source, loading } = situation.server;
       if (!hasForeignSource(situation) || loading !== undefined) return undefined;
-      const why = `the server follows ${source?.address} port ${source?.port}, which is not koi's: koi ends that`;
+      const why =
+        `the server is replicating from ${source?.address} port ${source?.port}, which koi does not manage: ` +
+        'koi is stopping that replication';
       return once(situation, { kind: 'follow', source: NOBODY }, why);
     },
   },

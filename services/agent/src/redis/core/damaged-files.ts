@@ -12,7 +12,7 @@ export function withRemedyForFiles(cause: string, situation: RedisSituation): st
   const names = Object.keys(FILE_NAMES).map((name) => quotePath(nextFiles.get(name) ?? ''));
   const move = `for f in ${names.join(' ')}; do [ ! -e "$f" ] || mv "$f" damaged; done`;
   return (
-    `${cause}. If it cannot load its files, let it copy ${master.name}: ` +
-    `cd ${quotePath(nextFiles.get('dir') ?? '')} && mkdir damaged && ${move}; koi-admin recover ${invocation.host}`
+    `${cause}. If it cannot load its files, run this to make it copy the data from ${master.name}: cd ` +
+    `${quotePath(nextFiles.get('dir') ?? '')} && mkdir damaged && ${move}; koi-admin recover ${invocation.host}`
   );
 }

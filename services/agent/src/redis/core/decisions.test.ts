@@ -116,7 +116,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     ending: 'live',
     reports: {
       progress: {
-        activity: 'copies the data of b',
+        activity: 'is copying the data from b',
         bytes: { done: 5, total: 9 },
         trouble: undefined,
       },
@@ -272,7 +272,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     given: ELECTED,
     seen: { needed: { data: '7.501', host: 'b' } },
     ending: 'declined',
-    say: /all writes of b$/,
+    say: /all the writes from b$/,
   },
   'a planned demotion demands writes that a replica lacks': {
     given: PLANNED,
@@ -316,7 +316,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     effects: { 'inspect-disk': { disk: { ...EMPTY_DISK, unusedFile: '/other.rdb' } } },
     steps: START,
     ending: 'failed',
-    say: /^\/other.rdb has data/,
+    say: /^\/other.rdb contains data/,
   },
   'not if there is a master to copy': {
     given: { action: 'start' },

@@ -45,7 +45,7 @@ const IDLE_STATUS_INTERVAL: Duration = 10_000;
 const PENDING = {
   given: [],
   new: ['the new password'],
-  both: ['the end of the old password'],
+  both: ['the removal of the old password'],
 } as const;
 
 /** Returns the value with the time since which it has not changed. */

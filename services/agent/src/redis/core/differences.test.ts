@@ -156,7 +156,7 @@ test('T5: an address that a Redis replica has skipped only warns if it has bound
 test('T5: of very many users, only the names are compared before Redis 7.2', (t) => {
   const userNames = Array.from({ length: 301 }, (_, number) => `t${number}`);
   const old = { version: 'redis_version:7.0.15', userNames };
-  t.regex(found(old, old), /^warns users: koi compares only the users' names/);
+  t.regex(found(old, old), /^warns users: koi is comparing only the user names/);
   t.regex(found(old, { ...old, userNames: userNames.slice(1) }), /^fails user:t0: /);
   const newer = { ...old, version: 'redis_version:7.2.4' };
   t.is(found(newer, newer), '');

@@ -107,10 +107,10 @@ function settingDifferences(pair: RedisPair): readonly Difference[] {
       turnsAway: turnsAway(name, own, wanted, pair),
       text: PUBLIC_NAMES.test(name)
         ? bothValues(name, own, wanted, master.host)
-        : `${name} has another value here than on ${master.host}`,
+        : `${name} has a different value here than on ${master.host}`,
       remedy:
         name === 'bind'
-          ? "Add this host's addresses to it, and type koi-admin restart"
+          ? "Add this host's addresses to it, and run koi-admin restart"
           : COPY_AND_RESTART,
     };
   });
@@ -130,7 +130,8 @@ function moduleDifferences({ here: { modules }, master }: RedisPair): readonly D
         `version ${wanted}`,
         master.host,
       ),
-      remedy: 'Install the same one, and type koi-setup copy-config and koi-admin restart',
+      remedy:
+        'Install the same version of the module, and run koi-setup copy-config and koi-admin restart',
     };
   });
 }
@@ -145,9 +146,9 @@ function commandDifferences({ here, master }: RedisPair): readonly Difference[] 
       name,
       // Every upgrade would otherwise end READY for commands that no client knows yet.
       turnsAway: isSameVersion,
-      text: `${master.host} has the command ${shortened(name.toUpperCase())}, and this server does not`,
+      text: `${master.host} has the command ${shortened(name.toUpperCase())}, but this server does not`,
       remedy: isSameVersion
-        ? 'For the same rename-command, type koi-setup copy-config and koi-admin restart'
+        ? 'To get the same rename-command settings, run koi-setup copy-config and koi-admin restart'
         : 'Install the same version on all hosts',
     }));
 }
@@ -165,7 +166,7 @@ function addressDifferences(pair: RedisPair): readonly Difference[] {
 function certificateDifferences({ expiredFile, master }: RedisPair): readonly Difference[] {
   if (expiredFile === undefined || (master.config?.get('tls-port') ?? '0') === '0') return [];
   const text = `the certificate ${expiredFile} has expired`;
-  const remedy = 'Replace it and type koi-admin restart';
+  const remedy = 'Replace it and run koi-admin restart';
   return [{ name: 'tls-cert-file', turnsAway: true, text, remedy }];
 }
 

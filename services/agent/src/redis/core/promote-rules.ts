@@ -30,7 +30,8 @@ const PROMOTION_MAX: Duration = 5_000;
 export function endScriptForTakeover(situation: RedisSituation<Unanswered>): RedisMove | undefined {
   if (situation.server.silence !== 'busy') return undefined;
   if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
-  const why = 'a script blocks the server, and would delay a takeover: koi ends the script';
+  const why =
+    'a script is blocking the server, and would delay a takeover: koi is killing the script';
   return once(situation, { kind: 'end-script' }, why) ?? waitUpTo(situation, ANSWER_MAX);
 }
 
@@ -39,7 +40,9 @@ export function endScriptForTakeover(situation: RedisSituation<Unanswered>): Red
  * the server stays promoted.
  */
 function admitClients(situation: RedisSituation<Answering>): RedisMove | undefined {
-  const why = 'the server has no connection left for the application: koi disconnects its readers';
+  const why =
+    'the server has no connections left for the application: ' +
+    'koi is disconnecting the clients that were reading from it';
   // The other hosts take the last connections.
   const isFull = situation.server.freeConnections <= situation.invocation.members.length;
   return isFull ? once(situation, { kind: 'drop-clients' }, why) : undefined;
@@ -104,7 +107,7 @@ const OBJECTIONS: readonly RedisRule<Answering>[] = [
     'lacks-writes',
     'A host without the position that koi demands declines.',
     (situation) =>
-      lacksWrites(situation) && `it does not have all writes of ${situation.needed?.host}`,
+      lacksWrites(situation) && `it does not have all the writes from ${situation.needed?.host}`,
   ),
   objection(
     'foreign-data',
@@ -112,7 +115,7 @@ const OBJECTIONS: readonly RedisRule<Answering>[] = [
     (situation) =>
       needsData(situation) &&
       situation.hasForeignData &&
-      "it has the data of a server that is not koi's",
+      'it has data from a server that koi does not manage',
   ),
   objection(
     'lost-data',
@@ -167,7 +170,7 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
         );
       }
       const wait = server.kind === 'silent' ? waitUpTo(situation, PROMOTION_MAX) : undefined;
-      return wait ?? end('failed', 'the server takes no writes after its promotion');
+      return wait ?? end('failed', 'the server is not accepting writes after its promotion');
     },
   },
   ...ofAnswering([
@@ -200,7 +203,7 @@ export const REDIS_PROMOTE_RULES: readonly RedisRule[] = [
         server.kind === 'silent' && server.silence === 'mute'
           ? waitWhileSilent(situation, ANSWER_MAX)
           : undefined;
-      return wait ?? end('declined', 'its server does not answer');
+      return wait ?? end('declined', 'its server is not responding');
     },
   },
 ];

@@ -9,8 +9,8 @@ for (const [command, reply, told] of [
   [LOGIN, "ERR unknown command 'AUTH', with args beginning with: 'hunt", /^ERR unknown command$/],
   [LOGIN, 'WRONGPASS invalid username-password pair or user is disabled.', /^WRONGPASS invalid /],
   [LOGIN, 'ERR max number of clients reached', /^ERR max number of clients/],
-  [LOGIN, 'hunter2 is wrong', /^ERR the server refuses AUTH, /],
-  [SETTING, "ERR Invalid argument 'hunter2' for CONFIG SET", /^ERR the server refuses CONFIG, /],
+  [LOGIN, 'hunter2 is wrong', /^ERR the server refused AUTH, /],
+  [SETTING, "ERR Invalid argument 'hunter2' for CONFIG SET", /^ERR the server refused CONFIG, /],
   [SETTING, "NOPERM no permission for 'config set masterauth hunt'", /^NOPERM the server /],
   [['ACL', 'SETUSER', 'koi', '#1'], "ERR Error in ACL SETUSER modifier '#hunt'", /^ERR the /],
   [['CONFIG', 'SET', 'appendonly', 'yes'], 'ERR CONFIG SET failed', /^ERR CONFIG SET failed$/],
@@ -21,7 +21,7 @@ for (const [command, reply, told] of [
   });
 }
 
-test('a line that Redis refuses is named by its place alone', (t) => {
+test('a line that Redis rejects is named by its place alone', (t) => {
   const tell = (text: string, cause: string, quoted = text) =>
     publicErrors(
       '\n*** FATAL CONFIG FILE ERROR (Redis 7.0.15) ***\n' +
@@ -29,12 +29,12 @@ test('a line that Redis refuses is named by its place alone', (t) => {
       [{ place: '/redis.conf:2', text, name: '', values: [] }],
     );
   t.deepEqual(tell('requirepass hunter 2', 'wrong number of arguments'), [
-    '/redis.conf:2: Redis refuses this line: wrong number of arguments. Correct it',
+    '/redis.conf:2: Redis rejects this line: wrong number of arguments. Correct it',
   ]);
   t.deepEqual(tell('user app on hunter2', "Error in user declaration 'hunter2': Syntax error"), [
-    '/redis.conf:2: Redis refuses this line. Correct it',
+    '/redis.conf:2: Redis rejects this line. Correct it',
   ]);
-  t.regex(tell('port 1', 'hunter2', 'hunter2').join(), /^Redis refuses its configuration\. Start/);
+  t.regex(tell('port 1', 'hunter2', 'hunter2').join(), /^Redis rejects its configuration\. Start/);
   t.deepEqual(publicErrors('setpriv: failed\n', []), ['setpriv: failed']);
 });
 

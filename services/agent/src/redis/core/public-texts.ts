@@ -27,7 +27,7 @@ export const QUOTING_LINE =
   '(^|[^a-z/])(acls?|auth)([^a-z/]|$)|argv\\[|with args|backlog is|sending an error|requirepass|masterauth';
 
 export const LEFT_OUT =
-  'koi leaves out a line about ACLs, a login or a command: it may have a password';
+  'koi has omitted a line about ACLs, a login or a command, because it may contain a password';
 
 function hasSecret([command, action, name]: readonly string[]): boolean {
   return command === 'AUTH' || action === 'SETUSER' || (action === 'SET' && name === 'masterauth');
@@ -41,7 +41,10 @@ export function publicReply(command: readonly string[], reply: string): string {
   if (!hasSecret(command)) return reply.replace(/, with args beginning with.*/s, '');
   const known = REFUSALS.find((start) => reply.startsWith(start));
   const code = CODES.exec(reply)?.[0] ?? 'ERR';
-  return known ?? `${code} the server refuses ${command[0]}, in words that may have the password`;
+  return (
+    known ??
+    `${code} the server refused ${command[0]}, and its reply is hidden because it may contain the password`
+  );
 }
 
 /** Returns a line of Redis' log unchanged, or a placeholder if it may contain a password. */
@@ -66,7 +69,7 @@ export function publicErrors(
   const cause = CAUSES.some((form) => form.test(last)) ? `: ${last}` : '';
   const verdict =
     line === undefined
-      ? `Redis refuses its configuration${cause}. Start it by hand with that file to see more`
-      : `${line.place}: Redis refuses this line${cause}. Correct it`;
+      ? `Redis rejects its configuration${cause}. Start it by hand with that file to see more`
+      : `${line.place}: Redis rejects this line${cause}. Correct it`;
   return [...others, verdict];
 }

@@ -48,7 +48,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     ...starting({ ...STOPPED, hasEnded: true }),
     steps: [...LAUNCH, 'tell-errors'],
     ending: 'failed',
-    say: /it has ended$/,
+    say: /it exited$/,
   },
   'a server that never listens has most of the time of the start': {
     ...starting(silent('closed')),
@@ -59,7 +59,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'ACLs that keep koi out are named': {
     ...starting(silent('denied')),
     ending: 'failed',
-    say: /do not let koi in as the user default/,
+    say: /do not let koi log in as the user default/,
   },
   'a server that clients have filled at once has started': {
     ...starting(silent('full')),
@@ -101,7 +101,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     given: ELECTED,
     seen: { server: ALONE, hasForeignData: true },
     ending: 'declined',
-    say: /not koi's$/,
+    say: /koi does not manage$/,
   },
   'a server that has lost its data declines': {
     given: ELECTED,
@@ -127,7 +127,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     effects: { 'ask-peer': { peer: silent('mute') } },
     steps: ['ask-peer', 'note-silence'],
     ending: 'live',
-    say: /^cannot follow b/,
+    say: /^cannot replicate from b/,
   },
 };
 

@@ -18,7 +18,7 @@ export function keyDifferenceOf(
   const databases = [...new Set([...master.keys.keys(), ...server.keys.keys()])];
   const name = databases.find((one) => master.keys.get(one) !== server.keys.get(one));
   if (name === undefined) return undefined;
-  return `${name} has ${server.keys.get(name) ?? 0} keys here, and ${master.keys.get(name) ?? 0} on the master`;
+  return `${name} has ${server.keys.get(name) ?? 0} keys here, but ${master.keys.get(name) ?? 0} on the master`;
 }
 
 /**

@@ -58,6 +58,6 @@ export function lagResult(situation: RedisSituation<Answering>) {
   const awaitsReport = best?.offset === 0n && now - (memory.unreportedSince ?? now) < LAG_MAX;
   if (best === undefined || awaitsReport || best.offset >= due) return { failure: undefined };
   const lag = amountText({ unit: 'bytes', count: server.offset - best.offset });
-  const loss = `a failover would lose the writes of more than ${LAG_MAX / 1_000} s, since ${best.name} lacks ${lag}`;
-  return { failure: `${loss}. Write less, or give the replicas a faster link` };
+  const loss = `a failover would lose more than ${LAG_MAX / 1_000} s of writes, because ${best.name} is ${lag} behind`;
+  return { failure: `${loss}. Reduce the write load, or give the replicas a faster network link` };
 }

@@ -42,11 +42,11 @@ function cannotFollow(
   const note = silence === 'mute' ? once(situation, { kind: 'note-silence', epoch }) : undefined;
   if (note !== undefined) return note;
   const { settings } = situation;
-  const lines = [`cannot follow ${name}: ${why}`];
+  const lines = [`cannot replicate from ${name}: ${why}`];
   if (silence === 'denied') lines.push(`${settings.passwordFile} must be the same on all hosts`);
   if (silence === 'closed') {
     lines.push(
-      `check bind in ${settings.configuration} on ${name}: Redis may listen only on loopback`,
+      `check bind in ${settings.configuration} on ${name}: Redis may be listening only on the loopback interface`,
     );
   }
   return end('live', lines.join('\n'));
@@ -108,9 +108,10 @@ export function whyKeepsData(
   if (peer?.kind !== 'answering' || mayReplace(situation, peer)) return undefined;
   const { host } = invocation;
   return (
-    `has data of its own, which the data of ${master.name} would replace. To continue with them instead: ` +
-    `${adminCommand(invocation, 'demote')}, then ${adminCommand(invocation, `promote ${host} --accept-loss`)}. ` +
-    `To lose them, write into the service's file on ${host}: accept-loss: ${clusterValue.epoch}`
+    `has data of its own, which would be replaced by the data from ${master.name}. ` +
+    `To continue with this host's data instead, run ${adminCommand(invocation, 'demote')}, ` +
+    `then ${adminCommand(invocation, `promote ${host} --accept-loss`)}. ` +
+    `To discard it, add this line to the service's file on ${host}: accept-loss: ${clusterValue.epoch}`
   );
 }
 

@@ -30,8 +30,8 @@ const LARGE_BACKLOG: Duration = 1_000;
  */
 export function estimateTakeover({ unapplied }: Answering): Takeover {
   const backlog = Number(unapplied) / BYTES_PER_MILLISECOND;
-  const remedy = 'wait for a large transaction, or end a CLIENT PAUSE on this replica';
-  const text = `${unapplied / 1_000_000n} MB of writes are not applied yet: ${remedy}`;
+  const remedy = 'wait for a large transaction to finish, or end a CLIENT PAUSE on this replica';
+  const text = `${unapplied / 1_000_000n} MB of writes have not been applied yet: ${remedy}`;
   return { backlog, promotion: PROMOTION_TIME, ...(backlog >= LARGE_BACKLOG && { text }) };
 }
 
@@ -110,6 +110,7 @@ export function progressOf({ server, invocation }: RedisSituation<Answering>): R
   const bytes = server.loading ?? server.copying;
   if (bytes === undefined) return {};
   const source = invocation.master?.name ?? 'its last master';
-  const activity = server.loading === undefined ? `copies the data of ${source}` : 'loads its data';
+  const activity =
+    server.loading === undefined ? `is copying the data from ${source}` : 'is loading its data';
   return { progress: { activity, bytes, trouble: undefined } };
 }

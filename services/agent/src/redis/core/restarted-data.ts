@@ -183,11 +183,12 @@ export function whyOutdated(situation: RedisSituation<Answering>): string | unde
   if (fuller !== undefined) {
     const cause = `its server has restarted with older data than ${fuller} has`;
     if (isElected) return cause;
-    return `${cause}. To continue with the most data: ${command}`;
+    return `${cause}. To continue with the most data, run ${command}`;
   }
   const [awaited] = dataHoldersThatAre(situation, 'awaited');
-  if (isElected) return awaited && `its server has restarted, and waits for the data of ${awaited}`;
-  const remedy = `Bring ${awaited} back, or lose its data by ${command}`;
+  if (isElected)
+    return awaited && `its server has restarted, and is waiting for the data from ${awaited}`;
+  const remedy = `Bring ${awaited} back, or give up its data by running ${command}`;
   return (
     awaited && `its server has restarted with data from before ${awaited} fell behind. ${remedy}`
   );
@@ -204,7 +205,8 @@ export function whyTooEarly(situation: RedisSituation<Answering>): string | unde
   );
   const time = `${REPLICAS_NOTICE_WITHIN / 1_000} s`;
   return (
-    host && `its server has restarted, and waits up to ${time} for ${host}, which may have more`
+    host &&
+    `its server has restarted, and is waiting up to ${time} for ${host}, which may have more data`
   );
 }
 

@@ -113,7 +113,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   },
   'an old dump does not count if a host that fell behind has more': {
     ...sealing(OLD, AHEAD, '0'),
-    say: /older data than b has\. .*: koi-admin promote --accept-loss$/,
+    say: /older data than b has\. .*run koi-admin promote --accept-loss$/,
   },
   'the offsets show that without a point, too': sealing(OLD, AHEAD, '0', '7 + a -b'),
   'and for a dump from before the first replica': sealing(
@@ -257,7 +257,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   'a restarted server gives a host that is cut off the time to stop following': {
     ...sealing(OLD, silent('mute'), '', '7 + a -b'),
     ending: 'live',
-    say: /waits up to 20 s for b/,
+    say: /is waiting up to 20 s for b/,
     reports: {},
   },
   'and then continues': sealing(

@@ -50,7 +50,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     given: ELECTED,
     seen: { needed: { data: '0.400.1', host: 'b' } },
     ending: 'declined',
-    say: /all writes of b$/,
+    say: /all the writes from b$/,
   },
   'A11: a promotion that has changed nothing declines': {
     given: ELECTED,

@@ -26,7 +26,7 @@ function timeOf({ invocation }: RedisSituation): number {
 /** Copies the server's errors to koi's log, and then fails the start. */
 function giveUp(situation: RedisSituation, why: string): RedisMove {
   return (
-    once(situation, { kind: 'tell-errors' }) ?? end('failed', `the server does not start: ${why}`)
+    once(situation, { kind: 'tell-errors' }) ?? end('failed', `the server failed to start: ${why}`)
   );
 }
 
@@ -45,8 +45,8 @@ function launch(situation: RedisSituation): RedisMove | undefined {
   if (mayBeNeeded && hasOnlyUnusedFile) {
     return end(
       'failed',
-      `${unusedFile} has data, and ${settings.configuration} names other files: ${dump.path} and ${aof.path}. ` +
-        'Correct dir, dbfilename or appendfilename there, or move that file away',
+      `${unusedFile} contains data, but ${settings.configuration} points to other files: ` +
+        `${dump.path} and ${aof.path}. Correct dir, dbfilename or appendfilename there, or move that file elsewhere`,
     );
   }
   const writesAof = loadsAof(disk, wantsAof);
@@ -55,9 +55,9 @@ function launch(situation: RedisSituation): RedisMove | undefined {
     return once(
       situation,
       step,
-      `${unusedFile} stays unused: ${settings.configuration} names other files`,
+      `${unusedFile} is not used, because ${settings.configuration} points to other files`,
     );
-  const say = `the server loads its log, which is newer than ${dump.path}`;
+  const say = `the server is loading its append-only file, which is newer than ${dump.path}`;
   return once(situation, step, writesAof && !wantsAof ? say : undefined);
 }
 
@@ -69,8 +69,9 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
       if (server.silence !== 'denied') return undefined;
       return end(
         'failed',
-        `the server does not start: its ACLs do not let koi in as the user ${settings.user || 'default'}. Give one ` +
-          `all rights and the password of ${settings.passwordFile}, and name it in koi-service.yaml: user: NAME`,
+        `the server failed to start: its ACLs do not let koi log in as the user ${settings.user || 'default'}. ` +
+          `Give a user all permissions and the password in ${settings.passwordFile}, ` +
+          'and name it in koi-service.yaml: user: NAME',
       );
     },
   },
@@ -159,6 +160,6 @@ export const REDIS_START_RULES: readonly RedisRule[] = [
   {
     name: 'ended',
     about: 'If the server has ended, the start fails.',
-    move: (situation) => giveUp(situation, withRemedyForFiles('it has ended', situation)),
+    move: (situation) => giveUp(situation, withRemedyForFiles('it exited', situation)),
   },
 ];

@@ -42,7 +42,7 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
     about: 'A server that refuses only koi keeps its role, but cannot take over.',
     move: (situation) => {
       if (!refusesKoi(situation)) return undefined;
-      const why = `the server serves others, but not koi: ${situation.server.why}`;
+      const why = `the server is serving other clients, but not koi: ${situation.server.why}`;
       return end(situation.invocation.isPromoted ? 'ok' : 'live', why);
     },
   },
@@ -53,7 +53,7 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
       const { server } = situation;
       const hangs = server.isStalled && silentFor(situation) >= STALL_MAX;
       return hangs || server.silence === 'closed'
-        ? end('failed', `the server does not answer: ${server.why}`)
+        ? end('failed', `the server is not responding: ${server.why}`)
         : undefined;
     },
   },
@@ -87,7 +87,7 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
     move: (situation) => {
       if (situation.server.silence !== 'busy') return undefined;
       if (lastOutcome(situation, 'end-script')?.failure !== undefined) return undefined;
-      const why = `a script has blocked the server for ${COMMAND_MAX / 1_000} s: koi ends the script`;
+      const why = `a script has been blocking the server for ${COMMAND_MAX / 1_000} s: koi is killing the script`;
       return (
         once(situation, { kind: 'end-script' }, why) ??
         waitWhileSilent(situation, COMMAND_MAX + SCRIPT_END_MAX) ??
@@ -98,7 +98,7 @@ const SILENT_RULES: readonly RedisRule<Unanswered>[] = [
   {
     name: 'silent',
     about: 'A server that still does not answer has failed.',
-    move: ({ server }) => end('failed', `the server does not answer: ${server.why}`),
+    move: ({ server }) => end('failed', `the server is not responding: ${server.why}`),
   },
 ];
 
@@ -135,7 +135,7 @@ function whyNobodyIsServed({
   if (failure === undefined || (failure.kind === 'refused' && !isFull)) return undefined;
   const limit = isFull ? FULL_MAX : UNREACHABLE_MAX;
   if (now - Math.max(failure.since, memory.keyAccesses?.since ?? now) < limit) return undefined;
-  return `the server has admitted no new client and has served nobody for ${limit / 1_000} s (${failure.why})`;
+  return `the server has not accepted a new client or served an existing one for ${limit / 1_000} s (${failure.why})`;
 }
 
 const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
@@ -145,7 +145,7 @@ const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
     move: (situation) =>
       situation.server.refusal === undefined
         ? undefined
-        : giveWay(situation, (host) => `${host} can save them, and takes over`),
+        : giveWay(situation, (host) => `${host} is able to save writes, so it is taking over`),
   },
   {
     name: 'give-way-to-a-replica-that-admits-clients',
@@ -154,7 +154,7 @@ const WRITABLE_RULES: readonly RedisRule<Answering>[] = [
       const why = whyNobodyIsServed(situation);
       return why === undefined
         ? undefined
-        : giveWay(situation, (host) => `${why}, so ${host} takes over`);
+        : giveWay(situation, (host) => `${why}, so ${host} is taking over`);
     },
   },
   NOTE_BEING_ALONE,
@@ -179,7 +179,7 @@ export const REDIS_STATUS_RULES: readonly RedisRule[] = [
       const { server } = situation;
       if (server.kind !== 'stopped') return undefined;
       if (!server.hasEnded) return end('stopped');
-      return end('failed', withRemedyForFiles('the server has ended', situation));
+      return end('failed', withRemedyForFiles('the server has exited', situation));
     },
   },
   ...ofSilent(SILENT_RULES),

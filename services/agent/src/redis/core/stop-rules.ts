@@ -53,7 +53,7 @@ function shortfallOf(situation: RedisSituation): string | undefined {
   const outcome = lastOutcome(situation, 'wait-for-replicas');
   const [host] = outcome?.awaited?.behind ?? [];
   if (host === undefined || outcome?.step.kind !== 'wait-for-replicas') return outcome?.failure;
-  return `${host} does not have all writes after ${outcome.step.timeout} ms`;
+  return `${host} still does not have all writes after ${outcome.step.timeout} ms`;
 }
 
 /** Returns the step that stops the server: with time to save its data, or by an immediate kill. */
@@ -147,10 +147,10 @@ export const REDIS_DEMOTE_RULES: readonly RedisRule[] = [
       const { server, invocation } = situation;
       const why =
         lastOutcome(situation, 'demote')?.failure ??
-        (server.kind === 'silent' ? server.why : 'it takes writes');
+        (server.kind === 'silent' ? server.why : 'it still accepts writes');
       const isSound = refusesKoi(situation) || server.kind === 'answering';
       const step = stopping(situation, isSound && invocation.reason === 'planned');
-      return once(situation, step, `the server cannot be demoted, so koi stops it: ${why}`);
+      return once(situation, step, `the server cannot be demoted, so koi is stopping it: ${why}`);
     },
   },
 ];
@@ -171,7 +171,7 @@ export const REDIS_STOP_RULES: readonly RedisRule[] = [
       return once(
         situation,
         stopStepOf(situation),
-        why && `the server may wait for its read replicas: ${why}`,
+        why && `the server may have to wait for its read replicas: ${why}`,
       );
     },
   },

@@ -96,9 +96,10 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
       const host = slowHostOf(situation);
       if (host === undefined) return undefined;
       const remedy =
-        'End a CLIENT PAUSE or a long command there, or wait for fewer writes, and try again';
-      const fault = `${host} needs more than ${CATCH_UP_MAX / 1_000} s to get the newest writes`;
-      return end('declined', `${fault}, and clients would wait for that. ${remedy}`);
+        'End any CLIENT PAUSE or long-running command on that host, ' +
+        'or wait until there are fewer writes, and try again';
+      const fault = `${host} needs more than ${CATCH_UP_MAX / 1_000} s to receive the latest writes`;
+      return end('declined', `${fault}, and clients would have to wait that long. ${remedy}`);
     },
   },
   ...ofSilent([
@@ -108,11 +109,11 @@ export const REDIS_BEFORE_DEMOTE_RULES: readonly RedisRule[] = [
       about:
         'If the server does not answer, the switchover is given up, or the call fails if it only refuses koi.',
       move: (situation) => {
-        const why = `the server does not answer: ${situation.server.why}`;
+        const why = `the server is not responding: ${situation.server.why}`;
         if (refusesKoi(situation)) return end('failed', why);
         return (
           waitUpTo(situation, ANSWER_MAX) ??
-          end('declined', `${why}. Try again when its command or script has ended`)
+          end('declined', `${why}. Try again when its command or script has finished`)
         );
       },
     },

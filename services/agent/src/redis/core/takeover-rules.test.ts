@@ -69,7 +69,7 @@ const ROWS: Readonly<Record<string, Row>> = {
     ...closedFor(10, 'silent'),
     steps: ['ask-peer'],
     ending: 'failed',
-    say: /admitted no new client .* so b takes over$/,
+    say: /has not accepted a new client .* so b is taking over$/,
   },
   'T6: not while it gets writes': { ...closedFor(60, 'silent', false, 5), ending: 'promoted' },
   "T6: nor if it refuses only koi's password": { ...closedFor(60, 'refused'), ending: 'promoted' },

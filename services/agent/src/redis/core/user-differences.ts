@@ -80,7 +80,9 @@ function nameDifferences(here: Users, { userNames = [], host }: Users): readonly
       text: `the user ${shortened(name)} exists on ${host}, but not here`,
       remedy: COPY_AND_RESTART,
     }));
-  const text = `koi compares only the users' names, since listing more than ${SLOW_USERS_MAX} would stall the server`;
+  const text =
+    'koi is comparing only the user names, ' +
+    `because listing more than ${SLOW_USERS_MAX} users would stall the server`;
   return [...missing, { name: 'users', turnsAway: false, text, remedy: 'Upgrade to Redis 7.2' }];
 }
 
@@ -113,7 +115,7 @@ export function userDifferences(
     const lacksPassword =
       !own.passwords.includes('nopass') &&
       wanted.passwords.some((one) => !own.passwords.includes(one));
-    const lacking = `lacks a password that it has on ${host}`;
+    const lacking = `is missing a password that it has on ${host}`;
     // While koi's own password changes, a server that has not restarted yet has the old one too.
     if (lacksPassword && name !== koiUser) return difference(true, lacking);
     if (rightsKey(own) === rightsKey(wanted))
@@ -122,6 +124,6 @@ export function userDifferences(
     // Two versions may describe the same rights in other words.
     const turnsAway =
       here.version === master.version && judge.lacksRights(own.selectors, wanted.selectors);
-    return difference(turnsAway, `has the rules "${mine}" here, and "${theirs}" on ${host}`);
+    return difference(turnsAway, `has the rules "${mine}" here, but "${theirs}" on ${host}`);
   });
 }
