@@ -92,7 +92,7 @@ here('a unit is active on the master alone, and systemd leaves it to koi', async
   // As koi does after a lost lease if nothing else works.
   await guest.type(`echo 1 >/sys/fs/cgroup${group}/cgroup.kill`);
   await guest.untilSucceeds('systemctl is-failed web.service');
-  const ended = 'web.service has ended by signal KILL: journalctl --unit=web.service says why';
+  const ended = 'web.service exited on signal KILL: see journalctl --unit=web.service';
   t.deepEqual(await run('status', ON_MASTER), { code: 1, said: ended });
   t.is((await run('promote', ON_MASTER)).code, 0);
   for (const _ of [1, 2]) t.deepEqual(await run('demote', ON_MASTER), { code: 0, said: '' });
@@ -207,7 +207,7 @@ here('what is between two states is asked again', async (t) => {
 
 here('a unit of an init script has ended when its processes have', async (t) => {
   const run = unitService('daemon.service');
-  const ended = 'daemon.service has ended: journalctl --unit=daemon.service says why';
+  const ended = 'daemon.service exited: see journalctl --unit=daemon.service';
   // systemd still considers it active, as after an upgrade from a koi without this agent.
   await guest.type('systemctl start daemon');
   await killDaemon(guest);
@@ -226,7 +226,7 @@ here('a unit of an init script has ended when its processes have', async (t) => 
   t.is((await rules('start')).code, 0);
   const { code, said } = await rules('promote', ON_MASTER);
   t.is(code, 1);
-  t.regex(said, /^rules\.service is inactive after its start: .*\nIt has left no process\./);
+  t.regex(said, /^rules\.service is inactive after being started: .*\nIt has no processes left\./);
   t.is((await rules('stop')).code, 0);
 });
 
@@ -253,7 +253,7 @@ here('a unit has the time that systemd allows it, unless somebody has set anothe
   t.regex(said, /^late\.service is activating/);
   t.is((await run('stop')).code, 0);
   t.is((await run('start')).code, 0);
-  const allowed = 'late.service is activating: its unit allows 1min 30s for that';
+  const allowed = 'late.service is activating, and its timeout for that is 1min 30s';
   t.deepEqual(await run('promote', short), { code: 0, said: allowed });
   t.is(await guest.type('rm /run/tell/50-trial/until && systemctl is-active late'), 'active\n');
   t.is((await run('demote', { ...short, KOI_REASON: 'planned' })).code, 0);
@@ -284,11 +284,11 @@ here(
   'a unit that koi cannot have is refused, and one that others start is warned of',
   async (t) => {
     await guest.type('ln -s /dev/null /etc/systemd/system/masked.service; systemctl daemon-reload');
-    const wanted = /^koi-service\.yaml wants a service such as nginx\.service instead of "/;
+    const wanted = /^koi-service\.yaml must name a service such as nginx\.service, not "/;
     for (const [unit, sentence] of [
-      ['webb.service', /^this host has no webb\.service: systemctl list-unit-files shows/],
-      ['masked.service', /^masked\.service is masked: systemctl unmask masked\.service$/],
-      ['short.service', /^short\.service is of Type=oneshot/],
+      ['webb.service', /^webb\.service does not exist on this host: run systemctl list-unit-files/],
+      ['masked.service', /^masked\.service is masked: run systemctl unmask masked\.service$/],
+      ['short.service', /^short\.service has Type=oneshot/],
       ['*', wanted],
       ['*.service', wanted],
       ['getty@.service', wanted],
@@ -308,7 +308,7 @@ here(
     t.is((await broken('start')).code, 0);
     const { code, said } = await broken('promote', ON_MASTER);
     t.is(code, 1);
-    t.regex(said, /broken\.service is failed after its start: journalctl --unit=broken\.service/);
+    t.regex(said, /broken\.service is failed after being started: see journalctl --unit=broken\.service/);
     t.is((await broken('stop')).code, 0);
     const moved = unitService('moved.service');
     t.is((await moved('start')).code, 0);
@@ -317,11 +317,11 @@ here(
     t.regex((await moved('promote', ON_MASTER)).said, session);
     t.is((await moved('stop')).code, 0);
     await guest.type('systemctl enable web.service');
-    const warning = 'systemd starts web.service at boot, beside koi: systemctl disable web.service';
+    const warning = 'systemd starts web.service at boot, independently of koi: run systemctl disable web.service';
     t.deepEqual(await unitService('web.service')('start'), { code: 0, said: warning });
     await guest.type('systemctl disable web.service; systemctl start puller.service');
     const pulled =
-      'puller.service starts web.service too, also on a backup: disable it, or have koi start it';
+      'puller.service also starts web.service, even on a standby: disable it, or have koi start it';
     t.deepEqual(await unitService('web.service')('start'), { code: 0, said: pulled });
     await guest.type('systemctl stop puller.service');
     t.is((await unitService('web.service')('stop')).code, 0);

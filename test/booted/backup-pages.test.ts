@@ -115,8 +115,8 @@ async function followPage(t: ExecutionContext, tool: Tool): Promise<void> {
   for (const name of PAIR) {
     t.is(await ask(name, 'table deed'), '1', `the row on ${name}`);
     const log = await cluster.guest(name).journal('koi-runner', since);
-    t.is(/restores a backup to/.test(log), name !== 'a', `who restores: ${name}\n${log}`);
-    t.notRegex(log, /of no use/, `the backup on ${name}`);
+    t.is(/restoring a backup to/.test(log), name !== 'a', `who restores: ${name}\n${log}`);
+    t.notRegex(log, /backup cannot be used/, `the backup on ${name}`);
   }
   // Nothing of the restore is left that would change the next failover, or the archive.
   await promote('b');

@@ -78,7 +78,7 @@ here('a container outlives a killed podman run, so add-service refuses that comm
     `koi-setup add-service command command='[env, podman, run, localhost/web:1]'`,
   );
   t.not(code, 0);
-  t.regex(err, /the command runs `podman run`, whose container outlives a kill/);
+  t.regex(err, /the command runs `podman run`, whose container keeps running when koi kills it/);
 });
 
 here('each unsafe unit is refused by name', async (t) => {

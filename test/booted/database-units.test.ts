@@ -94,7 +94,7 @@ here('to release an unknown service is no silent success', async (t) => {
   const { err } = await guest.attempt(
     '/usr/share/koi/agents/resident/unit-guards release 50-redis',
   );
-  t.regex(err, /guards no unit of a service 50-redis/);
+  t.regex(err, /not guarding any unit for a service named 50-redis/);
 });
 
 here('a unit that requires a database starts, but no second server', async (t) => {

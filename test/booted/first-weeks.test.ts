@@ -244,8 +244,8 @@ here('changes on the primary alone reach both running servers, and open the addr
     t.is(await servers.mariadb(host, 'select @@global.wait_timeout'), '7200');
   }
   await servers.assertNoLoss(t);
-  t.regex(said, /listen_addresses is .* becomes \* with `koi-admin restart`/);
-  t.regex(said, /wait_timeout is 28800, and becomes 7200 with `koi-admin restart`/);
+  t.regex(said, /listen_addresses is .* will become \* after `koi-admin restart`/);
+  t.regex(said, /wait_timeout is 28800, and will become 7200 after `koi-admin restart`/);
 });
 
 here('after a power cut the other host serves, and the old master follows unaided', async (t) => {

@@ -114,9 +114,9 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   await cluster.sql('b', 'create view old as select checkpoints_timed from pg_stat_bgwriter');
   const { code, err } = await cluster.attempt('check');
   t.is(code, 1);
-  t.regex(err, /on a: the new version needs \S+main: move away .* pg_dropcluster/);
-  t.regex(err, /on b: PostgreSQL \d+ refuses a part of the schema: .*checkpoints_timed/);
-  t.regex(err, /on c: there is no PostgreSQL in .* apt install postgresql-\d+, or .*--programs/);
+  t.regex(err, /on a: the new version needs \S+main: move the existing .* pg_dropcluster/);
+  t.regex(err, /on b: PostgreSQL \d+ rejects part of the schema: .*checkpoints_timed/);
+  t.regex(err, /on c: PostgreSQL is not installed in .* apt install postgresql-\d+, or .*--programs/);
   await on('c', `mv ${link}.away ${link}`);
   await on('a', `rm ${newData()}/theirs`);
   await cluster.sql('b', "drop view old; select pg_create_physical_replication_slot('barman')");
@@ -126,14 +126,14 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   await cluster.sql('b', ODD_DATABASES);
   const plan = await cluster.type('check');
   await cluster.sql('b', 'drop database icu; drop database legacy');
-  t.regex(plan, /another version of the collation.* in: icu\n/);
+  t.regex(plan, /a different collation version.* in: icu\n/);
   t.regex(plan, /c: keeps the old data as the way back/);
   t.regex(
     plan,
-    /a, b, c: PostgreSQL \d+ has no force_parallel_mode: \S+own.conf:4 becomes a comment/,
+    /a, b, c: PostgreSQL \d+ no longer has the setting force_parallel_mode, so koi comments out \S+own.conf:4/,
   );
-  t.regex(plan, /b: these replication slots are lost.*: barman/);
-  t.regex(plan, /b: .*unlogged tables are emptied.*: the shop/);
+  t.regex(plan, /b: these replication slots will be lost.*: barman/);
+  t.regex(plan, /b: .*unlogged tables will be emptied.*: the shop/);
   t.is(await traces('b'), before);
   t.is(await cluster.versionOn('b'), 15);
 });
@@ -164,9 +164,9 @@ here('clients of a pooler only wait, and an identical standby copies no table', 
     await cluster.sql('b', "select count(*) from pg_stats where tablename = 'large'", "'the shop'"),
     '2',
   );
-  t.regex(said, /in the database the shop, type: alter extension amcheck update;/);
-  t.notRegex(said, /the archive has not/);
-  t.regex(await on('a', 'koi-admin get-cluster'), /check upgrade warns .* as the way back/);
+  t.regex(said, /in the database the shop, run: alter extension amcheck update;/);
+  t.notRegex(said, /WAL will pile up/);
+  t.regex(await on('a', 'koi-admin get-cluster'), /check upgrade warns .* is the rollback standby/);
 });
 
 here('the upgraded standby takes over with every commit', async (t) => {
@@ -190,7 +190,7 @@ here('the way back has everything from before the upgrade, and says what it lose
     .attempt(cluster.command('go-back').replace(' --yes', ''));
   t.is(unasked.code, 2);
   t.regex(unasked.out, /risk: all writes since \d{4}-.* UTC are lost/);
-  t.regex(await cluster.type('go-back', 'b'), /a, b: koi copies only .* empty \/srv\/space/);
+  t.regex(await cluster.type('go-back', 'b'), /a, b: koi can only copy .* empty \/srv\/space/);
   for (const host of ['a', 'b']) await on(host, 'rm -r /srv/space/*');
   t.is(await cluster.untilInSync(), 'c');
   for (const host of ['a', 'b', 'c']) {
@@ -291,8 +291,8 @@ here(
       `cd / && setsid -f runuser -u postgres -- ${receive} --start --no-loop -F 1 -f /tmp/changes &>/dev/null`,
     );
     const said = await cluster.type('upgrade', 'a', '--way-back none');
-    t.regex(said, /logical slots are kept.*: changes/);
-    t.regex(said, /its replay is held back, so koi has not tried the schema here/);
+    t.regex(said, /logical slots will be kept.*: changes/);
+    t.regex(said, /its replay is delayed or paused, so koi has not tested the schema/);
     t.is(await cluster.untilInSync(inSync), primary);
     t.is(await cluster.versionOn(replica), newest);
     t.is(await cluster.sql(replica, 'show recovery_min_apply_delay'), '1h');

@@ -119,7 +119,7 @@ here('the periodic job runs only on the master', async (t) => {
 
 here('K5: the job runner ends after each 50 jobs, and that is no failure', async (t) => {
   t.timeout(300_000);
-  const restarts = "journalctl --unit=koi-runner | grep -c 'jobrunner.service has ended cleanly'";
+  const restarts = "journalctl --unit=koi-runner | grep -c 'jobrunner.service exited normally'";
   await desk.host('a').untilSucceeds(`[ $(${restarts}) -ge 2 ]`, 1_000);
   t.notRegex(await desk.host('a').journal('koi-runner', 0), /jobrunner has failed/);
   t.regex(await witness().type('koi-admin get-cluster --check'), /^READY/);
@@ -167,11 +167,11 @@ here('R4, R5: a power cut loses no edit, and one command restores its uploads', 
   const standby = otherThan(master);
   await withoutCopying(standby, async () => {
     await editor.untilWorks();
-    await untilVerdict(t, `^BLOCKED.*files on ${standby}.*may lack the files`);
+    await untilVerdict(t, `^BLOCKED.*files on ${standby}.*may be missing the files`);
     // The lag is from the master's last status, which may be 10 s older than the standby's check.
     const showsLag = `koi-admin get-cluster | grep -E 'files: lag of ${standby}: [0-9]{2}[0-9.]* s'`;
     t.log(await witness().untilSucceeds(showsLag, 1_000));
-    t.regex(await witness().type('koi-admin why'), /files.*may lack the files/);
+    t.regex(await witness().type('koi-admin why'), /files.*may be missing the files/);
     const metrics = 'fetch("http://127.0.0.1:42080/metrics").then((it) => it.text())';
     t.regex(
       await desk.host(master).type(`/usr/lib/koi/node -e '${metrics}.then(console.log)'`),

@@ -145,7 +145,7 @@ export function testMysqlPage(
     const since = Date.now();
     await cluster.guest(await untilReady()).type(configuring('wait_timeout = 7200'));
     const copied = await cluster.guest('a').type('koi-setup copy-config --yes');
-    t.regex(copied, /wait_timeout is 28800, and becomes 7200 with `koi-admin restart`/);
+    t.regex(copied, /wait_timeout is 28800, and will become 7200 after `koi-admin restart`/);
     await cluster.guest(await untilReady()).type(routine.line('restart'));
     await untilReady();
     // Without --force, the program finds that it has nothing to do.

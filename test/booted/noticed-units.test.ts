@@ -296,23 +296,23 @@ here('a clean end just before the takeover from systemd is no failure', async (t
 const exits = (code: number) => `ExecStart=\nExecStart=sh -c "echo bye; sleep 0.2; exit ${code}"`;
 
 for (const [what, lines, line] of [
-  ['SuccessExitStatus=', `${exits(3)}\nSuccessExitStatus=3`, /starts again/],
-  ['RuntimeMaxSec=', 'RuntimeMaxSec=1', /starts again/],
+  ['SuccessExitStatus=', `${exits(3)}\nSuccessExitStatus=3`, /will be restarted/],
+  ['RuntimeMaxSec=', 'RuntimeMaxSec=1', /will be restarted/],
   [
     'a forced restart',
     `${exits(75)}\nRestart=no\nSuccessExitStatus=75\nRestartForceExitStatus=TEMPFAIL`,
-    /starts again/,
+    /will be restarted/,
   ],
-  ['a prevented restart', `${exits(0)}\nRestartPreventExitStatus=0`, /exit code 0: bye/],
-  ['Restart=on-failure', `${exits(0)}\nRestart = on-failure`, /exit code 0: bye/],
-  ['an error', `${exits(3)}\nExecStopPost=echo later`, /with exit code 3: bye/],
-  ['a failed start', 'ExecStartPre=sh -c "echo wrong; exit 4"', /exit code 4: wrong/],
+  ['a prevented restart', `${exits(0)}\nRestartPreventExitStatus=0`, /exited with code 0: bye/],
+  ['Restart=on-failure', `${exits(0)}\nRestart = on-failure`, /exited with code 0: bye/],
+  ['an error', `${exits(3)}\nExecStopPost=echo later`, /exited with code 3: bye/],
+  ['a failed start', 'ExecStartPre=sh -c "echo wrong; exit 4"', /exited with code 4: wrong/],
 ] as const) {
   here(`the status judges an end with ${what}`, async (t) => {
     await edit(t, lines, 'own');
     await run('promote', ON_MASTER);
     await untilEnded();
-    t.is(await run('status', LEASED), line.test('starts again') ? 90 : 1);
+    t.is(await run('status', LEASED), line.test('will be restarted') ? 90 : 1);
     t.regex(await lastLine(), line);
   });
 }

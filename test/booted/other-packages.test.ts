@@ -68,7 +68,7 @@ files | diff before - | grep '^[<>]' | sed "s#$root##" || true
 function checkLife(t: ExecutionContext, said: string): void {
   const lines = said.trim().split('\n');
   t.deepEqual(lines.slice(0, 3), [VERSION, `koi-elector ${VERSION}`, '750 root:koi']);
-  t.regex(lines[3] ?? '', /^koi-agent is started by the scripts of an agent/);
+  t.regex(lines[3] ?? '', /^koi-agent is started by an agent's scripts/);
   t.is(lines.filter((line) => line.startsWith('/usr/lib/systemd/system/koi-')).length, 3);
   t.is(
     lines.find((line) => /^\d+$/.test(line)),

@@ -172,7 +172,7 @@ async function requireGuard(unit: string): Promise<void> {
 here('a PostgreSQL of PGDG is taken over from its unit, but no other one', async (t) => {
   await guest.type(BEGIN);
   const other = await run('postgresql', { ...postgresql, data: '/pgdata/16' }, 'start');
-  t.regex(other.said, /^another server has port 5432, with its data in \/pgdata\/17: /);
+  t.regex(other.said, /^another server is using port 5432, with its data in \/pgdata\/17: /);
   t.is((await run('postgresql', postgresql, 'start')).code, 0);
   t.is(await stateOf('postgresql-17'), 'active enabled');
   const master = { KOI_IS_PROMOTED: '1', KOI_STATE: 'master', KOI_MASTER: 'a' };

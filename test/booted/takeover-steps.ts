@@ -67,7 +67,7 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
   }
   for (const host of hosts) {
     const journal = await cluster.guest(host).type('journalctl -u koi-runner -o cat');
-    t.notRegex(journal, /copies all data|pg_rewind removes/, host);
+    t.notRegex(journal, /copies all data|running pg_rewind/, host);
   }
   // A client may have ended between its commit and the note about it.
   t.true(Number(await sql(cluster, 'a', 'select count(*) from deed')) >= rows + confirmed);

@@ -171,7 +171,7 @@ here('a standby stops an active timer, and warns of an enabled one', async (t) =
 });
 
 here('a missing timer fails a check of the standby, and only warns on the master', async (t) => {
-  t.regex((await run('status')).said, /timer-can-start failed .*this host has no job\d+.timer/);
+  t.regex((await run('status')).said, /timer-can-start failed .*job\d+.timer does not exist on this host/);
   t.is((await run('promote', ON_MASTER)).code, 0);
   const { code, said } = await run('status', ON_MASTER);
   t.is(code, 90);
@@ -199,7 +199,7 @@ here('after a lost lease, a job that ignores SIGTERM is killed in time', async (
 here('a timer without a repeating schedule is refused', async (t) => {
   await install('OnBootSec=1h');
   t.regex((await run('dry-run')).said, /job\d+.timer has no repeating schedule/);
-  t.regex((await run('dry-run', { KOI_SET_UNIT: '*' })).said, /wants a timer/);
+  t.regex((await run('dry-run', { KOI_SET_UNIT: '*' })).said, /must name a timer/);
 });
 
 here('a job that keeps running on purpose is refused, and never stopped', async (t) => {

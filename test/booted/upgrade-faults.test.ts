@@ -71,7 +71,7 @@ here('a conversion that fails goes back by itself, also without a terminal', asy
   await running;
   t.regex(
     await guest.type('cat errors'),
-    /pg_upgrade has failed.*public\.late\.one.*has not taken place/s,
+    /pg_upgrade failed.*public\.late\.one.*has not taken place/s,
   );
   await cluster.assertNoLoss(t, guestNames, { since });
   await cluster.sql(await cluster.untilInSync(), 'drop table late');
@@ -88,7 +88,7 @@ here('data that were converted by hand are handed to koi', async (t) => {
   await cluster.writer.untilWrites(since, 60_000);
   t.regex((await guest.attempt(adopt)).err, /is the primary, and may have taken writes/);
   await guest.type('koi-admin maintenance on --wait');
-  t.regex((await guest.attempt(adopt)).err, /there are no data in/);
+  t.regex((await guest.attempt(adopt)).err, /there is no data in/);
   const old = `/usr/lib/postgresql/${cluster.packaged}/bin`;
   await guest.type(`cd /tmp && runuser -u postgres -- sh -ec '
     ${old}/pg_ctl stop -D ${DATA}

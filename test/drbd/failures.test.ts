@@ -29,7 +29,7 @@ trial('V7: a busy mount holds up no switchover', async (t, scene) => {
   await volume.untilWrites(standby);
   const late = await master.attempt('echo late | dd of=/dev/loop0 conv=fsync');
   t.not(late.code, 0, 'the user in the kernel can confirm nothing');
-  await volume.untilVerdict(/something still holds \/dev\/drbd0/);
+  await volume.untilVerdict(/something is still holding \/dev\/drbd0/);
   await master.type('losetup -d /dev/loop0');
 });
 
@@ -55,7 +55,7 @@ trial('V5: a disk that was set back to a snapshot is copied anew', async (t, sce
   const before = standby.log.length;
   await standby.boot();
   await volume.check();
-  t.regex(standby.log.slice(before), /one of the disks was set back/);
+  t.regex(standby.log.slice(before), /one of the disks was rolled back/);
 });
 
 trial('V6: a snapshot from the last moment is found before READY', async (t, scene) => {
@@ -70,7 +70,7 @@ trial('V6: a snapshot from the last moment is found before READY', async (t, sce
   const before = master.log.length;
   await standby.boot();
   await volume.check();
-  t.regex(master.log.slice(before), /differs from this one, and is copied again/);
+  t.regex(master.log.slice(before), /differs from this one, so it will be copied again/);
 });
 
 trial('V10: a disk that was set back does not take over', async (t, scene) => {
@@ -80,7 +80,7 @@ trial('V10: a disk that was set back does not take over', async (t, scene) => {
   await cutPower(master, standby);
   setBack();
   await standby.boot();
-  t.regex(await volume.untilVerdict(/has crashed as the standby/), /master: nobody/);
+  t.regex(await volume.untilVerdict(/crashed while it was the standby/), /master: nobody/);
   await master.boot();
 });
 
@@ -111,7 +111,7 @@ trial('V10: the standby waits for it, until a loss is accepted', async (t, scene
   await standby.boot();
   const accepting = `koi-admin promote ${standby.name} --accept-loss`;
   const said = await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}:`));
-  t.regex(said, new RegExp(`has crashed as the standby.*${accepting}`));
+  t.regex(said, new RegExp(`crashed while it was the standby.*${accepting}`));
   await volume.untilVerdict(new RegExp(`${standby.name}  standby`));
   await volume.cluster.c.type('koi-admin promote --accept-loss --yes --wait');
   await volume.untilWrites(standby);

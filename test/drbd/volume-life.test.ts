@@ -21,7 +21,7 @@ trial(
 trial('V11: a standby on which the owner has another number is not ready', async (t, scene) => {
   const { volume, standby } = scene;
   await standby.type('usermod -u 808 mail');
-  const said = await volume.untilVerdict(/BLOCKED.*the user mail is 8\b/s);
+  const said = await volume.untilVerdict(/BLOCKED.*the user mail has the ID 8\b/s);
   t.log(said);
   await standby.type(/`(usermod [^`]+)`/.exec(said)?.[1] ?? 'false');
 });
@@ -120,7 +120,7 @@ trial('V8: a new disk is left alone until the same command labels it', async (t,
   await standby.cutPower();
   for (const bytes of [0, 2 * DISK_BYTES]) truncateSync(standby.dataDisk, bytes);
   await standby.boot();
-  await volume.untilVerdict(/has no usable metadata of DRBD/);
+  await volume.untilVerdict(/has no usable DRBD metadata/);
   await standby.type(`cmp -n ${DISK_BYTES} ${DEVICE} /dev/zero`);
   t.log(await volume.add());
 });
@@ -142,6 +142,6 @@ trial(
     await volume.untilWrites(standby);
     await master.boot();
     await volume.check();
-    t.regex(master.log, /it has writes that the master lacks, which are now discarded/);
+    t.regex(master.log, /it has writes that the master does not have, and these are now being discarded/);
   },
 );

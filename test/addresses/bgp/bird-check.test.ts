@@ -64,7 +64,7 @@ test('a standby names each mistake in its settings', async (t) => {
       /failed 0 2001:\S+ cannot be announced: uplink4 has no channel ipv6/,
     ],
     [{ 'bgp-sessions': 'device1' }, /failed .* BIRD has no BGP protocol device1/],
-    [{ 'bgp-sessions': 'up link' }, /failed 0 "up link" cannot be the name of a protocol/],
+    [{ 'bgp-sessions': 'up link' }, /failed 0 "up link" is not a valid BIRD protocol name/],
     [{ addresses: '198.51.100.11/32' }, /failed .* it is not in KOI_IPV4/],
     [
       { addresses: '198.51.100.10/24' },
@@ -79,8 +79,8 @@ test('a standby names each mistake in its settings', async (t) => {
 test("a standby names each mistake in BIRD's configuration", async (t) => {
   for (const [old, changed, expected] of [
     ['export where net ~ KOI_IPV6', 'export none', /failed .* uplink6 has "export none" for ipv6/],
-    ['direct { ipv4; ipv6;', 'direct { ipv4;', /failed .* no running protocol direct for ipv6/],
-    ['direct {', 'direct { disabled;', /failed .* no running protocol direct for ipv4/],
+    ['direct { ipv4; ipv6;', 'direct { ipv4;', /failed .* no running direct protocol for ipv6/],
+    ['direct {', 'direct { disabled;', /failed .* no running direct protocol for ipv4/],
     ['KOI_IPV4', 'MINE', PASSES],
   ] as const) {
     site.configure('a', (text) => text.replaceAll(old, changed));
@@ -127,16 +127,16 @@ test('a mistake in changed settings does not cost the master its role', async (t
 test('a master whose BIRD hangs fails only if a standby has been healthy for a while', async (t) => {
   const changes = { ...ON_MASTER, KOI_HEALTHY_STANDBYS: 'b' };
   site.signalBird('a', 'SIGSTOP');
-  t.regex(status(changes), /^90 check bgp failed 0 BIRD does not answer on \S+ within 2 s/);
+  t.regex(status(changes), /^90 check bgp failed 0 BIRD did not respond on \S+ within 2 s/);
   await site.killBird('a');
   writeFileSync(`${service.memory}.bgp`, '0\n');
-  t.regex(status(changes), /^1 .* gives up its role, since the check passes on b$/s);
+  t.regex(status(changes), /^1 .* is giving up the master role, because the check passes on b$/s);
   t.regex(status(ON_MASTER), /^90 check bgp failed 0 BIRD is not reachable/);
   t.regex(status(changes), /^90 /, 'the time starts again');
   // A host that is promoted with this fault hands over as well.
   for (const action of ['demote', 'promote']) t.is(service.runPromoted(action).code, 0);
   writeFileSync(`${service.memory}.bgp`, '0\n');
-  t.regex(status(changes), /^1 .* gives up its role/s);
+  t.regex(status(changes), /^1 .* is giving up the master role/s);
 });
 
 test("a BIRD that starts on the master does not take the master's address as its ID", async (t) => {

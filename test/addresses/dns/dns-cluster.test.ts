@@ -109,17 +109,17 @@ test('the name follows a power cut', async (t) => {
 test('without the name server the master still moves, and the name follows later', async (t) => {
   const { master } = await settle();
   await server.stop();
-  await cluster.until('the check fails', ({ blocked }) => /does not answer/.test(`${blocked}`));
+  await cluster.until('the check fails', ({ blocked }) => /did not respond/.test(`${blocked}`));
   const [target = ''] = cluster.others(master);
   await cluster.until('it fails on a standby', ({ runners }) =>
     runners
       .filter(({ name }) => name === target)
       .flatMap(({ services }) => services.flatMap(({ checks }) => checks))
-      .some(({ text }) => /does not answer/.test(text)),
+      .some(({ text }) => /did not respond/.test(text)),
   );
   // Clients would stay with the former master.
   await t.throwsAsync(cluster.admin.of(master).promoteRunner({ runner: target }), {
-    message: /does not answer/,
+    message: /did not respond/,
   });
   await cluster.host(master).stop('runner');
   const view = await cluster.untilSettled();

@@ -60,7 +60,7 @@ for (const product of PRODUCTS) {
       for (const host of [a, b]) host.set({ 'take-over': holder });
       t.deepEqual(b.run('dry-run'), {
         code: 0,
-        said: `b may change ${NAME} at 192.0.2.3, and would take it over from ${holder}`,
+        said: `b is allowed to change ${NAME} at 192.0.2.3, and would take it over from ${holder}`,
       });
       t.regex(server.ask('example.com', 'SOA'), / 1 3600 /);
       t.is(await a.verdict(), '90 passed');
@@ -89,7 +89,7 @@ for (const product of PRODUCTS) {
     t.is(await a.nextVerdict(), '90 passed');
     t.is(a.service.log, log);
     server.update(`add ${MARKER} 5 TXT "a note"`);
-    t.regex(await a.nextVerdict(), /^90 failed .*koi has not written: delete those/);
+    t.regex(await a.nextVerdict(), /^90 failed .*koi did not write: delete them/);
   });
 
   test(`${product}: the name moves in a signed zone`, async (t) => {
@@ -109,9 +109,9 @@ for (const product of PRODUCTS) {
   test(`${product}: a wrong zone or a server without it is named`, async (t) => {
     const { b } = await open(t, product);
     b.set({ name: 'db.example.org' });
-    t.regex(await b.verdict(), /^0 failed .*(from a zone of its own|BADKEY)/);
+    t.regex(await b.verdict(), /^0 failed .*(is not authoritative|BADKEY)/);
     b.set({ name: 'db.eu.example.com' });
-    t.regex(await b.verdict(), /^0 failed .*(correct the setting zone|BADKEY)/);
+    t.regex(await b.verdict(), /^0 failed .*(correct the `zone`|BADKEY)/);
   });
 }
 
@@ -147,7 +147,7 @@ test('a secondary follows, and is refused as the server', async (t) => {
   await secondary.start();
   t.is(secondary.addresses(), '192.0.2.1');
   b.set(secondary.settings);
-  t.regex(await b.verdict(), /^0 failed .*A secondary and a frozen zone refuse/);
+  t.regex(await b.verdict(), /^0 failed .*Secondary servers and frozen zones also refuse/);
 });
 
 test('a wrong clock is named', async (t) => {
@@ -160,7 +160,7 @@ test('no script waits for a silent server, and a demotion ends the round', async
   server.signal('SIGSTOP');
   t.is(a.promote(1).code, 0);
   t.regex(a.status(), /^90 check dns-name failed/);
-  t.regex(await a.verdict(), /^90 failed the name server 192.0.2.3 does not answer/);
+  t.regex(await a.verdict(), /^90 failed the name server 192.0.2.3 did not respond/);
   a.promote(2);
   t.not(network.processesOf('a').length, 0);
   t.deepEqual(a.run('demote'), { code: 0, said: '' });
@@ -176,7 +176,7 @@ test('statuses between two rounds ask nothing, and report the TTL as part of a t
   await server.stop();
   t.regex(b.status(), /^0 check serves-same-clients passed \d+ \ntakeover 0 5000 clients may keep/);
   t.is(await b.verdict(), '0 passed');
-  t.regex(await b.nextVerdict(), /^0 failed the name server .* does not answer/);
+  t.regex(await b.nextVerdict(), /^0 failed the name server .* did not respond/);
 });
 
 test('settings are data, and the key is for root alone', async (t) => {
@@ -194,12 +194,12 @@ test('settings are data, and the key is for root alone', async (t) => {
     { 'key-file': '/nowhere' },
   ]) {
     a.set({ ...usual, ...settings });
-    t.regex(await a.verdict(), /^90 failed .*(check-config|setting addresses|no file)/);
+    t.regex(await a.verdict(), /^90 failed .*(check-config|`addresses` setting|does not exist)/);
   }
   t.regex(server.ask('example.com', 'SOA'), / 2 3600 /);
   a.set(usual);
   chmodSync(server.keyFile, 0o640);
-  t.regex(await a.verdict(), /^90 warning other users .*chmod 600/);
+  t.regex(await a.verdict(), /^90 warning users other than root .*chmod 600/);
   chmodSync(server.keyFile, 0o660);
-  t.regex(await a.nextVerdict(), /^90 failed another user than root can change/);
+  t.regex(await a.nextVerdict(), /^90 failed a user other than root can change/);
 });

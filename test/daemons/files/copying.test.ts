@@ -154,7 +154,7 @@ here('the master answers only runners of its group, and only in its epoch', asyn
   };
   t.is(answerTo('b', epoch), '{}\n');
   t.regex(answerTo('b', epoch + 1n), /a is not master in epoch/);
-  t.regex(answerTo('c', epoch), /does not know this host as a runner/);
+  t.regex(answerTo('c', epoch), /does not recognize this host as a runner/);
   t.regex(answerTo(TESTER, epoch), /needs the role runner/);
 });
 

@@ -49,7 +49,7 @@ here('an idle host notices that its rsync has gone, and fails no host', async (t
   const { epoch } = await files.untilReady('a');
   const rsync = files.type('b', 'command -v rsync').trim();
   files.type('b', `mount --bind /dev/null ${rsync}`);
-  await files.untilCheck('b', 'can-copy', /has no rsync/);
+  await files.untilCheck('b', 'can-copy', /rsync .* is not installed/);
   files.type('b', `umount ${rsync}`);
   await files.untilCheck('b', 'can-copy', /^$/);
   t.is((await files.untilReady('a')).epoch, epoch);
@@ -58,14 +58,14 @@ here('an idle host notices that its rsync has gone, and fails no host', async (t
 here('a lagging standby gets no switchover, but a failover. The rest is set aside', async (t) => {
   const open = files.block('a');
   files.type('a', 'echo only a | tee lost 4');
-  const view = await files.untilCheck('b', 'follows', /may lack the files/);
+  const view = await files.untilCheck('b', 'follows', /may be missing the files/);
   t.true((serviceOn('a', view)?.lags[0]?.delay?.seconds ?? 0n) > 0n);
   await (await leader()).promoteRunner({ runner: 'b' });
   await files.cluster.untilTrue('a declines', () =>
     files.cluster
       .host('a')
       .lines('runner')
-      .some((line) => line.includes('b lacks the last files')),
+      .some((line) => line.includes('b does not have the latest files')),
   );
   files.cluster.host('a').kill();
   await files.untilCheck('b', 'sees-changes', /^$/);
@@ -99,7 +99,7 @@ here('a master without its mount is no source, and gets no copy until it is moun
   await files.untilEqual();
   const before = files.listingOf('b');
   files.type('b', 'cd /; mkdir /srv/away; mount --move "$D" /srv/away');
-  await files.untilCheck('b', 'has-all-files', /is not mounted, so the standbys keep/);
+  await files.untilCheck('b', 'has-all-files', /is not mounted, so the standbys are keeping/);
   await (await leader()).promoteRunner({ runner: 'a' });
   await files.untilCheck('b', 'has-all-files', /is not mounted: mount it/);
   t.is(files.type('b', 'ls -A; cd /; mount --move /srv/away "$D"'), '');

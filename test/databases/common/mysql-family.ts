@@ -71,5 +71,5 @@ export const FOREIGN_DATA: ForeignData<MysqlServers> = {
     execFileSync('cp', ['-a', join(data, 'mysql'), join(data, 'ledger')]);
     return join(data, 'ledger/general_log.CSM');
   },
-  refusal: /has databases that a copy would replace: ledger/,
+  refusal: /contains databases that a copy would replace: ledger/,
 };

@@ -81,7 +81,7 @@ export function testAccounts(kind: ServerKind): void {
     trial.sql(b, `kill ${id}`);
     t.regex(
       await trial.untilCheck(a, 'sees-standbys', 'warning', [a, b]),
-      new RegExp(`^the primary cannot ask ${b} .Access denied; you need`),
+      new RegExp(`^the primary cannot query ${b} .Access denied; you need`),
     );
     trial.sql(a, `drop user koi@'${address}'`);
     await trial.untilSettled();

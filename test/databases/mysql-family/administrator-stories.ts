@@ -79,7 +79,7 @@ export function testActs(kind: ServerKind): void {
     t.is(trial.run(primary, 'demote', { KOI_REASON: 'planned' }).code, 0);
     const isBefore = `select @@rpl_semi_sync_${kind.source}_enabled = 0`;
     const { said } = trial.promote(standby, { KOI_LEASE: leaseWhile(t, standby, isBefore) });
-    t.regex(said, /its lease has ended/);
+    t.regex(said, /its lease expired/);
     t.is(trial.sql(standby, 'select @@read_only'), '1');
     if (kind.agent === 'mysql') t.is(trial.sql(standby, 'select @@super_read_only'), '1');
     t.is(trial.sql(standby, isBefore), '0');
@@ -94,7 +94,7 @@ export function testActs(kind: ServerKind): void {
       `set global ${start}_timeout = 1000, global sync_binlog = 0, global ${start}_enabled = 0`,
     );
     trial.sql(standby, `set global ${replica}_exec_mode = IDEMPOTENT; stop ${replica}`);
-    t.regex(trial.run(primary, 'status').said, /sets sync_binlog to 1: koi decides this setting/);
+    t.regex(trial.run(primary, 'status').said, /setting sync_binlog to 1, because koi controls this setting/);
     t.is(
       trial.sql(primary, `select @@${start}_timeout > 1000, @@sync_binlog, @@${start}_enabled`),
       '1\t1\t1',
@@ -217,7 +217,7 @@ export function testActs(kind: ServerKind): void {
     trial.write(primary, 'not delayed');
     t.true((await trial.untilCheck(primary, 'has-no-other-source', 'warning')).includes(address));
     await trial.untilSettled();
-    t.regex(trial.said(delayed), /ends the delay of its replication/);
+    t.regex(trial.said(delayed), /turning off the replication delay/);
     switchOver(t, primary, delayed);
     t.regex(trial.said(primary), /no longer replicates from/);
     await trial.untilSettled();
@@ -249,7 +249,7 @@ export function testActs(kind: ServerKind): void {
     await trial.untilCheck(standby, 'replicates-everything', 'failed');
     trial.write(primary, 'filtered');
     await trial.until('it is copied', () => copies() !== before);
-    t.regex(trial.said(standby), /a filter or a skip counter may have kept changes/);
+    t.regex(trial.said(standby), /a replication filter or a skip counter may have made/);
     await trial.untilSettled();
     t.regex(trial.rows(standby), /filtered/);
     await trial.untilCheck(primary, 'standbys-have-all-tables', 'passed');
@@ -309,7 +309,7 @@ export function testActs(kind: ServerKind): void {
     const client = trial.begin(t, primary, "insert into shop.deed values ('after the reset')");
     await trial.until('it is confirmed', () => client.exitCode === 0, [primary, next]);
     await trial.untilSettled();
-    t.regex(trial.said(primary), /somebody has reset the binary log/);
+    t.regex(trial.said(primary), /the binary log was reset outside of koi/);
     t.true(position(primary) > before, 'koi would not count a host that has less than before');
     trial.kill(primary);
     trial.mustPromote(away);

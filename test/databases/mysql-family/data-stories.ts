@@ -52,7 +52,7 @@ export function testData(kind: ServerKind): void {
       truncateSync(log, statSync(log).size - 100);
       trial.run(host, 'start');
     }
-    t.regex(trial.promote(b).said, new RegExp(`waits for ${a}`));
+    t.regex(trial.promote(b).said, new RegExp(`wait(s|ing) for ${a}`));
     trial.run(a, 'start');
     await trial.until('b has fetched the row', () => {
       if (trial.promote(b).code === 0) return true;
@@ -71,9 +71,9 @@ export function testData(kind: ServerKind): void {
     const address = trial.network.addressOf('a');
     trial.sql('a', `create user ''@'${address}'; create user ''@'%'`);
     await trial.settle();
-    t.true(trial.said('a').includes(`that runs without koi: process ${old}`));
+    t.true(trial.said('a').includes(`which is running without koi: process ${old}`));
     t.not(trial.files.serverOf('a'), old);
-    t.true(trial.said('a').includes(`removes the anonymous account for ${address}`));
+    t.true(trial.said('a').includes(`removing the anonymous account for ${address}`));
     t.is(trial.sql('b', "select host from mysql.user where user = '' and host <> ''"), '%');
     for (const host of HOSTS) {
       const data = join(trial.files.folder, host, 'data');
@@ -104,7 +104,7 @@ export function testData(kind: ServerKind): void {
     t.is(trial.filesOf(b), files);
     const { code, said } = await runByHand("insert into shop.deed values ('only here')");
     t.not(code, 0);
-    t.regex(said, /without koi.*order a copy: koi-admin stop/);
+    t.regex(said, /without koi.*request a new copy: koi-admin stop/);
     t.not(trial.run(b, 'start').code, 0);
     rmSync(/rm (\S+);/.exec(said)?.[1] ?? '');
     await trial.untilSettled();
@@ -146,7 +146,7 @@ export function testData(kind: ServerKind): void {
     trial.run(b, 'stop');
     const data = join(trial.files.folder, b, 'data');
     writeFileSync(join(data, 'ibdata1'), 'damaged');
-    t.regex(trial.run(b, 'start').said, /order a copy: koi-admin stop/);
+    t.regex(trial.run(b, 'start').said, /request a new copy: koi-admin stop/);
     for (const name of readdirSync(data)) rmSync(join(data, name), { recursive: true });
     await trial.untilSettled();
   });
@@ -195,7 +195,7 @@ export function testData(kind: ServerKind): void {
     const index = join(trial.files.folder, b, 'relay.list');
     const { code, said } = await restartBehind('first', `relay_log_index = ${index}`);
     t.is(code, 0, said);
-    t.regex(said, /cannot execute its relay log, .*relay\.list does not list/);
+    t.regex(said, /cannot execute the relay log, .*relay\.list does not list/);
     trial.network.unplug(b);
     t.regex(trial.run(b, 'status', { KOI_SEAL: '1' }).said, /may have lost commits/);
     trial.network.plug(b);
@@ -231,7 +231,7 @@ export function testData(kind: ServerKind): void {
     t.false(existsSync(join(outside, 'bin.000002')));
     t.regex(
       trial.said(c),
-      /does not know to be spare: .*backups, .*dump\.sql, .*shop\/export\.csv/,
+      /they may still be needed: .*backups, .*dump\.sql, .*shop\/export\.csv/,
     );
     for (const name of ['shop/export.csv', `${saved}`])
       rmSync(join(data, name), { recursive: true });
@@ -321,7 +321,7 @@ export function testData(kind: ServerKind): void {
       for (const action of ['start', 'promote'] as const) {
         const { code, said } = trial.run('a', action);
         t.not(code, 0);
-        t.true(said.includes(`mysql, who cannot read ${file}: let that user read it`), said);
+        t.true(said.includes(`mysql, which cannot read ${file}: give that user read access`), said);
       }
       chmodSync(file, mode);
     }

@@ -42,7 +42,7 @@ export function testLogs(kind: ServerKind): void {
       if (hasRoomAgain) rmSync(filler);
       const { code, said } = trial.run(from, 'demote', { KOI_REASON: 'planned', KOI_TIME: '6000' });
       t.is(code, 0);
-      t.regex(said, /waits for room on its disk|a commit does not end/);
+      t.regex(said, /is waiting for disk space|a commit is stuck/);
       trial.mustPromote(to);
       rmSync(filler, { force: true });
       await trial.untilInStep('a', 'b');

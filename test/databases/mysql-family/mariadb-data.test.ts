@@ -107,7 +107,7 @@ test('replication made by hand continues without a copy, and other data are not 
 
   const { code, said } = trial.run('c', 'start');
   t.not(code, 0);
-  t.regex(said, /has databases that a copy would replace: shop\. Move them away/);
+  t.regex(said, /contains databases that a copy would replace: shop\. Move them elsewhere/);
   const end = await trial.startByHand('c');
   t.is(trial.rows('c'), 'only here');
   await end();
@@ -164,11 +164,11 @@ test('a standby that cannot read its relay log does not seal before it has fetch
   // Only the checksum shows this damage.
   writeFileSync(log, readFileSync(log, 'latin1').replaceAll('first', 'worst'), 'latin1');
   const alone = trial.run(b, 'start', { KOI_MASTER: '', KOI_MASTER_ADDRESS: '' });
-  t.regex(alone.said, /cannot execute its relay log, and fetches it .* is damaged at byte/);
+  t.regex(alone.said, /cannot execute the relay log, so it will be fetched .* is damaged at byte/);
   trial.network.unplug(b);
   t.regex(
     trial.run(b, 'status', { KOI_SEAL: '1' }).said,
-    new RegExp(`may have lost commits.* waits for ${a}`),
+    new RegExp(`may have lost commits.* is waiting for ${a}`),
   );
   trial.network.plug(b);
   await trial.untilHas(b, a);
@@ -191,7 +191,7 @@ test('no role writes to a standby, even in a connection that is open already', a
   const sleepers = "select count(*) from information_schema.processlist where info like 'do sl%'";
   await trial.untilAnswer(b, sleepers, '1');
   await trial.until('koi ends its connection', () => client.exitCode === 1);
-  t.regex(trial.said(b), /takes READ_ONLY ADMIN from `inner`/);
+  t.regex(trial.said(b), /revoking READ_ONLY ADMIN from `inner`/);
   t.throws(() => trial.sql(b, write('stray')), { message: /read-only option/ });
   const isRevoked = (host: Host) => trial.said(host).includes('from `PUBLIC`');
   await trial.until('all hosts have taken the right', () => HOSTS.every(isRevoked));
@@ -203,11 +203,11 @@ test('no error shows a password, and one that is too long is refused', async (t)
   const long = join(trial.files.folder, 'long');
   writeFileSync(long, 'hush'.repeat(25));
   const settings = { KOI_SET_PASSWORD_FILE: long };
-  t.regex(trial.run(b, 'start', settings).said, /MariaDB's replication allows 96 bytes/);
+  t.regex(trial.run(b, 'start', settings).said, /MariaDB replication allows at most 96 bytes/);
   // A server that runs already gets as far as the statement.
   trial.sql(b, 'stop slave; reset slave all');
   trial.run(b, 'status', { ...settings, KOI_SEAL: '1' });
-  t.regex(trial.run(b, 'status', settings).said, /cannot make .* its source: error 1470/);
+  t.regex(trial.run(b, 'status', settings).said, /cannot make .* its replication source: error 1470/);
 
   await trial.untilSettled();
   trial.sql(a, 'set sql_log_bin = 0; create user lonely');
@@ -233,7 +233,7 @@ test("users order neither copies nor commands of koi's client", async (t) => {
   trial.run(a, 'status');
   const stranger = order('koi', PASSWORD, 'stranger');
   await trial.until('it is refused', () => stranger.exitCode === 1, [a]);
-  t.is(trial.said(a), 'refuses a copy for a host that koi does not know yet\n');
+  t.is(trial.said(a), 'refusing to send a copy to a host that koi does not know yet\n');
 
   // The server ends this text at the backslash. The client does not, and takes the next text for its own command.
   const file = join(trial.files.folder, a, 'ran');

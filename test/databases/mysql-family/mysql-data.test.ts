@@ -66,7 +66,7 @@ test('an old primary is copied only if it has commits that nobody has confirmed'
     'b',
     "set global super_read_only=0; insert into shop.deed values ('stray'); set global super_read_only=1",
   );
-  t.regex(trial.run('b', 'status').said, /written to this server without koi/);
+  t.regex(trial.run('b', 'status').said, /written to outside koi/);
   await trial.untilHas('b', 'c');
   t.is(trial.rows('b'), '1 2 3');
   const saved = /only this host has in the binary log (\S+)/.exec(trial.said('b'))?.[1] ?? '';
@@ -124,7 +124,7 @@ test('the standbys get a dump with GTIDs by copies, also the rows at its end', a
   await trial.until('b is copied', () => COPIES.test(trial.said(b)), [a, b]);
   await trial.until('b follows', () => trial.run(b, 'status').code === 91, [a, b]);
   t.deepEqual(trial.leader.set?.members, [a]);
-  trial.sql(a, `kill query ${/connection (\d+) of root/.exec(text)?.[1]}`);
+  trial.sql(a, `kill query ${/connection (\d+) of user root/.exec(text)?.[1]}`);
   await trial.untilSettled();
   for (const host of [b, c]) t.is(trial.rows(host), 'early late');
 });
@@ -166,7 +166,7 @@ test('a standby keeps a relay log that it cannot execute, until a primary has ev
   t.is(alone.code, 0, alone.said);
   t.true(hasRest());
   await trial.untilHas(b, a);
-  t.regex(trial.said(b), new RegExp(`cannot execute its relay log, and fetches it from ${a}`));
+  t.regex(trial.said(b), new RegExp(`cannot execute the relay log, so it will be fetched from ${a}`));
   t.is(trial.rows(b), 'first second');
 });
 
@@ -213,7 +213,7 @@ test('replication made by hand continues without a copy, in spite of persisted s
   t.is(trial.sql('b', 'select @@super_read_only, @@sync_binlog, @@max_connections'), '1\t1\t77');
   t.throws(() => trial.write('b', 'by root'), { message: /super-read-only/ });
 
-  t.regex(trial.run('c', 'start').said, /has databases that a copy would replace: shop\. Move/);
+  t.regex(trial.run('c', 'start').said, /contains databases that a copy would replace: shop\. Move/);
   rmSync(join(trial.files.folder, 'c', 'data/shop'), { recursive: true });
   await trial.untilHas('c', 'a');
   t.is(trial.rows('c'), 'before later');
@@ -245,7 +245,7 @@ test('a password that is too long is refused, and a slow start is awaited', asyn
   writeFileSync(join(folder, 'long'), 'x'.repeat(33));
   t.regex(
     trial.run('b', 'start', { KOI_SET_PASSWORD_FILE: join(folder, 'long') }).said,
-    /allows 32 bytes/,
+    /allows at most 32 bytes/,
   );
 
   // Crash recovery and upgrades can take longer than a script has by default.

@@ -162,7 +162,7 @@ export function testReplica(kind: ServerKind): void {
       return logs().length === 1;
     });
     await cluster.switchOver('b');
-    await cluster.untilCheck('follows', /first executes its relay log/);
+    await cluster.untilCheck('follows', /is executing its relay log first/);
     t.regex(ask('c', 'select * from shop.late'), /doesn't exist/);
   });
 

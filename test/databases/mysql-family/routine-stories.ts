@@ -67,7 +67,7 @@ export function testRoutine(kind: ServerKind): void {
     trial.kill(a);
     trial.mustPromote(b);
     t.is(trial.rows(b), 'new');
-    t.regex(trial.said(b), /ends the clients for whose locks this standby waits/);
+    t.regex(trial.said(b), /disconnecting the clients whose locks are blocking this standby/);
   });
 }
 

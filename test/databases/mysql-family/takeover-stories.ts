@@ -150,7 +150,7 @@ export function testMariadbTakeovers(): void {
     await trial.untilCheck(c, 'survives-a-restart', 'warning');
     const before = trial.filesOf(c);
     trial.kill(c);
-    await trial.until('the copy waits', () => /temporary table of connection/.test(trial.said(c)));
+    await trial.until('the copy waits', () => /temporary table that connection/.test(trial.said(c)));
     t.is(trial.filesOf(c), before);
     client.kill();
     await trial.untilSettled();
@@ -208,6 +208,6 @@ export function testMariadbTakeovers(): void {
     trial.sql(a, 'set global max_statement_time = 0');
     const log = `${trial.recordOf(a)}.agent/backup.log`;
     const why = `${trial.said(a)}${existsSync(log) ? readFileSync(log, 'utf8') : ''}`;
-    t.notRegex(trial.said(c), /incomplete|sends no copy/, why);
+    t.notRegex(trial.said(c), /incomplete|did not send a copy/, why);
   });
 }

@@ -53,7 +53,7 @@ async function load(host: string, change: () => unknown): Promise<void> {
     cluster.koi
       .host(host)
       .lines('runner')
-      .filter((line) => line.includes('ini is in force')).length;
+      .filter((line) => line.includes('ini is now in effect')).length;
   const before = loads();
   change();
   await cluster.koi.until(`${host} has loaded its files`, () => loads() > before);
@@ -174,7 +174,7 @@ test("T5: a standby's pooler that would refuse the clients of the master's fails
   cluster.configure(master, (text) => withClients(text).replace('127.0.0.1', '*'));
   t.regex(
     await untilCheck(standby, 'serves-same-clients', CheckResult.FAILED),
-    /^listen_addr is loopback here, and all addresses on the master's pooler.* max_client_conn$/,
+    /^listen_addr is loopback here, and all addresses on the master's PgBouncer.* max_client_conn$/,
   );
   cluster.configure(master, (text) => text);
   await cluster.koi.until('no pooler is compared', (view) =>
@@ -225,7 +225,7 @@ test('a pooler that ends is started again, and one that cannot start moves no ma
   );
   process.kill(cluster.poolerOf(master), 'SIGKILL');
   await cluster.koi.until('koi says why', ({ warnings }) =>
-    /another program listens on 127.0.0.1:5432/.test(warnings.join()),
+    /another program is already listening on 127.0.0.1:5432/.test(warnings.join()),
   );
   await untilCheck(master, 'answers', CheckResult.FAILED);
   t.regex(await answerOn(master), /Connection refused/);
@@ -238,7 +238,7 @@ test('the cluster warns if the pooler of a passive host cannot reach the primary
   const impatient = 'client_login_timeout = 1\nquery_wait_timeout = 1\nserver_login_retry = 1\n';
   cluster.configure('app', (text) => `${text.replace('* =', '* = port=5433')}${impatient}`);
   const { warnings } = await cluster.koi.until('it warns', (view) =>
-    /clients of app/.test(view.warnings.join()),
+    /clients of user app/.test(view.warnings.join()),
   );
   t.regex(warnings.join(), /reaches-primary.*ECONNREFUSED.*5433/);
   t.regex(await answerOn('app'), /_timeout|cannot connect|login has been failing/);
@@ -267,10 +267,10 @@ test('a broken user list or certificate is refused, and a skipped rule is named'
   );
   await untilWarns(/TLS setup failed.*previous configuration/);
   cluster.configure('c', (text) => `${text}auth_type = hba\nauth_hba_file = wrong\n`);
-  await untilWarns(/skips.*line 1.*md55/);
+  await untilWarns(/is ignoring.*line 1.*md55/);
   await cluster.set('c', 'tls-domain: koi.invalid');
   cluster.configure('c', (text) => `${text}server_tls_sslmode = verify-full\n`);
-  await untilWarns(/the primary [abc]\.koi\.invalid cannot be reached/);
+  await untilWarns(/cannot reach the primary at [abc]\.koi\.invalid/);
   cluster.configure('c', (text) => text);
   await cluster.untilSettled();
 });
@@ -278,7 +278,7 @@ test('a broken user list or certificate is refused, and a skipped rule is named'
 test('clients that wait for a pause by hand are reported', async (t) => {
   process.kill(cluster.poolerOf('app'), 'SIGUSR1');
   const held = psql('app', '-c', 'select 1');
-  t.regex(await untilCheck('app', 'serves-clients', CheckResult.WARNING), /app in postgres/);
+  t.regex(await untilCheck('app', 'serves-clients', CheckResult.WARNING), /app in database postgres/);
   process.kill(cluster.poolerOf('app'), 'SIGUSR2');
   t.is(await held.ended, 0);
 });

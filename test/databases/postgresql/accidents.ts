@@ -65,7 +65,7 @@ test('a restored server becomes the primary, although its recovery has begun a t
   // The host has not failed, so koi asks it again at once.
   const { code, said } = trial.promote(a, accepted);
   t.is(code, 94);
-  t.regex(said, /already has a timeline: the next epoch gets a new one/);
+  t.regex(said, /already has a timeline, .* the next epoch, which gets a new one/);
   trial.mustPromote(a, accepted);
   await trial.untilFollows(b, c);
   await trial.untilInStep(a, b, c);
@@ -125,9 +125,9 @@ test('a standby that needs removed WAL is copied again', async (t) => {
   const before = trial.said(c).length;
   await trial.untilFollows(c);
   const said = trial.said(c).slice(before);
-  t.regex(said, new RegExp(`needs WAL that ${a} has removed`));
-  t.regex(said, new RegExp(`copies all data of ${a} to`));
-  t.notRegex(said, /pg_rewind removes/);
+  t.regex(said, new RegExp(`needs WAL that ${a} has already removed`));
+  t.regex(said, new RegExp(`copies all data from ${a} to`));
+  t.notRegex(said, /running pg_rewind/);
   // An earlier test may have left a restore_command. Then the archive gets one try.
   t.notRegex(said, /from the archive.*from the archive/s);
   await trial.untilInStep(a, b, c);
@@ -194,7 +194,7 @@ test('a primary that dies while its status changes its configuration has failed'
   const end = await until(failedStatus, { what: `the status of ${a} fails`, every: 0 });
   writeFileSync(configuration, before);
   t.is(end.code, 1, end.said);
-  t.regex(end.said, /the server has ended: /);
+  t.regex(end.said, /the server has exited: /);
   trial.kill(a);
   trial.mustPromote(b);
 });

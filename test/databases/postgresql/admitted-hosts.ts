@@ -104,7 +104,7 @@ test('a pg_hba.conf that is a link stays one if postgres may write its target', 
   chownSync(target, 0, 0);
   t.regex(
     trial.run(b, 'status').said,
-    /replaces the link .* postgres cannot write .*managed\/rules/,
+    /replaced the symbolic link .* postgres cannot write .*managed\/rules/,
   );
   t.is(readFileSync(target, 'utf8'), own);
   t.true(readFileSync(file, 'utf8').endsWith(`# koi: all others\n${own}`));

@@ -112,7 +112,7 @@ test('a server is not promoted after the lease has ended', async (t) => {
   trial.kill(a);
   const { code, said } = trial.promote(b, { KOI_LEASE: lease });
   t.is(code, 94);
-  t.regex(said, /its lease has ended before the promotion/);
+  t.regex(said, /its lease expired before the promotion/);
   t.is(trial.sql(b, 'select pg_is_in_recovery()'), 't');
   trial.mustPromote(b);
 });
@@ -156,7 +156,7 @@ test('a stopped service has no process, until somebody starts its server', async
 test('a stopped service has no process after its server had to be killed', async (t) => {
   const { trial, b } = await settledTrial(t);
   signalProcess(serverOf(trial, b), 'SIGSTOP');
-  t.regex(trial.run(b, 'stop', { KOI_REASON: 'failure' }).said, /koi kills it/);
+  t.regex(trial.run(b, 'stop', { KOI_REASON: 'failure' }).said, /koi is killing it/);
   t.is(trial.run(b, 'status').code, 92);
   t.false(runs(trial.agentOf(b)));
 });
@@ -167,7 +167,7 @@ test('a removed service is stopped, unless its server was given to another manag
   const server = serverOf(trial, b);
   const mark = trial.fileOf(b, 'data.koi');
   renameSync(mark, `${mark}.away`);
-  t.regex(trial.run(b, 'stop', removed).said, /a server that koi has not started stays/);
+  t.regex(trial.run(b, 'stop', removed).said, /a server that koi did not start is left running/);
   t.true(runs(server));
   renameSync(`${mark}.away`, mark);
   t.is(trial.run(b, 'stop', removed).code, 0);
@@ -190,7 +190,7 @@ test('a copy reports how far it has got', async (t) => {
   ]);
   trial.network.run(a, 'tc', 'qdisc', 'del', 'dev', 'eth0', 'root');
   const { text, totalBytes = 0 } = trial.health(b).progress ?? {};
-  t.is(text, `copies the data of ${a}`);
+  t.is(text, `is copying the data from ${a}`);
   t.true(totalBytes > 10_000_000);
 });
 

@@ -73,11 +73,11 @@ test('I11: a woken promotion takes no timeline above that of its successor', asy
     const { code, said } = trial.run('b', 'promote');
     return `${code} ${said}`;
   };
-  t.regex(resumed(), /^94 .*a later epoch has passed over timeline 2/s);
+  t.regex(resumed(), /^94 .*a later epoch has already skipped timeline 2/s);
   // A standby that fetches from c gets these files first, and a segment of the new timeline only after its replay.
   for (const name of histories)
     asPostgres('mv', join(archive, name), trial.fileOf('b', 'data/pg_wal'));
-  t.regex(resumed(), /^94 .*a later epoch has passed over timeline 2/s);
+  t.regex(resumed(), /^94 .*a later epoch has already skipped timeline 2/s);
 });
 
 test('an old primary that stops at once archives its last WAL, or says that it could not', async (t) => {
@@ -90,7 +90,7 @@ test('an old primary that stops at once archives its last WAL, or says that it c
   trial.run('a', 'start');
   const inVain = trial.run('a', 'stop', planned);
   t.is(inVain.code, 0);
-  t.regex(inVain.said, /the archive lacks \w{24} until this host runs again/);
+  t.regex(inVain.said, /\w{24} will be missing from the archive until this host runs again/);
   rmSync(away);
   t.is(trial.run('a', 'stop', planned).code, 0);
   t.true(existsSync(join(archive, segment)));
@@ -117,8 +117,8 @@ test('a standby from a backup does not replay what the old primary archived afte
   trial.files.write(trial.fileOf('c', 'data.koi'), 'broken\n');
   trial.enter('c', [], { restore: `cp -aT ${backup}` });
   await trial.untilFollows('c');
-  t.regex(trial.said('c'), /restores a backup to /);
-  t.notRegex(trial.said('c'), /of no use/);
+  t.regex(trial.said('c'), /restoring a backup to /);
+  t.notRegex(trial.said('c'), /backup cannot be used/);
   t.is(trial.rows('c'), '1');
 });
 
@@ -149,7 +149,7 @@ test('a standby from a backup passes two forks, one of them at the first byte of
   trial.files.write(trial.fileOf('a', 'data.koi'), 'broken\n');
   trial.enter('a', [], { restore: `cp -aT ${backup}` });
   await trial.untilFollows('a');
-  t.regex(trial.said('a'), /restores a backup to /);
-  t.notRegex(trial.said('a'), /of no use/);
+  t.regex(trial.said('a'), /restoring a backup to /);
+  t.notRegex(trial.said('a'), /backup cannot be used/);
   t.is(trial.rows('a'), '1 2');
 });

@@ -84,8 +84,8 @@ test('Barman and pgBackRest restore a backup through a change of the primary, wh
   const restore = `pgbackrest --config=${place('c/pgbackrest')} --stanza=shop restore --pg1-path`;
   trial.enter('c', [], { restore });
   await trial.untilFollows('c');
-  t.regex(trial.said('c'), /restores a backup to /);
-  t.notRegex(trial.said('c'), /copies/);
+  t.regex(trial.said('c'), /restoring a backup to /);
+  t.notRegex(trial.said('c'), /copies|is copying/);
   await trial.untilInStep('a', 'b', 'c');
   t.is(trial.rows('c'), '1 2');
   // Without a usable backup, koi copies the primary.
@@ -93,7 +93,7 @@ test('Barman and pgBackRest restore a backup through a change of the primary, wh
   trial.files.write(place('c/data.koi'), 'broken\n');
   trial.enter('c', [], { restore: 'echo "no backup for" >&2; false' });
   await trial.untilFollows('c');
-  t.regex(trial.said('c'), /of no use, so koi copies b: the command .*\/log says more\n/);
+  t.regex(trial.said('c'), /cannot be used, .* from b instead: the command .*\/log for details\n/);
   t.notRegex(trial.said('c'), /no backup for/);
   t.regex(readFileSync(trial.files.logOf('c'), 'utf8'), /^no backup for$/m);
   await trial.untilInStep('a', 'b', 'c');

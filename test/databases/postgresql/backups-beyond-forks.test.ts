@@ -14,7 +14,7 @@ async function untilGivenUp(trial: PostgresTrial, backup: string): Promise<void>
   const hasGivenUp = () => {
     trial.sql('b', "set synchronous_commit = local; insert into deed values ('more')");
     trial.tend('c');
-    return /of no use/.test(trial.said('c'));
+    return /backup cannot be used/.test(trial.said('c'));
   };
   await trial.untilSeen('c gives up the backup', hasGivenUp, 1_000);
 }

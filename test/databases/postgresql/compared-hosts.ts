@@ -42,7 +42,7 @@ test('T5: a line of pg_hba.conf and a setting that a standby lacks are named, wi
   const text = await trial.untilCheck(b, SERVES, 'failed', [a, b]);
   t.regex(
     text,
-    /admits clients by "host all billing all ldap .*pg_hba\.conf:\d+\), but no line here/,
+    /admits clients through "host all billing all ldap .*pg_hba\.conf:\d+\), but no line on this host/,
   );
   t.notRegex(`${text} ${published()}`, /hush/);
   t.regex(await trial.untilCheck(b, SAME, 'warning'), /^work_mem is 9MB here, and 4MB on /);
@@ -75,7 +75,7 @@ test('T5: an extension and a locale that a standby lacks are named once a databa
   await restart(['unshare', '--mount', 'sh', '-c', `${mounts} && exec "$@"`, 'sh']);
   const text = () => trial.health(b).checks.find(({ name }) => name === SERVES)?.text ?? '';
   await trial.until('b names both', () => /unicode.*citext/.test(text()), [a, b]);
-  t.regex(text(), /^the database unicode uses the locale C\.utf8, .* Further differences: citext$/);
+  t.regex(text(), /^the database unicode uses the locale C\.utf8, .* Other differences: citext$/);
   // The alarm is true: this server refuses the clients of that database.
   t.throws(() => trial.sql(b, '\\connect unicode'), { message: /locale is incompatible/ });
   trial.sql(a, 'drop database unicode');
@@ -94,7 +94,7 @@ test('T5: a server that koi cannot describe does not pass, and its last descript
     const warns = () => {
       // The agent writes a file again that somebody else has touched.
       utimesSync(file, new Date(), new Date());
-      return checks().some(({ text }) => /cannot describe this server: .*koi\.tmp/.test(text));
+      return checks().some(({ text }) => /cannot summarize this server's configuration: .*koi\.tmp/.test(text));
     };
     await trial.until('no draft is being written', () => blocks(fileOf(host, 'tmp')), [host]);
     await trial.until(`${host} warns`, warns, [host]);

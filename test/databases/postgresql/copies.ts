@@ -27,7 +27,7 @@ test('a copy fills a mount point; after two failed ones, an administrator must o
   const enter = ['nsenter', `--mount=/proc/${holder.pid}/ns/mnt`, '--'];
   trial.enter(b, enter);
 
-  await untilSays(trial, b, /no room in .* for a copy of/);
+  await untilSays(trial, b, /not enough space in .* for a copy of/);
   spawnSync('nsenter', [...enter.slice(1), 'mount', '-o', 'remount,size=500m', data]);
   const space = join(trial.files.folder, 'space');
   spawnSync('install', ['-d', '-o', 'postgres', space]);
@@ -37,7 +37,7 @@ test('a copy fills a mount point; after two failed ones, an administrator must o
   spawnSync('nsenter', [...enter.slice(1), ...small]);
   const file = join(space, readdirSync(space)[0] ?? '', 'filler');
   trial.files.write(file, 'x'.repeat(3_000_000));
-  await untilSays(trial, b, /no room in \S+\/space for a copy of ., which has 2 MB/);
+  await untilSays(trial, b, /not enough space in \S+\/space for a copy of ., which has 2 MB/);
   rmSync(file);
   trial.sql(a, 'drop tablespace other');
 
@@ -45,7 +45,7 @@ test('a copy fills a mount point; after two failed ones, an administrator must o
   spawnSync('install', ['-m', '600', '/dev/null', unreadable]);
   await untilSays(trial, b, /unreadable/);
   await untilSays(trial, b, /unreadable/);
-  await untilSays(trial, b, /two copies of . did not help: .*unreadable/);
+  await untilSays(trial, b, /two copies from . did not help: .*unreadable/);
   rmSync(unreadable);
   trial.run(b, 'stop', { KOI_REASON: 'planned' });
   await trial.untilFollows(b);
@@ -79,7 +79,7 @@ test('a copy follows the links to other disks, for the data and for the WAL', as
   t.deepEqual(readdirSync(place('large')), ['data']);
   // The old WAL is gone.
   t.regex(readdirSync(place('fast/wal')).toSorted().join(' '), /^archive koi\.1 koi\.\d+$/);
-  t.regex(trial.said(b).slice(before), /fast\/wal as they are: archive, koi\.1$/m);
+  t.regex(trial.said(b).slice(before), /fast\/wal untouched: archive, koi\.1$/m);
 });
 
 test("a copy leaves the host's files and settings alone, and takes no foreign directory for its own", async (t) => {
@@ -89,7 +89,7 @@ test("a copy leaves the host's files and settings alone, and takes no foreign di
   putOwnFiles(t, trial, a, ['server.key', 'koi.rest/notes']);
   trial.kill(b);
   trial.files.write(trial.fileOf(b, 'data.koi'), 'broken\n');
-  await untilSays(trial, b, /koi needs the name .*koi\.copy, .*: move it away/);
+  await untilSays(trial, b, /koi needs the path .*koi\.copy, .*: move it elsewhere/);
   t.deepEqual(own.changed(), []);
   rmSync(trial.fileOf(b, 'data/koi.copy'), { recursive: true });
   await trial.untilFollows(b);
@@ -104,7 +104,7 @@ test('nothing is copied into the parent of the data', async (t) => {
   const { trial, b } = await settledTrial(t);
   trial.run(b, 'stop');
   trial.enter(b, [], { data: trial.fileOf(b, '') });
-  await untilSays(trial, b, /is not a data directory, and has a cluster in .* the setting data/);
+  await untilSays(trial, b, /is not a data directory, but contains a cluster in .* the "data" setting/);
   trial.cutPower(b);
   t.true(existsSync(trial.fileOf(b, 'data')));
 });

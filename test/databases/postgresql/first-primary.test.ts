@@ -21,7 +21,7 @@ test('an existing server becomes the primary with all its data, and runs until t
   const end = trial.promote('a');
   t.is(end.code, 0, end.said);
   t.is(trial.rows('a'), 'before meanwhile');
-  t.regex(end.said, /Debian no longer does/);
+  t.regex(end.said, /instead of Debian's scripts/);
   await trial.untilFollows('b');
   t.is(trial.rows('b'), 'before meanwhile');
 });
@@ -40,7 +40,7 @@ log_transaction_sample_rate = 1
   // A11: the next agent continues with the server that this one has started.
   killAgentWhen(t, trial, 'a', `test -e ${join(trial.recordOf('a'), 'up')}`);
   trial.mustPromote('a');
-  t.notRegex(trial.said('a'), /restarts the server/);
+  t.notRegex(trial.said('a'), /restarting the server/);
   const secrets = /secret|SCRAM-SHA-256\$/;
   t.notRegex(readFileSync(trial.files.logOf('a'), 'utf8'), secrets);
   trial.sql('a', 'create extension pg_stat_statements');
@@ -60,7 +60,7 @@ test('no data are overwritten: a new server is kept aside, and databases are ref
   trial.sql('b', 'create database shop');
   const { code, said } = trial.run('b', 'start');
   t.is(code, 1);
-  t.regex(said, /has databases of its own/);
+  t.regex(said, /already contains databases/);
   trial.sql('b', 'drop database shop');
   const [ofA, ofB] = [
     putOwnFiles(t, trial, 'a', ['conf.d/archive.conf', 'server.key']),
@@ -69,7 +69,7 @@ test('no data are overwritten: a new server is kept aside, and databases are ref
   await trial.untilFollows('b');
   t.deepEqual([ofA.changed(), ofB.changed()], [[], ['conf.d/other.conf']]);
   t.deepEqual(readdirSync(trial.fileOf('b', 'data/conf.d')), ['archive.conf']);
-  t.regex(trial.said('b'), /keeps the old data of .*: conf\.d, /);
+  t.regex(trial.said('b'), /keeping the old data from .*: conf\.d, /);
   const names = readdirSync(join(trial.files.folder, 'b'));
   t.is(names.filter((name) => name.startsWith('data.before-koi.')).length, 1, names.join(' '));
 });
@@ -127,8 +127,8 @@ test('standbys made by hand keep their data, and a second primary is left alone'
   asPostgres(`${BIN}/pg_ctl`, 'promote', '-w', '-D', place('c/data'));
   trial.write('c', 'only here');
 
-  t.regex(trial.run('a', 'dry-run').said, /^kept: .* becomes the primary/);
-  t.regex(trial.run('b', 'dry-run').said, /^kept: .* follows a/);
+  t.regex(trial.run('a', 'dry-run').said, /^kept: .* will become the primary/);
+  t.regex(trial.run('b', 'dry-run').said, /^kept: .* will replicate from a/);
   const [a, c] = [trial.network.addressOf('a'), trial.network.addressOf('c')];
   for (const source of [
     `host=${c},${a} port=5432 user=copier`,
@@ -137,16 +137,16 @@ test('standbys made by hand keep their data, and a second primary is left alone'
     `postgres://copier@${a}?password=hidden&sslpassword=hidden`,
   ]) {
     trial.sql('b', `alter system set primary_conninfo = '${source}'`);
-    t.regex(trial.run('b', 'dry-run').said, /^kept: .* follows a/, source);
+    t.regex(trial.run('b', 'dry-run').said, /^kept: .* will replicate from a/, source);
   }
   const refused = trial.run('c', 'dry-run');
   t.is(refused.code, 1);
   t.regex(refused.said, /^refused: .* is not a standby/);
-  t.regex(refused.said, /first-host is a\. If these are the data to keep, write first-host: c/);
-  t.notRegex(refused.said, /To lose them/);
+  t.regex(refused.said, /first-host is a\. To keep this host's data instead, set first-host: c/);
+  t.notRegex(refused.said, /To discard those commits/);
   const other = { KOI_SET_FIRST_HOST: 'b' };
   for (const script of ['dry-run', 'start'] as const) {
-    t.regex(trial.run('b', script, other).said, /is a standby: first-host has to be/, script);
+    t.regex(trial.run('b', script, other).said, /is a standby: set first-host to/, script);
   }
   const { ino } = statSync(place('b/data/PG_VERSION'));
   for (const host of ['a', 'b', 'c'] as const) trial.run(host, 'start');
@@ -178,10 +178,10 @@ test('wrong settings are refused with an explanation', async (t) => {
   const refusals: readonly (readonly [Readonly<Record<string, string>>, RegExp])[] = [
     [
       { KOI_SET_CLUSTER: '99/main', KOI_SET_PROGRAMS: '' },
-      /^there is no PostgreSQL in \S+\/99\/bin: apt install postgresql-99/,
+      /^PostgreSQL is not installed in \S+\/99\/bin: apt install postgresql-99/,
     ],
     [{ KOI_SET_PASSFILE: '/none' }, /^postgres cannot read \/none: /],
-    [{ KOI_SET_DATA: "/it's" }, /^a path may have letters, /],
+    [{ KOI_SET_DATA: "/it's" }, /^a path may contain only letters, /],
   ];
   for (const [changes, sentence] of refusals) {
     const { code, said } = trial.run('a', 'start', changes);
@@ -193,15 +193,15 @@ test('wrong settings are refused with an explanation', async (t) => {
   const other = { KOI_SET_PASSFILE: passfile };
   t.regex(
     trial.run('a', 'start', other).said,
-    /has a colon, where it would end: write \\: instead$/,
+    /is cut short by a colon: write \\: instead$/,
   );
   trial.files.write(passfile, '*:*:*:koi:one\r\n', 0o644);
-  t.regex(trial.run('a', 'start', other).said, /PostgreSQL ignores it: chmod 600 /);
+  t.regex(trial.run('a', 'start', other).said, /PostgreSQL ignores it: run chmod 600 /);
   trial.run('a', 'start');
   writeFileSync(join(trial.files.folder, 'a/data/PG_VERSION'), '14\n');
   t.regex(
     trial.run('a', 'start').said,
-    new RegExp(`is of PostgreSQL 14, not ${VERSION}: name 14 in the service`),
+    new RegExp(`data for PostgreSQL 14, not ${VERSION}: specify version 14 in the service`),
   );
 });
 
@@ -215,7 +215,7 @@ test('a server that koi cannot ask is not taken over', async (t) => {
   t.is(code, 1);
   t.regex(
     said,
-    /stays as it is.*\n.*pg_hba\.conf:1: .* Put a line before it: local all postgres peer$/,
+    /leaving it unchanged.*\n.*pg_hba\.conf:1 requires .* Put this line before it: local all postgres peer$/,
   );
   trial.run('a', 'stop');
   writeFileSync(rules, before);
@@ -238,7 +238,7 @@ test('koi uses the data directory in postgresql.conf, and refuses two directorie
   trial.files.write(`${usual}/PG_VERSION`, `${VERSION}\n`);
   const { code, said } = trial.run('a', 'start');
   t.is(code, 1);
-  t.regex(said, new RegExp(`^the data may be in ${moved}, .* or in ${usual}: `));
+  t.regex(said, new RegExp(`^the data could be in ${moved}, .* or in ${usual}: `));
   // Without databases, it looks like a new server of Debian.
   rmSync(`${usual}/base/16384`, { recursive: true });
   t.is(trial.run('a', 'start').code, 0);

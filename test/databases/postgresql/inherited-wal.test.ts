@@ -87,10 +87,10 @@ test('a file that the dead primary has cut short is named, and archived when it 
   trial.kill('a');
   trial.mustPromote('b');
   await trial.untilFollows('c');
-  await trial.untilSaid('b', /lets the server archive/);
+  await trial.untilSaid('b', /the server will archive/);
   trial.files.write(join(archive, segments[1]), 'the first bytes');
   mend('b');
-  const isNamed = () => complaintsOf(trial, 'b').includes(`${segments[1]} incomplete`);
+  const isNamed = () => complaintsOf(trial, 'b').includes(`truncated copy of ${segments[1]}`);
   await trial.until('b names the cut file', isNamed, ['b']);
   await runFor(trial, 4, 'b');
   rmSync(join(archive, segments[1]));
@@ -107,7 +107,7 @@ for (const command of ['refusing', 'opaque'] as const)
     trial.kill('a');
     trial.mustPromote('b');
     await trial.untilFollows('c');
-    await trial.untilSaid('b', /lets the server archive/);
+    await trial.untilSaid('b', /the server will archive/);
     await untilStored([...segments, mend('b')], 'b');
     await trial.untilCheck('b', 'archives', 'passed');
     if (command === 'refusing') return void t.is(complaintsOf(trial, 'b'), '');
@@ -166,7 +166,7 @@ for (const repair of ['rewind', 'copy'])
     t.true(warning.includes(`${segments[0]}. Take a new base backup`), warning);
     if (repair === 'copy') trial.files.write(trial.fileOf('a', 'data.koi'), 'broken\n');
     await trial.untilFollows('a', 'c');
-    t.regex(trial.said('a'), repair === 'copy' ? /copies all data of b/ : /pg_rewind removes/);
+    t.regex(trial.said('a'), repair === 'copy' ? /copies all data from b/ : /running pg_rewind/);
     await untilStored([...segments, mend('b')], 'a', 'b');
     t.true(content.equals(readFileSync(join(archive, segments[0]))));
     t.false(existsSync(trial.fileOf('a', 'data/koi.wal')));
@@ -204,7 +204,7 @@ for (const mode of ['on', 'always'])
     trial.kill('a');
     trial.mustPromote('b');
     await trial.untilFollows('c');
-    await trial.untilSaid('b', /lets the server archive/);
+    await trial.untilSaid('b', /the server will archive/);
     t.true(readFileSync(fileOn('a')).equals(readFileSync(fileOn('b'))));
     // The second failover comes before the archive is back.
     trial.kill('b');

@@ -111,5 +111,5 @@ test('a cluster shows its roles and databases, running or stopped', async (t) =>
   host.moveAway(marked);
   t.like(found(), { data: 'none', isMarked: false, obstacle: undefined });
   host.files.add({ [file]: `${lines}no_such_setting = 1\n` });
-  t.throws(found, { message: /PostgreSQL refuses .*no_such_setting/s });
+  t.throws(found, { message: /PostgreSQL rejects .*no_such_setting/s });
 });

@@ -121,7 +121,7 @@ test("a foreign receiver with a standby's name confirms no commit, and keeps nob
   trial.write(a, '1');
   t.regex(
     await trial.untilCheck(a, 'only-own-standbys', 'warning'),
-    new RegExp(`calls itself ${b}\\. `),
+    new RegExp(`is using the name ${b}\\. `),
   );
   trial.kill(b);
   trial.kill(c);
@@ -142,7 +142,7 @@ test('a standby that was promoted by hand counts only up to there, and is repair
   trial.write(a, 'confirmed');
   const noticed = trial.run(c, 'status');
   t.is(noticed.code, 90);
-  t.regex(noticed.said, /somebody has promoted, restored or written to this server without koi/);
+  t.regex(noticed.said, /this server was promoted, restored or written to outside koi/);
   trial.kill(a);
   trial.run(c, 'demote', { KOI_REASON: 'planned' });
   trial.master = '';
@@ -167,7 +167,7 @@ test('a standby that was promoted by hand and rewound does not outrank one with 
   t.is(trial.run(c, 'status').code, 90);
   trial.run(c, 'demote', { KOI_REASON: 'planned' });
   await trial.untilSettled();
-  t.regex(trial.said(c).slice(before), /the rule rewound decides/);
+  t.regex(trial.said(c).slice(before), /rule rewound decided/);
   trial.network.dropBetween(a, c);
   trial.write(a, 'confirmed');
   trial.kill(a);
@@ -218,7 +218,7 @@ test('a standby that does not follow keeps its data, unless they have diverged o
   t.is(trial.run(b, 'status').code, 93);
   t.regex(
     await trial.untilCheck(b, 'follows', 'failed'),
-    new RegExp(`^does not follow ${a}: .*log says why`),
+    new RegExp(`^not replicating from ${a}: .*log for the reason`),
   );
   t.notRegex(trial.said(b).slice(before), /pg_rewind|copies all data/);
   trial.files.write(rules, readFileSync(rules, 'utf8').replace(/^.*\n/, ''));

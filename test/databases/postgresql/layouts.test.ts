@@ -82,7 +82,7 @@ test("servers of PGDG's packages, of Red Hat's and of Debian's replace each othe
   trial.mustPromote('b');
   t.is(trial.rows('b'), 'before meanwhile');
   trial.run('a', 'status');
-  t.regex(trial.said('a'), /ended unexpectedly: \/var\/lib\/pgsql\/data\/log\/own\.log says why/);
+  t.regex(trial.said('a'), /exited unexpectedly: see \/var\/lib\/pgsql\/data\/log\/own\.log for/);
   await trial.untilFollows('a', 'c');
   await trial.untilInStep('a', 'b', 'c');
 });
@@ -91,11 +91,11 @@ test('a host without PostgreSQL, or with several versions, is told what to do', 
   const trial = await PostgresTrial.openFor(t);
   await move(t, trial, 'a', '');
   const refusal = (changes = {}) => trial.run('a', 'start', changes).said;
-  t.is(refusal(), 'there is no PostgreSQL in /usr/bin: dnf install postgresql-server');
-  t.regex(refusal({ KOI_SET_PROGRAMS: '/opt/bin' }), /^there is no PostgreSQL in \/opt\/bin: /);
+  t.is(refusal(), 'PostgreSQL is not installed in /usr/bin: dnf install postgresql-server');
+  t.regex(refusal({ KOI_SET_PROGRAMS: '/opt/bin' }), /^PostgreSQL is not installed in \/opt\/bin: /);
   await move(t, trial, 'b', `${pgdg('16')}${pgdg('17')}`);
   t.is(
     trial.run('b', 'start').said,
-    'there is no PostgreSQL in /usr/pgsql-99/bin: name one of the installed versions, as in cluster: 17',
+    'PostgreSQL is not installed in /usr/pgsql-99/bin: specify one of the installed versions, as in cluster: 17',
   );
 });

@@ -66,7 +66,7 @@ test('a full disk ends the primary; once there is room it follows the next one',
     });
   });
   await trial.untilStatus('a', 1);
-  t.regex(trial.run('a', 'failed').said, /the disk of \S+ is full/);
+  t.regex(trial.run('a', 'failed').said, /the disk that holds \S+ is full/);
   trial.mustPromote('b');
   await trial.untilFollows('c');
   trial.write('b', '2');
@@ -79,7 +79,7 @@ test('a full disk ends the primary; once there is room it follows the next one',
   trial.forgetOutput('c');
   await killRecovery(trial, 'c');
   trial.write('b', '3');
-  await trial.untilSaid('c', /its startup process has ended|has ended unexpectedly/);
+  await trial.untilSaid('c', /its startup process has exited|exited unexpectedly/);
   await trial.untilStatus('c', 91);
   await trial.untilAnswers('c', 'select count(*) from deed', '3');
   t.notRegex(trial.said('c'), /copies all data|pg_rewind/);
@@ -106,7 +106,7 @@ test('the servers connect by TLS with the configured CA, and authenticate by pas
   trial.files.write(`${folder}/other`, '*:*:*:koi:wrong\n', 0o600);
   trial.enter('c', [], { ...settings, passfile: `${folder}/other` });
   trial.kill('c');
-  const refusal = /a does not answer: .*password authentication failed for user "koi"/;
+  const refusal = /cannot replicate from a: .*password authentication failed for user "koi"/;
   await trial.until('c logs the refusal', () => refusal.test(trial.said('c')), ['c']);
   await trial.untilStatus('c', 93);
   await trial.untilInStep('a', 'b');

@@ -55,7 +55,7 @@ test('a logical slot follows the primary, and is replaced on the old one', async
   );
   await untilCopied('b', 'a', 'c');
   await trial.untilCheck('a', 'has-failover-slots', 'passed');
-  t.regex(trial.said('a'), /drops the replication slot feed of the old primary/);
+  t.regex(trial.said('a'), /dropped the old primary's replication slot feed/);
 });
 
 test('has-failover-slots: the next primary lacks the logical slot', async (t) => {

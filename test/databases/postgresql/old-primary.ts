@@ -52,10 +52,10 @@ test('changes that only the old primary has are removed', async (t) => {
   await trial.untilInStep(a, b, c);
   for (const host of [a, b]) t.is(await trial.replayedRows(host), '1');
   const said = trial.said(a).slice(before);
-  t.regex(said, new RegExp(`removes from .* the changes that ${b} does not have`));
+  t.regex(said, new RegExp(`pg_rewind on .* to remove the changes that ${b} does not have`));
   t.notRegex(said, /copies all data/);
-  t.regex(said, /the rule rewound decides: accept/);
-  t.regex(said, /leaves these files in .* as they are: dumps, server\.key/);
+  t.regex(said, /rule rewound decided: accept/);
+  t.regex(said, /leaving these files in .* untouched: dumps, server\.key/);
   t.deepEqual(own.changed(), []);
 });
 
@@ -95,7 +95,7 @@ test('a rewind that would remove a foreign file next to the WAL gives way to a c
   const before = trial.said(a).length;
   await trial.untilFollows(a);
   await trial.untilInStep(a, b, c);
-  t.regex(trial.said(a).slice(before), /would remove .*\/archive\. So koi copies/);
+  t.regex(trial.said(a).slice(before), /would remove .*\/archive\. koi copies/);
   t.deepEqual(own.changed(), []);
 });
 
@@ -137,7 +137,7 @@ test('an interrupted rewind and copy are started again, and nothing is removed b
   trial.kill(a);
   t.true(existsSync(join(data, 'PG_VERSION')));
   await trial.untilFollows(a);
-  t.regex(trial.said(a).slice(before), /a complete copy is there: removes the old data in /);
+  t.regex(trial.said(a).slice(before), /the copy is complete: removing the old data in /);
   const left = readdirSync(folder).filter((name) => name.startsWith('data'));
   t.deepEqual(left.toSorted(), ['data', 'data.koi']);
   t.notRegex(readdirSync(data).join(' '), /koi\.(new|copy|rest|rewind)/);
@@ -173,7 +173,7 @@ test('a server whose source has died after its rewind is copied if the next prim
   await trial.untilFollows(a, b);
   await trial.untilInStep(a, b, c);
   for (const host of [a, b, c]) t.is(await trial.replayedRows(host), '1');
-  t.regex(trial.said(a), new RegExp(`${c} lacks WAL that this server needs`));
+  t.regex(trial.said(a), new RegExp(`${c} does not have WAL that this server needs`));
 });
 
 /** Runs a host's scripts as koi would, until the repair of its data has got this far. */

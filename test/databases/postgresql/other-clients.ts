@@ -73,7 +73,7 @@ test('a client of the replication that confirms nothing does not hold up a repea
   const { code, said } = trial.run(a, 'demote', { KOI_REASON: 'planned' });
   t.is(code, 0);
   t.not(trial.agentOf(a), agent);
-  t.regex(said, /disconnects a client of the replication that delays the shutdown: pg_receivewal$/);
+  t.regex(said, /disconnecting a replication client that is delaying the shutdown: pg_receivewal$/);
   trial.kill(c);
   trial.mustPromote(b);
   t.is(trial.rows(b), '1');

@@ -39,10 +39,10 @@ test('a primary whose disk hangs is not ready at once, and gives up its role aft
   );
   t.regex(
     await trial.untilCheck('a', 'disk-takes-writes', 'failed'),
-    /takes no write: no answer within 5 s/,
+    /cannot write to the disk .*: no answer within 5 s/,
   );
   await trial.untilStatus('a', 1);
-  t.regex(trial.said('a'), /has taken no write for 30 s/);
+  t.regex(trial.said('a'), /has not completed a write for 30 s/);
   const stopped = trial.run('a', 'stop', { KOI_REASON: 'failure' });
   t.is(stopped.code, 0, stopped.said);
   trial.master = '';

@@ -34,7 +34,7 @@ test('a standby whose replay is paused confirms nothing and is not ready', async
   const { trial, a, b, c } = await settledTrial(t);
   trial.sql(b, 'select pg_wal_replay_pause()');
   await trial.untilStatus(b, 93);
-  t.regex(trial.said(b), /the replay is paused, so this host cannot take over/);
+  t.regex(trial.said(b), /replay is paused, so this host cannot take over/);
   trial.write(a, '1');
   await trial.untilInStep(a, c);
   // It receives the rows anyway.
@@ -53,7 +53,7 @@ test('the only standby takes over although its replay was paused a moment before
   trial.write(a, '1');
   trial.kill(a);
   trial.mustPromote(b);
-  t.regex(trial.said(b), /resumes the replay that somebody has paused/);
+  t.regex(trial.said(b), /resuming the manually paused replay/);
   t.is(trial.rows(b), '1');
 });
 
@@ -91,7 +91,7 @@ test('a standby has at least as many connections as its primary, until a planned
   trial.mustPromote(a);
   // A standby follows until it replays the new values. Then it is restarted, and confirms nothing for a moment.
   for (const host of [b, c])
-    await trial.untilSaid(host, /needs max_connections = 60: koi restarts/);
+    await trial.untilSaid(host, /needs max_connections = 60: koi is restarting/);
   await trial.untilInStep(a, b, c);
   trial.write(a, '1');
   for (const host of [b, c]) {
@@ -117,7 +117,7 @@ test('a standby has at least as many connections as its primary, until a planned
   // A switchover to a would lower it, so koi is not ready.
   t.regex(
     await trial.untilCheck(a, 'serves-same-clients', 'failed', [a, b]),
-    /^max_prepared_transactions is 0 in this host's configuration, and 5 on .* koi-setup copy-config/,
+    /^max_prepared_transactions is 0 in this host's configuration, but 5 on .* koi-setup copy-config/,
   );
   for (const host of [a, c]) writeFileSync(fileOf(host), readFileSync(fileOf(b)));
   for (const host of [a, c])
@@ -132,7 +132,7 @@ test('a replaced pg_hba.conf does not shut out the other servers', async (t) => 
   writeFileSync(file, 'local all all peer\nhost all app all trust\n');
   trial.sql(b, 'select pg_reload_conf()');
   t.is(trial.run(b, 'status').code, 91);
-  t.regex(trial.said(b), /admits the role koi in .*pg_hba\.conf from: 192\.0\.2\.1\/32 /);
+  t.regex(trial.said(b), /pg_hba\.conf now admits the role koi from: 192\.0\.2\.1\/32 /);
   t.is(readFileSync(file, 'utf8'), before);
   trial.kill(a);
   trial.mustPromote(b);
@@ -149,7 +149,7 @@ test('a working primary stays primary although koi gets no answer', async (t) =>
   await trial.untilSeen('the catalog is locked', () => existsSync(sign));
   const locked = trial.run(a, 'status');
   t.is(locked.code, 90, locked.said);
-  t.regex(locked.said, /the server works, but does not answer koi/);
+  t.regex(locked.said, /the server is running, but is not responding to koi/);
   // Only this signal makes psql cancel its statement. Otherwise the lock would outlast the test.
   holder.kill('SIGINT');
   await trial.untilInStep(a, b, c);

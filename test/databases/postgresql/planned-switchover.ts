@@ -65,7 +65,7 @@ test('a query on a standby does not delay its promotion', async (t) => {
   await trial.untilAnswers(b, startup, 'Lock');
   trial.run(a, 'demote', PLANNED);
   trial.mustPromote(b);
-  t.regex(trial.said(b), /ends queries on this standby/);
+  t.regex(trial.said(b), /terminated queries on this standby/);
   trial.sql(b, 'alter system reset max_standby_streaming_delay');
   trial.sql(b, 'select pg_reload_conf()');
   await trial.untilFollows(a, c);
@@ -88,7 +88,7 @@ test('slots of the old primary do not keep its WAL, and those of a standby stay'
   await trial.untilInStep(a, b, c);
   for (const _ of [1, 2, 3]) trial.run(a, 'status');
   t.is(trial.sql(a, slots), '');
-  t.regex(trial.said(a), /drops the replication slot backup /);
+  t.regex(trial.said(a), /dropped the old primary's replication slot backup,/);
   trial.run(b, 'demote', PLANNED);
   trial.mustPromote(a);
   await trial.untilFollows(b, c);

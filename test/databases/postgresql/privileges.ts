@@ -33,7 +33,7 @@ test("the objects and settings of the database's owner do not affect koi", async
   // A copy asks the primary as the role koi.
   trial.kill(c);
   trial.files.write(join(trial.files.folder, c, 'data.koi'), 'broken\n');
-  await trial.untilSaid(c, /a complete copy is there/);
+  await trial.untilSaid(c, /the copy is complete/);
   t.notRegex(readFileSync(trial.files.logOf(a), 'utf8'), /the function of tenant runs/);
   trial.sql(
     a,
@@ -62,7 +62,7 @@ test('text in place of a number, from a server or from the cluster, is no comman
   );
   const { code, said } = trial.run(b, 'status');
   t.is(code, 93);
-  t.regex(said, /it sends text where koi expects numbers/);
+  t.regex(said, /such as text where koi expects a number/);
   trial.sql(
     a,
     'drop function pg_control_system; alter function real_control_system rename to pg_control_system',
@@ -95,7 +95,7 @@ test('postgres cannot choose what root runs or writes', async (t) => {
 
   trial.run(b, 'stop');
   const refusals: readonly (readonly [string, RegExp])[] = [
-    [`hba_file = '${rules}\\n/tmp\\n/tmp'`, /hba_file has a control character/],
+    [`hba_file = '${rules}\\n/tmp\\n/tmp'`, /hba_file contains a control character/],
     [`data_directory = '${file}.d'`, /^postgres cannot create /],
   ];
   for (const [line, sentence] of refusals) {

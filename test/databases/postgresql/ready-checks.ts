@@ -43,11 +43,11 @@ test('a renewed key that the server would refuse at its next start is named', as
   await trial.untilCheck(b, 'configuration-starts', 'warning');
   t.regex(
     warning(),
-    /^postgres cannot read .*renewed\.key, its ssl_key_file\. The server will not start/,
+    /^postgres cannot read its ssl_key_file, .*renewed\.key\. The server will not start/,
   );
   trial.files.write(key, '', 0o644);
   trial.run(b, 'status');
-  t.regex(warning(), /^the key .* is open to others: chmod 600 /);
+  t.regex(warning(), /^other users have access to the key .*: run chmod 600 /);
   chmodSync(key, 0o600);
   trial.run(b, 'status');
   t.is(warning(), '');
@@ -80,11 +80,11 @@ test('a new password takes effect host by host, and no standby loses its connect
   trial.files.write(passfile, renewed, 0o600);
   const shared = readFileSync(trial.files.passfile, 'utf8');
   trial.enter(a, [], { passfile });
-  await trial.untilSaid(a, /gives the role koi the password in .*renewed/);
+  await trial.untilSaid(a, /password of the role koi to the one in .*renewed/);
   const text = await trial.untilCheck(b, 'logs-in-to-peers', 'failed');
   t.regex(
     text,
-    /password authentication failed .* Put the same password into .*passfile on all hosts/,
+    /password authentication failed .* Put the same password in .*passfile on all hosts/,
   );
   trial.files.write(trial.files.passfile, renewed, 0o600);
   for (const host of [b, c]) await trial.untilCheck(host, 'logs-in-to-peers', 'passed');
@@ -94,7 +94,7 @@ test('a new password takes effect host by host, and no standby loses its connect
   await trial.untilFollows(c);
   trial.write(b, '1');
   trial.files.write(trial.files.passfile, shared, 0o600);
-  await trial.untilSaid(b, /gives the role koi the password/);
+  await trial.untilSaid(b, /setting the password of the role koi/);
 });
 
 test("a line of the passfile that only a standby's connection would take is named", async (t) => {
@@ -105,18 +105,18 @@ test("a line of the passfile that only a standby's connection would take is name
   trial.enter(b, [], { passfile });
   t.regex(
     await trial.untilCheck(b, 'logs-in-to-peers', 'failed'),
-    /mixed gives the role koi different passwords in lines 2 and 1/,
+    /mixed has different passwords for the role koi on lines 2 and 1/,
   );
 });
 
 test('the role koi gets back what an administrator or a restored dump has taken', async (t) => {
   const { trial, a, b, c } = await settledTrial(t);
   const acts = [
-    ["alter role koi password 'other'", /the password in/],
-    ["alter role koi nologin valid until '2020-01-01'", /its rights again/],
-    ['drop owned by koi; drop role koi', /creates the role koi again/],
-    ['drop owned by koi; drop role koi; create role koi', /its rights again/],
-    ['alter role koi rename to former', /creates the role koi again/],
+    ["alter role koi password 'other'", /setting the password/],
+    ["alter role koi nologin valid until '2020-01-01'", /restoring the privileges/],
+    ['drop owned by koi; drop role koi', /recreating the role koi/],
+    ['drop owned by koi; drop role koi; create role koi', /restoring the privileges/],
+    ['alter role koi rename to former', /recreating the role koi/],
   ] as const;
   for (const [statement, sentence] of acts) {
     trial.sql(a, statement);
@@ -159,7 +159,7 @@ test('catalogs and functions that are hidden from tenants block nothing', async 
   trial.files.write(trial.files.passfile, readFileSync(trial.files.passfile, 'utf8'), 0o600);
   await trial.until('b has noticed', () => /^cannot check /.test(login()?.text ?? ''), [b]);
   t.is(login()?.result, 'warning');
-  await trial.untilSaid(a, /its rights again/);
+  await trial.untilSaid(a, /restoring the privileges/);
   await trial.untilCheck(b, 'logs-in-to-peers', 'passed');
   trial.kill(a);
   trial.mustPromote(b);
@@ -193,7 +193,7 @@ test('a subscription that does not wait and an unlogged table get a warning', as
   ];
   for (const statement of statements) trial.sql(a, statement);
   const text = await trial.untilCheck(a, 'all-commits-wait', 'failed');
-  t.regex(text, /^the subscription feed in the database postgres confirms rows /);
+  t.regex(text, /^the subscription feed in the database postgres acknowledges rows /);
   t.notRegex(text, /hunter2/);
   t.regex(await trial.untilCheck(a, 'has-safe-tables', 'warning'), /^the database postgres has /);
   trial.sql(
@@ -233,7 +233,7 @@ test('a query that blocks the replay of a standby does not keep it from sealing 
   trial.kill(a);
   await trial.until(
     'c has sealed',
-    () => trial.run(c, 'status', { KOI_SEAL: '1' }).said.includes('ends queries'),
+    () => trial.run(c, 'status', { KOI_SEAL: '1' }).said.includes('terminated queries'),
     [],
   );
   trial.mustPromote(b);
@@ -261,7 +261,7 @@ test('a standby that keeps ending says why', async (t) => {
   trial.files.write(rules, `${before}hots all all all trust\n`);
   t.regex(
     await trial.untilCheck(b, 'stays-up', 'failed'),
-    /could not load .*pg_hba\.conf.* If its data are damaged/,
+    /could not load .*pg_hba\.conf.* If its data is damaged/,
   );
   trial.files.write(rules, before);
   await trial.until(

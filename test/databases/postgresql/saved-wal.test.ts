@@ -35,7 +35,7 @@ test('saved WAL that does not fit back onto its disk stays until there is room',
 
   await trial.untilFollows('b');
   t.deepEqual(readdirSync(saved), [name]);
-  t.regex(trial.said('b'), /keeps the rest in .*koi\.wal: make room for it/);
+  t.regex(trial.said('b'), /keeping the remaining WAL in .*koi\.wal: free up space for it/);
 
   trial.kill('b');
   execFileSync('mount', ['-o', `remount,${sizeWithRoom(9)}`, disk]);

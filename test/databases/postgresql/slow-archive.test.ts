@@ -60,11 +60,11 @@ test('a backlog that outlasts a start and a stop leaves only whole files', async
   const { trial, archive, release, cutFiles } = await primaryWithBacklog(t, 25);
   trial.run('a', 'demote', PLANNED);
   release();
-  t.notRegex(trial.run('a', 'start', { KOI_TIME: '120000' }).said, /koi kills it/);
+  t.notRegex(trial.run('a', 'start', { KOI_TIME: '120000' }).said, /koi is killing it/);
   t.true(readdirSync(archive).length < 25, 'the start has not waited for the backlog');
   const stop = trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
   t.deepEqual(cutFiles(), [], 'the host may be switched off now');
-  const [, lacking = ''] = /the archive lacks (\w{24}) until this host runs/.exec(stop.said) ?? [];
+  const [, lacking = ''] = /(\w{24}) will be missing from the archive/.exec(stop.said) ?? [];
   t.false(existsSync(join(archive, lacking)), stop.said);
 });
 
@@ -76,7 +76,7 @@ test('a stop names the unarchived WAL although the configuration has a mistake',
   const { code, said } = trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
   t.is(code, 0, said);
   t.deepEqual(cutFiles(), []);
-  t.regex(said, /cannot read archive_mode: .*the archive lacks \w{24}/s);
+  t.regex(said, /cannot read archive_mode: .*\w{24} will be missing from the archive/s);
 });
 
 test('an archive_library gets the whole time of a stop, since koi cannot archive its rest', async (t) => {
@@ -101,7 +101,7 @@ test('a stop waits for the file that koi archives for an old primary', async (t)
   release();
   trial.run('a', 'start', { KOI_TIME: '12000' });
   trial.master = '';
-  await trial.untilSaid('a', /has archived \w+ of the old primary/);
+  await trial.untilSaid('a', /archived \w+ from the old primary/);
   trial.run('a', 'stop', { ...PLANNED, KOI_TIME: '10000' });
   t.deepEqual(cutFiles(), []);
 });
@@ -121,7 +121,7 @@ test('an old primary keeps its unarchived WAL through a stop and a boot, and no 
   const segment = fillSegment('a');
   trial.run('a', 'demote', PLANNED);
   trial.mustPromote('b');
-  await trial.untilSaid('a', /archive_command fails/);
+  await trial.untilSaid('a', /archive_command failed/);
   await trial.untilSettled();
   for (let count = 0; count < 3; count += 1) fillSegment('b');
   // A standby removes old WAL when it shuts down after the primary's checkpoint.
@@ -149,13 +149,13 @@ test('an old primary names the unarchived WAL that its server removes because of
   trial.sql('a', "select pg_create_restore_point('work'), pg_switch_wal()");
   trial.run('a', 'demote', PLANNED);
   trial.mustPromote('b');
-  await trial.untilSaid('a', /ALTER SYSTEM RESET wal_keep_size.*archive_command fails/s);
+  await trial.untilSaid('a', /ALTER SYSTEM RESET wal_keep_size.*archive_command failed/s);
   await trial.untilSettled();
   trial.sql('b', 'select pg_switch_wal()');
   trial.sql('b', 'checkpoint');
   await trial.untilHas('a', 'b');
   trial.sql('a', 'checkpoint');
-  const removal = /(\w+) was removed before this host has archived it/;
+  const removal = /(\w+) was removed before this host could archive it/;
   await trial.untilSaid('a', removal);
   const [, segment = ''] = removal.exec(trial.said('a')) ?? [];
   t.false(existsSync(trial.fileOf('a', `data/pg_wal/${segment}`)), segment);

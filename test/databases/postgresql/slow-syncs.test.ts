@@ -21,6 +21,6 @@ test('a standby that has to change its synchronous standbys is promoted', async 
   await delaySyncs(t, Number(trial.sql(b, AGENT_SESSION)), 2_000);
   const { code, said } = trial.promote(b);
   t.is(code, 0, said);
-  t.notRegex(trial.tell(), /restarts the server/);
+  t.notRegex(trial.tell(), /restarting the server/);
   t.is(trial.rows(b), 'confirmed');
 });

@@ -86,7 +86,7 @@ test('commits-wait and configuration-loads: a standby that ignores reloads decli
   trial.kill(c);
   await trial.untilCheck(b, 'commits-wait', 'failed', [a, b]);
   t.regex(declinedTakeover(t, hosts), /waits for .* may exist only there/);
-  t.regex(trial.said(b), /cannot leave the old primary: koi stops it/);
+  t.regex(trial.said(b), /cannot stop replicating from the old primary: koi is stopping it/);
   // The file is corrected, but no server is there for the reload.
   t.throws(undo, { message: /pg_reload_conf/ });
   trial.run(b, 'start');

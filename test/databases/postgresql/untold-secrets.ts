@@ -10,7 +10,7 @@ test('mistakes next to a password are named without it', async (t) => {
   const rule = 'host all all all ldap ldapserver=a ldapbindpasswd=my hunter2';
   const undo = trial.configure(b, 'pg_hba.conf', rule);
   const warning = await trial.untilCheck(b, 'configuration-starts', 'warning');
-  t.regex(warning, /pg_hba\.conf:\d+ has a mistake/);
+  t.regex(warning, /pg_hba\.conf:\d+ contains an error/);
   t.notRegex(warning, SECRET);
   undo();
 
@@ -35,5 +35,5 @@ test("the server's answer to the statement with koi's password is not passed on"
   const text = await trial.untilCheck(a, 'role-koi', 'failed');
   trial.enter(a);
   undo();
-  t.regex(text, /^the server refuses the password of koi, with the code 22023: \S+ says why$/);
+  t.regex(text, /^the server rejected the password for the role koi with error code 22023: see \S+ for the reason$/);
 });

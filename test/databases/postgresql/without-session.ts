@@ -57,7 +57,7 @@ test('a standby takes over although its replay holds a lock on a catalog', async
   trial.kill(a);
   trial.forgetOutput(b);
   trial.mustPromote(b);
-  t.notRegex(trial.said(b), /restarts the server/);
+  t.notRegex(trial.said(b), /restarting the server/);
   await trial.untilFollows(c);
   trial.write(b, '2');
   t.is(trial.rows(b), '1 2');

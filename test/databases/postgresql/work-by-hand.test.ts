@@ -173,7 +173,7 @@ test('a standby with a damaged control file names the commands for a copy', asyn
   const { trial, b } = await settledTrial(t);
   trial.kill(b);
   truncateSync(trial.fileOf(b, 'data/global/pg_control'));
-  const advice = /order a copy: .* echo broken >(\S+);/;
+  const advice = /force a copy: .* echo broken >(\S+);/;
   await trial.untilSeen('b names them', () => {
     for (const action of ['start', 'status'] as const) trial.run(b, action);
     return advice.test(trial.said(b) + JSON.stringify(trial.health(b)));

@@ -49,7 +49,7 @@ test('a Redis without a port and without CONFIG is seen to save nothing', async 
   send('set', 'key', 'value');
   const running = found();
   t.like(running, { isRunning: true, data: 'own', contents: ['one key'] });
-  t.regex(running.obstacle ?? '', /Redis saves nothing/);
+  t.regex(running.obstacle ?? '', /Redis is not saving its data/);
 });
 
 test('the logins that a restart under koi would end are named, and spare keys can be moved away', async (t) => {
@@ -91,12 +91,12 @@ test('the clients keep the password that the server itself reads in its file', a
   t.like(running, { isRunning: true, port, contents: ['one key'], obstacle: undefined });
   t.deepEqual(losses, []);
   send(...login, 'config', 'set', 'requirepass', 'other');
-  t.regex(found().obstacle ?? '', /does not answer koi.*write its password/);
+  t.regex(found().obstacle ?? '', /koi cannot query Redis.*write its password/);
 });
 
 test('a missing directory is named with the command that creates it', (t) => {
   const { host, settings, found } = redisWith(t, 'dir HERE/gone\nbind 127.0.0.1 -192.0.2.1');
-  host.run(['sh', '-c', host.inventory(settings).obstacle?.replace(/.*: type /, '') ?? 'false']);
+  host.run(['sh', '-c', host.inventory(settings).obstacle?.replace(/.*: run /, '') ?? 'false']);
   t.like(found(), { bind: ['127.0.0.1', '192.0.2.1'], bindPlace: `${settings.configuration}:5` });
 });
 

@@ -77,7 +77,7 @@ test('a server is not promoted after the lease has ended', (t) => {
   t.is(trial.run('a', 'start').code, 0);
   writeFileSync(join(trial.files.folder, 'lease'), '0 1 0\n');
   const end = trial.run('a', 'promote', { KOI_LEASE: trial.files.folder });
-  t.deepEqual(end, { code: 94, said: 'its lease has ended before the promotion' });
+  t.deepEqual(end, { code: 94, said: 'its lease expired before the promotion' });
   t.is(infoOf(network, 'a', 'role'), 'slave');
 });
 

@@ -29,7 +29,7 @@ test('settings that koi decides are put back, and the agent asks for that status
       trial.run('b', 'status');
       return ask(network, 'b', 'config', 'get', name) === before;
     });
-    t.regex(trial.said('b'), new RegExp(`somebody has changed ${name}, `));
+    t.regex(trial.said('b'), new RegExp(`${name} was changed outside of koi, `));
   }
   t.false(trial.said('b').includes(password()));
 });
@@ -51,7 +51,7 @@ test('writes that only one server has end READY, or are dropped', async (t) => {
   await trial.untilCheck('b', 'own-history', 'passed');
 
   ask(network, 'a', 'eval', "redis.set_repl(redis.REPL_NONE) redis.call('set', 'own', 1)", '0');
-  t.regex(await trial.untilCheck('b', 'has-all-writes', 'failed'), /^db0 has 1 keys here, and 2 /);
+  t.regex(await trial.untilCheck('b', 'has-all-writes', 'failed'), /^db0 has 1 keys here, but 2 /);
   const [program = '', ...words] = [...network.enter('b'), 'redis-cli'];
   spawnSync(program, words, { input: 'MULTI\nREPLICAOF NO ONE\nREPLICAOF 127.0.0.1 0\nEXEC\n' });
   await untilB('own', '1');
@@ -82,7 +82,7 @@ test('a password that is set by hand fails checks until the file has it', async 
   ask(network, 'a', '-a', 'other', 'config', 'set', 'masterauth', 'other');
   t.regex(
     await trial.untilCheck('a', 'accepts-clients', 'failed'),
-    /WRONGPASS.* or write the new one there$/,
+    /WRONGPASS.* or write the new password to that file$/,
   );
   t.regex(
     await trial.untilCheck('b', 'logs-in-to-peers', 'warning'),
@@ -107,7 +107,7 @@ test('a replica that is told to follow nobody, or is promoted, follows the maste
   trial.run('b', 'status');
   await trial.untilSeen("b has the master's data", () => ask(network, 'b', 'get', 'deed') === '1');
   ask(network, 'b', 'replicaof', network.addressOf('a'), '1');
-  t.regex(trial.run('b', 'status').said, /^the server follows \S+ port 1, which is not koi's/);
+  t.regex(trial.run('b', 'status').said, /^the server is replicating from \S+ port 1, which koi does not manage/);
   t.is(infoOf(network, 'b', 'master_port'), '6379');
 });
 
@@ -145,7 +145,7 @@ test('a replica that has copied a foreign server is not promoted', async (t) => 
   trial.seek(true);
   await trial.untilCheck('b', 'own-history', 'failed');
   const { code, said } = trial.run('b', 'promote', { KOI_EPOCH: '2' });
-  t.deepEqual([code, said], [94, "it has the data of a server that is not koi's"]);
+  t.deepEqual([code, said], [94, 'it has data from a server that koi does not manage']);
   t.deepEqual(trial.promote('a'), { code: 0, said: '' });
   await trial.untilCheck('b', 'own-history', 'passed');
   t.is(ask(network, 'b', 'get', 'deed'), '1');

@@ -89,7 +89,7 @@ test('files with data that the configuration does not name, or that are damaged,
   renameSync(dump, other);
   const { code, said } = trial.run('a', 'start');
   t.is(code, 1);
-  t.true(said.startsWith(`${other} has data, and `), said);
+  t.true(said.startsWith(`${other} contains data, but `), said);
   renameSync(other, dump);
   truncateSync(dump, 60);
   trial.files.configure('a', 'appendonly yes');
@@ -166,7 +166,7 @@ test('after a planned demotion the next master needs every write', async (t) => 
   const { data = '', host } = trial.leader.set?.end ?? {};
   t.is(host, 'a');
   const more = { KOI_EPOCH: '2', KOI_DATA_NEEDED: `${data}0`, KOI_DATA_HOST: 'a' };
-  t.regex(trial.run('b', 'promote', more).said, /^it does not have all writes of a$/);
+  t.regex(trial.run('b', 'promote', more).said, /^it does not have all the writes from a$/);
   t.deepEqual(trial.promote('b'), { code: 0, said: '' });
   t.is(ask(network, 'b', 'get', 'deed'), '1');
 });
@@ -278,7 +278,7 @@ test('a server that cannot save is stopped without a long wait', (t) => {
   trial.files.lock('a');
   const { code, said } = trial.run('a', 'stop');
   t.is(code, 0);
-  t.regex(said, /cannot save its data, so koi kills it/);
+  t.regex(said, /cannot save its data, so koi is killing it/);
 });
 
 test('a replica with a damaged dump names its remedy, and a drill by hand is noticed afterwards', async (t) => {
@@ -287,7 +287,7 @@ test('a replica with a damaged dump names its remedy, and a drill by hand is not
   ask(network, 'a', 'set', 'deed', '1');
   writeFileSync(join(trial.files.folder, 'b', 'dump.rdb'), 'REDIS0009 is all that is left');
   const { said } = trial.run('b', 'start');
-  const [, commands = 'false'] = /let it copy a: (.*); koi-admin recover b/.exec(said) ?? [];
+  const [, commands = 'false'] = /make it copy the data from a: (.*); koi-admin recover b/.exec(said) ?? [];
   t.is(spawnSync('sh', ['-c', commands]).status, 0, said);
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');

@@ -23,8 +23,8 @@ test('servers take a new password without a restart, and keep the old one until 
   ] as const) {
     const { code: found, said } = trial.run(host, 'status');
     t.is(found, code, said);
-    t.regex(said, /^gives the server the new password in /);
-    t.regex(trial.told(host, 'pending') ?? '', /the end of the old password/);
+    t.regex(said, /^giving the server the new password from /);
+    t.regex(trial.told(host, 'pending') ?? '', /the removal of the old password/);
     t.deepEqual([askWithNew(host, 'ping'), ask(network, host, 'ping')], ['PONG', 'PONG']);
     t.is(ask(network, host, 'config', 'get', 'masterauth'), `masterauth\n${NEW}`);
   }

@@ -13,10 +13,10 @@ test('wrong settings are refused at the start', (t) => {
   const closed = join(trial.files.folder, 'closed.conf');
   writeFileSync(closed, `include "${trial.files.folder}/a.conf"\nuser default off\n`);
   const refusals: readonly (readonly [Settings, RegExp])[] = [
-    [{ program: 'valkey-server' }, /^this host has no valkey-server: apt install valkey-server$/],
+    [{ program: 'valkey-server' }, /^valkey-server is not installed on this host: run apt install valkey-server$/],
     [{ 'password-file': empty }, /^\S+ has no password in its first line$/],
     [{ configuration: '/none' }, /^redis cannot read \/none$/],
-    [{ configuration: closed }, /^the server does not start: its ACLs .*: user: NAME$/m],
+    [{ configuration: closed }, /^the server failed to start: its ACLs .*: user: NAME$/m],
   ];
   for (const [settings, sentence] of refusals) {
     const { code, said } = trial.run('a', 'start', settingVariables(settings));
@@ -26,7 +26,7 @@ test('wrong settings are refused at the start', (t) => {
   t.is(trial.run('a', 'start').code, 0);
   const second = new RedisTrial(t).run('a', 'start');
   t.is(second.code, 1);
-  t.regex(second.said, /^port 6379 is taken: /);
+  t.regex(second.said, /^port 6379 is already in use /);
 });
 
 test('a line that Redis refuses is named, and no password in it is repeated', async (t) => {
@@ -34,10 +34,10 @@ test('a line that Redis refuses is named, and no password in it is repeated', as
   const { folder } = trial.files;
   const file = join(folder, 'wrong.conf');
   for (const [lines, sentence] of [
-    ['requirepass hunter hunter', /wrong\.conf:2: Redis refuses this line: wrong number of /],
-    ['user app on hunter', /wrong\.conf:2: Redis refuses this line\. Correct it/],
-    ['user app on >pass +hunter', /koi leaves out a line about ACLs/],
-    ['user app on >pass +hunter\nlogfile /dev/stdout', /koi leaves out a line about ACLs/],
+    ['requirepass hunter hunter', /wrong\.conf:2: Redis rejects this line: wrong number of /],
+    ['user app on hunter', /wrong\.conf:2: Redis rejects this line\. Correct it/],
+    ['user app on >pass +hunter', /koi has omitted a line about ACLs/],
+    ['user app on >pass +hunter\nlogfile /dev/stdout', /koi has omitted a line about ACLs/],
   ] as const) {
     writeFileSync(file, `include ${folder}/a.conf\n${lines}\n`);
     const before = trial.said('a').length;
@@ -60,7 +60,7 @@ test('a server that runs with the same configuration on another port is refused'
   await trial.untilSeen('it answers', () => ask(network, 'a', '-p', '6380', 'ping') === 'PONG');
   const { code, said } = trial.run('a', 'start');
   t.is(code, 1);
-  t.regex(said, new RegExp(`^process ${old.pid} is a server for .* that koi has not started`));
+  t.regex(said, new RegExp(`^process ${old.pid} is a server for .* that koi did not start`));
 });
 
 test('a host with another password logs that', (t) => {
@@ -73,7 +73,7 @@ test('a host with another password logs that', (t) => {
   trial.run('b', 'status', settings);
   const { code, said } = trial.run('b', 'status', settings);
   t.is(code, 93);
-  t.regex(said, /^cannot follow a: .*WRONGPASS.*\n\S+ must be the same on all hosts$/);
+  t.regex(said, /^cannot replicate from a: .*WRONGPASS.*\n\S+ must be the same on all hosts$/);
 });
 
 test('data that koi does not know are replaced only if an administrator accepts that', async (t) => {

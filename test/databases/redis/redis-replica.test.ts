@@ -31,7 +31,7 @@ test('D10: neither a switchover nor a stop waits for it, and it finds the next m
   network.setCarrier('c', false);
   t.is(ask(network, 'a', 'set', 'second', '1'), 'OK');
   await cluster.switchOver('b');
-  t.notRegex(koi.host('a').lines('runner').join('\n'), /c does not have all writes/);
+  t.notRegex(koi.host('a').lines('runner').join('\n'), /c still does not have all writes/);
   await koi.admin.of('a').stopRunner({ runner: 'a' });
   await koi.until('the server of a has ended', () => infoOf(network, 'a', 'role') === '');
   t.notRegex(cluster.servers.files.logOf('a'), /Lagging replica/);

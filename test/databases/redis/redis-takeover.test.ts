@@ -84,7 +84,7 @@ test('T5: an address that a replica could not bind is named', async (t) => {
   await trial.beginBoth();
   t.regex(
     await trial.untilCheck('b', SERVES, 'failed'),
-    /^bind has 192\.0\.2\.99 here and on a, but /,
+    /^bind includes 192\.0\.2\.99 both here and on a, but /,
   );
 
   // The alarm is true: after a takeover, the clients of that address are refused.

@@ -50,7 +50,7 @@ const STORIES: Readonly<Record<string, Story>> = {
     await cluster.untilReplaced('a');
     cluster.boot('a');
     await cluster.untilSettled();
-    t.regex(logOf(site, 'a'), /pg_rewind removes/);
+    t.regex(logOf(site, 'a'), /running pg_rewind/);
     await outgrowKeptWal(site, 'b', 'a');
     t.true(site.unarchived().length > 2 * KEPT_SEGMENTS);
     site.connectArchive(...PAIR);

@@ -278,7 +278,7 @@ test('an API that fails is a failed check, and is asked ever less often', async 
   host.write('before', 'echo "$1" >>refused; echo "503 try later" >&2; exit 7');
   t.is(host.promote().code, 0);
   const { code } = await host.untilReport(
-    /^check provider-routes failed .* has failed with 7: 503 try later$/m,
+    /^check provider-routes failed .* failed with exit code 7: 503 try later$/m,
   );
   t.is(code, 90);
   await until(
@@ -334,7 +334,7 @@ test('a rival, or a program that moves nothing, fails the check', async (t) => {
   host.owner = 'server 7';
   host.promote();
   const { code } = await host.untilReport(
-    /^check provider-routes failed \d+ the provider had 192\.0\.2\.40 at server 7, just after/m,
+    /^check provider-routes failed \d+ the provider was routing 192\.0\.2\.40 to server 7, just after/m,
   );
   t.is(code, 90);
 });
@@ -381,7 +381,7 @@ test('a passed check stops counting if the next one is a minute late', async (t)
   t.regex(reportIfDue(65_000), /^check serves-same-clients passed /m);
   t.regex(
     reportIfDue(81_000),
-    /^check serves-same-clients failed - has not been tried lately: let status run/m,
+    /^check serves-same-clients failed - has not been tried lately: make sure that status runs/m,
   );
 });
 
@@ -409,7 +409,7 @@ test("the program's output is data, and shows no secret", async (t) => {
   host.change({ 'environment-file': host.path('secrets') });
   const lines = String.raw`$(touch run) %s in %s\ncheck forged passed 0\033`;
   host.write('before', `seq 99999 >&2; printf '${lines}' "$API_TOKEN" "$ZONE" >&2; exit 1`);
-  const { health } = await host.untilReport(/^check serves-same-clients failed .*has failed/m, {});
+  const { health } = await host.untilReport(/^check serves-same-clients failed .*failed with exit code/m, {});
   t.regex(health, /99999 \$\(touch run\) \[API_TOKEN\] in north check forged passed 0\?$/m);
   t.true(health.length < 1_000);
   host.write('secrets', 'ZONE=north\ns3cret');
@@ -420,7 +420,7 @@ test("the program's output is data, and shows no secret", async (t) => {
 const UNUSABLE: readonly (readonly [string, (host: Host) => void, RegExp])[] = [
   ['is missing', (host) => rmSync(host.path('program')), /program does not exist on this host/],
   ['is not executable', (host) => chmodSync(host.path('program'), 0o644), /chmod \+x/],
-  ['others can change', (host) => chmodSync(host.path('program'), 0o775), /another user than root/],
+  ['others can change', (host) => chmodSync(host.path('program'), 0o775), /a user other than root/],
   [
     'has an environment that others can change',
     (host) => {
@@ -429,7 +429,7 @@ const UNUSABLE: readonly (readonly [string, (host: Host) => void, RegExp])[] = [
       symlinkSync('variables', host.path('link'));
       host.change({ 'environment-file': host.path('link') });
     },
-    /another user than root can change .*link/,
+    /a user other than root can change .*link/,
   ],
 ];
 

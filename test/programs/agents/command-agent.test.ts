@@ -82,10 +82,10 @@ asRoot('with `when: always` the program runs on every host', async (t) => {
 asRoot('a program that exits has failed, and koi learns of it at once', async (t) => {
   const service = open(t, 'sleep 1000 & echo first; printf "no *\\n\\n" >&2; exit 3', RESTART);
   t.is(service.runPromoted('promote').code, 0);
-  await untilLogs(service, /^\/bin\/sh has ended with 3$/m);
+  await untilLogs(service, /^\/bin\/sh exited with code 3$/m);
   const asked = join(service.folder, 'tell/ask/50-trial');
   await until(() => existsSync(asked) && processesOf(service) === 0, { every: 20 });
-  const said = '/bin/sh has ended with exit code 3: no *';
+  const said = '/bin/sh exited with code 3: no *';
   t.deepEqual(service.runPromoted('status'), { code: 1, said });
   t.is(service.runPromoted('stop').code, 0);
   t.is(service.run('status').code, 0);
@@ -98,7 +98,7 @@ asRoot('a clean end is a failure by default, and at the start limit', async (t) 
   ] as const) {
     const service = open(t, 'echo runs', settings);
     service.runPromoted('promote');
-    await untilLogs(service, /has ended with 0/);
+    await untilLogs(service, /exited with code 0/);
     await until(() => service.runPromoted('status').code === 1);
     t.is(service.log.match(/^runs$/gm)?.length, starts);
   }
@@ -116,7 +116,7 @@ asRoot('a worker starts again without its leftovers, but only under the lease', 
 asRoot('a worker counts as promoted in its pause, which a demotion ends', async (t) => {
   const service = open(t, 'true', { ...RESTART, 'restart-delay': '100000' });
   service.runPromoted('promote');
-  await untilLogs(service, /starts again/);
+  await untilLogs(service, /will be restarted/);
   t.is(service.runPromoted('status').code, 90);
   t.is(service.runPromoted('demote').code, 0);
   t.is(processesOf(service), 0);
@@ -213,7 +213,7 @@ asRoot("the program's user gets nothing of root's by a link", async (t) => {
   symlinkSync('../private/open', place('home/current'));
   const file = { KOI_SET_ENVIRONMENT_FILE: place('home/current/env') };
   const directory = { KOI_SET_DIRECTORY: place('home/current') };
-  t.regex(service.run('start', file).said, /leads through a link .* daemon may not read its/);
+  t.regex(service.run('start', file).said, /is reached through a link .* daemon cannot read its/);
   service.runPromoted('promote', directory);
   await untilLogs(service, /can't cd to/);
   service.runPromoted('demote');
@@ -225,8 +225,8 @@ asRoot("the program's user gets nothing of root's by a link", async (t) => {
 
 test('settings that cannot work are refused before the program is needed', (t) => {
   const refusals: readonly (readonly [Settings, RegExp])[] = [
-    [{ user: 'nobody-here' }, /^this host has no user nobody-here$/],
-    [{ command: ['/usr/bin/gatewey', '-x'] }, /^this host has no program \/usr\/bin\/gatewey$/],
+    [{ user: 'nobody-here' }, /^the user nobody-here does not exist on this host$/],
+    [{ command: ['/usr/bin/gatewey', '-x'] }, /^the program \/usr\/bin\/gatewey was not found on this host$/],
     [{ 'environment-file': '/none' }, /^\/none cannot be read$/],
     [{ directory: '/none' }, /can't cd to \/none$/],
   ];

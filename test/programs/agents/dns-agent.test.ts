@@ -100,7 +100,7 @@ for (const product of PRODUCTS) {
       t.is(await b.verdict(), '90 passed');
       const serial = server.ask('example.com', 'SOA');
       release();
-      t.regex(await a.verdict(), /^90 failed a master of the later epoch 10+ has db.example.com/);
+      t.regex(await a.verdict(), /^90 failed a master with the later epoch 10+ owns db.example.com/);
       t.is(server.ask('example.com', 'SOA'), serial);
       t.is(server.addresses(), '192.0.2.2');
       t.is(server.ask(MARKER, 'TXT'), `"owner=${OWNER} epoch=${epoch + 1}"`);
@@ -132,7 +132,7 @@ for (const product of PRODUCTS) {
       `key "${name}" { algorithm hmac-sha256; secret "${secret}"; };`;
     for (const [index, [text, cause]] of (
       [
-        [key('koi', 'c2Vjb25kc2VjcmV0'), /^0 failed .*another secret.*BADSIG/],
+        [key('koi', 'c2Vjb25kc2VjcmV0'), /^0 failed .*a different secret.*BADSIG/],
         [key('other', server.secret), /^0 failed .*does not know the key.*BADKEY/],
         [`key koi { ${server.secret} };`, /^0 failed \S+ is not a TSIG key: [a-z -]+$/],
       ] as const
@@ -158,7 +158,7 @@ test('a master changes nothing without its lease, or before the electors have it
   const { server, a } = await open(t, 'knot');
   a.told = { ...a.told, KOI_KEPT: '0' };
   a.promote(1);
-  t.regex(a.status(), /^90 check dns-name failed - .*waits for the electors/);
+  t.regex(a.status(), /^90 check dns-name failed - .*is waiting for the electors/);
   a.lease(2);
   a.told = { ...a.told, KOI_KEPT: '1' };
   t.regex(await a.verdict(), /^90 failed this host has no lease/);

@@ -64,7 +64,7 @@ async function connect(t: ExecutionContext) {
 test('a shutdown resets the clients of the addresses, and no others', async (t) => {
   const { service, assertEnded } = await connect(t);
   t.is(service.runPromoted('demote', SHUTDOWN).code, 0);
-  const said = '3 of 3 connections of clients are reset';
+  const said = '3 of 3 client connections were reset';
   t.deepEqual(service.run('stop', { ...SHUTDOWN, ...SUCCESSOR }), { code: 0, said });
   await assertEnded(VIRTUAL);
 });
@@ -112,6 +112,6 @@ test('connections outlive a suspension, a switchover, and a restart in place', a
 test('clients that do not answer cannot fail a stop', async (t) => {
   const { network, service } = await connect(t);
   network.unplug('client');
-  const said = '0 of 3 connections of clients are reset';
+  const said = '0 of 3 client connections were reset';
   t.deepEqual(service.runPromoted('stop', SHUTDOWN), { code: 0, said });
 });

@@ -97,7 +97,7 @@ test('an agent that can be promoted is promoted, and its demote is checked', (t)
   t.is(run('demote'), 'demote monitor 0');
   t.is(run('demote', { demote: 1 }), 'demote 1');
   t.is(run('demote', { demote: 7, monitor: 7 }), 'demote monitor 0');
-  const still = 'test/Fake is not a backup after its demote';
+  const still = 'test/Fake did not become a standby after it was demoted';
   for (const monitor of [8, 1]) t.is(run('demote', { monitor }), `demote monitor ${still} 1`);
   t.is(run('stop'), 'demote monitor stop 0');
   t.is(run('stop', { monitor: 7, stop: 1 }), 'demote monitor stop 1');
@@ -110,8 +110,8 @@ test("a monitor's code becomes that of a status", (t) => {
     [0, false, '90'],
     [7, false, '0'],
     [7, true, '1'],
-    [1, true, 'the monitor of test/Fake ended with 1 1'],
-    [1, false, 'the monitor of test/Fake ended with 1 1'],
+    [1, true, 'the monitor action of test/Fake exited with code 1 1'],
+    [1, false, 'the monitor action of test/Fake exited with code 1 1'],
   ] as const) {
     const answer = plain.run('status', { monitor }, promoted ? ON_MASTER : {});
     t.is(answer, `monitor ${status}`);
@@ -124,7 +124,7 @@ test("a monitor's code becomes that of a status", (t) => {
     [0, '91'],
     [190, '91'],
     [7, '92'],
-    [9, 'the monitor of test/Fake ended with 9 1'],
+    [9, 'the monitor action of test/Fake exited with code 9 1'],
   ] as const) {
     t.is(run('status', { monitor }), `monitor ${status}`);
   }
@@ -151,7 +151,7 @@ asRoot('koi receives the promotion score as the amount of data', (t) => {
   }
   t.is(run('status', {}, { SCORE_monitor: '-v 6' }), 'monitor 91');
   t.is(run('status', {}, { SCORE_monitor: '-G --quiet' }), 'monitor 6 91');
-  const refusal = 'monitor koi takes no promotion score for another host: b 91';
+  const refusal = 'monitor koi does not accept a promotion score for another host: b 91';
   t.is(run('status', {}, { SCORE_monitor: '-v 9 -N b' }), refusal);
   t.is(data(), '6');
 });
@@ -183,7 +183,7 @@ test('parameters may be in a file, and an invalid line is refused without printi
 test('an agent that is not installed is refused', (t) => {
   const { service, run } = open(t, 'no', { 'resource-agent': 'heartbeat/IPadr' });
   const file = `${service.folder}/resource.d/heartbeat/IPadr`;
-  t.is(run('start'), `this host has no ${file}: apt-get install resource-agents 1`);
+  t.is(run('start'), `${file} is not installed on this host: run apt-get install resource-agents 1`);
 });
 
 const withCgroups = skipIfMissing(test, missingRoot() ?? missingCgroups());
@@ -195,7 +195,7 @@ for (const action of ['demote', 'stop']) {
     t.teardown(() => removeCgroup(cgroup));
     t.is(run('promote', {}, { KOI_CGROUP: cgroup, WORKER: '1' }), 'start 0');
     t.true(readPopulated(cgroup));
-    t.regex(run(action, {}, { KOI_CGROUP: cgroup }), /they are killed 0$/);
+    t.regex(run(action, {}, { KOI_CGROUP: cgroup }), /koi is killing them 0$/);
     t.false(readPopulated(cgroup));
   });
 }

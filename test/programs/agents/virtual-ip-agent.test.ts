@@ -84,7 +84,7 @@ test('all addresses are added and removed, and each script reports the real stat
   network.run('a', 'ip', 'address', 'del', addresses[0], 'dev', 'eth0');
   t.deepEqual(service.runPromoted('status'), {
     code: 90,
-    said: 'another program has removed 192.0.2.20/32 from eth0: koi has added that again',
+    said: 'another program removed 192.0.2.20/32 from eth0: koi has added it back',
   });
   t.deepEqual(held('a'), bare);
   network.run('a', 'ip', 'address', 'del', addresses[0], 'dev', 'eth0');
@@ -160,7 +160,7 @@ test('removing an address of koi removes no other, even if the kernel would do t
 
 test("a host's own address stays where it is", (t) => {
   for (const [address, changes, sentence] of [
-    ['192.0.2.1/24', {}, /^eth0 has 192\.0\.2\.1\/24 already, and not from koi: /],
+    ['192.0.2.1/24', {}, /^eth0 already has 192\.0\.2\.1\/24, and koi did not add it: /],
     ['192.0.2.1/32', { KOI_ELECTORS: 'a=192.0.2.1' }, /^192\.0\.2\.1 is host a's own address: /],
     ['192.0.2.2/24', { KOI_ELECTORS: 'b=192.0.2.2' }, /^192\.0\.2\.2 is host b's own address: /],
     ['2001:db8::1/64', {}, /^eth0 has 2001:db8::1\/64 already/],
@@ -194,7 +194,7 @@ test('if another host uses one of the addresses, none of them is added', (t) => 
   for (const address of [addresses[1], addresses[2]]) {
     const flags = address.includes(':') ? ['nodad'] : [];
     network.run('neighbour', 'ip', 'address', 'add', address, 'dev', 'eth0', ...flags);
-    const sentence = `${address} is taken: ${network.macOf('neighbour')} answers for it`;
+    const sentence = `${address} is already in use: ${network.macOf('neighbour')} answers for it`;
     t.deepEqual(service.runPromoted('promote'), { code: 94, said: sentence });
     t.deepEqual(held('a'), []);
     network.run('neighbour', 'ip', 'address', 'del', address, 'dev', 'eth0');
@@ -213,7 +213,7 @@ test('a host without a carrier is not chosen, and a master that loses it has fai
   t.deepEqual(service.runPromoted('promote'), { code: 94, said: 'eth0 has no carrier' });
   network.setCarrier('b', true);
   t.is(lost.code, 1);
-  t.regex(lost.said, /^eth0 has .* and no carrier: nobody can reach it here$/);
+  t.regex(lost.said, /^eth0 has .* but no carrier, so nobody can reach it here$/);
 });
 
 test('a database that does not listen on the addresses fails a check', async (t) => {
@@ -232,11 +232,11 @@ test('a database that does not listen on the addresses fails a check', async (t)
   const checksWith = (list: string) => checked(service, { KOI_SERVER_PORTS: list }).checks;
   t.regex(
     checksWith('5001'),
-    /^check has-listener failed 0 no server listens on 192.0.2.20 .*\nprevents has-listener serving/,
+    /^check has-listener failed 0 no server is listening on 192.0.2.20 .*\nprevents has-listener serving/,
   );
   t.regex(
     checksWith('5001 5002'),
-    /^check has-listener warning 0 no server listens on 2001:db8::20,/,
+    /^check has-listener warning 0 no server is listening on 2001:db8::20,/,
   );
   t.regex(checksWith('5003'), /^check has-listener passed/);
   t.is(checksWith('5004'), '', 'the server is down');
@@ -260,7 +260,7 @@ test('T5: a standby names an interface that could not take the addresses', (t) =
   const service = open(t, 'b', { interface: 'plain' });
   t.deepEqual(checked(service, {}), { code: 0, checks: '' });
   set('b', 'ipv6/conf/plain/disable_ipv6', 1);
-  t.regex(checked(service, {}).checks, /^check interface failed \d+ plain has no IPv6: /);
+  t.regex(checked(service, {}).checks, /^check interface failed \d+ IPv6 is not enabled on plain: /);
 });
 
 test('addresses are removed even if the configuration has changed meanwhile', (t) => {
@@ -272,7 +272,7 @@ test('addresses are removed even if the configuration has changed meanwhile', (t
   t.deepEqual(held('a'), []);
   const { code, said } = changed.run('start');
   t.is(code, 1);
-  t.regex(said, /this host has no interface eth9: koi-service\.yaml names it$/);
+  t.regex(said, /this host has no interface eth9, which is named in koi-service\.yaml$/);
 });
 
 test("the master's status adds and removes addresses, and leaves the others alone", async (t) => {
@@ -311,7 +311,7 @@ test('new settings that cannot be applied take no address away', (t) => {
   t.is(before.runPromoted('promote').code, 0);
   for (const [settings, cause] of [
     [{ interface: 'eth9' }, /: this host has no interface eth9$/m],
-    [{ addresses: ['192.0.2.30/32', '192.0.2.2/32'] }, /192\.0\.2\.2\/32 is taken/],
+    [{ addresses: ['192.0.2.30/32', '192.0.2.2/32'] }, /192\.0\.2\.2\/32 is already in use/],
     [{ addresses: ['192.0.2.1/24'] }, /eth0 has 192\.0\.2\.1\/24 already/],
   ] as const) {
     const { code, checks } = checked(before.with(settings), ON_MASTER);

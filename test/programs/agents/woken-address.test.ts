@@ -177,7 +177,7 @@ test('a promotion whose lease has ended meanwhile adds no address', async (t) =>
   const { network } = await openNetwork(t);
   const master = new Master(t, network.enter('a'), 1);
   master.endLeaseAt(1);
-  t.deepEqual(master.run('promote'), { code: 1, said: 'the lease has ended' });
+  t.deepEqual(master.run('promote'), { code: 1, said: 'the lease has expired' });
   t.notRegex(network.run('a', 'ip', 'address'), /192\.0\.2\.20/);
 });
 

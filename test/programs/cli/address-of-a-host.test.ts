@@ -18,7 +18,7 @@ for (const [elector, exit, told, sentence] of [
     'localhost:1',
     0,
     /^(?!.*127\.0\.0\.1)/s,
-    /lo has 127\.0\.0\.1\/8 already, and not from koi: choose/,
+    /lo already has 127\.0\.0\.1\/8, and koi did not add it: choose/,
   ],
 ] as const) {
   test.serial(`the address of a host is refused: ${elector}`, async (t) => {

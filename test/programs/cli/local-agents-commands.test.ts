@@ -90,7 +90,7 @@ function tryResident(t: ExecutionContext, program: string) {
 test('try shows why a program does not start', async (t) => {
   const { exit, out } = await tryResident(t, 'echo no module grpc >&2');
   t.is(exit, 1);
-  t.regex(out, /^ {2}start .*does not start or answer.*\n {4}\| no module grpc$/m);
+  t.regex(out, /^ {2}start .*failed to start or is not responding.*\n {4}\| no module grpc$/m);
 });
 
 test('try finds a program that koi has to replace', async (t) => {

@@ -56,7 +56,7 @@ test('the launcher of the resident agent finds a Node that runs its bundle', (t)
   const agent = join(user, 'node_modules/koi/services/agent');
   const bundle = join(agent, 'dist/koi-agent.js');
   const { stderr } = spawnSync(join(agent, 'bin/koi-agent'), [bundle], { encoding: 'utf8' });
-  t.regex(stderr, /^koi-agent is started by the scripts of an agent/);
+  t.regex(stderr, /^koi-agent is started by an agent's scripts/);
 });
 
 test('koi-demo runs a cluster', async (t) => {

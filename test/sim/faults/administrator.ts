@@ -154,7 +154,7 @@ export class Administrator {
       if (runner === undefined || this.#cluster.promotes(runner, own)) continue;
       this.#give({ kind: 'confirm-down', runner }, 'admin', random, () => {}, group);
     }
-    if (view?.waiting.includes('does not send them'))
+    if (view?.waiting.includes('is not sending them'))
       this.#restorePassword(() => /(\S+) has commits that this host lacks/.exec(view.waiting)?.[1]);
     if (view?.waiting.includes('--accept-loss')) {
       this.#restorePassword(({ mayLackFrom }) => mayLackFrom);

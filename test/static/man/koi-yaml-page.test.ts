@@ -106,7 +106,7 @@ test('every key is documented, and no other', (t) => {
   // The message about an unknown key lists those of its section.
   const namesIn = (section: string): readonly string[] => {
     const message = refusal({ section, name: 'xyzzy' }, '') ?? '';
-    return /there are (.*)$/.exec(message)?.[1]?.split(', ') ?? [];
+    return /the valid keys are (.*)$/.exec(message)?.[1]?.split(', ') ?? [];
   };
   const top = namesIn('');
   const inner = top.flatMap((section) => namesIn(section).map((name) => `${section}.${name}`));

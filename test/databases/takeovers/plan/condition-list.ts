@@ -34,7 +34,7 @@ const COMPARED = { on: 'standby', noticedWithin: 30_000 } as const;
 /** koi waits 3 s for an answer. */
 const SILENCING = {
   on: 'primary',
-  words: /\block|answer|connection|log in/i,
+  words: /\block|answer|respond|connection|log in/i,
   noticedWithin: 6_000,
 } as const;
 

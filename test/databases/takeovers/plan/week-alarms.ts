@@ -12,7 +12,7 @@ export interface Work {
 
 const ANY = '\\w+';
 
-const SLOW_REPLAY = '.*(executes a long statement| s to replay ).*';
+const SLOW_REPLAY = '.*(is executing a long statement| s to replay ).*';
 
 /** While the daemons of these hosts are away, a failover lacks their votes and reports. */
 function absenceOf(host: string): readonly string[] {

@@ -92,7 +92,7 @@ test('planned work explains only its own alarms, on its own hosts', (t) => {
 });
 
 test("a batch explains a long statement only on MySQL's standbys", (t) => {
-  const all = [{ kind: 'alarm', text: 'b: it executes a long statement' } as const, ...ALL];
+  const all = [{ kind: 'alarm', text: 'b: it is executing a long statement' } as const, ...ALL];
   t.deepEqual(judgeWork({ ...WORK, name: 'batch', database: 'mysql' }, all).harm, ALL);
   t.deepEqual(judgeWork({ ...WORK, name: 'batch' }, all).harm, all);
 });

@@ -47,9 +47,9 @@ having('/usr/sbin/mariadbd', 'mariadb-server')(
     const { gid } = statSync(files.pathOf('conf.d/b.cnf'));
     refuses(t, files.pack().lay(standby), [
       ['max_conections_ = hunter2', /HERE\/etc\/conf.d\/a.cnf:4: max_conections_ is unknown/],
-      ['innodb_flush_method = hunter2', /a.cnf:4: innodb_flush_method cannot have this value/],
+      ['innodb_flush_method = hunter2', /a.cnf:4: the value of innodb_flush_method is invalid/],
       ['plugin_load_add = absent', /absent\.so/],
-      ['replicate_do_db = shop', /would not get all changes/],
+      ['replicate_do_db = shop', /would not receive all changes/],
     ]);
     t.is(files.take().err, '');
     t.regex(files.textOf('conf.d/a.cnf'), /server_id = 2\nmax_connections = 500/);
@@ -85,13 +85,13 @@ withMysql('the default files are found in a help as long as that of MariaDB 11.8
 
 withMysql('a program that names no default files is refused', (t) => {
   const files = withDefaultFile(t, '/^Default options are read/d');
-  t.throws(() => files.pack(), { message: /names no configuration files.*setting configuration/ });
+  t.throws(() => files.pack(), { message: /lists no configuration files.*`configuration` setting/ });
 });
 
 withMysql('a primary without files is no copy, and the standby keeps its own', (t) => {
   const files = withDefaultFile(t, naming('other.cnf')).pack().add({ 'other.cnf': MY_CNF });
   t.regex(files.take().err, /found no configuration file on the primary/);
-  t.regex(files.take('--new').out, /^keeps its own configuration, since koi has found no/);
+  t.regex(files.take('--new').out, /^keeps its own configuration, since koi found no/);
   t.is(files.textOf('other.cnf'), MY_CNF);
 });
 
@@ -102,7 +102,7 @@ withMysql('MySQL checks its files, and what SET PERSIST has stored', (t) => {
   const own = '[mysqld]\nrpl_semi_sync_source_timeout = 5\n';
   files.lay({ ...standby, 'conf.d/a.cnf': own, 'data/mysqld-auto.cnf': stored });
   refuses(t, files.pack().lay(standby), [
-    ['hunter2', /mysqld-auto.cnf:1: sql_mode cannot have this value/],
+    ['hunter2', /mysqld-auto.cnf:1: the value of sql_mode is invalid/],
   ]);
   t.is(files.takeWith('#more', 'ANSI').err, '');
   t.is(files.textOf('data/mysqld-auto.cnf'), stored.replace('#more', 'ANSI'));
@@ -118,9 +118,9 @@ having('redis-server')('Redis checks its files and its users', (t) => {
     'users.acl': 'user shop on >hunter2 +@read ~*\n',
   });
   refuses(t, files.pack().lay({ 'redis.conf': 'dir HERE/etc\n' }), [
-    ['requirepas hunter2', /HERE\/etc\/conf.d\/memory:2: Redis refuses this line/],
+    ['requirepas hunter2', /HERE\/etc\/conf.d\/memory:2: Redis rejects this line/],
     ['loadmodule /absent.so', /absent\.so/],
-    ['user bob on >hunter2', /does not start/],
+    ['user bob on >hunter2', /fails to start/],
   ]);
   t.is(files.take().err, '');
   t.regex(files.textOf('redis.conf'), /^dir HERE\/etc\ninclude /);

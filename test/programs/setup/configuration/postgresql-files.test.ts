@@ -71,9 +71,9 @@ withPostgres("a standby takes all of the primary's files, and keeps what is its 
     'data/postgresql.auto.conf': ['+ statement_timeout = 9s'],
     'main/staff': ['(a new file)', '+ alice'],
     'main/pg_hba.conf': ['+ host shop @staff 10.0.0.0/8 scram-sha-256'],
-    'main/conf.d/old.conf': ['(the primary has no such file, so it is removed)', '- jit = off'],
+    'main/conf.d/old.conf': ['(the primary has no such file, so it will be removed)', '- jit = off'],
   });
-  t.regex(files.take('--expect', 'other').err, /changed since koi has shown/);
+  t.regex(files.take('--expect', 'other').err, /changed since koi showed/);
   t.is(files.textOf('main/postgresql.conf'), before);
 
   t.is(files.take('--expect', digest).exit, 0);
@@ -93,14 +93,14 @@ withPostgres("a standby takes all of the primary's files, and keeps what is its 
 withPostgres('no file is replaced by one with which the server would not start', (t) => {
   const { files, fresh } = filesOf(t);
   const cases = [
-    ['main/conf.d/a.conf', "shared_preload_libraries = 'absent'", /lacks the library absent/],
+    ['main/conf.d/a.conf', "shared_preload_libraries = 'absent'", /library absent, .* is missing/],
     [
       'main/conf.d/a.conf',
       "ssl = on\nssl_cert_file = '/absent.pem'",
       /ssl_cert_file names \/absent.pem/,
     ],
-    ['main/conf.d/a.conf', 'shared_buffers = 8000GB', /needs \d+ MB, and this host has/],
-    ['data/postgresql.auto.conf', "lc_time = 'xx_XX'", /lacks the locale xx_XX/],
+    ['main/conf.d/a.conf', 'shared_buffers = 8000GB', /needs \d+ MB of memory, but this host has/],
+    ['data/postgresql.auto.conf', "lc_time = 'xx_XX'", /locale xx_XX, .* is missing/],
     [
       'data/postgresql.auto.conf',
       "work_mem = 'hunter2'",
@@ -111,8 +111,8 @@ withPostgres('no file is replaced by one with which the server would not start',
       `${PEER}host all all all hunter2`,
       /HERE\/etc\/main\/pg_hba.conf:2: invalid authentication/,
     ],
-    ['main/pg_hba.conf', 'local all all md5', /pg_hba.conf:1 would keep koi out/],
-    ['main/pg_hba.conf', 'host all all all md5', /would keep koi out/],
+    ['main/pg_hba.conf', 'local all all md5', /pg_hba.conf:1 would lock koi out/],
+    ['main/pg_hba.conf', 'host all all all md5', /would lock koi out/],
     ['main/pg_ident.conf', 'alone', /missing entry/],
   ] as const;
   const lineIn = (name: string) => (name === 'main/pg_hba.conf' ? PEER.trim() : `#${name}`);
@@ -141,10 +141,10 @@ withPostgres('a new standby keeps files that somebody has changed or manages', (
     [
       `${fresh[name]}jit = off\n`,
       [],
-      /since somebody has changed HERE\/etc\/main\/postgresql.conf/,
+      /since HERE\/etc\/main\/postgresql.conf has been edited/,
     ],
-    [`# Ansible managed\n${fresh[name]}`, [], /since a tool manages/],
-    [fresh[name], ['--keep'], /since you have asked/],
+    [`# Ansible managed\n${fresh[name]}`, [], /since \S+ is managed by/],
+    [fresh[name], ['--keep'], /since you asked/],
   ] as const;
   for (const [text, options, note] of cases) {
     t.regex(files.lay({ ...fresh, [name]: text }).take('--new', ...options).out, note);
@@ -152,7 +152,7 @@ withPostgres('a new standby keeps files that somebody has changed or manages', (
   }
   t.is(files.take('--new').exit, 0);
   t.regex(files.textOf(name), /max_connections = 200/);
-  t.notRegex(files.take('--new').out, /somebody/);
+  t.notRegex(files.take('--new').out, /has been edited/);
 });
 
 withPostgres("A1: a link of postgres makes root neither read nor write root's file", (t) => {
@@ -180,7 +180,7 @@ withPostgres('a reload applies the files, and says what needs a restart', (t) =>
   const own =
     "data_directory = 'HERE/etc/data'\nlisten_addresses = ''\nunix_socket_directories = 'HERE/etc'\n";
   files.lay({ 'main/postgresql.conf': own, 'main/pg_hba.conf': PEER, 'main/pg_ident.conf': '' });
-  t.regex(files.reload(), /does not run/);
+  t.regex(files.reload(), /is not running/);
   asPostgres('initdb', '--no-sync', '--locale=C', files.pathOf('data'));
   asPostgres(
     'pg_ctl',
@@ -202,15 +202,15 @@ withPostgres('a reload applies the files, and says what needs a restart', (t) =>
   });
   t.is(
     files.reload(),
-    'max_wal_senders is 7, and becomes 8 with `koi-admin restart`\n' +
-      'shared_buffers is 128MB, and becomes 32MB with `koi-admin restart`\n',
+    'max_wal_senders is 7, and will become 8 after `koi-admin restart`\n' +
+      'shared_buffers is 128MB, and will become 32MB after `koi-admin restart`\n',
   );
   t.is(ask('show work_mem'), '9MB\n');
 
   ask("insert into pg_extension select 99999, 'absent', 10, 2200, true, '1', null, null");
   t.regex(
     files.pack().take('--new').err,
-    /lacks the extension absent, which the database postgres uses/,
+    /the extension absent, which the database postgres uses, is missing/,
   );
 
   files.add({ 'space/.keep': '' });
@@ -221,7 +221,7 @@ withPostgres('a reload applies the files, and says what needs a restart', (t) =>
 
   files.add({ 'main/pg_hba.conf': 'local all all md5\n' });
   ask('select pg_reload_conf()');
-  t.regex(t.throws(() => files.pack())?.message ?? '', /pg_hba.conf:1 would keep koi out/);
+  t.regex(t.throws(() => files.pack())?.message ?? '', /pg_hba.conf:1 would lock koi out/);
 });
 
 withPostgres("a standby is told which of the primary's variables it lacks", (t) => {

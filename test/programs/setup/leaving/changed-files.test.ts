@@ -4,13 +4,13 @@ import anyTest from 'ava';
 import { DatabaseFiles } from '../configuration/database-files.ts';
 
 const SERVERS = [
-  ['redis', '/usr/bin/redis-server', '', 'dir HERE/etc\nmaxmemmory 1gb\n', /main:2: Redis refuses/],
+  ['redis', '/usr/bin/redis-server', '', 'dir HERE/etc\nmaxmemmory 1gb\n', /main:2: Redis rejects/],
   [
     'mariadb',
     '/usr/sbin/mariadbd',
     'first-host: a\n',
     '[mysqld]\ndatadir = HERE/etc\nmax_conections_ = 9\n',
-    /main:3: max_conections_ is unknown|refuses its configuration/,
+    /main:3: max_conections_ is unknown|rejects its configuration/,
   ],
 ] as const;
 

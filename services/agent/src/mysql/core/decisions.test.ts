@@ -170,14 +170,15 @@ const STANDBY: readonly Row[] = [
     'names the setting for a log that is removed',
     standby({ isReceiving: false }),
     FOLLOWS,
-    { say: 'needs a binary log that a has removed: raise binlog_expire_logs_seconds' },
+    { say: 'this server needs a binary log that a has already removed. ' +
+        'To prevent this in future, raise binlog_expire_logs_seconds' },
     { before: [0], now: 5_000, outcomes: [{ finding: 'removed' }] },
   ],
   [
     'says why it does not follow',
     standby({ isReceiving: false }),
     FOLLOWS,
-    { ...ends('live'), say: 'does not follow a: it needs TLS' },
+    { ...ends('live'), say: 'not replicating from a: it needs TLS' },
     { outcomes: [{ finding: 'follows', detail: 'it needs TLS' }] },
   ],
 ];
