@@ -1,33 +1,40 @@
 summary: a program that runs in the foreground and has no systemd unit
 description: |
-  koi starts the program on the master, or on every host, and stops it again. Its output goes to koi's log. If the
-  program ends by itself, the service has failed: the host is no longer master, and koi starts the program again after
-  `recovery.delay`, up to `recovery.attempts` times in a row.
+  koi starts and stops the program, either on the master only or on every host, and writes its output to koi's log. If
+  the program exits on its own, koi treats that as a failure of the service, and the host stops being the master. koi
+  starts the program again after `recovery.delay`, up to `recovery.attempts` times in a row.
 
-  For a worker that exits with 0 after each batch, write `restart: on-success`. koi then starts it again after
-  `restart-delay`, on the master only under its lease. It has failed if it needs more than 5 starts within 10 s.
+  For a worker that exits with code 0 after each batch, set `restart: on-success`. koi then restarts it after
+  `restart-delay`. On the master, it does so only while the host still holds its lease, the short-lived permission to
+  be master. If the program needs more than 5 starts within 10 s, the service fails.
 
-  The program must not go into the background: all its work must end with it. koi runs it without a shell, with exactly
-  the given arguments, in a session of its own. To stop the program, koi sends `stop-signal`. After half of the script's
-  time, koi kills the program and everything that it has started; if the lease is lost, that is after about 0.35 s by default. If
-  the program needs a minute to stop, write `demote: { timeout: 2m }` in koi-service.yaml. Its start may take any time,
-  since koi does not wait for it.
+  The program must stay in the foreground, and none of its work may continue after it has exited. koi runs it in its
+  own session, without a shell, and passes the arguments exactly as you wrote them. The program can take as long as it
+  needs to start up, because koi does not wait for it.
 
-  When the program ends, koi kills its remaining processes at once, also behind `timeout`, `su`, `sudo` or `setsid`. So a
-  script must pass the signal on and wait, if its workers need time. koi does not end work that another daemon does for
-  the program, as after `systemctl start`, `at` or `ssh`.
+  To stop the program, koi sends it `stop-signal`. If it is still running after half of the action's timeout, koi
+  kills it, along with every process that it has started. When the host has lost its lease, that happens after about
+  0.35 s by default. If the program needs a minute to shut down, set `demote: { timeout: 2m }` in koi-service.yaml.
 
-  A watcher process keeps track of these processes. If it is killed, koi finds them by their cgroup, sessions and parents.
-  It then misses a process that has detached (`setsid --fork`, a daemon) in two cases: if koi-runner has warned that
-  services have no cgroups, and behind `su` or `runuser -l`, which systemd moves to a login session. Prefer `user` or
-  `runuser -u`.
+  As soon as the program exits, koi kills any processes that it has left behind, including those started through
+  `timeout`, `su`, `sudo` or `setsid`. So if the program is a script whose workers need time to shut down, it must
+  forward the signal to them and wait. koi does not stop work that the program has handed to another daemon, for
+  example with `systemctl start`, `at` or `ssh`.
 
-  The program must not start a container on the master, as `podman run`, `docker run` and `docker compose up` do: the
-  container outlives the kill. `koi-setup add-service` refuses such a command, and the check `container-under-control`
-  warns of an existing one. guides/containers.md in the manual has the safe way.
+  A watcher process keeps track of the program's processes. If the watcher is killed, koi finds them by their cgroup,
+  their sessions and their parent processes. It can then miss a process that has detached itself, as a daemon or
+  `setsid --fork` does, but only in two cases:
+  - koi-runner has warned that services have no cgroups.
+  - The process was started through `su` or `runuser -l`, so systemd has moved it to a login session. To avoid this,
+    use the `user` setting or `runuser -u`.
 
-  The program gets koi's variables for scripts, such as KOI_EPOCH, and those in `environment-file`. That file may
-  contain secrets, since only root needs to read it.
+  The program must not start a container on the master, for example with `podman run`, `docker run` or
+  `docker compose up`, because the container keeps running when koi kills the program. `koi-setup add-service` refuses
+  such a command, and the `container-under-control` check warns if an existing service uses one. To run a container
+  safely, see guides/containers.md in the manual.
+
+  The program's environment contains the variables that koi sets for scripts, such as KOI_EPOCH, and those from
+  `environment-file`. You can keep secrets in that file, because only root needs to read it.
 settings:
   command:
     summary: the program and its arguments, one per line
@@ -41,15 +48,15 @@ settings:
     choices: [master, always]
     default: master
   user:
-    summary: the user that runs the program; root by default
+    summary: the user to run the program as; defaults to root
     type: text
     example: gateway
   directory:
-    summary: the working directory; by default that of the service
+    summary: the working directory; defaults to the service's directory
     type: path
     example: /var/lib/gateway
   environment-file:
-    summary: a file with lines NAME=value for the environment
+    summary: a file of environment variables for the program, with one NAME=value per line
     type: path
     example: /etc/default/gateway
   stop-signal:
@@ -58,12 +65,12 @@ settings:
     choices: [TERM, INT, QUIT, HUP, USR1, USR2]
     default: TERM
   restart:
-    summary: whether a program that exits with 0 is started again, instead of failing
+    summary: whether to restart the program when it exits with code 0, instead of treating that as a failure
     type: choice
     choices: [never, on-success]
     default: never
   restart-delay:
-    summary: the pause before that start
+    summary: how long to wait before such a restart
     type: duration
     default: 100ms
 example: |

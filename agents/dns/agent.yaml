@@ -1,33 +1,37 @@
 summary: a DNS name that points to the master
 description: |
-  The master writes its addresses to the primary name server of the zone, by dynamic updates with a TSIG key (RFC 2136).
-  The TXT record `_koi.NAME` has the name's owner and the master's epoch. Each update requires the text that was read
-  there, so the server refuses the late update of a former master. koi changes no name that it does not own.
+  The master publishes its addresses under the name, by sending dynamic updates (RFC 2136) to the zone's primary name
+  server. The updates are signed with a TSIG key.
 
-  The master reads the name again and again, and repairs it. Standbys prove that their key may change it. If that fails,
-  or the name server does not answer, a check fails: `dns-name` on the master, `serves-same-clients` on standbys. No host
-  fails, and no promotion or demotion waits for the name server. While no host is master, the name keeps the last
-  master's addresses.
+  A TXT record, `_koi.NAME`, stores the owner of the name and the master's epoch, a number that goes up with each new
+  master. Each update is conditional on this record being unchanged since it was read, so the server rejects a late
+  update from a former master. koi never changes a name that it does not own.
 
-  The agent needs `dig` and `nsupdate` (bind9-dnsutils). guides/dns.md has the configuration for BIND and Knot.
+  The master looks up the name at regular intervals, and corrects it if it is wrong. The standbys regularly test that
+  their key is allowed to change it. If either step fails, or the name server does not respond, a check fails:
+  `dns-name` on the master, or `serves-same-clients` on a standby. The host itself does not fail, and promotions and
+  demotions never wait for the name server. While there is no master, the name keeps pointing to the last one.
+
+  The agent needs `dig` and `nsupdate`, from the package bind9-dnsutils. guides/dns.md shows how to configure BIND and
+  Knot.
 settings:
   name:
-    summary: the full name that clients use
+    summary: the fully qualified name that clients use
     type: text
     required: true
     example: db.example.com
   server:
-    summary: the address of the zone's primary name server; not of a secondary or a resolver
+    summary: the address of the zone's primary name server; do not use a secondary or a resolver
     type: address
     required: true
     example: 192.0.2.53
   key-file:
-    summary: the TSIG key, as `tsig-keygen` prints it, in a file that only root can read
+    summary: a file that contains the TSIG key, as `tsig-keygen` prints it; it must be readable only by root
     type: path
     required: true
     example: /etc/koi/dns.key
   zone:
-    summary: the zone that contains the name; by default the name without its first label
+    summary: the zone that contains the name; defaults to the name without its first label
     type: text
     example: example.com
   port:
@@ -36,22 +40,23 @@ settings:
     default: 53
   addresses:
     summary: |
-      each host's IPv4 and IPv6 addresses, as HOST=ADDRESS; by default the one from which it connects to the electors
+      the IPv4 and IPv6 addresses of each host, as HOST=ADDRESS; defaults to the address from which the host connects
+      to the electors
     type: text
     many: true
     example: [a=192.0.2.1, "a=2001:db8::1", b=192.0.2.2, "b=2001:db8::2"]
   ttl:
-    summary: how long clients may keep an answer, in whole seconds; it counts as part of a takeover
+    summary: how long clients may cache an answer, in whole seconds; koi adds this to its estimate of the takeover time
     type: duration
     default: 5s
   interval:
-    summary: how often the master reads the name; standbys prove their key at six times this interval
+    summary: how often the master looks up the name; the standbys test their key at six times this interval
     type: duration
     default: 10s
   take-over:
     summary: |
-      the present holder of a name that koi may replace: an address, the target of a CNAME, or another owner; the failed
-      check has the value
+      lets koi take over a name that is already in use; set it to the current address, CNAME target or owner, which
+      the failed check shows
     type: text
     example: 192.0.2.7
 example: |

@@ -1,28 +1,32 @@
 summary: directories that the standbys copy from the master, such as an application's uploads
 description: |
-  A standby has a new file about a second after the master. A switchover loses nothing, but a failure can cost the last
-  seconds until the old master returns. Deletions are copied too, so this is no backup.
+  A new file on the master reaches the standbys about a second later. A switchover loses nothing. If the master fails,
+  however, the changes of the last few seconds can be missing until that host comes back. Deletions are copied too, so
+  this is not a backup.
 
   All hosts need rsync and the cluster's certificates. Give the service a lower priority than the application, so that
-  the last files are copied after the application has stopped. In the manual, reference/files.md has the rules and limits.
+  the last files are copied after the application has stopped. In the manual, reference/files.md describes the rules
+  and limits.
 settings:
   directory:
-    summary: the directories, as absolute paths without symbolic links
+    summary: the directories to copy, as absolute paths without symbolic links
     type: text
     many: true
     required: true
     example: /var/lib/mediawiki/images
   exclude:
-    summary: what each host keeps for itself; a name matches anywhere, /name only at the top, and * and ? are wildcards
+    summary: |
+      files and directories that are not copied, so that each host keeps its own; a plain name matches at any depth,
+      /name matches only at the top level, and * and ? are wildcards
     type: text
     many: true
     example: /thumb
   first-host:
-    summary: the host whose files the others get at first; by default the master
+    summary: the host whose files are copied to the others at the start; defaults to the master
     type: text
     example: a
   port:
-    summary: the port on which the hosts copy from each other; each such service needs its own
+    summary: the port that the hosts use to copy files from each other; each service with this agent needs its own
     type: number
     default: 42013
 example: |

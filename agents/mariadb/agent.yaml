@@ -1,51 +1,56 @@
 summary: MariaDB with replication, with the only writable server on the master
 description: |
-  The servers on the other hosts are standbys, and one that has every confirmed commit takes over if the primary fails.
-  In the manual, guides/mysql.md explains the installation,
-  and reference/mysql.md the guarantees and the limits.
+  The servers on the other hosts are standbys. If the primary fails, a standby that has every confirmed commit takes
+  over. In the manual, guides/mysql.md explains the installation, and reference/mysql.md describes the guarantees and
+  limits.
 settings:
   first-host:
-    summary: the host that is the first primary, and whose data all others copy
+    summary: the host that starts out as the primary; all other hosts copy its data
     type: text
     required: true
     example: a
   password-file:
-    summary: a file with the password of the user koi, the same on all hosts; only root needs to read it
+    summary: |
+      a file that contains the password of the database user koi; it must be the same on all hosts, and only root
+      needs to read it
     type: path
     required: true
     example: /etc/koi/mariadb.password
   synchronous:
     summary: |
-      whether commits wait for a standby; without any, `available` continues alone and `strict` waits; with `off` a
-      failure may lose the last commits
+      whether commits wait for a standby; when no standby is left, `available` continues without one and `strict`
+      keeps waiting; with `off`, a failure may lose the last commits
     type: choice
     choices: [available, strict, "off"]
     default: available
   read-replicas:
-    summary: hosts that follow the primary, but are never waited for and never take over; see guides/replicas.md
+    summary: |
+      hosts that replicate from the primary, but never take over; commits do not wait for them; see guides/replicas.md
     type: text
     many: true
     example: d
   delayed-replicas:
-    summary: read replicas that replay each commit only when it is as old as `delay`
+    summary: read replicas that wait until a commit is as old as `delay` before they replay it
     type: text
     many: true
     example: e
   delay:
-    summary: by how much `delayed-replicas` are late
+    summary: how far the `delayed-replicas` stay behind the primary
     type: duration
     default: 1h
   differs:
-    summary: the settings, plugins and libraries in which a standby may differ from the primary, as the checks name them
+    summary: |
+      the settings, plugins and libraries that are allowed to differ between a standby and the primary; use the names
+      that the checks report
     type: text
     many: true
     example: max_connections
   port:
-    summary: the server's port, the same on all hosts
+    summary: the server's port, which must be the same on all hosts
     type: number
     default: 3306
   configuration:
-    summary: the server's configuration file; by default that of the installed package
+    summary: the server's configuration file; defaults to the one that the installed package uses
     type: path
 example: |
   agent: mariadb

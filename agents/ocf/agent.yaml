@@ -1,37 +1,48 @@
 summary: an OCF agent from the package resource-agents, as used by Pacemaker
 description: |
-  If the agent cannot be promoted, it runs only on the master: koi promotes it with its start and demotes it with its
-  stop. If it can be promoted, it runs on every host. Each action may take the time in the agent's metadata, unless
-  koi-service.yaml or koi.yaml sets another timeout. If the lease is lost, stop and demote have about 0.7 s, and koi
-  warns if one takes longer than `demoteGrace`.
+  An ordinary OCF agent runs only on the master: koi calls its start action to promote the service, and its stop
+  action to demote it. A promotable agent runs on every host.
 
-  koi does not provide everything that Pacemaker does. It has no attributes of hosts or of the cluster (`crm_attribute`,
-  `attrd_updater`) except the promotion score, and does not know the state of other hosts (`crm_mon`, `crm_node`). It
-  sends notifications only about the agent's own demotion and about a new master. `pgsql`, `galera`, `mariadb`, `mysql`,
-  `redis` and `rabbitmq-cluster` need more than that and cannot be promoted here. A host without a score, or with one
-  below zero, cannot become master; of two hosts, the one with the higher score does.
+  Each action uses the timeout from the agent's metadata, unless koi-service.yaml or koi.yaml sets a different one. If
+  the master loses its lease, however, stop and demote have only about 0.7 s. koi warns if either of them takes longer
+  than `demoteGrace`.
 
-  After the stop of an agent that runs only on the master, koi kills the processes that its start has left, such as the
-  workers of `anything`. Like Pacemaker, it trusts the demote of an agent that can be promoted.
+  koi does not provide everything that Pacemaker does:
+  - There are no node or cluster attributes (`crm_attribute`, `attrd_updater`), apart from the promotion score.
+  - An agent cannot query the state of other hosts (`crm_mon`, `crm_node`).
+  - An agent is notified only of its own demotion and of a new master.
 
-  A kill cannot end a mount, a volume group, an array or an export. So for `Filesystem`, `LVM-activate` and the like, koi
-  warns of each host that has neither a fence hook nor a working watchdog: type `koi-setup watchdog`. koi does not protect
-  DRBD's data, and warns of that too: a stale secondary says UpToDate, and koi may promote it. Use the agent drbd.
+  The OCF agents `pgsql`, `galera`, `mariadb`, `mysql`, `redis` and `rabbitmq-cluster` need more than this, so koi
+  cannot promote them.
 
-  For addresses the agent `virtual-ip` is faster than IPaddr2, and for units `systemd-unit` is faster than any OCF
-  agent.
+  With a promotable agent, a host cannot become master if its promotion score is negative, or if the agent has deleted
+  it. A score that was never set counts as 0. Between two hosts, koi chooses the one with the higher score.
+
+  After stopping an agent that runs only on the master, koi kills any processes that remain from its start action,
+  such as the workers of `anything`. With a promotable agent, koi trusts the result of the demote action, as Pacemaker
+  does.
+
+  Killing processes does not release a mount, a volume group, an array or an export. So if you use `Filesystem`,
+  `LVM-activate` or a similar agent, koi warns about each host that has neither a fence hook nor a working watchdog.
+  To set up a watchdog, run `koi-setup watchdog`.
+
+  koi does not protect the data of a DRBD resource that is managed through an OCF agent, and warns about that too. A
+  secondary with outdated data still reports UpToDate, so koi might promote it. Use koi's own `drbd` agent instead.
+
+  For IP addresses, koi's `virtual-ip` agent is faster than IPaddr2. For systemd units, its `systemd-unit` agent is
+  faster than any OCF agent.
 settings:
   resource-agent:
-    summary: the provider and the name of the agent, as in /usr/lib/ocf/resource.d
+    summary: the provider and name of the OCF agent, as they appear under /usr/lib/ocf/resource.d
     type: text
     required: true
     example: heartbeat/IPaddr2
   promotable:
-    summary: whether the agent has the actions promote and demote, and runs on every host
+    summary: whether the agent supports the promote and demote actions, and runs on every host
     type: boolean
     default: false
   notify:
-    summary: whether the agent gets notifications about its demotion and a new master, as with Pacemaker's `notify=true`
+    summary: whether the agent is notified of its own demotion and of a new master, as with Pacemaker's `notify=true`
     type: boolean
     default: false
   parameters:
@@ -40,7 +51,7 @@ settings:
     many: true
     example: [ip=192.0.2.10, cidr_netmask=24]
   parameters-file:
-    summary: a file with more such lines that only root can read, for passwords
+    summary: a file for parameters such as passwords, with one name=value per line; it must be readable only by root
     type: path
     example: /etc/koi/gateway.parameters
 example: |

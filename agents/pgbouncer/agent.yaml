@@ -1,31 +1,36 @@
 summary: PgBouncer on every host, which sends clients to the primary and holds them during a switchover
 description: |
-  koi runs PgBouncer with your `pgbouncer.ini`, instead of systemd. Each database without `host=` in that file follows the
-  primary. In the manual, guides/pgbouncer.md explains the installation and the limits.
+  PgBouncer is started by koi instead of systemd, and uses your own `pgbouncer.ini`. For each database that has no
+  `host=` in that file, koi points PgBouncer at the current primary. In the manual, guides/pgbouncer.md explains the
+  installation and the limits.
 settings:
   service:
-    summary: the name of PostgreSQL's service, without its priority; it must be in the same group
+    summary: the name of the PostgreSQL service, without its priority; it must be in the same group
     type: text
     default: postgresql
   configuration:
-    summary: your configuration of PgBouncer
+    summary: your PgBouncer configuration file
     type: path
     default: /etc/pgbouncer/pgbouncer.ini
   pause-limit:
-    summary: how long clients are held at most, even if there is no new primary or koi has died
+    summary: the longest time that PgBouncer holds clients, even if there is no new primary yet or koi has crashed
     type: duration
     default: 30s
   tls-domain:
-    summary: with `server_tls_sslmode = verify-full`, the domain after a host's name in its server's certificate
+    summary: |
+      with `server_tls_sslmode = verify-full`, the domain that follows the host name in each PostgreSQL server's
+      certificate
     type: text
     example: db.example.com
   differs:
-    summary: the settings, databases and users in which a pooler may differ from the master's, as the checks name them
+    summary: |
+      the settings, databases and users that are allowed to differ between the master's PgBouncer and the others; use
+      the names that the checks report
     type: text
     many: true
     example: max_client_conn
   program:
-    summary: PgBouncer's program
+    summary: the PgBouncer executable
     type: text
     default: pgbouncer
 example: |

@@ -1,34 +1,44 @@
 summary: an existing systemd timer that runs its job only on the master
 description: |
-  Use this agent for a scheduled job that must run on one host only, such as the renewal of certificates. The timer must
-  be installed and disabled on every host. koi starts it on the master, and stops it before another host becomes master.
-  The *job* is the service that the timer starts. koi changes neither unit's files.
+  Use this agent for a scheduled job that must run on only one host, such as renewing certificates. The *job* is the
+  service that the timer starts. The timer must be installed and disabled on every host. koi starts it on the master,
+  and stops it before another host becomes master. It does not change the unit files of the timer or the job.
 
-  The master stores the time of the last run in the cluster, so a new master does not repeat it. With `Persistent=true`,
-  the new master catches up a run that was due while there was no master. Without it, that run is skipped, as it would be
-  during a reboot. If the master dies within seconds of starting a job, the next one may not know of that run, and repeat it.
+  The master stores the time of the last run in the cluster, so that a new master does not repeat that run. However,
+  if the master dies within seconds of starting a job, the next master may not know about the run, and may repeat it.
 
-  systemd would run a timer with `OnBootSec=` or a similar setting as soon as it is started. So a new master starts such
-  a timer only when its next run is due, according to `OnUnitActiveSec=`, `OnUnitInactiveSec=` or `OnCalendar=`. Until then,
-  `systemctl list-timers` does not show it, and koi-runner's log has the time. `OnActiveSec=` delays that first run further.
+  A run can become due while there is no master. If the timer has `Persistent=true`, the new master makes up for that
+  run. Otherwise the run is skipped, as it would be during a reboot.
 
-  A switchover waits 7 seconds for a running job, and is then refused. To wait longer, set
-  `before-demote: { timeout: 10m }`, of which koi uses 70%. A shutdown or `koi-admin demote` waits for a minute. After that
-  wait, in a forced switchover, and after a failure, koi stops the job. After a lost lease it kills the job within
-  `timing.demoteGrace`. An interrupted job is not repeated before its next regular run.
+  If a timer has `OnBootSec=` or a similar setting, systemd would run the job as soon as the timer is started. To
+  avoid that, a new master waits to start such a timer until the next run is due according to `OnUnitActiveSec=`,
+  `OnUnitInactiveSec=` or `OnCalendar=`. Until then, the timer does not appear in `systemctl list-timers`, but
+  koi-runner logs when it will start. If the timer has `OnActiveSec=`, that delays the first run further.
 
-  A failed job causes the warning `job-succeeds`, and no failover. If a standby lacks the timer or its job, the check
-  `timer-can-start` fails. koi stops a timer that is active on a standby, and starts one that was stopped on the master.
-  To pause it, stop it during maintenance.
+  If the job is running when the master has to step down, what happens depends on the reason:
+  - A switchover waits 7 seconds for the job, and is refused if the job is still running. To wait longer, set a
+    timeout such as `before-demote: { timeout: 10m }`. koi waits for 70% of that time.
+  - A shutdown or `koi-admin demote` waits for a minute, and then stops the job.
+  - In a forced switchover, or after a failure, koi stops the job.
+  - If the master has lost its lease, koi kills the job within `timing.demoteGrace`.
 
-  koi refuses a timer without a repeating schedule. It also refuses one whose job is meant to keep running: a service that koi
-  manages already, that has `RemainAfterExit=yes`, `Restart=always`, `Restart=on-success` or a socket, or that is enabled
-  and not of `Type=oneshot`. Use the agent `systemd-unit` and its setting `triggers` for those.
+  An interrupted job does not run again until its next scheduled time.
 
-  Each timer counts as one of the 32 services of a group that can store a value.
+  A failed job causes the `job-succeeds` warning, but no failover. If the timer or its job is missing on a standby,
+  the `timer-can-start` check fails. koi stops the timer if it finds it active on a standby, and starts it again if
+  somebody stops it on the master. To pause the timer, turn on maintenance mode before you stop it.
+
+  koi refuses a timer that has no repeating schedule. It also refuses a timer whose job is meant to keep running. For
+  such a job, use the `systemd-unit` agent with its `triggers` setting. koi assumes that a job is meant to keep
+  running if:
+  - koi already manages it as a service;
+  - it has `RemainAfterExit=yes`, `Restart=always`, `Restart=on-success` or a socket;
+  - it is enabled, and is not of `Type=oneshot`.
+
+  At most 32 services in a group can store a value in the cluster, and each timer counts as one of them.
 settings:
   unit:
-    summary: the timer; the ending `.timer` is optional
+    summary: the name of the timer; the `.timer` suffix is optional
     type: text
     required: true
     example: certbot.timer

@@ -1,55 +1,78 @@
 summary: an existing systemd unit that is active only on the master
 description: |
-  koi starts the unit on the master, and stops it before another host becomes master. A second unit, `base-unit`, is
-  active on every host and starts first: for example a database that replicates everywhere, and is promoted by `unit`.
-  The ending `.service` of both names is optional.
+  koi starts the unit on the master, and stops it before another host becomes master. You can also name a second unit,
+  `base-unit`, which is active on every host and starts first. For example, `base-unit` could be a database that
+  replicates to every host, and `unit` the service that promotes it. In both names, the `.service` suffix is optional.
 
-  While koi manages a unit, systemd does not restart it. It counts the unit as ended when its processes have ended, even
-  with `RemainAfterExit=`, and stops it after koi-runner at a shutdown. A drop-in below /run/systemd/system sets this,
-  from `start` to `stop`. If the unit fails on the master or is stopped by hand, another host takes over, unless
-  `failed.restarts` or `failed.failover` say otherwise. A stop ends all of its processes, even with `KillMode=process`.
+  While koi manages a unit, a drop-in under /run/systemd/system changes how systemd treats it. koi creates the drop-in
+  when it starts the service, and removes it when it stops the service. With the drop-in, systemd:
+  - does not restart the unit;
+  - considers the unit inactive once its processes have exited, even with `RemainAfterExit=`;
+  - terminates all of the unit's processes when the unit is stopped, even with `KillMode=process`;
+  - stops the unit only after koi-runner when the host shuts down.
 
-  A clean end is no failure if the unit has `Restart=always` or `on-success`, or a socket in `triggers`: koi starts it
-  again after `RestartSec=`, under its lease, and not during maintenance. Clean means exit code 0, those of
-  `SuccessExitStatus=`, or SIGTERM, SIGINT, SIGHUP or SIGPIPE. Among these, `RestartForceExitStatus=` and
-  `RestartPreventExitStatus=` apply. An end by `RuntimeMaxSec=` is no failure either, if `Restart=` covers it. A unit
-  that reaches its start limit has failed.
+  If the unit fails on the master, or somebody stops it by hand, another host takes over. You can change this with
+  `failed.restarts` or `failed.failover`.
 
-  On a standby, `unit-can-start` fails within 10 s if the unit is missing or masked, or lacks its program, user, group
-  or a required `EnvironmentFile=`. koi skips files that may appear only on a master: those in /run and /tmp, and those
-  outside of the system's directories that `ExecStartPre=`, a mount or a lower service could provide. koi warns if the
-  unit's files or its package's version differ from the master's. To allow that, list `SERVICE.unit-file` or
-  `SERVICE.unit-package` in `runner.differs`.
+  A clean exit does not count as a failure if the unit has `Restart=always` or `Restart=on-success`, or if `triggers`
+  includes a socket. koi then restarts the unit after `RestartSec=`, provided that the host still holds its lease and
+  maintenance mode is off. An exit is clean if the exit code is 0 or is listed in `SuccessExitStatus=`, or if the
+  signal was SIGTERM, SIGINT, SIGHUP or SIGPIPE. koi honours `RestartForceExitStatus=` and
+  `RestartPreventExitStatus=`, but only for clean exits. Reaching `RuntimeMaxSec=` is not a failure either, if the
+  unit's `Restart=` setting covers that case. Reaching the start limit is a failure.
 
-  `systemctl restart` on the master is no failure if it succeeds, but after 30 s the check `unit-active` makes the verdict
-  DOWN until it has ended. koi notices a crash or a finished start by hand at once, through a unit `koi-notice-UNIT`. It
-  notices `systemctl stop`, and a clean end without a restart, at the next status.
+  koi checks that each standby could start the unit. The `unit-can-start` check fails within 10 s if the unit is
+  missing or masked, or if its executable, user, group or a required `EnvironmentFile=` does not exist. The check
+  ignores files that might appear only once the host is master. These are files in /run and /tmp, and files outside
+  the system directories that could be provided by `ExecStartPre=`, a mount or a service with a lower priority.
 
-  A unit that already runs gets the drop-in without a restart, unless its status has a limit below 10 s.
-  The check `unit-under-control` warns if it is enabled, lacks the drop-in, or if a later one sets `Restart=`. A standby with
-  such a file cannot take over, and fails `unit-can-start`. If the master's `base-unit` fails, `base-unit-active` warns.
-  To fail over then, give `unit` a `BindsTo=` on it.
+  koi also warns if a standby's unit files or package version differ from the master's. If the difference is
+  intentional, add `SERVICE.unit-file` or `SERVICE.unit-package` to `runner.differs`.
 
-  A start and a planned demotion may take as long as the unit's TimeoutStartSec and TimeoutStopSec allow, and up to 6
-  minutes if these are infinity. `promote: { timeout: 20s }` in koi-service.yaml sets another limit. If the lease is
-  lost, the unit has half of the remaining time to stop, about 0.35 s by default, and is then killed: it must survive a SIGKILL, as
-  databases do. Slow commands of `ExecStop=` and `ExecStopPost=` are killed too. After the failure of a database in its
-  group, the same happens after 0.75 s.
+  You can run `systemctl restart` on the master: as long as the restart succeeds, it does not count as a failure. If
+  it takes more than 30 s, the `unit-active` check fails, and koi reports DOWN until the restart has finished.
 
-  The unit must be a service that works only through its own processes. That includes the units of init scripts, but not
-  Type=oneshot, whose effect outlasts its processes; timers, sockets and targets, whose units continue without them; and
-  units whose program runs elsewhere, as under Docker or after `su -`. The unit must be disabled, or systemd also
-  starts it at boot. Use its own name, such as `ssh` instead of `sshd`, since disabling it can remove an alias. Another
-  unit with `Wants=` can still start it on a standby: koi stops it at once, and logs how to prevent that. If an init
-  script's daemon has several processes and no pid file, koi notices a failure only when all have ended. Keep the default
-  timeout of the status, since systemd does not answer during a `daemon-reload`.
+  A helper unit, `koi-notice-UNIT`, notifies koi immediately when the unit crashes or when a manual start completes.
+  In contrast, koi notices `systemctl stop`, or a clean exit that calls for no restart, only at the next status check.
 
-  If a script of the unit calls `su` or `runuser -l`, systemd moves that worker to a login session. While the script
-  waits for it, a demotion kills the session too, and `unit-under-control` warns: the worker would outlive a crash or a
-  kill of the unit. koi does not see a worker that `su` has left in the background. Use `runuser -u` instead.
+  If the unit is already running when koi takes it over, koi adds the drop-in without restarting the unit. It cannot
+  do this if the status timeout is below 10 s. The `unit-under-control` check warns if the unit is enabled, if the
+  drop-in is missing, or if a later drop-in sets `Restart=`. A standby with such a later drop-in cannot take over, and
+  fails the `unit-can-start` check.
 
-  A container must stay inside its unit, as with podman's Quadlet: see guides/containers.md in the manual. The check
-  `container-under-control` warns if it does not, and `image-present` fails on a standby that lacks the image.
+  If `base-unit` fails on the master, the `base-unit-active` check only warns. If you want a failover in that case,
+  add a `BindsTo=` dependency on it to `unit`.
+
+  A start or a planned demotion may take as long as the unit's TimeoutStartSec or TimeoutStopSec allows, or up to 6
+  minutes if that is set to infinity. To use a different limit, set a timeout such as `promote: { timeout: 20s }` in
+  koi-service.yaml.
+
+  If the master loses its lease, the unit has only half of the remaining time to stop, which is about 0.35 s by
+  default. koi then kills it, along with any slow `ExecStop=` or `ExecStopPost=` commands. The application must
+  therefore be able to recover from a SIGKILL, as databases do. If a database in the same group fails, koi kills the
+  unit in the same way after 0.75 s.
+
+  The unit must be a service that does all its work in its own processes. Units that are generated from init scripts
+  qualify, but if such a daemon has several processes and no pid file, koi notices a failure only when all of them
+  have exited. These units do not qualify:
+  - services of Type=oneshot, because their effect outlasts their processes;
+  - timers, sockets and targets, because the units that they start keep running without them;
+  - services whose program runs outside the unit, for example under Docker or after `su -`.
+
+  Disable the unit, or systemd will also start it at boot. Refer to it by its real name, such as `ssh` instead of
+  `sshd`, because disabling a unit can remove its aliases. Even a disabled unit can be started on a standby by another
+  unit's `Wants=`. If that happens, koi stops it immediately, and logs how to prevent it.
+
+  Keep the default status timeout, because systemd does not respond during a `daemon-reload`.
+
+  If one of the unit's scripts starts a worker with `su` or `runuser -l`, systemd moves that worker out of the unit
+  and into a login session. As long as the script waits for the worker, a demotion kills that session too. The worker
+  would still keep running if the unit crashed or was killed, so the `unit-under-control` check warns about it. If
+  `su` leaves the worker in the background, koi does not see it at all. Use `runuser -u` instead.
+
+  A container must stay inside its unit, as it does with podman's Quadlet, or the `container-under-control` check
+  warns. The `image-present` check fails on a standby that does not have the image. See guides/containers.md in the
+  manual.
 settings:
   unit:
     summary: the service that is active only on the master
@@ -61,7 +84,7 @@ settings:
     type: text
     example: postgresql@15-main.service
   triggers:
-    summary: the sockets, timers and path units that start `unit`; koi starts and stops them with it
+    summary: the sockets, timers and path units that start `unit`; koi starts and stops them together with it
     type: text
     many: true
     example: [gunicorn.socket]

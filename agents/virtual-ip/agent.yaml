@@ -1,95 +1,111 @@
 summary: IP addresses that only the master has
 description: |
-  koi adds the addresses to the interface when the host is promoted, and removes them when it is demoted, even if the
-  configuration has changed in between. Either takes about 10 ms. Neighbours are informed by gratuitous ARP and
-  unsolicited neighbour advertisements, which are repeated a few times in the next four seconds.
+  koi adds the addresses to the interface when the host is promoted. It removes them when the host is demoted, even if
+  the configuration has changed in the meantime. Each step takes about 10 ms. The new master announces the addresses
+  with gratuitous ARP and unsolicited neighbour advertisements, and repeats these a few times over the next four
+  seconds.
 
-  Clients of the old master have to connect again. So that they notice, the new master sends a packet into each of their
-  TCP connections, which then gets a reset. It tries for 30 s.
-  A master that is stopped or shuts down resets its connections itself, since no other host may follow.
+  Clients of the old master have to reconnect. To make them notice, the new master sends a packet on each of their TCP
+  connections, which causes the connection to be reset. It keeps trying for 30 s. A master that is stopped or shut
+  down resets its own connections, because there may be no other host to take over.
 
-  A client that is not woken like this hangs until its next packet, timeout or keepalive. koi misses connections that
-  are half-closed, go to a container's published port, or went to the master before last. It may miss those younger than a
-  second, plus a second for every 2,000 TCP sockets of the master, including those closed in the last minute. It lists
-  at most 8,192 connections from 1,024 addresses, where an address counts once for each server port. The list is lost if
-  all electors restart.
+  If a connection is not reset in this way, the client hangs until it sends its next packet or keepalive, or until it
+  times out. This can happen in the following cases:
+  - The connection is half-closed, goes to a container's published port, or was made to the master before the last
+    one.
+  - The connection is less than a second old. Add another second for every 2,000 TCP sockets on the master, counting
+    those that were closed in the last minute.
+  - koi's list of connections is full. It holds at most 8,192 connections from 1,024 client addresses, and an address
+    counts once for each server port that it uses.
+  - All electors (the hosts that vote) have restarted, so the list is lost.
+  - A host becomes master again within minutes, and the client has reused the port of an earlier connection that is
+    still closing on that host.
+  - A master is shutting down, and the client's reply does not reach it within a second. With BGP, the reply does not
+    reach it.
+  - A firewall drops the packet. Linux's firewall and Docker's NAT on the client's host both let it through.
 
-  A host that is master again within minutes does not wake a client that has reused the port of a connection that is
-  still closing there. A master that shuts down resets only the clients whose answer reaches it within a second, which
-  BGP prevents. A firewall may drop the packet, but Linux's firewall and Docker's NAT on the client's host let it pass.
+  If another program removes one of the addresses from the master, koi adds it again at the next status check.
 
-  If another program removes an address from the master, koi adds it again at the next status.
+  A former master that resumes after a pause still has the addresses until koi removes them, and can attract traffic
+  from its neighbours in the meantime. To correct this, the master announces an address again within a second if
+  another host uses it or a neighbour asks for it, and every 10 s in any case. On a switch with MLD snooping, the
+  correction can take the full 10 s for IPv6.
 
-  A former master that wakes from a pause has the addresses until koi removes them, and can mislead neighbours meanwhile.
-  So the master announces an address again within a second if another host uses it or a neighbour searches for it, and
-  otherwise every 10 s. The hosts compare their epochs in broadcast frames of EtherType 0x88b5, and only the latest master
-  announces. If the switch drops these frames, both may announce until the old lease ends. With MLD snooping, IPv6 can
-  take the whole 10 s.
+  To make sure that only the latest master announces the addresses, the hosts compare their epochs (a number that goes
+  up with each new master) in broadcast frames of EtherType 0x88b5. If your switch drops these frames, both hosts may
+  announce the addresses until the old master's lease expires.
 
-  On `lo` or a dummy interface, koi neither asks nor informs neighbours. To route such an address by BGP, see
+  On `lo` or a dummy interface, koi sends no probes or announcements. To route such an address with BGP, see
   guides/bgp.md in the manual.
 
-  If a hoster's API has to move the addresses, name a program for that in `provider`: see guides/hosters.md. koi then does
-  not ask the network whether an address is in use.
+  If the addresses have to be moved through your hosting provider's API, set `provider` to a program that does this,
+  as described in guides/hosters.md. koi then does not probe the network to see whether an address is in use.
 
-  If you change the list, the master adds and removes these addresses, and leaves the others alone. If it cannot have
-  one of the new ones, it changes nothing, and its check `addresses` fails.
+  If you change the list of addresses, the master adds the new ones and removes the obsolete ones, without touching
+  the rest. If it cannot take one of the new addresses, it changes nothing, and its `addresses` check fails.
 
-  If the other services of the group are koi's databases, one of them must listen on the address. Otherwise the check
-  `has-listener` fails, unless you set `foreign-listener`.
+  If the other services in the group are all databases that koi manages, one of them must listen on the address.
+  Otherwise the `has-listener` check fails, unless you set `foreign-listener`.
 
-  An address must not be a host's own: koi neither adds nor removes such an address, and reports it. When koi removes
-  one of its addresses, the others of the interface stay, whether `promote_secondaries` is set or not.
+  Do not list a host's own address. koi never adds or removes such an address, and reports it as a problem. When koi
+  removes one of its addresses, the other addresses on the interface stay in place, whether or not
+  `promote_secondaries` is set.
 
-  A host cannot become master if its interface is missing, has no carrier, or has no IPv6 for such an address: its check
-  `interface` fails. A master fails if its carrier stays away for a lease. Before a host takes an address, it asks the network for 0.1 s
-  whether it is in use. If somebody outside of the cluster has the address, the host declines to be master, and reports
-  who has it.
+  A host cannot become master if its interface is missing, has no carrier, or lacks IPv6 when one of the addresses
+  needs it. Its `interface` check then fails. A master fails if it loses its carrier for the length of a lease.
 
-  The agent needs `ip` (iproute2) and perl, which every Debian has. If it has a higher priority than the services that
-  listen on its addresses, the addresses are added after these services are promoted, and removed before they are
-  demoted. To listen on an address that the host does not have yet, a program needs net.ipv4.ip_nonlocal_bind, or must
-  listen on all addresses.
+  Before a host takes an address, it probes the network for 0.1 s to see whether the address is in use. If a machine
+  outside the cluster is using it, the host declines to become master, and reports which machine that is.
+
+  The agent needs `ip` (iproute2) and perl, which are installed on every Debian system.
+
+  If this service has a higher priority than the services that listen on its addresses, koi adds the addresses after
+  promoting those services, and removes them before demoting those services. The programs then start before the host
+  has the addresses, so either they must listen on all addresses, or you must set net.ipv4.ip_nonlocal_bind.
 settings:
   interface:
-    summary: the interface for the addresses
+    summary: the network interface to add the addresses to
     type: text
     required: true
     example: eth0
   addresses:
     summary: |
-      the addresses with their prefix length; use /32 and /128 if each host has its own address in the same network, so that
-      the host keeps using that one for its connections
+      the addresses, each with its prefix length; if each host has its own address in the same network, use /32 or
+      /128, so that the host keeps using its own address for outgoing connections
     type: address
     prefix: true
     many: true
     required: true
     example: [192.0.2.10/32, "2001:db8::10/128"]
   foreign-listener:
-    summary: true if a program outside of koi, such as a proxy, serves the clients at these addresses
+    summary: set this to true if a program that koi does not manage, such as a proxy, serves clients at these addresses
     type: boolean
   bgp-sessions:
-    summary: the names of BIRD's BGP protocols that announce the addresses; koi checks them on each host
+    summary: the names of the BGP protocols in BIRD that announce the addresses; koi checks them on each host
     type: text
     many: true
     example: [uplink4, uplink6]
   bird-socket:
-    summary: BIRD's control socket; by default /run/bird/bird.ctl
+    summary: BIRD's control socket; defaults to /run/bird/bird.ctl
     type: path
   provider:
-    summary: at a hoster, the program that has the provider route the addresses to this host
+    summary: a program that tells your hosting provider to route the addresses to this host
     type: path
     example: /etc/koi/hetzner-floating-ip
   environment-file:
-    summary: a file with lines NAME=value for that program, such as its credentials; the same on all hosts
+    summary: |
+      a file of environment variables for the provider program, such as its credentials, with one NAME=value per line;
+      it must be the same on all hosts
     type: path
     example: /etc/koi/hetzner.env
   provider-interval:
-    summary: how often the master asks the provider who has the addresses; all hosts run `check` a quarter as often
+    summary: |
+      how often the master asks the provider which host has the addresses; every host also runs the program's `check`
+      action at four times this interval
     type: duration
     default: 30s
   provider-timeout:
-    summary: the time limit of one call of that program
+    summary: the timeout for each call of the provider program
     type: duration
     default: 30s
 example: |
