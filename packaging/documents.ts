@@ -209,7 +209,7 @@ export function rightsTable(services: readonly KnownService[]): string {
       const roles = rolesFor(`/${service}/${method}`);
       return ROLES.map((role) => (roles.includes(role) ? 'yes' : '–')).join(' | ');
     });
-    const told = condition && ` (${condition})`;
+    const told = condition && `. ${condition}`;
     return [...byCells].map(
       ([cells, methods]) => `| **${service}**: ${methods.join(', ')}${told} | ${cells} |`,
     );

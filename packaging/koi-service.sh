@@ -169,7 +169,7 @@ koi_tell_lag() { # host, bytes, bytes if known
 }
 
 # Reports long work, and how many of its bytes are done.
-koi_tell_progress() { # copies the data of a; bytes done, if known; bytes in all, if known
+koi_tell_progress() { # is copying the data from a; bytes done, if known; bytes in all, if known
   koi_is_number koi_tell_progress bytes "${2:-0}" && koi_is_number koi_tell_progress bytes "${3:-0}" || return 1
   koi_tell_health koi_tell_progress "progress ${2:--} ${3:--} ${1:-}"
 }

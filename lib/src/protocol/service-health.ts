@@ -67,7 +67,7 @@ export interface Lag {
 }
 
 export interface Progress {
-  /** The work, as in "copies the data of a". */
+  /** The work, as in "is copying the data from a". */
   readonly text: string;
   readonly doneBytes: number | undefined;
   readonly totalBytes: number | undefined;

@@ -18,24 +18,24 @@ export const RIGHTS: readonly Right[] = [
   {
     service: 'koi.election.v1.ElectionService',
     roles: ['elector'],
-    condition: 'under the name in its certificate',
+    condition: 'The caller must use the name in its certificate.',
   },
   {
     service: 'koi.runner.v1.RunnerService',
     roles: ['runner'],
-    condition: 'under the name in its certificate',
+    condition: 'The caller must use the name in its certificate.',
   },
   { service: 'koi.runner.v1.ClientListService', roles: ['runner'], condition: '' },
   {
     service: 'koi.runner.v1.ManifestService',
     roles: ['runner'],
-    condition: 'it stores only under the name in its certificate',
+    condition: 'A runner can store data only under the name in its certificate.',
   },
   { service: 'koi.link.v1.LinkService', roles: ['elector', 'runner'], condition: '' },
   {
     service: 'koi.files.v1.FilesService',
     roles: ['runner'],
-    condition: 'at the agent `files`, and only a runner of its group',
+    condition: 'The `files` agent serves this, and only to runners in the same group.',
   },
   {
     service: 'koi.admin.v1.AdminService',
@@ -49,12 +49,12 @@ export const RIGHTS: readonly Right[] = [
       'ListFailures',
       'Explain',
     ],
-    condition: 'an elector only to relay a call',
+    condition: "An elector may only relay another caller's request.",
   },
   {
     service: 'koi.local.v1.LocalService',
     roles: ['root'],
-    condition: 'over the socket of the daemon alone',
+    condition: "It is available only on the daemon's Unix socket.",
   },
   { service: 'grpc.health.v1.Health', roles: ROLES, condition: '' },
   { service: 'grpc.reflection.v1.ServerReflection', roles: ROLES, condition: '' },

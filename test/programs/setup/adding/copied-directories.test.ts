@@ -93,8 +93,8 @@ test('a host counts its files, and names the directories that cannot be copied',
     files: 2,
     bytes: 3,
   });
-  t.regex(look('link/new').obstacle ?? '', /name .*\/up\/new instead/);
-  t.regex(look('no/new').obstacle ?? '', /is missing, and so is/);
-  t.regex(look('up/one').obstacle ?? '', /is no directory/);
+  t.regex(look('link/new').obstacle ?? '', /use .*\/up\/new instead/);
+  t.regex(look('no/new').obstacle ?? '', /does not exist, and neither does/);
+  t.regex(look('up/one').obstacle ?? '', /is not a directory/);
   t.regex(filesInventory({}, plain).obstacle ?? '', /certificates/);
 });

@@ -65,7 +65,7 @@ export interface Bytes {
 
 /** The progress of a rewind or a copy. */
 export interface Repair {
-  /** What it does, such as "copies the data of a". */
+  /** What it does, such as "is copying the data from a". */
   readonly activity: string;
   readonly bytes?: Bytes;
   /** Why the last attempt has failed. */
