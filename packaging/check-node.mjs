@@ -6,7 +6,7 @@ if (major < 22 || (major === 22 && minor < 20)) {
     `koi needs Node 22.20 or newer; this is ${process.versions.node} (${process.execPath}).`,
   );
   console.error(
-    'Install a newer Node, or run "npm ci" on Linux x86-64 or arm64, which brings its own.',
+    'Install a newer Node, or run "npm ci" on Linux x86-64 or arm64, which installs a suitable one.',
   );
   process.exit(1);
 }

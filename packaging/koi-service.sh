@@ -43,7 +43,7 @@ koi_has_lease() {
 koi_tell_data() { # 3.16777216
   case $1 in
     '' | *[!0-9.]* | .* | *. | *..* | *.*.*.*.*.*.*.*.*)
-      koi_complain "koi_tell_data wants up to 8 whole numbers with dots between them instead of \"$1\""
+      koi_complain "koi_tell_data expects up to 8 whole numbers separated by dots, not \"$1\""
       return 1
       ;;
   esac
@@ -69,7 +69,7 @@ koi_decline() { # why
 koi_keep() { # up to 1024 bytes
   # This subshell counts bytes: with LC_ALL=C each byte is a character.
   if ! (LC_ALL=C && [ "${#1}" -le 1024 ]); then
-    koi_complain 'koi_keep keeps 1024 bytes and no more'
+    koi_complain 'koi_keep can store at most 1024 bytes'
     return 1
   fi
   koi_can_tell koi_keep || return 0
@@ -147,7 +147,7 @@ koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cau
   case ${2:-} in
     passed | warning | failed) ;;
     *)
-      koi_complain "koi_tell_check wants passed, warning or failed instead of \"${2:-}\""
+      koi_complain "koi_tell_check expects passed, warning or failed, not \"${2:-}\""
       return 1
       ;;
   esac
@@ -160,7 +160,7 @@ koi_tell_check() { # disk-takes-writes; passed, warning or failed; 1200; the cau
 koi_tell_lag() { # host, bytes, bytes if known
   case ${1:-} in
     '' | *[!A-Za-z0-9._-]*)
-      koi_complain "koi_tell_lag wants the name of a host instead of \"${1:-}\""
+      koi_complain "koi_tell_lag expects a host name, not \"${1:-}\""
       return 1
       ;;
   esac
@@ -199,7 +199,7 @@ koi_ask_status() {
 koi_rest() { # 10000
   case $1 in
     '' | *[!0-9]* | ??????????*)
-      koi_complain "koi_rest wants milliseconds such as 10000 instead of \"$1\""
+      koi_complain "koi_rest expects milliseconds such as 10000, not \"$1\""
       return 1
       ;;
   esac
@@ -213,7 +213,7 @@ koi_rest() { # 10000
 koi_need_time() { # 60000
   case $1 in
     '' | *[!0-9]* | ??????????*)
-      koi_complain "koi_need_time wants milliseconds such as 60000 instead of \"$1\""
+      koi_complain "koi_need_time expects milliseconds such as 60000, not \"$1\""
       return 1
       ;;
   esac
@@ -228,7 +228,7 @@ koi_kill_cgroup() { # /system.slice/x.service, below the mount of the cgroups
   case $1 in
     *"
 "* | [!/]* | / | '')
-      koi_complain "koi_kill_cgroup wants a path such as /system.slice/x.service instead of \"$1\""
+      koi_complain "koi_kill_cgroup expects a path such as /system.slice/x.service, not \"$1\""
       return 1
       ;;
   esac
@@ -245,7 +245,7 @@ koi_kill_cgroup() { # /system.slice/x.service, below the mount of the cgroups
 
 koi_can_tell() { # which of them
   [ -z "${KOI_TELL:-}" ] || return 0
-  koi_complain "$1 does nothing: KOI_TELL is not set, which is where koi-runner listens to scripts"
+  koi_complain "$1 has no effect: KOI_TELL, the directory in which scripts report to koi-runner, is not set"
   return 1
 }
 
@@ -261,7 +261,7 @@ koi_tell_replication() { # which of them, line
   case $2 in
     *"
 "*)
-      koi_complain "$1 wants a text of one line"
+      koi_complain "$1 expects a single line of text"
       return 1
       ;;
   esac
@@ -291,7 +291,7 @@ koi_is_name() { # which of them, example, text
   # In some locales the range of the lower-case letters has capitals in it.
   case $koi_told in -* | *[!abcdefghijklmnopqrstuvwxyz0-9-]*) koi_told='' ;; esac
   if [ -z "$koi_told" ] || [ "${#koi_told}" -gt 64 ]; then
-    koi_complain "$1 wants a name such as $2 instead of \"$3\""
+    koi_complain "$1 expects a name such as $2, not \"$3\""
     return 1
   fi
 }
@@ -299,7 +299,7 @@ koi_is_name() { # which of them, example, text
 koi_is_number() { # which of them, unit, text
   case $3 in
     '' | *[!0-9]*)
-      koi_complain "$1 wants a whole number of $2 instead of \"$3\""
+      koi_complain "$1 expects a whole number of $2, not \"$3\""
       return 1
       ;;
   esac

@@ -61,7 +61,7 @@ export function promoteChange(
   runner: string,
   { force = false, acceptLoss = false } = {},
 ): ClusterChange {
-  const advice = `the data that ${runner} does not have are lost for good`;
+  const advice = `any data that ${runner} does not have will be lost permanently`;
   return {
     call: 'promoteRunner',
     request: { runner, force, acceptLoss },
@@ -76,8 +76,8 @@ export function promoteChange(
       const why =
         runnerOf(now, runner)?.rejected ||
         now.givenUp ||
-        'another command or a failure has prevented it';
-      throw refused(`${runner} has not become master: ${why}`);
+        'another command or a failure prevented it';
+      throw refused(`${runner} did not become master: ${why}`);
     },
   };
 }
@@ -88,9 +88,12 @@ export function promoteChange(
  */
 export function promoteBestChange({ acceptLoss = false }): ClusterChange {
   if (!acceptLoss)
-    throw misused("missing required argument 'runner'", '`koi-admin --help` lists the commands');
+    throw misused(
+      "missing required argument 'runner'",
+      'run `koi-admin --help` to list the commands',
+    );
   const advice =
-    'if no master can be elected otherwise, the last writes of silent hosts are lost for good';
+    'if there is no other way to elect a master, the last writes on the unreachable hosts will be lost permanently';
   return {
     call: 'acceptLoss',
     request: {},
@@ -99,7 +102,7 @@ export function promoteBestChange({ acceptLoss = false }): ClusterChange {
     danger: { word: 'accept-loss', needs: '--accept-loss', advice, showsData: true },
     goal(now) {
       if (now.master !== '' || now.target !== '') return settledMaster(now);
-      throw refused(`the chosen host has not become master: ${activityOf(now)}`);
+      throw refused(`the chosen host did not become master: ${activityOf(now)}`);
     },
   };
 }
@@ -110,7 +113,7 @@ export function promoteBestChange({ acceptLoss = false }): ClusterChange {
  */
 export function demoteChange(_: string, { group = '' }): ClusterChange {
   const option = groupOption(group);
-  const title = `demoting the master until \`koi-admin elect${option}\` or \`koi-admin promote${option}\``;
+  const title = `demoting the master until you run \`koi-admin elect${option}\` or \`koi-admin promote${option}\``;
   const goal = (now: Cluster) => {
     if (!now.manual) throw refused('another command has resumed elections');
     const promoted = connected(now).some((runner) => runner.promoted);
@@ -143,7 +146,8 @@ export function electChange(): ClusterChange {
 export function setMaintenanceChange(wish: string): ClusterChange {
   const on = wish === 'on';
   const goal = (now: Cluster) => {
-    if (now.maintenance !== on) throw refused('another command has changed maintenance');
+    if (now.maintenance !== on)
+      throw refused(`another command has turned maintenance ${on ? 'off' : 'on'}`);
     const heard = connected(now);
     if (heard.some(({ maintenance }) => maintenance !== on)) return undefined;
     return `maintenance is ${wish}: ${heard.length} of ${now.runners.length} runners have confirmed it`;
@@ -154,7 +158,7 @@ export function setMaintenanceChange(wish: string): ClusterChange {
 /** Describes the change that starts the services of a stopped runner. It is complete when they run. */
 export function startChange(runner: string): ClusterChange {
   const goal = (now: Cluster) =>
-    isStarted(now, runner) ? `${runner} runs${outagesOn(runnerOf(now, runner))}` : undefined;
+    isStarted(now, runner) ? `${runner} is running${outagesOn(runnerOf(now, runner))}` : undefined;
   return {
     call: 'startRunner',
     request: { runner },
@@ -197,7 +201,7 @@ export function recoverChange(runner: string): ClusterChange {
     recovered = true;
     if (!affected.every(runs)) return undefined;
     const hosts = affected.map(({ name }) => name).join(', ') || 'no host';
-    return `services run on ${hosts}${affected.map(outagesOn).join('')}`;
+    return `services are running on ${hosts}${affected.map(outagesOn).join('')}`;
   };
   const title = `clearing the failures of ${runner || 'all runners'}`;
   return { call: 'recoverRunner', request: { runner }, title, goal };
@@ -225,7 +229,7 @@ export function forgetServiceChange(service: string): ClusterChange {
  * wait for it. It is complete when another runner is master, or if none can be.
  */
 export function confirmDownChange(runner: string): ClusterChange {
-  const advice = `first make sure that ${runner} is powered off or fenced: otherwise there may be two masters`;
+  const advice = `first make sure that ${runner} is powered off or fenced, or you may end up with two masters`;
   return {
     call: 'confirmRunnerDown',
     request: { runner },
@@ -276,7 +280,7 @@ export function requireServices(end: Cluster, host: string): void {
   if (outages.length === 0) return;
   throw refused(
     outages.join('\n'),
-    `the rest is complete: correct the cause, and type \`koi-admin restart-service SERVICE --host ${host}\``,
+    `everything else is complete: fix the problem, then run \`koi-admin restart-service SERVICE --host ${host}\``,
   ).withEffect('complete');
 }
 
@@ -338,30 +342,31 @@ export function failureOf({ services, rejected }: Runner): string {
 }
 
 const VERBS: Readonly<Partial<Record<ServiceState, string>>> = {
-  [ServiceState.STARTING]: 'starts',
-  [ServiceState.STOPPING]: 'stops',
-  [ServiceState.PROMOTING]: 'promotes',
-  [ServiceState.DEMOTING]: 'demotes',
-  [ServiceState.FAILING]: 'cleans up',
+  [ServiceState.STARTING]: 'is starting',
+  [ServiceState.STOPPING]: 'is stopping',
+  [ServiceState.PROMOTING]: 'is promoting',
+  [ServiceState.DEMOTING]: 'is demoting',
+  [ServiceState.FAILING]: 'is cleaning up',
 };
 
 /** The result of `activityOf` if nothing specific is in progress, as between two steps. */
 export const NO_ACTIVITY = 'waiting for the runners';
 
 /**
- * Returns a progress line on what the cluster is doing or waiting for: "a demotes web, b starts database", "waiting: a
- * may still be promoted".
+ * Returns a progress line on what the cluster is doing or waiting for: "a is demoting web, b is starting database",
+ * "waiting: a may still be promoted".
  */
 export function activityOf(cluster: Cluster): string {
   const busy = connected(cluster).flatMap(({ name, services }) =>
     services.flatMap((service) => {
-      if (service.action === 'before-demote') return `${name} prepares ${service.name}`;
+      if (service.action === 'before-demote')
+        return `${name} is preparing to demote ${service.name}`;
       const verb = VERBS[service.state];
       return verb === undefined ? [] : [`${name} ${verb} ${service.name}`];
     }),
   );
   if (busy.length > 0) return busy.join(', ');
-  if (cluster.leader === '') return 'nobody leads at the moment';
+  if (cluster.leader === '') return 'there is no leader at the moment';
   const late = connected(cluster).filter((one) => one.maintenance !== cluster.maintenance);
   if (late.length > 0) return `waiting for ${late.map(({ name }) => name).join(', ')} to confirm`;
   if (cluster.waiting !== '') return `waiting: ${waitingOf(cluster)}`;

@@ -15,7 +15,7 @@ export function describeDiscardedVolumes({
   const volumes = replicated.filter(({ service }) => isVolume(service));
   return replicatedLines({ replicated: volumes }).flatMap((line) => [
     line,
-    "  When the other host returns, koi overwrites its disk with the new master's, and keeps nothing of what only",
-    '  that host has. To save that, copy its device before koi-runner starts there.',
+    "  When the other host returns, koi overwrites its disk with the new master's, and any data that exists only on",
+    "  that host is lost. To save that data, copy the host's device before koi-runner starts there.",
   ]);
 }

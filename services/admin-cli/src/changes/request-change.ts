@@ -78,7 +78,7 @@ export async function requestChange(
   ]);
   if (goal === undefined || seen === undefined) return;
 
-  fate = `${revision} continues without this command: follow it with \`koi-admin watch\``;
+  fate = `${revision} continues in the background: run \`koi-admin watch\` to follow it`;
   const { timeout = change.isOpenEnded ? TIMEOUT_MAX : FOLLOW_MAX } = options;
   const late = new AbortController();
   const timer = setTimeout(() => late.abort(), timeout);
@@ -125,8 +125,8 @@ export async function requestChange(
     signal.throwIfAborted();
     if (end === undefined) {
       throw refused(
-        `${title} is not complete after ${formatDuration(timeout)}`,
-        'it continues without this command: follow it with `koi-admin watch`, or wait longer with --timeout',
+        `${title} did not complete within ${formatDuration(timeout)}`,
+        'it continues in the background: run `koi-admin watch` to follow it, or use --timeout to wait longer',
       );
     }
     const hasNewMaster = end.epoch !== before.epoch && end.master !== '';
@@ -154,14 +154,16 @@ async function dataPositions(session: CommandRun, group: string): Promise<readon
   const own = clusterOf(cluster, group);
   const { runners } = own;
   const positions = runners.flatMap(({ name, services, reportAge }) => {
-    const heard = reportAge === undefined ? '' : `, heard ${formatAge(reportAge)} ago`;
+    const heard = reportAge === undefined ? '' : `, reported ${formatAge(reportAge)} ago`;
     return services
       .filter(({ data }) => data !== '')
       .map((service) => `  ${service.name} on ${name}: ${service.data}${heard}`);
   });
   const unknown = runners
     .filter(({ services }) => services.every(({ data }) => data === ''))
-    .map(({ name }) => `  ${name} has reported no data to this leader, and may have more`);
+    .map(
+      ({ name }) => `  ${name} has not reported its data to the current leader, and may have more`,
+    );
   return [...positions, ...unknown, ...describeDiscardedVolumes(own)];
 }
 
@@ -179,6 +181,6 @@ async function showGap(session: CommandRun, epoch: bigint, live: LiveLine, ended
     const asked = await askElector(session, 'listEvents', {}, { signal }).catch(() => undefined);
     const gap = asked?.failovers.find((failover) => failover.epoch === epoch)?.gap;
     if (gap !== undefined) return live.finish(`there was no master for ${formatLowerBound(gap)}`);
-    live.show('waiting for the record of how long there was no master');
+    live.show('waiting for the cluster to record how long there was no master');
   }
 }

@@ -8,12 +8,15 @@ import type { Terminal } from '@koi/lib/terminal/terminal';
 import { findProgram } from '../terminal/other-programs.ts';
 import { describeProgram, FORWARDED_COMMANDS } from './all-commands.ts';
 
-const PROMOTE = '`koi-admin promote HOST` makes another host master';
+const PROMOTE = 'to make another host the master, run `koi-admin promote HOST`';
 
 /** The commands that people know from other cluster managers, and what to type instead. */
 const FOREIGN_COMMAND_HINTS: ReadonlyMap<string, readonly string[]> = new Map([
   ['switchover', [PROMOTE]],
-  ['failover', [PROMOTE, 'if the master is down and no host takes over, see `koi-admin why`']],
+  [
+    'failover',
+    [PROMOTE, 'if the master is down and no host takes over, run `koi-admin why` to see the cause'],
+  ],
 ]);
 
 /** Runs one command line, without the program's name, and returns the exit code. Throws only for bugs. */
@@ -38,7 +41,7 @@ export async function run(args: readonly string[], terminal: Terminal): Promise<
 async function runSetup(args: readonly string[], terminal: Terminal): Promise<number> {
   const file = findProgram('setup');
   if (file === undefined) {
-    terminal.err(describeFailure(refused('koi-setup is missing: install koi again')));
+    terminal.err(describeFailure(refused('koi-setup is missing: reinstall koi')));
     return EXIT.REFUSED;
   }
   const child = spawn(process.execPath, [file, ...args], { stdio: 'inherit' });

@@ -33,7 +33,7 @@ async function describeOne(session: CommandRun, places: readonly AgentPlace[], n
   const place = places.find((one) => one.name === name);
   if (place === undefined) {
     const names = places.map((one) => one.name).join(', ');
-    throw refused(`there is no agent "${name}"; known names: ${names}`);
+    throw refused(`there is no agent named "${name}"; the available agents are: ${names}`);
   }
   const agent = await readChecked(place);
   if (agent instanceof ConfigError) {
@@ -61,7 +61,10 @@ async function listAll(session: CommandRun, places: readonly AgentPlace[]): Prom
   for (const place of places) {
     const agent = await readChecked(place);
     if (agent instanceof ConfigError)
-      printNotice(session, `warning: \`koi-admin agents ${place.name}\` shows errors`);
+      printNotice(
+        session,
+        `warning: an agent has errors: run \`koi-admin agents ${place.name}\` to see them`,
+      );
     else found.push(agent);
   }
   const rows = found.map((agent) => ({ cells: [span(agent.name, 'heading'), agent.summary] }));

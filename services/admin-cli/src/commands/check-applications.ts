@@ -18,7 +18,7 @@ export function adviceOnApplications(group: readonly FolderEntry[]): readonly st
   const addresses = withAgents(group, ['virtual-ip', 'dns']);
   return withAgents(group, ['systemd-unit', 'command']).flatMap((application) => {
     const remedy = `Unless ${database.name} needs it, add \`${KEYS}\` to its ${SERVICE_FILE}`;
-    const onKeys = `each failure of ${application.name} makes ${database.name} fail over. ${remedy}`;
+    const onKeys = `every failure of ${application.name} makes ${database.name} fail over. ${remedy}`;
     return [
       ...(application.onFailure === undefined ? [onKeys] : []),
       ...addresses.flatMap((address) => adviceOnOrder(application, address) ?? []),
@@ -37,9 +37,9 @@ function adviceOnOrder(
   if (address.priority !== undefined && priority > address.priority) return undefined;
   const remedy =
     address.priority === undefined
-      ? `give both a priority, and ${name} the higher one`
+      ? `give both services a priority, with the higher one for ${name}`
       : `give it a priority above ${address.priority}`;
-  return `${name} starts before ${address.name} is up. If it reaches the database by that address, ${remedy}`;
+  return `${name} starts before ${address.name} is up. If it connects to the database at that address, ${remedy}`;
 }
 
 /** Returns the services that use one of these agents. */

@@ -98,7 +98,9 @@ function hostFinder({ terminal, options }: CommandRun, config: string, warnings:
     asked ??= clusterOrFailure({ terminal, options: { ...options, config } });
     const cluster = await asked;
     if (!(cluster instanceof Failure)) return hostsFor(service, cluster);
-    warnings.push(`the hosts in ${service} were compared only with ${config}: ${cluster.message}`);
+    warnings.push(
+      `the hosts in ${service} were checked only against ${config}: ${cluster.message}`,
+    );
     return undefined;
   };
 }
@@ -193,8 +195,8 @@ function factsPage(config: Config, facts: Facts): Page {
   const drift = percent(times.drift);
   const own = facts.electors.includes(config.name)
     ? `its elector listens on ${config.elector.listen}`
-    : 'not in the elector list, so only koi-runner can run here';
-  const alone = count === 1 ? 'there is only one' : `${count} need each other`;
+    : 'not in the elector list, so it can run only koi-runner';
+  const alone = count === 1 ? 'there is only one' : `each of the ${count} needs the other`;
   const election = formatDuration(roundUp(failover(times, count).election));
   const set = Object.entries({ heartbeat, leaderLease, masterLease, demoteGrace });
   return [
@@ -203,18 +205,18 @@ function factsPage(config: Config, facts: Facts): Page {
     `this host: ${config.name}, ${own}`,
     `electors: ${facts.electors.join(', ')} (highest rank first)`,
     `majority: ${majority} of ${count}, so ${tolerated(count)} may fail`,
-    `times: ${set.map(([key, time]) => `${key} ${formatDuration(time)}`).join(', ')}, drift ${drift}`,
+    `timeouts: ${set.map(([key, time]) => `${key} ${formatDuration(time)}`).join(', ')}, drift ${drift}`,
     `worst-case failover: ${formatDuration(facts.masterDiesMs)} without a master if its host dies`,
     leaderDiesTooMs === null
-      ? `failover: impossible if an elector fails, since ${alone}: use three or five`
+      ? `failover: impossible if an elector fails, because ${alone}: use three or five electors`
       : `worst-case failover: ${formatDuration(leaderDiesTooMs)} if the leading elector dies too, ` +
         `including ${election} for an election`,
-    'failover: add the time for scripts, disk writes and the network',
+    'failover: these times do not include scripts, disk writes and network delays',
     `safety margin: the old master is down ${formatDuration(facts.marginMs)} before a new one starts, ` +
-      `0 ms if their clocks differ by ${drift}`,
-    'safety margin: remaining processes of the old one get SIGKILL ' +
-      `${formatDuration(facts.killMarginMs)} before that start`,
-    'after a lost lease, within these times by the clock of that host:',
+      `or 0 ms before if their clocks differ by ${drift}`,
+    'safety margin: any remaining processes on the old master get SIGKILL ' +
+      `${formatDuration(facts.killMarginMs)} before the new one starts`,
+    "when a master loses its lease, each step happens within the time shown, by that host's clock:",
     ...lostLeaseLines(lostLease, drift),
   ];
 }
@@ -225,14 +227,17 @@ function lostLeaseLines(lost: Facts['lostLease'], drift: string): readonly strin
   const reset = `if a service is still promoted, the watchdog resets the host (${lost.watchdog})`;
   const late = formatDuration(lost.promotionAtDriftMs);
   const steps: readonly (readonly [moment: number, text: string])[] = [
-    [0, 'the lease ends; koi-runner starts the demote scripts, highest priority first'],
+    [0, 'the lease expires; koi-runner starts the demote scripts, highest priority first'],
     [lost.deadmanMs, 'if koi-runner has not started them, koi-deadman does'],
     [lost.demoteMs, 'the first demote scripts are running, even on a busy host'],
     [lost.killMs, 'services that are still promoted are killed, then their stop scripts run'],
-    [lost.takeoverMs, 'if koi-runner hangs during this, koi-deadman kills it and continues'],
+    [lost.takeoverMs, 'if koi-runner hangs in the meantime, koi-deadman kills it and continues'],
     [lost.fenceMs, `if a service is still promoted, the fence hook runs (${hook})`],
     ...(lost.watchdog === null ? [] : [[lost.fenceMs, reset] as const]),
-    [lost.promotionMs, `the earliest promotion elsewhere; ${late} if clocks differ by ${drift}`],
+    [
+      lost.promotionMs,
+      `the earliest time at which another host is promoted (${late} if clocks differ by ${drift})`,
+    ],
   ];
   const moments = steps.map(([moment]) => formatDuration(moment));
   const width = Math.max(...moments.map(({ length }) => length));

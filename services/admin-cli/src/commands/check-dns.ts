@@ -35,11 +35,12 @@ function isName(name: string): boolean {
 
 function nameMistakes(name: string, zone: string): readonly Mistake[] {
   if (!isName(name) || !name.includes('.') || isIP(name) !== 0) {
-    const text = 'must be a full name of letters, digits, hyphens and dots, like db.example.com';
+    const text =
+      'must be a fully qualified name, made of letters, digits, hyphens and dots, like db.example.com';
     return [{ setting: 'name', text }];
   }
   if (zone === '' || `.${name}`.endsWith(`.${zone}`)) return [];
-  const text = `must be the end of ${name}, like ${name.replace(/^[^.]*\./, '')}`;
+  const text = `must be a suffix of ${name}, like ${name.replace(/^[^.]*\./, '')}`;
   return [{ setting: 'zone', text }];
 }
 
@@ -50,7 +51,8 @@ function nameMistakes(name: string, zone: string): readonly Mistake[] {
 function faultOfEntry(entry: string): string | undefined {
   const [, address = ''] = /^[A-Za-z0-9][\w.-]*=([^%]*)$/.exec(entry) ?? [];
   if (isIP(address) === 0) return 'must be HOST=ADDRESS without a prefix length, like a=192.0.2.1';
-  if (isLoopbackHost(address)) return `clients cannot reach ${address}: write the host's address`;
+  if (isLoopbackHost(address))
+    return `clients cannot reach ${address}: use the host's network address`;
   const printed = normalisedHost(address);
   return printed === address ? undefined : `write ${address} in its short form: ${printed}`;
 }
@@ -63,7 +65,7 @@ function addressMistakes(list: string, host: string): readonly Mistake[] {
     return text === undefined ? [] : [{ setting: 'addresses', index, text }];
   });
   if (mistakes.length > 0 || entries.some((entry) => entry.startsWith(`${host}=`))) return mistakes;
-  return [{ setting: 'addresses', text: `has none for this host: add ${host}=ADDRESS` }];
+  return [{ setting: 'addresses', text: `has no entry for this host: add ${host}=ADDRESS` }];
 }
 
 /** Returns the text of a file, or undefined if it cannot be read, which `checkNamedFiles` reports. */
@@ -80,14 +82,16 @@ function contentOf(path: string): string | undefined {
 function keyMistakes(path: string): readonly Mistake[] {
   const content = contentOf(path) ?? '';
   if (content.startsWith('\uFEFF')) {
-    const text = `${path} starts with a byte-order mark, which nsupdate refuses: remove it`;
+    const text = `${path} starts with a byte-order mark, which nsupdate rejects: remove the mark`;
     return [{ setting: 'key-file', text }];
   }
   const bare = content.replaceAll(/("[^"]*")|(?:#|\/\/).*|\/\*[\s\S]*?\*\//g, '$1').trim();
   const [, clauses = ''] = /^key\s+(?:"[^"]+"|\S+)\s*\{([^{}]*)\}\s*;$/i.exec(bare) ?? [];
   if (content.trim() === '' || KEY_CLAUSES.every((clause) => clause.test(clauses))) return [];
-  const wanted = 'nothing but one key, with an algorithm such as hmac-sha256';
-  const text = `${path} is not a TSIG key: write it as tsig-keygen prints it, see guides/dns.md. dig takes ${wanted}`;
+  const wanted = 'only a file that contains a single key, with an algorithm such as hmac-sha256';
+  const text =
+    `${path} is not a TSIG key: ` +
+    `use the format that tsig-keygen prints (see guides/dns.md). dig accepts ${wanted}`;
   return [{ setting: 'key-file', text }];
 }
 
@@ -109,13 +113,13 @@ export async function checkDns(file: string, settings: ServiceSettings, host: st
     ...demand(
       'ttl',
       ttl % 1_000 === 0 && ttl <= TTL_MAX,
-      'must be whole seconds up to a day, like 5s',
+      'must be a whole number of seconds, up to one day, like 5s',
     ),
     ...demand('interval', Number(value('interval')) >= INTERVAL_MIN, 'must be at least 1s'),
     ...demand(
       'take-over',
       holder === '' || /^[\w:-]*[.:-][\w.:-]*$/.test(holder),
-      'must be the address, the CNAME target or the owner that the check dns-name shows',
+      'must be the address, the CNAME target or the owner that the dns-name check reports',
     ),
   ];
   const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);

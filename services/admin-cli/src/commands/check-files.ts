@@ -47,7 +47,9 @@ export async function checkFiles(entries: readonly FolderEntry[], config: Config
       problems.push(source.atValue(['agent'], NEEDS_CERTIFICATES));
     const twin = earlier.find((one) => one.setting('port') === setting('port'));
     if (twin !== undefined) {
-      const text = `the service ${twin.name} has the port ${setting('port')} too: give each its own, with the key port`;
+      const text =
+        `the service ${twin.name} also uses port ${setting('port')}: ` +
+        'use the `port` setting to give each service its own';
       problems.push(source.atValue([source.has(['port']) ? 'port' : 'agent'], text));
     }
     const judge = (key: string, objectionTo: (value: string, at: number) => string | undefined) =>
@@ -62,7 +64,8 @@ export async function checkFiles(entries: readonly FolderEntry[], config: Config
     const objectionToPath = (path: string, at: number) => {
       const owner = earlier.find((one) => one.directories.some((other) => overlap(path, other)));
       const shared =
-        owner && `overlaps with a directory of the service ${owner.name}: name it in only one`;
+        owner &&
+        `overlaps with a directory of the service ${owner.name}: list it in only one of the services`;
       return (
         objectionToDirectory(path, directories.slice(0, at)) ??
         objectionByConfig(path, config) ??

@@ -44,11 +44,11 @@ export async function checkNamedFiles(
 
 /** Warns if another user than root can replace a secret file. That matters because root opens the file. */
 function warnIfReplaceable(path: string, warn: (text: string) => void): void {
-  const remedy = 'put the file into a directory of root, such as /etc/koi';
+  const remedy = 'move the file to a directory that only root can write to, such as /etc/koi';
   try {
     using place = new GuardedPath(path);
     if (place.shared !== undefined)
-      warn(`another user than root can replace ${path}, by writing to ${place.shared}: ${remedy}`);
+      warn(`a user other than root can replace ${path} by writing to ${place.shared}: ${remedy}`);
   } catch (error) {
     if (error instanceof ForeignLinkError) warn(`${error.message}: ${remedy}`);
     // `faultOf` meets the other errors, too, and reports them.
@@ -67,14 +67,14 @@ async function faultOf(
 ) {
   const found = await stat(path);
   if (wanted === 'directory') return found.isDirectory() ? undefined : 'is not a directory';
-  if (found.isDirectory()) return 'is a directory, and must be a file';
+  if (found.isDirectory()) return 'is a directory, but must be a file';
   if (wanted !== 'password' || !found.isFile()) return undefined;
   if ((found.mode & 0o004) !== 0)
-    warn(`every user can read the password in ${path}: chmod 600 ${path}`);
+    warn(`any user can read the password in ${path}: run chmod 600 ${path}`);
   using place = new GuardedPath(path);
   const text = place.read().bytes.toString();
   if (text.trim() === '') return 'is empty: write the password into it';
   // Only libpq's passfile has more than one line that counts.
   const isMisplaced = setting === 'password-file' && /^\uFEFF?\r?\n/.test(text);
-  return isMisplaced ? 'has an empty first line: write the password there' : undefined;
+  return isMisplaced ? 'has an empty first line: put the password on that line' : undefined;
 }

@@ -30,7 +30,7 @@ export async function checkVirtualAddresses(
     const owner = owners.get(address);
     if (owner === undefined) return [];
     const path = source.has(['addresses', index]) ? ['addresses', index] : ['addresses'];
-    const text = `${address} is host ${owner}'s own address: choose an address that no host has`;
+    const text = `${address} is host ${owner}'s own address: choose an unused address`;
     return [source.atValue(path, text)];
   });
 }
@@ -59,7 +59,7 @@ export async function checkInterface(
   const names = namesBy(/^\d+: ([^:@]+)/gm);
   if ([...names, ...namesBy(/^\s+altname (\S+)/gm)].includes(written)) return [];
   const source = new ConfigSource(await readConfigText(file, { regularFileOnly: true }), file);
-  const text = `this host has no interface ${written}, only ${names.join(', ')}: correct the name`;
+  const text = `this host has no interface named ${written}, only ${names.join(', ')}: correct the name`;
   return [source.atValue(['interface'], text)];
 }
 

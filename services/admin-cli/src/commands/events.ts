@@ -73,7 +73,11 @@ async function followEvents(session: CommandRun, last: bigint, grouped: boolean)
     client.watchEvents({ afterNumber: printed }, call);
   for await (const message of watchReconnecting(session, open, signal, { onNotice: notify })) {
     if (leader !== undefined && leader !== message.leader) {
-      notify(message.leader ? `${message.leader} leads now` : `${leader} no longer leads`);
+      notify(
+        message.leader
+          ? `${message.leader} is now the leader`
+          : `${leader} is no longer the leader`,
+      );
     }
     leader = message.leader;
     const events = message.events.filter(({ number }) => number > printed);
@@ -91,7 +95,7 @@ async function followEvents(session: CommandRun, last: bigint, grouped: boolean)
 
 /** The events in a table, oldest first, each failover below its last event. */
 function eventsPage({ events, failovers }: Recorded, wide: boolean): Page {
-  if (events.length === 0) return ['no events are on record for that time'];
+  if (events.length === 0) return ['no events were recorded in that period'];
   const endings = new Map(failovers.map((failover) => [failover.events.at(-1), failover]));
   const rows = events.map((event) => {
     const ended = endings.get(event.number);
@@ -103,7 +107,7 @@ function eventsPage({ events, failovers }: Recorded, wide: boolean): Page {
 }
 
 function failoversPage(failovers: readonly Failover[]): Page {
-  if (failovers.length === 0) return ['no failovers are on record for that time'];
+  if (failovers.length === 0) return ['no failovers were recorded in that period'];
   return failovers.flatMap(failoverBlocks);
 }
 
@@ -132,7 +136,7 @@ function failoverBlocks(failover: Failover): Page {
   const destination = to === '' ? '' : ` to ${to} (epoch ${epoch})`;
   const lasted =
     gap === undefined
-      ? span(to === '' ? 'nobody is master' : 'not over yet', 'warning')
+      ? span(to === '' ? 'nobody is master' : 'still in progress', 'warning')
       : span(`no master for ${formatLowerBound(gap)}`, planned ? 'plain' : 'warning');
   const rows = phases(failover);
   if (margin !== '') rows.push({ cells: ['margin', '', '', margin] });
@@ -146,14 +150,14 @@ function failoverBlocks(failover: Failover): Page {
 /** The phases of a failover, each with its time of day and the duration since the previous phase. */
 function phases(failover: Failover): Row[] {
   const { from, to, planned, detectedTime, demotedTime, decidedTime, promotedTime } = failover;
-  const trouble = from === '' ? 'nobody is master' : `${from} failed or fell silent`;
+  const trouble = from === '' ? 'nobody is master' : `${from} failed or stopped responding`;
   const all: readonly (readonly [string, Timestamp | undefined, string])[] = [
     planned
       ? ['asked', detectedTime, 'requested by an administrator']
       : ['detected', detectedTime, trouble],
-    ['demoted', from === '' ? undefined : demotedTime, `all services of ${from} are demoted`],
+    ['demoted', from === '' ? undefined : demotedTime, `all services on ${from} are demoted`],
     ['decided', decidedTime, `${to} is chosen`],
-    ['promoted', promotedTime, `all services of ${to} are promoted`],
+    ['promoted', promotedTime, `all services on ${to} are promoted`],
   ];
   let before: Timestamp | undefined;
   return all.flatMap(([name, time, text]) => {

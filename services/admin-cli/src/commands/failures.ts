@@ -10,7 +10,9 @@ export const run: Run = (session, [runner = '']) =>
   showAnswer(session, 'listFailures', { runner }, ({ failures }) => {
     if (failures.length > 0) return [table(failures.map(failureRow))];
     return [
-      runner === '' ? 'no failures are on record' : `no failures are on record for ${runner}`,
+      runner === ''
+        ? 'no failures have been recorded'
+        : `no failures have been recorded for ${runner}`,
     ];
   });
 

@@ -31,7 +31,7 @@ export const run: Run<{ check?: boolean; page?: boolean }> = async (session, [na
   const { check = false, page = false } = options;
   if (name === undefined)
     return await (check && !page ? checkCluster(session) : getCluster(session, check));
-  if (check) throw misused('--check is for the whole cluster: leave out the node');
+  if (check) throw misused('--check applies to the whole cluster: leave out the node');
   return await showAnswer(session, 'getNode', { name }, nodePage);
 };
 
@@ -51,13 +51,13 @@ function leaderlessHints(electors: readonly Elector[], asked: string): readonly 
   const silent = electors.filter(({ heard }) => !heard).map(({ name }) => name);
   if (silent.length > 0 && silent.length * 2 >= electors.length) {
     const remedy =
-      'start koi-elector there. If it runs, check the network and the load of the hosts';
-    return [`${asked} does not hear ${silent.join(' and ')}: ${remedy}`, LOST_FOR_GOOD];
+      'start koi-elector there. If it is already running, check the network and the load on the hosts';
+    return [`${asked} gets no response from ${silent.join(', ')}: ${remedy}`, LOST_FOR_GOOD];
   }
   const heard = silent.length === 0 ? 'all electors' : 'a majority of the electors';
   return [
-    `${asked} hears ${heard}, so an election may be under way: wait some seconds, and try again`,
-    'if it stays so, correct the problems shown above, and check the network and the load of the hosts',
+    `${asked} is in contact with ${heard}, so an election may be in progress: wait a few seconds, and try again`,
+    'if there is still no leader, fix the problems shown above, and check the network and the load on the hosts',
   ];
 }
 

@@ -48,7 +48,10 @@ async function findSocket(session: CommandRun): Promise<string | undefined> {
   if (configFile(session) === CONFIG_FILE && existsSync(usual)) return usual;
   const { elector, runner } = await readConfig(session).catch((error) => {
     if (!(error instanceof Failure)) throw error;
-    throw cannotTell(error.message, 'start koi-runner, or name its configuration with --config');
+    throw cannotTell(
+      error.message,
+      'start koi-runner, or name its configuration file with --config',
+    );
   });
   // Other users cannot look into the directory of the elector's socket. systemd removes it when the elector stops.
   const isWitness = existsSync(dirname(elector.socket)) && isMissing(runner.stateDirectory);
@@ -72,8 +75,8 @@ async function isMaster(socket: string, group: string, limit = ANSWER_MAX): Prom
   // A silent "no" would keep the job from running on any host.
   if (roles.length === 0)
     throw cannotTell(
-      'koi runs no services here',
-      'if they have left koi, take `koi-admin is-master` out of the job',
+      'koi runs no services on this host',
+      'if koi no longer manages them, remove `koi-admin is-master` from the job',
     );
   const choices = roles.map((one) => (one.group === '' ? 'no --group' : `--group ${one.group}`));
   throw cannotTell(
@@ -85,7 +88,7 @@ async function isMaster(socket: string, group: string, limit = ANSWER_MAX): Prom
 /** Reads this host's role in each group from koi-runner's socket. Retries for the time `limit`, then throws. */
 async function askRunner(path: string, limit: Duration): Promise<readonly HostRole[]> {
   const signal = AbortSignal.timeout(limit);
-  let why = `${path} is silent`;
+  let why = `no response on ${path}`;
   while (!signal.aborted) {
     try {
       // A socket leaves its listener on the signal, so each attempt gets its own.
@@ -96,7 +99,7 @@ async function askRunner(path: string, limit: Duration): Promise<readonly HostRo
     await sleep(RETRY_EVERY);
   }
   throw cannotTell(
-    `koi-runner does not answer (${why})`,
-    '`systemctl status koi-runner` shows whether it runs',
+    `koi-runner is not responding (${why})`,
+    'run `systemctl status koi-runner` to see whether it is running',
   );
 }

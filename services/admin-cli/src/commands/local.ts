@@ -38,12 +38,12 @@ function daemonPage(local: GetLocalResponse, wide: boolean): Page {
   const title = span(`${local.program} ${local.name}`, 'heading');
   const refusals = wide ? local.refusals : local.refusals.slice(0, REFUSALS_SHOWN);
   const more = local.refusals.length - refusals.length;
-  const all = more > 0 ? ` (and ${more} more peers: -o wide)` : '';
+  const all = more > 0 ? ` (and ${more} more peers: use -o wide to list them)` : '';
   return [
     line(title, `, version ${local.version}${commit}, process ${local.processId}${up}`),
     `configuration: ${local.configuration}${read}`,
     local.state !== '' && `state: ${local.state}`,
-    loopLag && `event loop: late by at most ${formatAge(loopLag)} in the last minute`,
+    loopLag && `event loop: delayed by at most ${formatAge(loopLag)} in the last minute`,
     identities !== '' && `certificate: ${identities}${until}`,
     ...(elector ? electorLines(elector) : []),
     ...[...(runner ? [runner] : []), ...local.groups].flatMap((one) => runnerLines(one, wide)),
@@ -61,7 +61,7 @@ function refusalRow({ peer, count, reason, lastTime }: Refusal): Row {
 function electorLines(elector: ElectorStanding): Page {
   const { boundTo, boundFor, charterTerm, charterIndex, leader, problem, term, role } = elector;
   const toWhom = boundTo === '' ? 'to nobody' : `to ${boundTo}`;
-  const until = boundFor ? `, for ${formatAge(boundFor)} more` : '';
+  const until = boundFor ? `, for another ${formatAge(boundFor)}` : '';
   return [
     line('role: ', roleSpan({ heard: role !== ElectorRole.UNSPECIFIED, role }), `, term ${term}`),
     line('leader: ', leader === '' ? span('nobody', 'bad') : leader),
@@ -76,7 +76,7 @@ function electorLines(elector: ElectorStanding): Page {
 function runnerLines(runner: RunnerStanding, wide: boolean): Page {
   const { epoch, leaseLeft, released, maintenance } = runner;
   const held = epoch === 0n ? 'never master' : `epoch ${epoch}`;
-  const lease = leaseLeft ? `, its lease runs for ${formatAge(leaseLeft)} more` : '';
+  const lease = leaseLeft ? `, its lease expires in ${formatAge(leaseLeft)}` : '';
   const given = released > 0n ? `, released ${released}` : '';
   const whose = runner.group === '' ? 'runner: ' : `group ${runner.group}: `;
   const services = runner.services.map((service) => serviceRow(service, wide ? 'full' : 'usual'));

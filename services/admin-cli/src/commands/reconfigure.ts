@@ -17,7 +17,7 @@ export const run: Run<{ all?: boolean; daemon?: Daemon }> = async (session, [run
   if (runner === undefined && !all) return await reconfigureHere(session, daemon);
   if (runner !== undefined && all) throw misused('use either a runner or --all, not both');
   if (daemon !== undefined)
-    throw misused('--daemon is only for the daemons of this host: leave out the runner and --all');
+    throw misused("--daemon applies only to this host's daemons: leave out the runner and --all");
   return await requestChange(session, {
     call: 'reconfigure',
     request: { runner: runner ?? '' },
@@ -40,7 +40,7 @@ async function reconfigureHere(session: CommandRun, only: Daemon | undefined): P
 function reloadPage(done: string, { applied, restart }: ReloadResponse): Page {
   return [
     applied.length + restart.length === 0 ? `${done}: nothing has changed` : done,
-    applied.length > 0 && `in force now: ${applied.join(', ')}`,
+    applied.length > 0 && `now in effect: ${applied.join(', ')}`,
     restart.length > 0 && span(`needs a restart: ${restart.join(', ')}`, 'warning'),
   ];
 }

@@ -26,7 +26,10 @@ export const run: Run<{ host?: string; wait?: boolean }> = async (
   { host, wait = true },
 ) => {
   // An unset shell variable must not restart the master's service.
-  if (host === '') throw misused('--host is empty: name a host, or leave it out for the master');
+  if (host === '')
+    throw misused(
+      '--host is empty: name a host, or leave out the option to restart the service on the master',
+    );
   if (host === undefined)
     return await requestChange(session, restartServiceChange(service, ''), { wait });
   const { cluster } = await askCluster(session);
@@ -59,7 +62,7 @@ function restartServiceChange(name: string, named: string): ClusterChange {
     restarts ??= runnerOf(before, host.name)?.services.find((one) => one.name === name)?.restarts;
     if (before.master !== host.name || now.master === host.name)
       return resultOf(service, host, service.restarts > (restarts ?? service.restarts));
-    throw refused(`${host.name} is no longer master`, '`koi-admin events` shows why');
+    throw refused(`${host.name} is no longer master`, 'run `koi-admin events` to see why');
   };
   return {
     call: 'restartService',
@@ -86,14 +89,14 @@ function resultOf(service: Service, host: Runner, hasFailed: boolean): string | 
   const outage = outageOf(service);
   const isMaster = host.state === RunnerState.MASTER;
   if (!isMaster && service.state === ServiceState.STARTED)
-    return `${subject} stands by again${outage ? `, but ${outage}` : ''}`;
+    return `${subject} is standing by again${outage ? `, but ${outage}` : ''}`;
   if (isMaster && service.state === ServiceState.PROMOTED) {
     if (hasFailed)
       throw refused(
-        `${subject} runs, but a script of its restart has failed`,
-        '`koi-admin events` shows why',
+        `${subject} is running, but a script failed during its restart`,
+        'run `koi-admin events` to see why',
       );
-    return `${subject} runs again${outage ? ', and counts as down until it has run for a while' : ''}`;
+    return `${subject} is running again${outage ? ', but counts as down until it has stayed up for a while' : ''}`;
   }
   const cause = service.failure || outage;
   if (cause) throw failed(subject, cause, host);
@@ -103,14 +106,14 @@ function resultOf(service: Service, host: Runner, hasFailed: boolean): string | 
 function failed(subject: string, cause: string, { name }: Runner) {
   return refused(
     `${subject} has failed: ${cause}`,
-    `\`journalctl -u koi-runner\` on ${name} shows the output of the scripts`,
+    `run \`journalctl -u koi-runner\` on ${name} to see the output of the scripts`,
   );
 }
 
 function unconfirmed(service: string, runner: string) {
   return refused(
     `${runner} has not confirmed the restart of ${service}`,
-    `if its koi-runner is of an earlier release, upgrade it, or use \`koi-admin restart ${runner}\``,
-    'otherwise the order was lost, as in a change of the leader: repeat the command',
+    `if that host runs an earlier release of koi-runner, upgrade it, or use \`koi-admin restart ${runner}\``,
+    'otherwise the request was lost, for example because the leader changed: run the command again',
   );
 }

@@ -26,7 +26,9 @@ export const run: Run<RestartOptions> = async (
   if (!cancel)
     return await requestChange(session, rollingRestartChange(session, runners), { group, wait });
   if (runners.length > 0 || group !== '')
-    throw misused('--cancel ends the whole restart: leave out the rest');
+    throw misused(
+      '--cancel cancels the whole restart, so it cannot be combined with runners or --group',
+    );
   return await requestChange(session, {
     call: 'cancelRestart',
     request: {},
@@ -44,8 +46,8 @@ function rollingRestartChange(session: CommandRun, runners: readonly string[]): 
     number ??= restart?.number;
     if (restart === undefined || restart.number !== number) {
       throw refused(
-        'the leader does not know this restart any more',
-        '`koi-admin events` shows how it has ended',
+        'the leader no longer has a record of this restart',
+        'run `koi-admin events` to see how it ended',
       );
     }
     if (restart.failure !== '') throw failureOf(restart, now);
@@ -66,7 +68,8 @@ function rollingRestartChange(session: CommandRun, runners: readonly string[]): 
 /** Prints a notice with the runners that the restart skips. */
 function noteLeftOut(session: CommandRun, { done, left }: Restart, { runners }: Cluster): void {
   const idle = runners.map(({ name }) => name).filter((name) => ![...done, ...left].includes(name));
-  if (idle.length > 0) printNotice(session, `leaves out ${idle.join(', ')}: no services run there`);
+  if (idle.length > 0)
+    printNotice(session, `skipping ${idle.join(', ')}, where no services are running`);
 }
 
 function mastersOf(cluster: Cluster): string {
@@ -82,6 +85,6 @@ function failureOf({ failure, done, left, group }: Restart, now: Cluster) {
     failure,
     mastersOf(now),
     progress,
-    `to continue: \`koi-admin restart ${left.join(' ')}${groupOption(group)}\``,
+    `to continue, run \`koi-admin restart ${left.join(' ')}${groupOption(group)}\``,
   );
 }

@@ -20,7 +20,8 @@ export const run: Run<TryOptions> = async (
   { dryRun, group, onlyHere },
 ) => {
   const { terminal, options } = session;
-  if (dryRun && options.output === 'json') throw misused('--dry-run has only text');
+  if (dryRun && options.output === 'json')
+    throw misused('--dry-run cannot be combined with -o json');
   const program = findProgram('runner');
   if (program === undefined) throw refused('koi-runner is missing: install it on this host');
   const args = [program, 'try', '--config', configFile(session)];

@@ -75,7 +75,10 @@ function watchLines({ state, trouble, history }: WatchView, screen: Screen): rea
   const body = cluster === undefined ? [] : layOut(clusterBlocks(cluster, 'live'), columns);
   const reserved = history.length > 0 ? Math.min(history.length, HISTORY_ROWS_MIN) + 1 : 0;
   const room = Math.max(0, rows - 1 - reserved);
-  const more = span(`… ${body.length - room + 1} more lines: enlarge the window`, 'warning');
+  const more = span(
+    `… ${body.length - room + 1} more lines: enlarge the window to see them`,
+    'warning',
+  );
   const shown = body.length <= room ? body : [...body.slice(0, Math.max(0, room - 1)), [more]];
   const left = rows - shown.length - 2;
   const latest = left > 0 ? history.slice(-left) : [];

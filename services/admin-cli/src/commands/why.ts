@@ -43,7 +43,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
       (runner === '' || rejected.length > 0) &&
       decision &&
       describeDecision(decision, wide),
-    ...section('not chosen then', losers),
+    ...section('not chosen at that time', losers),
     ...section('other events in that epoch', withRules ? events.map(eventRow) : []),
     ...replicatedLines(response),
     ...watchdogLines(response.safeguards, wide || runner !== ''),
@@ -57,7 +57,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
       span(`waiting: ${waiting}`, 'warning'),
     ...section('runners now', runners),
     ...section(
-      `if one thing fails now${wide ? ' (times until the promotion starts)' : ''}`,
+      `if one thing fails now${wide ? ' (with the time until the promotion starts)' : ''}`,
       forecasts,
     ),
     // These lines are long and do not answer the question, so they follow the explanation.
@@ -69,7 +69,7 @@ function whyPage(response: ExplainResponse, runner: string, past: boolean, wide:
 /** The decision that started the epoch. */
 function describeDecision({ number, eventTime, term, rule }: Event, wide: boolean): string {
   const when = eventTime === undefined ? '' : ` at ${formatTimeToSecond(eventTime)}`;
-  return `decided${when} by the rule ${rule} (event ${number}${wide ? `, term ${term}` : ''})`;
+  return `decided${when} by rule ${rule} (event ${number}${wide ? `, term ${term}` : ''})`;
 }
 
 /** Returns the table row for a runner that was not chosen as master: its name, the rule and the reason. */

@@ -25,35 +25,36 @@ const ASK_ANOTHER: ReadonlySet<KoiReason> = new Set([
 /**
  * The hint if there is no leader or no majority. The elector's own message already says whom it hears, and what to do.
  */
-const SEE_ELECTORS = '`koi-admin get-cluster` shows the state of each elector';
+const SEE_ELECTORS = 'run `koi-admin get-cluster` to see the state of each elector';
 
-const SEE_CERTIFICATES = '`koi-setup pki show` lists the certificates and when they expire';
+const SEE_CERTIFICATES = 'run `koi-setup pki show` to list the certificates and their expiry dates';
 
 export const LOST_FOR_GOOD =
-  'if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others';
+  'if a majority of the voting hosts is gone for good, ' +
+  'run `koi-setup continue-without HOST...` to continue with the rest';
 
 const NAME_A_HOST =
-  'To give up the data of a host that does not recover, switch it off, or name another runner';
+  'If a host does not recover and you want to give up its data, switch it off, or name another runner';
 
 const HINTS: Readonly<Partial<Record<KoiReason, string>>> = {
   NO_LEADER: SEE_ELECTORS,
   NO_QUORUM: SEE_ELECTORS,
-  RUNNER_UNKNOWN: '`koi-admin get-cluster` lists the runners',
-  NODE_UNKNOWN: '`koi-admin get-cluster` lists the electors and runners',
-  EPOCH_UNKNOWN: '`koi-admin events` lists the epochs on record',
-  RUNNER_NOT_ELECTABLE: '`koi-admin why` shows the state of each runner',
-  RESTART_REFUSED: '`koi-admin why` shows the state of each runner',
+  RUNNER_UNKNOWN: 'run `koi-admin get-cluster` to list the runners',
+  NODE_UNKNOWN: 'run `koi-admin get-cluster` to list the electors and runners',
+  EPOCH_UNKNOWN: 'run `koi-admin events` to list the recorded epochs',
+  RUNNER_NOT_ELECTABLE: 'run `koi-admin why` to see the state of each runner',
+  RESTART_REFUSED: 'run `koi-admin why` to see the state of each runner',
   RUNNER_HELD:
-    '`--force` overrides a recent failure, slowness and failed checks, but no other reason',
+    '`--force` overrides a recent failure, a slow takeover and failed checks, but nothing else',
   LOSS_UNDECIDED: `nothing was changed: try again in a moment. ${NAME_A_HOST}`,
-  LOSS_REFUSED: '`koi-admin why` shows the state of each runner',
-  MAINTENANCE: '`koi-admin maintenance off` ends it',
+  LOSS_REFUSED: 'run `koi-admin why` to see the state of each runner',
+  MAINTENANCE: 'run `koi-admin maintenance off` first',
   OUTCOME_UNKNOWN:
     'before you repeat the command, check with `koi-admin get-cluster` whether it took effect',
   CONFIGURATION_INVALID: 'the daemon keeps its previous configuration',
   OVERLOADED: 'try again in a moment',
   PERMISSION_DENIED:
-    "run the command as root on a host with a running elector, or use --config and an administrator's certificate",
+    "run the command as root on a host with a running elector, or use --config with an administrator's certificate",
   PEER_UNAUTHENTICATED: SEE_CERTIFICATES,
 };
 
@@ -88,7 +89,7 @@ export function rejectedReaderFailure(error: unknown, isReader: boolean): Failur
   return refused(
     error.message,
     SEE_CERTIFICATES,
-    'if this one is valid, upgrade koi on the electors: earlier releases know no readers',
+    'if your certificate is valid, upgrade koi on the electors: earlier releases do not accept read-only certificates',
   );
 }
 
@@ -105,8 +106,8 @@ export function localElectorFailure(
   if (!isDenied || !hasSocket(silent)) return undefined;
   return nobodyAnswers(
     silent,
-    "this host's elector does not answer, and the others need an administrator's certificate",
-    'try again, here or on another host that votes, and see `systemctl status koi-elector`',
+    "this host's elector is not responding, and the other electors require an administrator's certificate",
+    'check `systemctl status koi-elector`, and try again here or on another voting host',
   );
 }
 
@@ -144,8 +145,11 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
     return unreachable(`${address} is not available: ${details}`, UNSURE).withEffect('unknown');
   }
   if (code === Status.UNIMPLEMENTED) {
-    const text = `${address} does not support this request: it may have an earlier release of koi`;
-    return refused(text, 'upgrade koi on all electors, or use a koi-admin of their release');
+    const text = `${address} does not support this request: it may be running an earlier release of koi`;
+    return refused(
+      text,
+      'upgrade koi on all electors, or use a koi-admin from the same release as theirs',
+    );
   }
   return refused(`${address} answered ${Status[code] ?? `status ${code}`}: ${details}`);
 }
@@ -156,5 +160,5 @@ export function failureOf(error: unknown, address: string, group = ''): Failure 
  */
 export function timeoutFailure(address: string, timeout: Duration): Failure {
   const text = `${address} did not answer within ${formatDuration(timeout)}`;
-  return unreachable(text, UNSURE, 'wait longer with --timeout').withEffect('unknown');
+  return unreachable(text, UNSURE, 'use --timeout to wait longer').withEffect('unknown');
 }

@@ -14,7 +14,7 @@ import { askCluster } from './ask-elector.ts';
 export async function clusterOrFailure(session: CommandRun): Promise<Cluster | Failure> {
   try {
     const { cluster, elector } = await askCluster(session);
-    return cluster ?? refused(`${elector} has sent no cluster`);
+    return cluster ?? refused(`the answer from ${elector} does not include the cluster's state`);
   } catch (error) {
     if (error instanceof Failure) return error;
     throw error;

@@ -29,7 +29,7 @@ export function clusterBlocks(cluster: Cluster, detail: Detail): Page {
     line('leader: ', leader === '' ? span('nobody', 'bad') : `${leader} (term ${term})`),
     restart !== undefined &&
       restart.step !== RestartStep.OVER &&
-      warning(`rolling restart: ${restartText(restart) ?? 'runs'}`),
+      warning(`rolling restart: ${restartText(restart) ?? 'in progress'}`),
     ...masterBlocks(cluster, '', live),
     ...electorLines(electors, detail),
     span('runners', 'heading'),
@@ -55,9 +55,11 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
     line('master: ', name, epoch > 0n ? ` (epoch ${epoch})` : ''),
     group === '' &&
       maintenance &&
-      warning('maintenance: on, koi neither runs scripts nor changes the master'),
+      warning('maintenance: on, so koi does not run scripts or change the master'),
     manual &&
-      warning('manual: an administrator demoted the master; `koi-admin elect` resumes elections'),
+      warning(
+        'manual: an administrator demoted the master; run `koi-admin elect` to resume elections',
+      ),
     target !== '' && `target: ${target} will become master`,
     ...replicatedLines(cluster),
     ...warningLines(group === '' ? warnings : [], verdict.outages),
@@ -75,7 +77,7 @@ function masterBlocks(whole: Cluster, group: string, live: boolean): Page {
  * host.
  */
 export function restartText({ step, left: [host] }: Restart): string | undefined {
-  if (step === RestartStep.SWITCHOVER) return `another host takes over from ${host}`;
+  if (step === RestartStep.SWITCHOVER) return `another host is taking over from ${host}`;
   if (step === RestartStep.STOP) return `stopping ${host}`;
   return step === RestartStep.START ? `starting ${host}` : undefined;
 }

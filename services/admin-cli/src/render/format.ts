@@ -66,12 +66,12 @@ export function formatLowerBound(duration: Duration): string {
 }
 
 /**
- * P10: returns "stood still for …" if a daemon's event loop, process or machine was paused recently, otherwise an empty
+ * P10: returns "stalled for …" if a daemon's event loop, process or machine was paused recently, otherwise an empty
  * string.
  */
 export function formatStandstill({ longestAway, sinceAway }: Absence): string {
   if (longestAway === undefined) return '';
-  return `stood still for ${formatAge(longestAway)}${sinceAway ? `, ${formatAge(sinceAway)} ago` : ''}`;
+  return `stalled for ${formatAge(longestAway)}${sinceAway ? `, ${formatAge(sinceAway)} ago` : ''}`;
 }
 
 /**
@@ -104,7 +104,7 @@ export function trackRecordSpan({ trackRecord }: Pick<Runner, 'trackRecord'>): S
   const { servedTime, startTime } = trackRecord;
   return span(
     servedTime === undefined
-      ? `has never served with all checks passing (koi's record begins at ${formatTimeToSecond(startTime)})`
+      ? `has never served with all checks passing (koi's records begin at ${formatTimeToSecond(startTime)})`
       : `last served with all checks passing at ${formatTimeToSecond(servedTime)}`,
     'quiet',
   );

@@ -50,13 +50,13 @@ export function healthLines(service: Service, detail: Detail): readonly Span[] {
 export function suspensionLines({ noSuspension }: Service): readonly Span[] {
   if (noSuspension === '') return [];
   return [
-    span(`an outage of the network would end its sessions, because ${noSuspension}`, 'warning'),
+    span(`a network outage would disconnect its clients, because ${noSuspension}`, 'warning'),
   ];
 }
 
 /** Returns the lines with a service's takeover estimate, and the rules that decided its last scripts. */
 function backgroundLines({ takeover, rules }: Service): readonly Span[] {
-  const decided = rules.map(({ action, rule }) => `${action} by the rule ${rule}`).join(', ');
+  const decided = rules.map(({ action, rule }) => `${action} by rule ${rule}`).join(', ');
   return [takeover ? describeTakeover(takeover) : '', decided && `last decided: ${decided}`]
     .filter(Boolean)
     .map((text) => span(text, 'quiet'));
@@ -64,7 +64,7 @@ function backgroundLines({ takeover, rules }: Service): readonly Span[] {
 
 function describeTakeover({ backlog, promotion, text }: Takeover): string {
   if (backlog === undefined || promotion === undefined) return '';
-  const times = `${formatAge(backlog)} for its backlog, ${formatAge(promotion)} for its promotion`;
+  const times = `${formatAge(backlog)} to work through its backlog, ${formatAge(promotion)} to be promoted`;
   return `in a takeover: ${times}${text === '' ? '' : `: ${text}`}`;
 }
 
@@ -91,7 +91,7 @@ function passedLines(checks: readonly Check[]): readonly Span[] {
 function describeLag({ host, bytes, replayBytes, delay }: Lag): string {
   // While a standby compares all files, the bytes that it lacks are unknown.
   if (delay !== undefined) return `lag of ${host}: ${describeDuration(durationMs(delay))}`;
-  const replay = replayBytes === undefined ? '' : `, ${formatBytes(replayBytes)} in replay`;
+  const replay = replayBytes === undefined ? '' : `, ${formatBytes(replayBytes)} not yet replayed`;
   return `lag of ${host}: ${formatBytes(bytes)} on disk${replay}`;
 }
 

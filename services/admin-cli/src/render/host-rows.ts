@@ -176,7 +176,7 @@ function stateOf({ state, digests }: Service): Span {
 function remarksOn(service: Service, detail: Detail): readonly Span[] {
   const { action, processId, promotable, failure, pendingRestart, restarts } = service;
   const wide = detail === 'full';
-  const running = wide ? `${action} runs (process ${processId})` : `${action} runs`;
+  const running = wide ? `${action} is running (process ${processId})` : `${action} is running`;
   const isIdle = action === '' || (action === 'status' && detail === 'brief');
   return [
     promotable ? span(wide ? 'promotable' : '', 'quiet') : span('not promotable', 'warning'),
@@ -186,6 +186,6 @@ function remarksOn(service: Service, detail: Detail): readonly Span[] {
     span(service.suspended ? 'suspended' : '', 'warning'),
     span(service.restarting ? 'restarting' : '', 'warning'),
     span(restarts > 0n ? `${restarts} restart${restarts === 1n ? '' : 's'}` : '', 'quiet'),
-    span(pendingRestart && `needs a restart for ${pendingRestart}`, 'warning'),
+    span(pendingRestart && `needs a restart to apply ${pendingRestart}`, 'warning'),
   ];
 }

@@ -36,6 +36,6 @@ export function memoryLines(hosts: readonly Safeguards[]): readonly Span[] {
     const daemons = [...Map.groupBy(alike, ({ daemon }) => daemon)].map(
       ([daemon, places]) => `koi-${daemon} on ${places.map(({ host }) => host).join(', ')}`,
     );
-    return span(`memory protection refused for ${daemons.join(' and ')}: ${text}`);
+    return span(`memory protection was refused for ${daemons.join(' and ')}: ${text}`);
   });
 }

@@ -46,5 +46,5 @@ export function readSince(text: string, now: WallTime): WallTime {
     const moment = Date.parse(`${day}T${clock}${zone === 'UTC' ? 'Z' : zone}`);
     if (!Number.isNaN(moment)) return moment;
   }
-  throw misused(`--since ${text}: must be like 10m, 12:03 or "2026-11-23 12:03"`);
+  throw misused(`--since ${text}: must be a time like 10m, 12:03 or "2026-11-23 12:03"`);
 }

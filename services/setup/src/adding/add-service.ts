@@ -170,7 +170,7 @@ async function printResult(
   const place = draft.agent.name === 'pgbouncer' ? namesOf(targets) : master;
   const successors = place === master ? `, and ${namesOf(standbys)} can take over` : '';
   const runs = maintenance
-    ? `${names.join(', ')} ${is} in place, and koi starts ${it} after \`koi-admin maintenance off\``
+    ? `${names.join(', ')} ${is} installed, and koi will start ${it} when you run \`koi-admin maintenance off\``
     : `${names.join(', ')} ${run} on ${place}`;
   const leftBehind = leftoverAdvice(all);
   const answer = {
@@ -268,7 +268,9 @@ export function addServiceOn(executor: AddingExecutor): Run<AddingOptions> {
         alreadyShown.add(text);
       if (plan.preparation.length > 0) {
         if (!dryRun) continue;
-        await take([remark('looks again, and installs what else is missing, such as extensions')]);
+        await take([
+          remark('checks again, and installs anything else that is missing, such as extensions'),
+        ]);
       }
       const { portTrial, configuration, checks, start } = plan;
       if (dryRun) {

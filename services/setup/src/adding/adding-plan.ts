@@ -170,7 +170,7 @@ function agentSteps({ draft: { agent }, targets, newcomers }: PlanContext): read
       const title = `copies ${agent.folder} from ${from.name} to ${host.name}`;
       return [
         { kind: 'stage-agents', host, from, folders: [agent.folder], stage, title },
-        { kind: 'take-agents', host, title: `puts the agent in place on ${host.name}` },
+        { kind: 'take-agents', host, title: `installs the agent on ${host.name}` },
       ];
     });
 }
@@ -194,8 +194,8 @@ function passwordSteps(file: string, work: PlanContext): readonly AddingStep[] {
   const request = { kind: 'make-password', file, agent: draft.agent.name, settings } as const;
   return [
     holders.length === 0
-      ? requestStep(from, request, `makes the password ${file} on ${from.name}`)
-      : remark(`keeps the password in ${file}`),
+      ? requestStep(from, request, `generates the password file ${file} on ${from.name}`)
+      : remark(`keeps the existing password in ${file}`),
     ...newcomers
       .filter((host) => host !== from && !holders.includes(host))
       .map((host): AddingStep => {
@@ -220,7 +220,11 @@ function portSteps({ recipe, targets, draft }: PlanContext): readonly AddingStep
     return { host, request: { kind: 'try-port', port, address: host.address, peers } as const };
   });
   return [
-    { kind: 'together', requests, title: `checks that the hosts reach each other's port ${port}` },
+    {
+      kind: 'together',
+      requests,
+      title: `checks that the hosts can reach each other on port ${port}`,
+    },
   ];
 }
 
@@ -282,7 +286,7 @@ function checkStep(host: Target, work: PlanContext): AddingStep {
 function lateCheckSteps(work: PlanContext): readonly AddingStep[] {
   const { recipe, first } = work;
   return (recipe.database?.latecomers ?? []).map((host) => {
-    const title = `compares the data on ${host.name} with those on ${first.name}`;
+    const title = `compares the data on ${host.name} with the data on ${first.name}`;
     return requestStep(host, checkRequest('kept', work), title);
   });
 }
@@ -294,11 +298,11 @@ function lateCheckSteps(work: PlanContext): readonly AddingStep[] {
 function exclusionSteps({ spared, draft, via }: PlanContext): readonly AddingStep[] {
   return spared.flatMap((host): readonly AddingStep[] => {
     const { name, config } = host;
-    const title = `notes on ${name} that it lacks ${draft.name} on purpose`;
+    const title = `records on ${name} that ${draft.name} is left out on purpose`;
     const note: AddingStep = { kind: 'write-without', host, services: [draft.name], title };
     return [
       ...(config.runner.differs.includes(draft.name) ? [] : [note]),
-      { kind: 'reconfigure', host: via, name, title: `tells ${name} that it does not get it` },
+      { kind: 'reconfigure', host: via, name, title: `tells ${name} to reload its configuration` },
     ];
   });
 }
@@ -311,11 +315,11 @@ function startSteps(
   const { name, hasService } = host;
   const { group } = draft;
   const hasFailed = failureOn(groupOf(cluster, group), name, draft.name) !== undefined;
-  const title = `lets ${draft.name} try again on ${name}`;
+  const title = `retries ${draft.name} on ${name}`;
   const place = requestStep(host, { kind: 'place', ...service }, `adds ${service.path} on ${name}`);
   return [
     ...(hasService ? [] : [place]),
-    { kind: 'reconfigure', host: via, name, title: `tells ${name} to read its services` },
+    { kind: 'reconfigure', host: via, name, title: `tells ${name} to reload its services` },
     ...(hasFailed ? [{ kind: 'recover', host: via, name, group, title } as const] : []),
   ];
 }
@@ -325,9 +329,9 @@ function startSteps(
  * can.
  */
 export function whyNoFailover({ targets, draft, cluster }: AddingSurvey): string | undefined {
-  if (cluster.electors.length < ELECTORS_MIN) return 'fewer than three hosts vote';
+  if (cluster.electors.length < ELECTORS_MIN) return 'there are fewer than three voting hosts';
   const eligible = targets.filter((host) => canBeMaster(host, draft));
-  return eligible.length < 2 ? 'no second host can take over' : undefined;
+  return eligible.length < 2 ? 'there is no second host that could take over' : undefined;
 }
 
 /**
@@ -349,22 +353,22 @@ function liveSteps(work: PlanContext): Stages {
     host: via,
     name: first.name,
     group,
-    title: `makes ${first.name} master${moves ? ': the other services move there too' : ''}`,
+    title: `makes ${first.name} master${moves ? ', which also moves the other services there' : ''}`,
   };
   const awaitPromotion: AddingStep = {
     ...wait,
     kind: 'await-promotion',
     names: [first.name],
     limit: COPY_MAX,
-    title: `waits until ${service} works on ${first.name}`,
-    leaves: `the service is on ${first.name} only, and koi tries it again by itself`,
+    title: `waits until ${service} is working on ${first.name}`,
+    leaves: `so far the service is only on ${first.name}, and koi will retry it automatically`,
   };
   const awaitReady: AddingStep = {
     ...wait,
     kind: 'await-ready',
     limit: READY_MAX,
     title: 'waits until koi is READY',
-    leaves: `${service} runs, but is not protected yet`,
+    leaves: `${service} is running, but cannot fail over yet`,
   };
   const hasOtherMaster =
     view !== undefined && view.runners.length > 0 && view.master !== first.name;
@@ -382,7 +386,7 @@ function liveSteps(work: PlanContext): Stages {
         leaves,
       },
       { ...promote, title: `makes ${first.name} master, which starts the services again`, leaves },
-      { ...awaitPromotion, leaves: `koi tries ${service} again by itself` },
+      { ...awaitPromotion, leaves: `koi will retry ${service} automatically` },
     ],
   ];
   const beginning: Stages = [
@@ -409,7 +413,7 @@ function liveSteps(work: PlanContext): Stages {
 
 /** Returns the lines that show the new koi-service.yaml to the user. */
 function fileRemarks({ service, first, draft, newcomers }: PlanContext): readonly string[] {
-  if (newcomers.length === 0) return [`all hosts have ${draft.name} already`];
+  if (newcomers.length === 0) return [`all hosts already have ${draft.name}`];
   const file = join(first.config.runner.servicesDirectory, service.path, SERVICE_FILE);
   const hide = hiderOf(secretsInText(service.text).credentials);
   const lines = hide(service.text).trimEnd().split('\n');
@@ -446,8 +450,8 @@ export function planService(
   const configure = (standby: NewStandby): AddingStep => {
     const [to, from] = [standby.standby.name, standby.primary.name];
     const title = standby.keepsFiles
-      ? `checks that ${to} has what the server on ${from} uses`
-      : `gives ${to} the configuration of ${from}`;
+      ? `checks that ${to} has everything that the server on ${from} uses`
+      : `copies the configuration from ${from} to ${to}`;
     return { kind: 'configure-standby', standby, title };
   };
   return {

@@ -224,7 +224,7 @@ async function listenersFor(executor: AddingExecutor, hosts: readonly Member[], 
       } catch (error) {
         if (!(error instanceof Failure)) throw error;
         unasked.push(
-          `koi cannot tell where ${name} listens: ${messageOf(error).replaceAll('\n', ': ')}`,
+          `koi cannot tell which addresses ${name} listens on: ${messageOf(error).replaceAll('\n', ': ')}`,
         );
       }
     }

@@ -107,11 +107,11 @@ function failedCopyOn(group: Group, host: string, service: string): Delay | unde
 /** Returns why the service has not passed its probation on a host, or undefined if it has. */
 function whyOnProbation(group: Group, host: string, service: string): Delay | undefined {
   const found = serviceOn(group, host, service);
-  if (found === undefined) return { missing: `${host} has not read ${service} yet` };
+  if (found === undefined) return { missing: `${host} has not loaded ${service} yet` };
   if (!found.onProbation) return undefined;
   const cause = found.checks.find(({ name }) => name === 'status-master')?.text;
   return {
-    missing: `${service} starts on ${host}${cause ? `: ${cause}` : ''}`,
+    missing: `${service} is starting on ${host}${cause ? `: ${cause}` : ''}`,
     isBusy: WORKING.includes(found.state),
   };
 }
@@ -153,7 +153,7 @@ function whyUnstarted(
   // If it does not become promotable, the refusal of the promotion names the cause.
   const isReady =
     found?.state === ServiceState.STARTED && (found.promotable || waited > CHECK_AGE_MAX);
-  return isReady ? undefined : { missing: `${service} starts on ${first}` };
+  return isReady ? undefined : { missing: `${service} is starting on ${first}` };
 }
 
 function whyHostsUnready(cluster: Cluster, { group: name, service, names }: AddingWait) {
@@ -170,7 +170,7 @@ function whyHostsUnready(cluster: Cluster, { group: name, service, names }: Addi
     filesServicesIn(cluster).includes(service) &&
     !group?.replicated.some((set) => set.service === service)
   )
-    return { missing: `the master has not read all files of ${service} yet` };
+    return { missing: `the master has not finished scanning the files of ${service} yet` };
   const isStopped = (host: string) =>
     group?.runners.some((one) => one.name === host && one.stopped);
   const started = names.filter((host) => !isStopped(host));

@@ -42,7 +42,7 @@ export function listenAdviceFor(
     .filter((listener) => !addresses.every((address) => listensOn(listener, address)))
     .map(({ host, kind, server: { bind = [], bindPlace = 'its configuration' } }) => {
       const cause = `On ${host}, ${kind.title} listens only on ${bind.join(', ') || 'its socket'}`;
-      return `${cause}: for a virtual address, write \`${kind.allAddresses}\` in ${bindPlace} there`;
+      return `${cause}: to use a virtual address, set \`${kind.allAddresses}\` in ${bindPlace} on that host`;
     });
 }
 
@@ -53,7 +53,7 @@ export function restartAdvice(edits: readonly string[], { group }: Draft): reado
   if (edits.length === 0) return [];
   return [
     ...edits.map((edit) => `${edit}.`),
-    `Then type \`koi-admin restart${groupOption(group)}\`.`,
+    `Then run \`koi-admin restart${groupOption(group)}\`.`,
   ];
 }
 

@@ -63,9 +63,9 @@ export function withFailureKeys(draft: Draft, doubts: readonly string[]): Draft 
 function describeKeys({ name, written }: GroupMember, databases: string): string {
   const { restarts = '0', failover } = failedIn(written);
   if (parseBoolean(failover) === false)
-    return `if ${name} fails, koi restarts it in place, with no failover of ${databases}`;
+    return `if ${name} fails, koi restarts it in place, without failing over ${databases}`;
   const often = restarts === '1' ? 'once' : `${restarts} times`;
-  return `if ${name} fails${restarts === '0' ? '' : ` more than ${often}`}, koi fails ${databases} over too`;
+  return `if ${name} fails${restarts === '0' ? '' : ` more than ${often}`}, koi also fails over ${databases}`;
 }
 
 /**
@@ -73,10 +73,10 @@ function describeKeys({ name, written }: GroupMember, databases: string): string
  */
 function keyAdvice(bare: readonly GroupMember[], databases: string, doubts: readonly string[]) {
   if (bare.length === 0) return [];
-  const when = doubts.length === 0 ? '' : ', once all hosts understand these keys';
+  const when = doubts.length === 0 ? '' : ', once all hosts support these settings';
   return [
     ...bare.map(({ name }) => `a failure of ${name} takes ${databases} down too`),
-    `to prevent that, write ${USUAL_LINE} into the ${SERVICE_FILE} of ${namesOf(bare)}${when}`,
+    `to prevent that, add ${USUAL_LINE} to the ${SERVICE_FILE} of ${namesOf(bare)}${when}`,
     ...doubts,
   ];
 }
@@ -87,7 +87,7 @@ function orderAdvice(application: GroupMember, needed: readonly GroupMember[]): 
   const late = namesOf(needed.filter((one) => !startsAfter(application, one)));
   if (late === '') return [];
   const remedy = `number their directories so that ${name} has the highest priority`;
-  return [`${name} does not wait for ${late}. If it connects there at its start, ${remedy}`];
+  return [`${name} does not wait for ${late}. If it needs that connection at startup, ${remedy}`];
 }
 
 /**
@@ -113,6 +113,6 @@ export function applicationRemarks(draft: Draft, doubts: readonly string[]): rea
     ...order,
     ...(isApplication && hasKeys(own.written) ? [describeKeys(own, namesOf(databases))] : []),
     ...advice,
-    ...(advice.length === 0 ? [] : [`to change a service: ${HOW_TO_CHANGE}`]),
+    ...(advice.length === 0 ? [] : [`to change a service, ${HOW_TO_CHANGE}`]),
   ];
 }

@@ -126,7 +126,9 @@ function requireUsable(
 function judgeManagers({ kind }: WantedServer, situation: Situation): readonly string[] {
   const managed = newcomersOf(situation).filter(({ inventory }) => inventory.manager !== undefined);
   if (managed.length === 0) return [];
-  const cause = `${managed[0]?.inventory.manager} runs on ${namesOf(managed)}, and would manage the servers too`;
+  const cause =
+    `${managed[0]?.inventory.manager} is running on ${namesOf(managed)}, ` +
+    'and would manage the same servers as koi';
   const remedy = `stop it before koi takes over: see ${kind.guide} in the manual`;
   if (situation.maintenance || situation.isDryRun) return [`${cause}: ${remedy}`];
   throw refused(cause, remedy);
@@ -145,25 +147,28 @@ function remarksOn(goal: WantedServer, others: readonly Target[]): readonly stri
   const { first, kind, version } = goal;
   const server = serverOn(first, goal);
   const title = `${kind.title} ${version}`.trim();
-  if (server?.data !== 'own') return [`no host has data: ${first.name} starts an empty ${title}`];
+  if (server?.data !== 'own')
+    return [`no host has any data, so ${first.name} starts with an empty ${title}`];
   return [
     describeData({ host: first, server }),
     server.isRunning
-      ? `its ${title} restarts once, under koi: clients are disconnected for some seconds`
-      : `koi starts its ${title}`,
+      ? `${title} restarts once, under koi's control, and clients are disconnected for a few seconds`
+      : `koi starts ${title} on that host`,
     server.isLocalOnly &&
       kind.accessFile &&
-      `it listens on localhost alone, and then also on the network: ${kind.accessFile} decides who may connect`,
+      'it listens on localhost only, but will also listen on the network: ' +
+        `${kind.accessFile} controls who can connect`,
     server.archives &&
-      'it archives its WAL: each host has to reach that archive, or its disk fills up after a takeover',
+      'it archives its WAL: every host must be able to reach that archive, ' +
+        'or its disk will fill up after it takes over',
     ...others.map((host) => fateOf(host, goal)),
   ].filter((one) => typeof one === 'string');
 }
 
 function fateOf(host: Target, goal: WantedServer): string {
   return serverOn(host, goal)?.data === 'standby'
-    ? `${host.name} keeps its data as a standby, and restarts once too`
-    : `${host.name} gets a copy of ${goal.first.name}`;
+    ? `${host.name} keeps its data as a standby, and also restarts once`
+    : `${host.name} becomes a standby, with a copy of the data on ${goal.first.name}`;
 }
 
 /** Whether the host has a standby that can compare its data only once koi runs the first host's server. */
@@ -186,7 +191,7 @@ function openingSteps(
   return newcomers
     .filter((host) => isClosed(host) || isClosed(goal.first))
     .map((host) => {
-      const title = `lets ${goal.kind.title} on ${host.name} listen on the network from its next start`;
+      const title = `configures ${goal.kind.title} on ${host.name} to listen on the network from its next start`;
       return requestStep(host, { kind: opening, settings }, title);
     });
 }
@@ -210,8 +215,7 @@ function passwordRemarks(
     );
   }
   if (model?.data !== 'own') return [];
-  if (model.password === undefined)
-    return [`from then on its clients need the password in ${file}`];
+  if (model.password === undefined) return [`after that, its clients need the password in ${file}`];
   const other = holders.find(({ inventory }) => inventory.passwords[file] !== model.password);
   if (other === undefined) return [];
   throw refused(
@@ -255,14 +259,14 @@ function clientsOf(
     copies.length > 0 && listenAdviceFor(listenersAmong([goal.first], goal), [address]).length > 0;
   const advice = [
     kind.accessFile &&
-      `To admit clients, edit ${kind.accessFile} on the primary, and type \`koi-setup copy-config\`.`,
+      `To let clients connect, edit ${kind.accessFile} on the primary, and run \`koi-setup copy-config\`.`,
     kind.sharesPassword && `The password is in ${textIn(settings, 'password-file')} on each host.`,
     !kind.findsPrimary &&
       virtual === undefined &&
-      `For an ADDRESS that follows the primary, type \`koi-setup ${addition}\`.`,
+      `To add an ADDRESS that follows the primary, run \`koi-setup ${addition}\`.`,
     ...restartAdvice([...edits, ...(isCopied ? [`Do the same on ${namesOf(copies)}`] : [])], draft),
-    'Cron jobs and timers stay on their host when the primary moves. ' +
-      `Put them on each host, as \`koi-admin is-master${groupOption(group)} && COMMAND\`.`,
+    'Cron jobs and timers do not move with the primary. Install them on every host, ' +
+      `in the form \`koi-admin is-master${groupOption(group)} && COMMAND\`.`,
   ];
   return {
     connection: kind.connection({ hosts, address, port, databases: model?.databases ?? [] }),

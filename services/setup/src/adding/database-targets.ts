@@ -127,7 +127,7 @@ function checkDiskSpace(
     );
   }
   const isTight = server.freeBytes < 2 * model.bytes;
-  return isTight ? [`${room}: too little for a second copy, which a repair may need`] : [];
+  return isTight ? [`${room}, which is not enough for the second copy that a repair may need`] : [];
 }
 
 /** Throws if only one of this host and the first host uses Debian's layout of PostgreSQL clusters. */
@@ -169,7 +169,7 @@ function discardedAccounts(host: Target, goal: WantedServer): readonly string[] 
   const {
     data,
     accounts,
-    accountsError = 'that host has an earlier koi',
+    accountsError = 'that host has an earlier release of koi',
   } = serverOn(host, goal) ?? {};
   if (accounts === undefined)
     return data === 'empty' ? [`all its accounts, which koi cannot read: ${accountsError}`] : [];
@@ -198,10 +198,13 @@ export function lossesOn(
   const { losses = [] } = serverOn(host, goal) ?? {};
   const lost = discardedAccounts(host, goal);
   const discards =
-    lost.length === 0 ? [] : [`a copy of ${goal.first.name} discards ${lost.join(', ')}`];
+    lost.length === 0
+      ? []
+      : [`copying the data from ${goal.first.name} discards ${lost.join(', ')}`];
   const takeovers = takenAccounts(host, goal, all).map(
     (name) =>
-      `koi takes over the account ${name}, and sets its password and rights: if your clients use it, rename it first`,
+      `koi takes over the account ${name}, and sets its password and privileges: ` +
+      'if your clients use it, rename it first',
   );
   return [...discards, ...takeovers, ...losses].map((loss) => `on ${host.name}: ${loss}`);
 }

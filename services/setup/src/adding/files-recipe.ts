@@ -100,10 +100,11 @@ export function filesRecipe(situation: Situation): Recipe {
     port,
     found: { 'first-host': first.name, ...(!isUsualPort && { port: `${port}` }) },
     remarks: [
-      `the other hosts get the files of ${first.name}, by TCP port ${port}: each host's firewall must pass it`,
+      `koi copies the files from ${first.name} to the other hosts over TCP port ${port}, ` +
+        "which must be open in each host's firewall",
       ...filled.map(
         (host) =>
-          `${describeContent(host)}: those that ${first.name} lacks, or has with other content, are set aside`,
+          `${describeContent(host)}: any that are missing or different on ${first.name} are set aside`,
       ),
       ...applicationsOf(draft).flatMap((one) => orderWarning(draft, one) ?? []),
     ],
@@ -113,7 +114,8 @@ export function filesRecipe(situation: Situation): Recipe {
       filled.length === 0
         ? []
         : [
-            `\`koi-setup restore-files ${draft.name} --all --dry-run\` shows what was set aside on ${namesOf(filled)}.`,
+            `Run \`koi-setup restore-files ${draft.name} --all --dry-run\` ` +
+              `to see what was set aside on ${namesOf(filled)}.`,
           ],
   };
 }

@@ -31,7 +31,7 @@ export function describeData({ host, server }: NamedServer): string {
   const more = contents.length - CONTENTS_SHOWN;
   const shown = [...contents.slice(0, CONTENTS_SHOWN), ...(more > 0 ? [`and ${more} more`] : [])];
   const what = data === 'standby' ? 'a standby' : shown.join(', ');
-  const state = isRunning ? `runs on port ${server.port}` : 'is stopped';
+  const state = isRunning ? `is running on port ${server.port}` : 'is stopped';
   return `${host.name} has ${what} in ${directory} (${formatBytes(bytes)}), and its server ${state}`;
 }
 

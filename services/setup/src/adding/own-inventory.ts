@@ -121,7 +121,9 @@ function ocfFindings({ settings }: InventoryQuestion): AgentInventory {
   const name = textIn(settings, 'resource-agent');
   if (existsSync(join(top, name))) return {};
   const isPackaged = name.startsWith('heartbeat/') && !existsSync(join(top, 'heartbeat'));
-  return isPackaged ? { packages: ['resource-agents'] } : { obstacle: `${top} has no ${name}` };
+  return isPackaged
+    ? { packages: ['resource-agents'] }
+    : { obstacle: `there is no resource agent ${name} in ${top}` };
 }
 
 const FINDERS: Readonly<Record<string, (question: InventoryQuestion) => AgentInventory>> = {

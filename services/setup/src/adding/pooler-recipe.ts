@@ -34,7 +34,7 @@ export function poolerRecipe(situation: Situation): Recipe {
     kind: 'pipe',
     from: { host: usual, request: { kind: 'pack-logins', database: pooled.written } },
     to: { host: usual, request: { kind: 'configure-pooler', file } },
-    title: `configures PgBouncer on ${usual.name} for all databases, and the users that ${pooled.name} has now`,
+    title: `configures PgBouncer on ${usual.name} for all databases, and for the current users of ${pooled.name}`,
   };
   const newcomers = newcomersOf(situation);
   const blank = newcomers.filter((host) => host !== source && !configured.includes(host));
@@ -52,7 +52,7 @@ export function poolerRecipe(situation: Situation): Recipe {
     blank: { source, hosts: blank },
     connection: `postgresql://${user}@localhost:${port}/${database}`,
     advice: [
-      "Add later users to PgBouncer's auth_file on the master, and type `koi-setup copy-config`.",
+      "When you create more users, add them to PgBouncer's auth_file on the master, and run `koi-setup copy-config`.",
     ],
   };
 }

@@ -141,7 +141,7 @@ export async function databaseInventory(
   // Without its default for `cluster`, the agent looks at all clusters.
   const [service, second] = installed ?? [withSetting('cluster', textIn(settings, 'cluster'))];
   if (second !== undefined)
-    return { obstacle: `both ${programs?.join(' and ')} are installed: name one with program=` };
+    return { obstacle: `both ${programs?.join(' and ')} are installed: choose one with program=` };
   const found = service && (await foundFor('find', service));
   return {
     versions: [],

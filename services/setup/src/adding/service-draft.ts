@@ -23,7 +23,8 @@ import { usualPriority } from './start-order.ts';
 import { differingSettings, missingSetting, readTypedSettings } from './typed-settings.ts';
 import { requireVolumeSettings, volumeName } from './volume-draft.ts';
 
-export const HOW_TO_CHANGE = '`koi-setup fetch-services DIR`, edit, `koi-setup copy-services DIR`';
+export const HOW_TO_CHANGE =
+  'run `koi-setup fetch-services DIR`, edit the files, and run `koi-setup copy-services DIR`';
 
 /** The setting after which a service of these agents is named. */
 const NAMED_AFTER: Readonly<Record<string, string>> = {
@@ -67,7 +68,7 @@ function agentIn(catalogs: readonly Catalog[], wanted: string): AgentFacts {
   if (agent !== undefined) return agent;
   const names = [...new Set(catalogs.flatMap(({ agents }) => agents))];
   const local = `${LOCAL_PREFIX}${wanted}`;
-  const hints = names.includes(local) ? [`write ${local} for your own agent`] : [];
+  const hints = names.includes(local) ? [`to use your own agent, write ${local}`] : [];
   throw misused(`the agent ${notAChoice(wanted, names)}`, ...hints);
 }
 
@@ -126,7 +127,7 @@ function requireSame(
   const [existing] = all;
   if (existing === undefined) return;
   const { name, group, priority, written } = existing;
-  const change = `to change it: ${HOW_TO_CHANGE}`;
+  const change = `to change it, ${HOW_TO_CHANGE}`;
   const rename = 'to add another service, give it a name with --name';
   if (written['agent'] !== agent.name)
     throw refused(

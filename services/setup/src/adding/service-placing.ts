@@ -94,7 +94,7 @@ export function checkService(
     if (!trial.succeeded && data !== 'shown') throw refused(`${trial.out}\n${trial.errors}`.trim());
     if (data === 'kept' && /^(copied|rewound):/m.test(trial.out)) {
       const remedy = 'to accept that, run `koi-admin maintenance on`, and then add the service';
-      throw refused(`${trial.out}\nkoi would not leave this host's data unchanged`, remedy);
+      throw refused(`${trial.out}\nkoi would have to change the data on this host`, remedy);
     }
     if (data !== 'unasked') say(`${trial.out}\n${trial.errors}`.trim());
   });

@@ -46,7 +46,8 @@ export function timerRecipe(situation: Situation): Recipe {
       const { isActive = false, condition } = host.inventory.timer ?? {};
       const stops = host !== first;
       const lastRun = stops || isActive ? 0 : latest;
-      const removal = condition === undefined ? '' : `, and removes the needless ${condition}`;
+      const removal =
+        condition === undefined ? '' : `, and removes ${condition}, which is no longer needed`;
       const title = `${stops && isActive ? 'stops and disables' : 'disables'} ${unit} on ${host.name}`;
       return requestStep(host, { kind: 'take-timer', unit, stops, lastRun }, title + removal);
     }),

@@ -15,25 +15,25 @@ const JOB_START = String.raw`^\s*(@\w+|[0-9*]\S*(\s+\S+){4})\s+\S+\s+`;
 /** Returns a sentence and a command for a socket or a job that is active on `hosts`. */
 function jobAdvice({ kind, name, service = '' }: UnitLeftover, hosts: string, group: string) {
   const ask = `koi-admin is-master${groupOption(group)}`;
-  const runs = `${name} runs on ${hosts}, whichever host is master. If it is for the master only,`;
-  const type = `${runs} install it on each host, and type there:`;
-  const edit = `${runs} make it ask \`${ask}\` on each host:`;
+  const runs = `${name} runs on ${hosts}, regardless of which host is master. If it should run only on the master,`;
+  const type = `${runs} install it on every host, and run this on each:`;
+  const edit = `${runs} make it check \`${ask}\` on every host:`;
   const word = quotePath(name);
   switch (kind) {
     case 'socket':
       return service === ''
         ? [
-            `${name} listens on ${hosts}. If nobody needs it, type there:`,
+            `${name} is listening on ${hosts}. If you do not need it, run this there:`,
             `  systemctl disable --now ${word}`,
           ]
         : [
-            `${name} starts ${service} on ${hosts}. To run that on the master only:`,
+            `${name} starts ${service} on ${hosts}. To run that unit only on the master:`,
             `  koi-setup add-service systemd-unit unit=${quotePath(service)}${groupOption(group)}`,
           ];
     case 'job-unit': {
       if (name.endsWith('.timer'))
         return [
-          `${runs} install it on each host, and run:`,
+          `${runs} install it on every host, and run:`,
           `  koi-setup add-service systemd-timer unit=${word}${groupOption(group)}`,
         ];
       const file = quotePath(`/etc/systemd/system/${service}.d/master-only.conf`);
@@ -67,7 +67,7 @@ function directoryAdvice(found: readonly string[], { name, group, others, agent 
     `  koi-setup add-service drbd device=DEVICE directory=DIRECTORY${groupOption(group)}`,
   ];
   const hint = [
-    'If the application keeps files that the next master needs, name their directories:',
+    'If the application stores files that the next master will need, have koi copy their directories:',
     `${command} directory=DIRECTORY${groupOption(group)}`,
     ...mirror,
   ];
@@ -75,7 +75,8 @@ function directoryAdvice(found: readonly string[], { name, group, others, agent 
   const settings = left.map((path) => `directory=${quotePath(path)}`).join(' ');
   const rename = others.some((one) => one.name === 'files') ? ` --name ${name}-files` : '';
   return [
-    `koi does not copy ${left.join(', ')}, and may have missed others. If the next master needs these files:`,
+    `koi does not copy ${left.join(', ')}, and the application may use other directories too. ` +
+      'If the next master will need these files, run:',
     `${command} ${settings}${rename}${groupOption(group)}`,
     ...mirror,
   ];

@@ -83,7 +83,7 @@ function chooseFirst(situation: VolumeSituation): Holder {
   const filled = holders.filter(({ facts }) => facts.directory.files > 0);
   const name = master || (filled[0] ?? usual).name;
   const first = holders.find((one) => one.name === name);
-  const remedy = `make the host with the right files master: koi-admin promote HOST${option}`;
+  const remedy = `to make the host with the right files the master, run \`koi-admin promote HOST${option}\``;
   if (first === undefined)
     throw refused(`the master ${name} is not one of the volume's hosts`, remedy);
   const isClear = master === '' ? filled.length < 2 : filled.length === 0 || filled.includes(first);
@@ -92,7 +92,7 @@ function chooseFirst(situation: VolumeSituation): Holder {
     `koi fills the volume with the master's files, but ${master || 'no host'} is ` +
       `master, and ${holders.map(describeFiles).join(' and ')}`,
     remedy,
-    'or move the files of the other host away',
+    'or move the files on the other host out of the way',
   );
 }
 
@@ -154,7 +154,7 @@ function finishStep({ host, name }: Holder, subject: Volume): AddingStep {
   return volumeStep(
     host,
     { kind: 'finish', ...subject },
-    `notes on ${name} that the volume is in service`,
+    `records on ${name} that the volume is in service`,
   );
 }
 
@@ -212,8 +212,8 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
   const stopped = draft.others.filter((one) => one.group === group);
   const leaves = isUsed
     ? 'the application stays stopped until this command has finished. ' +
-      `If ${directory} on ${first.name} still has its files, ` +
-      `\`koi-admin promote ${first.name}${groupOption(group)}\` starts it without the volume`
+      `If ${directory} on ${first.name} still contains its files, ` +
+      `you can run \`koi-admin promote ${first.name}${groupOption(group)}\` to start it without the volume`
     : `the original files are in ${directory} or in ${keptPathOf(directory)}`;
   const demote: AddingStep = {
     kind: 'demote',
@@ -228,15 +228,17 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
     found,
     port: Number(found.port),
     remarks: [
-      `the hosts mirror the volume by TCP port ${found.port}. DRBD does not encrypt, so use a network that you trust`,
+      `the hosts mirror the volume over TCP port ${found.port}. ` +
+        'DRBD does not encrypt its traffic, so use a network that you trust',
     ],
     losses: [
-      `koi overwrites ${device} on ${listIn(draft.settings, 'hosts').join(' and ')}.`,
-      `The volume gets the files in ${directory} on ${first.name}. ` +
-        `Each host keeps its original as ${keptPathOf(directory)}.`,
+      `koi will overwrite ${device} on ${listIn(draft.settings, 'hosts').join(' and ')}.`,
+      `The files in ${directory} on ${first.name} are copied onto the volume. ` +
+        `Each host keeps its original directory as ${keptPathOf(directory)}.`,
       ...(stops
         ? [
-            `These services are down during the copy${hasDatabase ? ', even databases' : ''}: ${namesOf(stopped)}.`,
+            `These services will be down during the copy${hasDatabase ? ', including the databases' : ''}: ` +
+              `${namesOf(stopped)}.`,
           ]
         : []),
     ],
@@ -266,7 +268,7 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
       .filter(({ facts }) => facts.directory.hasEntries || facts.directory.hasKept)
       .map(
         ({ name }) =>
-          `${keptPathOf(directory)} on ${name} has the original files. It stays until you remove it.`,
+          `The original files remain in ${keptPathOf(directory)} on ${name} until you remove them.`,
       ),
   };
 }
@@ -297,7 +299,7 @@ function repairRecipe(situation: VolumeSituation, obstacles: Obstacles): Recipe 
       .filter(({ facts }) => needsLabel(stateOf(facts, subject.volume)))
       .map(
         ({ name }) =>
-          `koi overwrites ${subject.device} on ${name} with a copy of the volume on ${master?.name}.`,
+          `koi will overwrite ${subject.device} on ${name} with a copy of the volume on ${master?.name}.`,
       ),
     preparation: preparationOf(standbys),
     // The agent attaches the device as soon as it has the label, so that comes last.

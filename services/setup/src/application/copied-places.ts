@@ -32,9 +32,9 @@ export function trustedPlaceOf(path: string): string {
     const makers = [lstatSync(error.link), statSync(dirname(error.link))].map((one) => one.uid);
     if (uid === 0 || !makers.includes(uid))
       throw refused(
-        `${error.link} is a link that another user than root can change, ` +
-          `and it leads to ${place}, which that user does not own`,
-        'give that user the target, or give root the link and the directories above it',
+        `${error.link} is a link that a user other than root can change, ` +
+          `and it points to ${place}, which that user does not own`,
+        'make that user the owner of the target, or make root the owner of the link and the directories above it',
       );
   }
   return place;

@@ -44,7 +44,7 @@ export function accessFinderFor(entries: readonly Entry[]): (entry: Entry) => Ac
     if (number !== undefined) return number;
     const account = `${database === 'passwd' ? 'user' : 'group'} ${name}`;
     throw refused(
-      `the master's files belong to the ${account}, which this host lacks, so nothing was changed`,
+      `the master's files belong to the ${account}, which does not exist on this host, so nothing was changed`,
       `create the ${account} on this host`,
     );
   };

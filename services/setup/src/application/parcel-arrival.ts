@@ -24,7 +24,7 @@ class PieceReader {
     if (this.#rest.length === 0) {
       const { done, value } = await this.#blocks.next();
       if (done)
-        throw refused("the master's files have not arrived completely, so nothing was changed");
+        throw refused("the transfer of the master's files was incomplete, so nothing was changed");
       this.#rest = value;
     }
     const piece = this.#rest.subarray(0, lengthIn(this.#rest));
@@ -60,7 +60,7 @@ export async function receiveParcel(
     }
     if (shortDigest(sum) !== content)
       throw refused(
-        `${shownPath(path)} has changed on the master meanwhile, so nothing was changed`,
+        `${shownPath(path)} changed on the master during the copy, so nothing was changed`,
       );
     arrived.set(path, place);
   }

@@ -56,6 +56,6 @@ export async function packParcel(order: CopyOrder, output: NodeJS.WritableStream
       size += block.length;
       await write(block);
     }
-    if (size !== sizes[index]) throw refused(`${place} has changed while it was copied`);
+    if (size !== sizes[index]) throw refused(`${place} changed while it was being copied`);
   }
 }

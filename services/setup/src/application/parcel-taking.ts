@@ -43,8 +43,8 @@ function otherLinksTo({ way, path }: Root): readonly Approach[] {
   });
   if (found.length > 0) return found;
   throw refused(
-    `${shownPath(path)} leads to another place than on the master, and koi cannot tell which link to change`,
-    'make the links on both hosts the same',
+    `${shownPath(path)} resolves to a different location than on the master, and koi cannot tell which link to change`,
+    'make the links the same on both hosts',
   );
 }
 
@@ -181,12 +181,12 @@ export async function takeParcel(
     requireRoom(parcel);
     try {
       return apply(parcel, shelf)
-        ? [`the files that were replaced or removed are in ${shelf}`]
+        ? [`the files that were replaced or removed are saved in ${shelf}`]
         : [];
     } catch (error) {
       if (!existsSync(shelf)) throw error;
       throw refused(
-        `${messageOf(error)}. The copy is incomplete, and this host's former files are in ${shelf}`,
+        `${messageOf(error)}. The copy is incomplete, and this host's previous files are in ${shelf}`,
         ...(error instanceof Failure ? error.hints : []),
       );
     }

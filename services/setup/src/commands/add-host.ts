@@ -341,7 +341,7 @@ async function findAuthority(
 function certify(host: Newcomer, { holder, issued }: Authority, cluster: string): readonly Step[] {
   const { name, isBlank, votes } = host;
   const fits = issued !== '' && (!votes || mayVote(issued, cluster));
-  const title = `makes a key and a certificate for ${name} on ${holder.name}`;
+  const title = `creates a key and a certificate for ${name} on ${holder.name}`;
   return [
     fits
       ? { kind: 'renew-certificate', host: holder, name, title }
@@ -411,7 +411,7 @@ function copyServices(
   options: AddOptions,
 ): readonly Step[] {
   const { host, without: services } = copy;
-  const title = `makes ${host.name} passive, without ${services.join(', ')}`;
+  const title = `makes ${host.name} a passive host, without ${services.join(', ')}`;
   const write: Step = { kind: 'write-without', host, services, title };
   const needsRsync = filesServicesIn(seen.cluster).some(
     (one) => !copy.config.runner.differs.includes(one),
@@ -419,7 +419,7 @@ function copyServices(
   const install: Step = {
     kind: 'install-rsync',
     host,
-    title: `installs rsync on ${host.name}, unless it is there`,
+    title: `installs rsync on ${host.name} if it is missing`,
   };
   return [
     ...(services.length === 0 ? [] : [write]),
@@ -467,8 +467,8 @@ function configureStandby(
       service,
       keepsFiles,
       title: keepsFiles
-        ? `checks that ${host.name} has what ${service} needs`
-        : `gives ${host.name} the configuration of ${service} on ${from.name}`,
+        ? `checks that ${host.name} has everything that ${service} needs`
+        : `copies the configuration of ${service} from ${from.name} to ${host.name}`,
     }));
   });
 }
@@ -484,7 +484,12 @@ function ownHttp(host: Newcomer, via: Member, hasAddress: boolean): readonly Ste
   const model = isNew ? via.config.http : own;
   if (!isHostSpecificAddress(model) || !(isNew || hasAddress)) return [];
   return [
-    { kind: 'write-listen', host, model, title: `gives ${name} its own address for HTTP` },
+    {
+      kind: 'write-listen',
+      host,
+      model,
+      title: `sets the HTTP address of ${name} to the host's own address`,
+    },
     ...(runs(facts, 'runner') && !votes ? [restart(host, 'runner')] : []),
   ];
 }
@@ -513,7 +518,7 @@ function startServices(host: Newcomer, { cluster, via }: Survey): readonly Step[
   if (!host.runsServices) return [];
   const wasStopped =
     host.isBlank && cluster?.runners.some((one) => one.name === name && one.stopped);
-  const title = `starts the services of ${name}`;
+  const title = `starts the services on ${name}`;
   const start: Step = { kind: 'start-services', host: via, name, title };
   return [enable(host, 'runner'), ...(wasStopped ? [start] : [])];
 }

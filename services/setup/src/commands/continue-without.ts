@@ -37,9 +37,9 @@ import { sshWith } from '../hosts/ssh-executor.ts';
 import { agentsIn } from '../hosts/tree-changes.ts';
 import { requireName } from '../pki/node-address.ts';
 
-const JUST_NOW = 'if the hosts have failed just now, wait some seconds and try again';
+const JUST_NOW = 'if the hosts have only just failed, wait a few seconds and try again';
 const EDIT_TIMES =
-  'edit koi.yaml so that all hosts that are left have the same times, and try again';
+  'edit koi.yaml so that all remaining hosts have the same timeouts, and try again';
 
 interface ContinueOptions extends SurveyOptions {
   readonly yes?: boolean;
@@ -129,7 +129,7 @@ function giveUp(
         kind: 'continue-with',
         host,
         survivors,
-        title: `changes the record of ${host.name}`,
+        title: `updates the elector's stored state on ${host.name}`,
       }),
     ),
     ...voters.map((host) => writeList(host, wanted)),
@@ -141,14 +141,15 @@ function giveUp(
       host: via,
       lost,
       runners: runners.map(({ name }) => name),
-      title: 'waits for a master, and accepts the loss of data if it must',
+      title: 'waits for a master, accepting data loss if necessary',
     },
     ...lost.map(
       (name): Step => ({ kind: 'forget-lost', host: via, name, title: `forgets ${name}` }),
     ),
     ...dropNotes(seen),
     remark(
-      'the cluster goes on. `koi-setup add-host NAME --vote` adds hosts until three vote again',
+      'the cluster is running again. ' +
+        'Add hosts with `koi-setup add-host NAME --vote` until there are three voting hosts',
     ),
   ];
 }
@@ -157,7 +158,7 @@ function giveUp(
 function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
   const { electors } = via.config;
   if (cluster === undefined)
-    throw refused('no elector answers', 'start koi-elector on the hosts that are left');
+    throw refused('no elector answers', 'start koi-elector on the remaining hosts');
   const unknown = lost.find(
     (name) => ![...electors, ...cluster.runners].some((one) => one.name === name),
   );
@@ -185,18 +186,20 @@ function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
 
 function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonly string[] {
   const files = filesServicesIn(cluster);
-  const hosts = lost.join(' and ');
+  const hosts = [lost.slice(0, -1).join(', '), lost.at(-1)].filter(Boolean).join(' and ');
+  const are = lost.length === 1 ? 'is' : 'are';
   const sets = (cluster === undefined ? [] : groupsIn(cluster)).flatMap(
     ({ replicated }) => replicated,
   );
   return [
-    `risk: if ${hosts} still run and are only cut off, there will be two masters. ` +
-      'Make sure that they are off, and stay off',
-    `risk: what ${hosts} have decided without the others is lost, such as orders and changes of the master`,
+    `risk: if ${hosts} ${are} still running and only cut off from the network, there will be two masters. ` +
+      'Make sure that every lost host is switched off, and stays off',
+    `risk: any decisions that ${hosts} made without the remaining hosts will be lost, ` +
+      "such as administrators' commands and changes of the master",
     ...sets.map(
       ({ service, inSync }) =>
-        `risk: ${files.includes(service) ? 'files' : 'commits'} of ${service} that only ${hosts} have ` +
-        `are lost for good (last known to be in sync: ${inSync.join(', ')})`,
+        `risk: any ${files.includes(service) ? 'files' : 'commits'} of ${service} that exist only ` +
+        `on ${hosts} will be lost permanently (last known to be in sync: ${inSync.join(', ')})`,
     ),
   ];
 }

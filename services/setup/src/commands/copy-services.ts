@@ -121,7 +121,7 @@ export async function copyDirectory(
       'replace the link with the file itself, or link to an absolute path that exists on all hosts',
     );
   const risks = newExecutables(tree, live).map(
-    (name) => `the executable ${name} becomes a service on all hosts`,
+    (name) => `the executable ${name} will become a service on all hosts`,
   );
   if (risks.length > 0 && !options.yes && !options.dryRun)
     await confirmByTyping(session, { word: 'add', needs: 'a new executable', risks });
@@ -136,7 +136,12 @@ export async function copyDirectory(
     return await take(await planCopy(executor, session, seen, { source, digest, notes }, options));
   } finally {
     const { succeeded } = await executor.act({ kind: 'remove-upload', host, directory: upload });
-    if (!succeeded) await take([remark(`could not remove ${upload} on ${host.name}: it is spare`)]);
+    if (!succeeded)
+      await take([
+        remark(
+          `could not remove ${upload} on ${host.name}: it is no longer needed, so you can delete it`,
+        ),
+      ]);
   }
 }
 
@@ -204,7 +209,7 @@ async function planCopy(
     ...(asks ? [] : risks.map(remark)),
     ...[...absent]
       .filter(([name]) => isRunner(name))
-      .map(([name, why]) => remark(`leaves out ${name}: ${why}`)),
+      .map(([name, why]) => remark(`skips ${name}: ${why}`)),
     ...copies.flatMap(stagingSteps),
     ...copies.flatMap((copy, index) =>
       watching(activationSteps(copy, options.delete === true), {
@@ -227,7 +232,7 @@ function adviceToForget(removed: readonly string[], cluster: Cluster): readonly 
     .filter(({ service }) => removed.includes(service))
     .map(
       ({ service }) =>
-        `there is no failover until you type on a host: koi-admin forget-service ${service}`,
+        `no failover is possible until you run this on one of the hosts: koi-admin forget-service ${service}`,
     );
 }
 
@@ -259,16 +264,30 @@ function watching(take: readonly Step[], watch: Watch): readonly Step[] {
   const { host, via, before, digest, unwatched } = watch;
   const { name } = host;
   if (!isHeard(before, name, 'runner')) return take;
-  const tell: Step = { kind: 'reconfigure', host: via, name, title: `tells ${name} to read them` };
-  const end: Step = { kind: 'end-watch', host, title: `ends the watch on ${name}` };
+  const tell: Step = {
+    kind: 'reconfigure',
+    host: via,
+    name,
+    title: `tells ${name} to reload its services`,
+  };
+  const end: Step = {
+    kind: 'end-watch',
+    host,
+    title: `records on ${name} that the services are no longer on trial`,
+  };
   // New files may repair a failed service, and koi tries them by itself. The files that have broken it cannot.
   const mayRepair = troubleOn(before, name, FILE_CHECKS) !== undefined && unwatched !== digest;
   if (before.maintenance || mayRepair) return [...take, tell, ...(unwatched === '' ? [] : [end])];
   return [
-    { kind: 'begin-watch', host, digest, title: `notes on ${name} that they are on trial` },
+    {
+      kind: 'begin-watch',
+      host,
+      digest,
+      title: `records on ${name} that the new services are on trial`,
+    },
     ...take,
     tell,
-    { kind: 'await-calm', host: via, name, title: `watches ${name} for a moment` },
+    { kind: 'await-calm', host: via, name, title: `watches ${name} briefly for failures` },
     end,
   ];
 }

@@ -96,13 +96,17 @@ async function writeTree(
     await confirmByTyping(session, { word: 'replace', needs: 'replacing files', risks });
   if (!dryRun) mkdirSync(directory, { recursive: true });
   for (const { path, file, change } of changes) {
-    say(change, path, change === 'withholds' ? ', which may be secret: it stays on the hosts' : '');
+    say(
+      change,
+      path,
+      change === 'withholds' ? ', which may contain secrets, and so stays on the hosts' : '',
+    );
     if (!dryRun) await write(placeOf(directory, path), file);
   }
   for (const path of own.filter((one) => ![...parentsOf(one), one].some((at) => at in tree)))
     say('keeps', path, `, which ${source} does not have`);
-  const step = `${dryRun ? 'would fetch' : 'has fetched'} the services of ${source}`;
-  const next = `\`koi-setup copy-services ${relative('', directory) || '.'}\` takes your changes to all hosts`;
+  const step = `${dryRun ? 'would fetch' : 'fetched'} the services from ${source}`;
+  const next = `to copy your changes to all hosts, run \`koi-setup copy-services ${relative('', directory) || '.'}\``;
   printAnswer(session, { step, command: null }, [`${step}: ${next}`], 0);
 }
 
@@ -121,7 +125,7 @@ function changeOf(directory: string, path: string, file: TreeFile): FetchEffect 
   if (parent !== undefined || found?.isDirectory())
     throw refused(
       `${placeOf(directory, parent ?? path)} is in the way of the cluster's ${path}`,
-      'move it away, or name another directory',
+      'move it out of the way, or name another directory',
     );
   if (found === undefined) return 'adds';
   const isSame =

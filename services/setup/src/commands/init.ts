@@ -75,10 +75,12 @@ export async function init(
   return await take([
     ...electorCountAdvice(nodes),
     ...timesAdvice,
-    remark(`keep a backup of ${PKI} on ${first.name}: its keys can impersonate every host`),
     remark(
-      `next: \`koi-setup add-service postgresql${option}\`, or another agent. ` +
-        `\`koi-setup status${option}\` shows the cluster`,
+      `keep a backup of ${PKI} on ${first.name}, and keep it safe: its keys can be used to impersonate any host`,
+    ),
+    remark(
+      `next: run \`koi-setup add-service postgresql${option}\`, or name another agent. ` +
+        `To see the cluster, run \`koi-setup status${option}\``,
     ),
   ]);
 }
@@ -148,7 +150,7 @@ function stepsFor(
       host: first,
       cluster,
       nodes,
-      title: `makes certificates and koi.yaml on ${first.name}`,
+      title: `creates the certificates and koi.yaml on ${first.name}`,
     },
     ...(preset === undefined ? [] : timed.map((host) => writeTimes(host, { preset }))),
     // The first host has its files by now, unless the step before was cut short.
@@ -160,7 +162,7 @@ function stepsFor(
         title:
           host === first
             ? `checks that ${host.name} has its certificate`
-            : `copies the certificate and koi.yaml of ${host.name}`,
+            : `copies the certificate and koi.yaml to ${host.name}`,
       }),
     ),
     portTrial({ newcomers: hosts, members: [] }),

@@ -12,7 +12,7 @@ import { remark, takeSteps } from '../hosts/setup-steps.ts';
 import { SSH } from '../hosts/ssh-executor.ts';
 
 const CAUTION =
-  'it has names, addresses, and logs with the output of your scripts: read it before you share it';
+  'the report contains names, addresses, and logs with the output of your scripts: review it before you share it';
 
 interface ReportOptions extends SurveyOptions {
   readonly since?: string;
@@ -24,7 +24,10 @@ export const run: Run<ReportOptions> = async (session, _, options) => {
   const name = `koi-report-${new Date(session.terminal.wall()).toISOString().replace(/[-:]|\..*/g, '')}`;
   const file = resolve(options.to ?? `${name}.tar.gz`);
   if (existsSync(file))
-    throw refused(`${file} already exists, and is not overwritten`, 'name another file with --to');
+    throw refused(
+      `${file} already exists, and will not be overwritten`,
+      'name another file with --to',
+    );
   const { members, absent } = await survey(session, SSH, options);
   const folder = mkdtempSync(join(tmpdir(), 'koi-report-'));
   try {
@@ -33,7 +36,7 @@ export const run: Run<ReportOptions> = async (session, _, options) => {
       mkdirSync(join(top, host), { recursive: true });
     for (const [host, why] of absent) writeFileSync(join(top, host, 'missing.txt'), `${why}\n`);
     const steps: readonly Step[] = [
-      ...[...absent].map(([host, why]) => remark(`leaves out ${host}: ${why}`)),
+      ...[...absent].map(([host, why]) => remark(`skips ${host}: ${why}`)),
       ...members.map((host) => collect(host, join(top, host.name), options.since)),
       { kind: 'write-archive', file, folder, name, title: `writes ${file}` },
       remark(CAUTION),
@@ -45,5 +48,5 @@ export const run: Run<ReportOptions> = async (session, _, options) => {
 };
 
 function collect(host: Member, folder: string, since = '-24h'): Step {
-  return { kind: 'collect', host, folder, since, title: `collects from ${host.name}` };
+  return { kind: 'collect', host, folder, since, title: `collects information from ${host.name}` };
 }

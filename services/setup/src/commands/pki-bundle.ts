@@ -44,7 +44,7 @@ async function configFor(place: PkiPlace, name: string, pki: Pki): Promise<strin
   const file = await readClusterFile(place.config);
   if (file.config.cluster === cluster) return textForNode(file, name, { isReader });
   throw refused(
-    `${place.config} belongs to cluster ${file.config.cluster}, but the CA in ${place.directory} to ${cluster}`,
+    `${place.config} belongs to cluster ${file.config.cluster}, but the CA in ${place.directory} belongs to ${cluster}`,
     'name the right paths with --config and --directory',
   );
 }

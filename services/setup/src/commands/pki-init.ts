@@ -86,15 +86,15 @@ function refuseExisting(place: PkiPlace): void {
   const { directory } = place;
   if (existsSync(join(directory, 'ca.pem'))) {
     throw refused(
-      `${directory} already has the cluster's CA`,
-      '`koi-setup pki issue NAME` makes a certificate for another host or a user',
-      '`koi-setup pki renew` makes new certificates, and with --ca a new CA',
-      `\`${pkiCommand(place, 'bundle', 'NAME')} | tar -x -C /etc/koi\` installs a certificate on this host`,
+      `${directory} already contains the cluster's CA`,
+      'to create a certificate for another host or a user, run `koi-setup pki issue NAME`',
+      'to renew the certificates, run `koi-setup pki renew`; add --ca to replace the CA',
+      `to install a certificate on this host, run \`${pkiCommand(place, 'bundle', 'NAME')} | tar -x -C /etc/koi\``,
     );
   }
   if (existsSync(directory) && readdirSync(directory).length > 0) {
     throw refused(
-      `${directory} has other files, but no ca.pem`,
+      `${directory} is not empty, but contains no ca.pem`,
       'restore ca.pem if it was lost, or name another directory with --directory',
     );
   }
@@ -109,8 +109,8 @@ async function newCluster(
 ): Promise<Plan> {
   if (wanted.length === 0) {
     throw misused(
-      `no electors are given, and ${file} lists none`,
-      'name them, the preferred leader first: koi-setup pki init a b c',
+      `no electors were given, and ${file} lists none`,
+      'list them, with the preferred leader first: koi-setup pki init a b c',
     );
   }
   const names = wanted.map((node) => node.name);
@@ -138,12 +138,12 @@ function existingCluster(
   const count = wanted.length || electors.length;
   if (count !== electors.length || !wanted.every(isListed)) {
     throw refused(
-      `${file} lists other electors: ${electors.map(({ name, address }) => `${name}=${address}`).join(', ')}`,
-      'correct the file, or leave out the names: then `koi-setup pki init` uses those in the file',
+      `${file} lists different electors: ${electors.map(({ name, address }) => `${name}=${address}`).join(', ')}`,
+      'correct the file, or run `koi-setup pki init` without names to use the electors in the file',
     );
   }
   if (cluster !== undefined && cluster !== config.cluster) {
-    throw refused(`--cluster ${cluster}: ${file} calls the cluster ${config.cluster}`);
+    throw refused(`--cluster ${cluster}: the cluster is named ${config.cluster} in ${file}`);
   }
   const names = electors.map(({ name }) => name);
   const nodes = electors.map(({ name, address }) => ({ name, address, known: true }));
@@ -158,16 +158,18 @@ function outcomeOf(place: PkiPlace, { nodes, own }: Plan, pki: Pki, kept: boolea
     .filter(({ name }) => name !== own)
     .map(({ name, address, known }) => copyCommand(place, name, known ? name : hostOf(address)));
   const copy = step(`copy the bundles to the ${own === undefined ? '' : 'other '}hosts`, ...copies);
-  const backup = `keep a backup of ${directory} in a safe place: its keys can impersonate every member of the cluster`;
+  const backup =
+    `keep a backup of ${directory} in a safe place: ` +
+    'its keys can be used to impersonate any member of the cluster';
   return {
     made: [
-      `made the CA of cluster ${pki.cluster} in ${directory}, valid until ${expiryDateOf(pki.authorities[0])}`,
-      `made certificates for ${names.join(', ')}, valid until ${expiryDateOf(nodeOf(pki, names[0] ?? ''))}`,
+      `created the CA of cluster ${pki.cluster} in ${directory}, valid until ${expiryDateOf(pki.authorities[0])}`,
+      `created certificates for ${names.join(', ')}, valid until ${expiryDateOf(nodeOf(pki, names[0] ?? ''))}`,
       kept
         ? `kept ${config} unchanged`
         : `wrote ${config}: ${nodes.map(({ name, address }) => `${name} is ${address}`).join(', ')}`,
       own === undefined
-        ? `installed no certificate here: this host is not ${names.join(' or ')}`
+        ? `did not install a certificate here: this host is not ${names.join(' or ')}`
         : `installed ${join(dirname(config), 'tls')}: this host is ${own}`,
     ],
     next: [

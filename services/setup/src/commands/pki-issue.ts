@@ -21,13 +21,13 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
   const named = CERTIFIED_ROLES.filter((role) => wanted[role] === true);
   if (named.includes('reader') && named.length > 1) {
     throw misused(
-      'a certificate with --reader and another role could do more than read',
-      'use --reader alone, with a name of its own',
+      '--reader cannot be combined with another role, because the certificate would no longer be read-only',
+      'use --reader on its own, with a separate name',
     );
   }
   if (named.length === 0 && electors === undefined) {
     throw refused(
-      `the role of ${name} is unclear, because ${place.config} lists no electors`,
+      `koi-setup cannot tell which role ${name} should have, because ${place.config} lists no electors`,
       'add --elector, --runner, --admin or --reader, or name the configuration with --config',
     );
   }
@@ -37,9 +37,9 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
   const pki = readPki(place.directory);
   if (pki.nodes.some((node) => node.name === name)) {
     throw refused(
-      `${name} has a certificate already`,
-      `\`koi-setup pki renew ${name}\` makes a new one, and with --new-key a new key too`,
-      `for other roles, first move ${place.directory}/nodes/${name} away`,
+      `${name} already has a certificate`,
+      `to renew it, run \`koi-setup pki renew ${name}\`; add --new-key to replace the key too`,
+      `to change its roles, first move ${place.directory}/nodes/${name} out of the way`,
     );
   }
   const node = await addNode(pki, name, roles, terminal.wall());
@@ -59,7 +59,7 @@ export const run = pkiRun<WantedRoles>(async (place, [name = ''], wanted, { term
     next.push(step(`then on ${name}`, `systemctl enable --now ${daemons.join(' ')}`));
   }
   const what = `${name} (${roles.join(', ')}) of cluster ${pki.cluster}`;
-  return { made: [`made a certificate for ${what}, valid until ${expiryDateOf(node)}`], next };
+  return { made: [`created a certificate for ${what}, valid until ${expiryDateOf(node)}`], next };
 });
 
 /** The names in the elector list; undefined: there is no configuration. */

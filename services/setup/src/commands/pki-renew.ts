@@ -36,7 +36,7 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
   if ((ca && retire) || (whole && (newKey || names.length > 0))) {
     throw misused(
       '--ca and --retire are separate steps: use them alone, without names',
-      '`koi-setup pki renew --help` shows the order of the steps',
+      'run `koi-setup pki renew --help` to see the order of the steps',
     );
   }
   const now = terminal.wall();
@@ -45,13 +45,16 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
   if (retire) return await retireOldCa(place, pki);
   const nodes = names.length > 0 ? names.map((name) => nodeOf(pki, name)) : pki.nodes;
   if (nodes.length === 0) {
-    throw refused('there is no certificate yet', 'make one with `koi-setup pki issue NAME`');
+    throw refused(
+      'there are no certificates to renew',
+      'create one with `koi-setup pki issue NAME`',
+    );
   }
   for (const node of nodes) await renewNode(pki, node, newKey, now);
   const renewed = readPki(place.directory);
   const made = nodes.map(({ name }) => {
     const until = expiryDateOf(nodeOf(renewed, name));
-    return `made a new certificate${newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
+    return `created a new certificate${newKey ? ' and a new key' : ''} for ${name}, valid until ${until}`;
   });
   const next = [await copies(place, nodes)];
   if (pki.authorities.length > 1) next.push(stepToRetirement(place, olderNames(renewed)));
@@ -61,7 +64,7 @@ export const run = pkiRun<RenewOptions>(async (place, names, options, { terminal
 /** The next step while there are two CAs. `left`: the hosts and users with certificates of the old one. */
 function stepToRetirement(place: PkiPlace, left: readonly string[]) {
   if (left.length > 0) {
-    const text = `renew the certificates of ${left.join(', ')}, which the old CA has signed`;
+    const text = `renew the certificates of ${left.join(', ')}, which are signed by the old CA`;
     return step(text, pkiCommand(place, 'renew', ...left));
   }
   const text = 'when all hosts and users have their new certificates, retire the old CA';
@@ -73,15 +76,16 @@ async function addSecondCa(place: PkiPlace, pki: Pki, now: number): Promise<PkiO
   if (authorities.length > 1) {
     throw refused(
       'there are already two CAs: finish replacing the old one first',
-      '`koi-setup pki renew` makes certificates with the new CA, `koi-setup pki renew --retire` retires the old one',
+      'run `koi-setup pki renew` to create certificates with the new CA, ' +
+        'and then `koi-setup pki renew --retire` to retire the old one',
     );
   }
   const [newest] = (await addAuthority(directory, cluster, [authorities[0].pem], now)).authorities;
   const renew =
-    'when all hosts and users have the new ca.pem, make certificates with the new CA, and copy them too';
+    'when all hosts and users have the new ca.pem, create certificates with the new CA, and copy them too';
   return {
     made: [
-      `made a second CA, valid until ${expiryDateOf(newest)}`,
+      `created a second CA, valid until ${expiryDateOf(newest)}`,
       'hosts with the new ca.pem trust both CAs',
     ],
     next: [
@@ -104,8 +108,9 @@ async function retireOldCa(place: PkiPlace, pki: Pki): Promise<PkiOutcome> {
   const left = olderNames(pki);
   if (left.length > 0) {
     throw refused(
-      `the old CA has signed the certificates of ${left.join(', ')}: without it, no host would trust them`,
-      `make new ones with \`${pkiCommand(place, 'renew')}\`, and copy them first`,
+      `the certificates of ${left.join(', ')} are still signed by the old CA, ` +
+        'so no host would trust them once it is retired',
+      `first create new ones with \`${pkiCommand(place, 'renew')}\`, and copy them to their hosts and users`,
     );
   }
   await writeAuthorities(directory, [newest.pem]);

@@ -67,7 +67,7 @@ function pkiPage({ cluster, authorities, nodes }: Pki, now: WallTime, wide: bool
   };
   return [
     line('cluster ', span(cluster, 'heading')),
-    authorities.length > 1 ? 'CAs, the newest signs' : 'CA',
+    authorities.length > 1 ? 'CAs (the newest one signs new certificates)' : 'CA',
     tree(authorities.map((one) => row(one, [one.x509.subject.replace(/^CN=/, '')]))),
     nodes.length > 0 && 'certificates',
     tree(nodes.map(nodeRow)),

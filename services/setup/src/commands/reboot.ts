@@ -50,7 +50,7 @@ function planReboots(whole: Survey, names: readonly string[]): readonly Step[] {
     : seen.members.filter(({ name }) => names.length === 0 || names.includes(name));
   requireSafe(seen, cluster, names, due);
   const first = continues
-    ? [remark(`continues an earlier reboot with ${due.map(({ name }) => name).join(', ')}`)]
+    ? [remark(`resumes an earlier rolling reboot with ${due.map(({ name }) => name).join(', ')}`)]
     : [...markAll(due, 'planned'), ...markAll(due, 'due')];
   return [...notes, ...first, ...oneByOne(seen, cluster, due)];
 }
@@ -64,7 +64,7 @@ function markAll(hosts: readonly Member[], mark: RebootMark): readonly Step[] {
     kind: 'mark-for-reboot',
     host,
     mark,
-    title: `marks ${host.name} as ${mark}`,
+    title: `marks the reboot of ${host.name} as ${mark}`,
   }));
 }
 
@@ -78,7 +78,7 @@ function withoutAbsentReplicas(whole: Survey, cluster: Cluster, names: readonly 
   );
   const absent = new Map([...whole.absent].filter(([name]) => !away.includes(name)));
   const notes = away.map((name) =>
-    remark(`leaves out the read replica ${name}: ${whole.absent.get(name)}`),
+    remark(`skips the read replica ${name}: ${whole.absent.get(name)}`),
   );
   return { seen: { ...whole, absent }, notes };
 }
@@ -211,7 +211,7 @@ function reboot(host: Member): readonly Step[] {
 function rebootThisHost(host: Member, left: readonly Member[]): readonly Step[] {
   const then =
     left.length === 0
-      ? '`koi-admin get-cluster` shows when it is back'
+      ? 'run `koi-admin get-cluster` to see when it is back'
       : `run the command again afterwards to reboot ${left.map(({ name }) => name).join(', ')}`;
   return [
     { kind: 'reboot', host, title: `reboots ${host.name}, which ends this command: ${then}` },

@@ -114,7 +114,7 @@ function planRemoval(
   if (wanted.length === 0)
     throw refused(
       `${name} is the only elector`,
-      'give another host a vote first: `koi-setup add-host NAME --vote`',
+      'first give another host a vote with `koi-setup add-host NAME --vote`',
     );
   const note = unfinished ?? {
     command: words('koi-setup', 'remove-host', name, ...(voteOnly ? ['--vote-only'] : [])),
@@ -177,7 +177,9 @@ function moveAuthority(
   if (typeof via.config.tls === 'string' || members.some(has)) return [];
   if (leaving === undefined || !has(leaving))
     return [
-      remark(`note: no host besides ${name} has the CA in ${PKI}: make sure that you have it`),
+      remark(
+        `note: no host other than ${name} has the CA in ${PKI}: make sure that you have a copy`,
+      ),
     ];
   const title = `moves the CA from ${name} to ${via.name}`;
   return [{ kind: 'move-authority', host: via, from: leaving, title }];
@@ -219,12 +221,16 @@ function retireRunner(
   const works = isHeard(cluster, name, 'runner');
   if (works) requireSuccessors(cluster, name);
   const about = { host: via, name };
-  const stop: Step = { kind: 'stop-services', ...about, title: `stops the services of ${name}` };
+  const stop: Step = { kind: 'stop-services', ...about, title: `stops the services on ${name}` };
   return [
     ...(works ? [stop] : []),
     ...disable,
-    { kind: 'await-unneeded', ...about, title: `waits until the other hosts do without ${name}` },
-    { kind: 'forget', ...about, title: `removes ${name} from the runners` },
+    {
+      kind: 'await-unneeded',
+      ...about,
+      title: `waits until the other hosts no longer depend on ${name}`,
+    },
+    { kind: 'forget', ...about, title: `removes ${name} from the list of runners` },
   ];
 }
 
@@ -245,7 +251,7 @@ function dismiss(host: Member, voteOnly: boolean): Step {
 function removalSummary(name: string, leaving: Member | undefined): string {
   const rest =
     leaving === undefined
-      ? 'it did not answer, so keep it off, or install it anew'
+      ? 'it did not respond, so keep it switched off, or reinstall it'
       : 'its services and their data are still on its disk';
-  return `${name} is removed: ${rest}. Its certificate stays valid until you replace the CA`;
+  return `${name} has been removed: ${rest}. Its certificate stays valid until you replace the CA`;
 }

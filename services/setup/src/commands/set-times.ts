@@ -101,7 +101,10 @@ async function throughLeader(executor: Executor, seen: Survey): Promise<Survey> 
       ({ name }) => !seen.absent.has(name) && !seen.members.some((one) => one.name === name),
     );
     if (missed === undefined) return { ...seen, via, cluster };
-    throw refused(`${seen.via.name} does not know ${missed.name}`, `add --via ${via.name}`);
+    throw refused(
+      `${seen.via.name} does not know about the host ${missed.name}`,
+      `add --via ${via.name}`,
+    );
   }
   return seen;
 }
@@ -149,7 +152,7 @@ function requireNoTransition(cluster: Cluster): void {
   if (cluster.maintenance) return;
   for (const { master, target } of groupsIn(cluster)) {
     if (target !== '')
-      throw refused(`a switchover to ${target} is under way`, 'wait for it to finish');
+      throw refused(`a switchover to ${target} is in progress`, 'wait for it to finish');
     if (master !== '' && !isHeard(cluster, master, 'runner'))
       throw refused(
         `the master ${master} is not responding, and maintenance would prevent a failover`,
@@ -183,7 +186,8 @@ async function tryOn(executor: Executor, host: Member, wanted: WantedTimes) {
     ? []
     : [
         remark(
-          `note: koi.yaml on ${host.name} loses what would override the preset: ${removed.join(', ')}`,
+          `note: these settings are removed from koi.yaml on ${host.name}, ` +
+            `because they would override the preset: ${removed.join(', ')}`,
         ),
       ];
 }
@@ -191,12 +195,12 @@ async function tryOn(executor: Executor, host: Member, wanted: WantedTimes) {
 /** Returns remarks with the times before and after the change. */
 function describe({ seen: { members }, wanted, times }: TimesChange): readonly Step[] {
   const spell = ({ config }: Member) =>
-    `${wordsOf(spellTimes(config.timing)).join(' ')}, with a failover in ${failoverTime(config.timing)}`;
+    `${wordsOf(spellTimes(config.timing)).join(' ')}, with a failover time of ${failoverTime(config.timing)}`;
   return [
     ...[...Map.groupBy(members, spell)].map(([text, hosts]) =>
       remark(`before, on ${hosts.map(({ name }) => name).join(', ')}: ${text}`),
     ),
-    remark(`after: ${wordsOf(wanted).join(' ')}, with a failover in ${failoverTime(times)}`),
+    remark(`after: ${wordsOf(wanted).join(' ')}, with a failover time of ${failoverTime(times)}`),
   ];
 }
 
@@ -208,18 +212,18 @@ function stepsOf(change: TimesChange): readonly Step[] {
   const { seen, cluster, note } = change;
   const { members, via } = seen;
   const leaves = note.wasInMaintenance
-    ? `the hosts may have different times: leave maintenance on until \`${note.command}\` is complete`
-    : `maintenance may be on, so there is no failover until \`${note.command}\` is complete`;
+    ? `the hosts may have different timeouts: leave maintenance on until \`${note.command}\` has finished`
+    : `maintenance may still be on, so no failover is possible until \`${note.command}\` has finished`;
   const turnOn = {
     ...turnMaintenance(via, true),
-    title: `turns maintenance on: there is no failover until \`${note.command}\` is complete`,
+    title: `turns maintenance on: no failover is possible until \`${note.command}\` has finished`,
   };
   const inMaintenance = [
     ...(cluster.maintenance || cluster.leader === '' ? [] : [turnOn]),
     ...replaceTimes(change),
     endMaintenance(seen, note),
   ];
-  const title = 'checks that the master is heard';
+  const title = 'checks that the master is responding';
   const awaitMaster: Step = { kind: 'await-holders', host: via, limit: ANSWERS_WITHIN, title };
   return [
     // Any host may die meanwhile, so each gets the note.
@@ -228,12 +232,16 @@ function stepsOf(change: TimesChange): readonly Step[] {
         kind: 'write-note',
         host,
         note,
-        title: `notes the change on ${host.name}`,
+        title: `records on ${host.name} that a change is in progress`,
       }),
     ),
     ...inMaintenance.map((step) => ({ ...step, leaves })),
     ...members.map(
-      (host): Step => ({ kind: 'remove-note', host, title: `removes the note on ${host.name}` }),
+      (host): Step => ({
+        kind: 'remove-note',
+        host,
+        title: `records on ${host.name} that the change is complete`,
+      }),
     ),
     ...warnings(change),
     ...(note.wasInMaintenance ? [] : [awaitMaster]),
@@ -271,7 +279,7 @@ function replaceTimes({ seen, cluster, wanted, times }: TimesChange): readonly S
       .map((host) => restartIfRunning(host, 'runner')),
     ...voters.map((host) => restartIfRunning(host, 'elector')),
     { kind: 'await-votes', ...wait, voters: running('elector'), title: 'waits for a leader' },
-    awaitRunners('waits until it hears all runners'),
+    awaitRunners('waits until all runners have reported to the leader'),
   ];
 }
 
@@ -280,8 +288,8 @@ function replaceTimes({ seen, cluster, wanted, times }: TimesChange): readonly S
  * that has started since the survey has the old times.
  */
 function restartIfRunning(host: Member, daemon: Daemon): Step {
-  const services = daemon === 'runner' ? ', whose services go on' : '';
-  const title = `restarts koi-${daemon} on ${host.name}${runs(host.facts, daemon) ? services : ' if it runs'}`;
+  const services = daemon === 'runner' ? ', while its services keep running' : '';
+  const title = `restarts koi-${daemon} on ${host.name}${runs(host.facts, daemon) ? services : ' if it is running'}`;
   return { kind: 'try-restart', host, daemon, title };
 }
 
@@ -294,13 +302,13 @@ function warnings({ seen: { members, absent }, times, note }: TimesChange): read
     ...timesWarnings(times).map((text) => remark(`warning: ${text}`)),
     ...limited.map(({ name }) =>
       remark(
-        `warning: timing.takeoverLimit on ${name} is below the failover time: raise it, or koi is never READY`,
+        `warning: timing.takeoverLimit on ${name} is below the failover time: raise it, or koi will never be READY`,
       ),
     ),
     ...[...absent].map(([name, why]) =>
       remark(
-        `warning: ${name} is left out, and with other times it can neither vote nor become master. ` +
-          `When it is back, type \`${note.command}\` again (${why})`,
+        `warning: ${name} was skipped, and it cannot vote or become master while its timeouts differ. ` +
+          `When it is back, run \`${note.command}\` again (${why})`,
       ),
     ),
   ];

@@ -39,8 +39,7 @@ import { describeChoice, nameToStore } from '../own-host/watchdog-choice.ts';
 /** A runner reports within seconds of its start, and a watchdog that has failed does not recover by waiting. */
 const REPORTS_WITHIN: Duration = 30_000;
 
-const RISK =
-  'a host that loses its lease, and cannot take its services down in time, will be reset';
+const RISK = 'a host that loses its lease and cannot stop its services in time will be reset';
 
 interface WatchdogOptions extends SurveyOptions {
   readonly device?: string;
@@ -73,7 +72,11 @@ export const prepare: Prepare<WatchdogOptions> = async (executor, session, _args
   const hosts = hostsWithServices(seen, cluster);
   if (!off) await requireSupport(executor, seen, cluster);
   const settings = off
-    ? hosts.map((host) => ({ host, device: undefined, text: `${host.name} gets no watchdog` }))
+    ? hosts.map((host) => ({
+        host,
+        device: undefined,
+        text: `${host.name} will run without a watchdog`,
+      }))
     : await chooseAll(executor, hosts, cluster, named);
   for (const { host, device } of settings.filter(changesFile))
     outputFrom(host.name, await executor.act({ kind: 'check-watchdog', host, device }));
@@ -152,7 +155,9 @@ async function chooseAll(
     if (working !== undefined) {
       const device = nameToStore(working, reportedWatchdog(cluster, name)?.lastingName);
       const renaming =
-        device === working ? '' : `. A boot may change its number, so it is now named ${device}`;
+        device === working
+          ? ''
+          : `. Its number can change at a reboot, so koi now refers to it as ${device}`;
       if ([working, device, undefined].includes(named))
         return { host, device, text: `${name} keeps ${working}, which works${renaming}` };
     }
@@ -171,7 +176,7 @@ async function chooseAll(
     ...remedies,
     named === undefined
       ? 'a host that cannot have a watchdog, such as a container, needs a fence hook: see runner.fence in koi.yaml(5)'
-      : 'without --device, each host gets a device that works there',
+      : 'leave out --device, so that koi chooses a working device for each host',
   );
 }
 
@@ -204,7 +209,7 @@ function stepsOf(setting: Setting, via: Member, cluster: Cluster): readonly Step
       device,
       limit: REPORTS_WITHIN,
       title: `waits until ${name} reports ${device ? 'that its watchdog is armed or idle' : 'no watchdog'}`,
-      leaves: `the hosts after ${name} are unchanged, and \`koi-setup watchdog --off\` removes all watchdogs`,
+      leaves: `the hosts after ${name} are unchanged. To remove all watchdogs, run \`koi-setup watchdog --off\``,
     },
   ];
 }
@@ -220,13 +225,14 @@ function warnings(
       .filter(({ facts }) => !runs(facts, 'runner'))
       .map(
         ({ name }) =>
-          `koi-runner does not run on ${name}: after its start, see \`koi-admin why ${name}\``,
+          `koi-runner is not running on ${name}: once it has started, ` +
+          `check its watchdog with \`koi-admin why ${name}\``,
       ),
     ...[...absent]
       .filter(([name]) => runners.some((one) => one.name === name))
       .map(
         ([name, why]) =>
-          `${name} is left out. When it is back, type the same command again (${why})`,
+          `${name} was skipped. When it is back, run the same command again (${why})`,
       ),
   ].map((text) => remark(`warning: ${text}`));
 }

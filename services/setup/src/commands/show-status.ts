@@ -63,7 +63,7 @@ export async function showStatus(
     if (answer !== undefined) return answer;
     const reasons = all.filter((one) => typeof one === 'string');
     if (isRemembered) throw unreachable(...whyNoEntrance(session, reasons));
-    throw unreachable(reasons.join('\n'), 'name a host that votes with --via');
+    throw unreachable(reasons.join('\n'), 'use --via to name a voting host');
   });
   if (isRemembered) announce(session, view.member);
   const cluster = await executor.cluster(view.member);
@@ -74,7 +74,7 @@ export async function showStatus(
   printView(session, view.said, unfinished, outage);
   const warnings = [
     ...notes.flatMap((why) =>
-      typeof why === 'string' ? `cannot look for unfinished commands: ${why}` : [],
+      typeof why === 'string' ? `cannot check for unfinished commands: ${why}` : [],
     ),
     ...unfinished.map(({ text }) => text),
   ];
@@ -91,7 +91,7 @@ function outageOf(hosts: readonly HostNotes[], cluster: Cluster | undefined) {
   if (verdict?.state === VerdictState.DOWN) return cluster?.verdict ? undefined : verdict.reason;
   const services = abandonedPrimaries(hosts, cluster).join(', ');
   if (services === '') return undefined;
-  return `koi has given up ${services}, and systemd has not taken over on all hosts`;
+  return `koi no longer manages ${services}, and systemd has not taken over on all hosts`;
 }
 
 function printView(
@@ -129,7 +129,7 @@ async function viewOf(
   if (typeof member === 'string') return member;
   // Without an elector, koi-admin needs an administrator's certificate.
   if (member.destination !== '' && !runs(member.facts, 'elector'))
-    return `koi-elector does not run on ${member.name}`;
+    return `koi-elector is not running on ${member.name}`;
   const said = await executor.status(member, options.output);
   const verdict = VERDICTS.find((code) => code === said.code);
   if (verdict !== undefined && said.out !== '') return { member, said, verdict };

@@ -76,7 +76,9 @@ interface Job extends ChosenService {
 export const run: Run<UpgradeOptions> = async (session, [written = ''], options) => {
   if (!/^\d{2,3}$/.test(written)) throw misused(`${written} is not a major version, such as 18`);
   if (!/^\/[\w/.+-]*$/.test(options.programs ?? '/'))
-    throw misused('--programs needs an absolute path with letters, digits and /._+-');
+    throw misused(
+      '--programs must be an absolute path that contains only letters, digits and /._+-',
+    );
   return await upgradePostgresql(session, sshWith(options), Number(written), options);
 };
 
@@ -113,8 +115,12 @@ async function findCourse(
   if (upgrade !== undefined && upgrade.service !== service) {
     const isFree = wish === 'upgrade' && hasEnded(upgrade, hosts.stored);
     if (isFree) return { kind: 'begin', number: upgrade.number + 1 };
-    const text = `the last upgrade is that of ${upgrade.service}, and not of ${service}`;
-    return { kind: 'refuse', text, remedy: '`koi-setup status` names an unfinished one' };
+    const text = `the most recent upgrade was of ${upgrade.service}, not of ${service}`;
+    return {
+      kind: 'refuse',
+      text,
+      remedy: 'run `koi-setup status` to see whether an upgrade is unfinished',
+    };
   }
   const cluster = upgrade?.stage === 'open' ? await hosts.cluster() : undefined;
   const group = upgrade && cluster && groupWith(upgrade.service, cluster);
@@ -200,12 +206,12 @@ async function begin(job: Job, number: number): Promise<undefined> {
   const answers = await checkHosts(job, 'check', names, primary);
   const moves = movesIn(answers);
   if (Object.values(moves).every(({ old }) => old.version === version))
-    return await take(job, [remark(`all hosts have PostgreSQL ${version} already`)]);
+    return await take(job, [remark(`all hosts already have PostgreSQL ${version}`)]);
   const odd = names.find((name) => moves[name]?.old.version !== moves[primary]?.old.version);
   if (odd !== undefined)
     throw refused(
-      `the services of ${primary} and ${odd} name different versions`,
-      'give both the one that runs',
+      `the service is configured for different PostgreSQL versions on ${primary} and ${odd}`,
+      'configure both hosts for the version that is running',
     );
   const upgrade: Upgrade = {
     number,
@@ -271,7 +277,7 @@ async function recover(job: Job, error: unknown): Promise<void> {
   if (course.kind === 'open') return await take(job, openSteps(hosts, course.upgrade));
   if (course.kind === 'go-back') await take(job, backSteps(hosts, course.upgrade));
   throw refused(
-    `the upgrade to ${version} has not taken place`,
+    `the upgrade to ${version} did not take place`,
     'fix the problem above, and run the command again',
   );
 }
@@ -288,8 +294,8 @@ async function goBack(job: Job, upgrade: Upgrade): Promise<void> {
       end,
     });
     await confirm(job, 'go-back', `${wayBack} becomes the primary, with the old data`, [
-      `risk: all writes since ${openedAt} are lost. Dump what you need first`,
-      `risk: ${wayBack} has no standby until the other hosts have copied it`,
+      `risk: all writes since ${openedAt} will be lost. Dump what you need first`,
+      `risk: ${wayBack} will have no standby until the other hosts have copied its data`,
     ]);
   }
   job.executor.outlastTerminal();
@@ -303,7 +309,7 @@ async function finish(job: Job, upgrade: Upgrade): Promise<undefined> {
   const answers = await onAll(hostsBefore('finished', upgrade, job.hosts.stored), (name) =>
     job.hosts.request(name, { step: 'preview', service, move: moveOf(moves, name), end }),
   );
-  const title = 'afterwards only a backup leads back to the old version';
+  const title = 'after this, you can return to the old version only by restoring a backup';
   await (stage === 'upgraded'
     ? confirm(job, 'finish', title, describeRemoval(answers))
     : announce(job, title, describeRemoval(answers)));
@@ -319,7 +325,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   const cluster = requireLeaderView(job.seen);
   const database = databaseIn(cluster, hosts, service);
   const { names, group } = database;
-  if (!names.includes(primary)) throw refused(`${primary} has no service ${service}`);
+  if (!names.includes(primary)) throw refused(`${primary} has no service named ${service}`);
   if (group.isServed && !cluster.maintenance) return await endAdoption(job, database);
   const identity = await hosts.identity(primary, service);
   const answers = await checkHosts(job, 'check-converted', names, primary);
@@ -328,7 +334,7 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
   const others = names.filter((name) => name !== primary).join(', ');
   const stopping =
     group.group === ''
-      ? 'all services, also those in groups,'
+      ? 'all services, including those in groups,'
       : `the services of group ${group.group}`;
   await confirm(
     job,
@@ -336,8 +342,9 @@ async function adopt(job: Job, primary: string): Promise<undefined> {
     `${primary} becomes the primary, with the data that you have converted`,
     [
       ...describeMoves(moves),
-      `risk: commits that these data lack are lost, and a copy replaces what is in that directory on ${others}`,
-      `${stopping} stop on these hosts and are started again, and maintenance ends`,
+      'risk: any commits that are missing from this data will be lost, ' +
+        `and a copy of it replaces the contents of that directory on ${others}`,
+      `${stopping} are stopped on these hosts and started again, and maintenance is turned off`,
     ],
   );
   const now = await hosts.group(service);
@@ -356,6 +363,6 @@ async function endAdoption(job: Job, { service, names, group }: Database): Promi
       'if you accept losing those writes, run `koi-admin demote --wait` first',
     );
   }
-  const done = `all hosts have PostgreSQL ${version} already, and ${group.master} is the primary`;
+  const done = `all hosts already have PostgreSQL ${version}, and ${group.master} is the primary`;
   return await take(job, [remark(done), ...afterAdoption(service, names)]);
 }

@@ -123,7 +123,7 @@ export function printComparison(
   const toneOf = ([sign]: string) => (sign === '+' || sign === '-' ? TONES[sign] : 'plain');
   const page = [
     changes.length === 0
-      ? `${title} has the files of ${master.name}`
+      ? `${title} has the same files as ${master.name}`
       : `${title} differs from ${master.name}, so koi adds (+), replaces (~) and removes (-):`,
     ...changes.map((text) => line(span(`  ${text}`, toneOf(text)))),
     ...notes.map((note) => line(span(`${host.name} ${note}`, 'warning'))),

@@ -145,7 +145,7 @@ function printFindings(session: CommandRun, { primary, host, service, findings }
   const page = [
     differences.length === 0 &&
       host !== primary &&
-      `${title} has the configuration of ${primary.name}`,
+      `${title} has the same configuration as ${primary.name}`,
     ...differences.flatMap(({ path, lines }) => [
       `${title}, from ${primary.name}: ${path}`,
       ...lines.map((text) => line(span(`  ${text}`, toneOf(text)))),
@@ -162,7 +162,7 @@ function stepsOf({ findings, ...transfer }: Compared): readonly StepOf<Configura
     ...transfer,
     kind: 'take-config',
     options: ['--expect', findings.digest],
-    title: `gives ${service} on ${host.name} the files of ${primary.name}`,
+    title: `copies the files of ${service} from ${primary.name} to ${host.name}`,
   } as const;
   // Also without a change: an earlier command may have been interrupted before this step.
   const reload = {
@@ -183,7 +183,7 @@ function applicationSteps(
   const names = new Set(all.flatMap(({ master, host }) => [master.name, host.name]));
   return [
     ...all.map((one) => {
-      const title = `gives ${one.service} on ${one.host.name} the files of ${one.master.name}`;
+      const title = `copies the files of ${one.service} from ${one.master.name} to ${one.host.name}`;
       return { ...one, kind: 'take-files', title } as const;
     }),
     ...[...names].map((name) => {
@@ -194,12 +194,12 @@ function applicationSteps(
 }
 
 function noteStep(kind: NoteAction['kind'], { host, service }: Place): StepOf<NoteAction> {
-  const state = kind === 'begin-config' ? 'has begun' : 'is complete';
+  const state = kind === 'begin-config' ? 'has started' : 'is complete';
   return {
     kind,
     host,
     service,
-    title: `notes on ${host.name} that the copy for ${service} ${state}`,
+    title: `records on ${host.name} that the copy for ${service} ${state}`,
   };
 }
 
@@ -288,10 +288,13 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
     const changed: readonly Place[] = [...changedServers, ...changedFiles];
     if (changed.length > 0 && !options.yes && !options.dryRun) {
       const risks = [
-        ...riskOn(changedServers, 'Each former file stays next to it, as .NAME.koi-former.'),
+        ...riskOn(
+          changedServers,
+          'The previous version of each file is kept next to it, as .NAME.koi-former.',
+        ),
         ...riskOn(
           changedFiles,
-          "Each host saves the application's former files in /var/lib/koi-former.",
+          "Each host saves the application's previous files in /var/lib/koi-former.",
         ),
       ];
       await confirmByTyping(session, { word: 'copy', needs: 'copy-config', risks });
@@ -307,7 +310,7 @@ export function copyConfigOn(executor: Executor): Run<CopyOptions> {
       ...applicationSteps(changedFiles, seen.via),
       ...noted.map((one) => noteStep('end-config', one)),
       ...absent.map(([name, why]) =>
-        remark(`leaves out ${name}, so type the command again later: ${why}`),
+        remark(`skips ${name}, so run the command again later: ${why}`),
       ),
     ];
     await takeSteps(session, interpreterOn(executor, seen.via), steps, options);

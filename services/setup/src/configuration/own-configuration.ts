@@ -105,7 +105,7 @@ export const take: Run<TakeOptions> = async (session, _, options) => {
       [`the configuration of ${service.name} cannot be applied on this host`, ...faults].join('\n'),
     );
   for (const change of forRoot) await replaceAsRoot(change, service);
-  const written = differences.map(({ path }) => `has changed ${path}`);
+  const written = differences.map(({ path }) => `changed ${path}`);
   return printLines(session, options.new ? [...written, ...notes] : written);
 };
 

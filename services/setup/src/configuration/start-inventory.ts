@@ -119,13 +119,15 @@ export function startNamesOf(service: CopiedService): string[] {
 export function startNotes(service: CopiedService, wanted: readonly string[]): readonly string[] {
   const own = startNamesOf(service);
   const placeOf = (name: string) =>
-    (!name.endsWith('=') && environmentFileOf(service)) || "a drop-in of the package's unit";
+    (!name.endsWith('=') && environmentFileOf(service)) ||
+    "a drop-in for the package's systemd unit";
   const lacking = Map.groupBy(
     wanted.filter((name) => !own.includes(name)),
     placeOf,
   );
   return [...lacking].map(
     ([place, names]) =>
-      `lacks ${names.join(', ')}, unlike the primary: set the same in ${place}, and type \`koi-admin restart HOST\``,
+      `does not set ${names.join(', ')}, but the primary does: ` +
+      `add the same settings to ${place}, and run \`koi-admin restart HOST\``,
   );
 }

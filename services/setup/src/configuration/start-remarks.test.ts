@@ -35,8 +35,9 @@ test('a standby is told what it lacks, unless its release does not report that',
   const key = '17/main';
   const first = { name: 'a', server: { key, variables: ['KEY', 'TZ'], limits: ['UMask='] } };
   t.deepEqual(startRemarks({ name: 'b', server: { ...first.server, variables: ['TZ'] } }, first), [
-    'the server on b lacks KEY, unlike that on a: set the same in /etc/postgresql/17/main/environment. ' +
-      'If koi runs it by then, type `koi-admin restart b`',
+    'the server on b does not set KEY, but the one on a does: ' +
+      'add the same settings to /etc/postgresql/17/main/environment. ' +
+      'If koi is already running the server by then, run `koi-admin restart b`',
   ]);
   t.is(startRemarks({ name: 'b', server: undefined }, first).length, 2);
   t.deepEqual(startRemarks({ name: 'b', server: { key } }, first), []);

@@ -93,7 +93,7 @@ interface HostStart {
  */
 export function startRemarks({ name, server }: HostStart, first: HostStart): readonly string[] {
   const { key = '', variables = [], limits = [] } = first.server ?? {};
-  const dropIn = "a drop-in of the package's unit";
+  const dropIn = "a drop-in for the package's systemd unit";
   const file = key.includes('/') ? `/etc/postgresql/${key}/environment` : dropIn;
   const lacks = (wanted: readonly string[], own: readonly string[] | undefined, place: string) => {
     // An earlier release does not report them.
@@ -101,8 +101,8 @@ export function startRemarks({ name, server }: HostStart, first: HostStart): rea
     const names = wanted.filter((one) => !own?.includes(one)).join(', ');
     if (names === '') return [];
     return [
-      `the server on ${name} lacks ${names}, unlike that on ${first.name}: set the same in ${place}. ` +
-        `If koi runs it by then, type \`koi-admin restart ${name}\``,
+      `the server on ${name} does not set ${names}, but the one on ${first.name} does: add the same ` +
+        `settings to ${place}. If koi is already running the server by then, run \`koi-admin restart ${name}\``,
     ];
   };
   return [

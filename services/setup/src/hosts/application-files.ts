@@ -65,11 +65,11 @@ export function scopesOn(executor: Requester, host: Host): Promise<Scopes> {
 function packageNotes(own: Manifest, master: Manifest, from: string): readonly string[] {
   return packageDifferences(own, master).flatMap(({ name, own: present, wanted }) => {
     if (present === undefined)
-      return `lacks the package ${name}, of which ${from} has ${wanted?.version}: install it`;
+      return `does not have the package ${name}, but ${from} has version ${wanted?.version}: install it`;
     if (present.state !== 'installed') return `has not finished installing the package ${name}`;
     return wanted === undefined
-      ? `has the package ${name}, which ${from} lacks`
-      : `has ${name} ${present.version}, and ${from} has ${wanted.version}: install the same version on both`;
+      ? `has the package ${name}, but ${from} does not`
+      : `has ${name} ${present.version}, but ${from} has ${wanted.version}: install the same version on both`;
   });
 }
 
@@ -112,7 +112,7 @@ function releaseNotes(
       shownPath(placeIn(one, links, path) ?? path),
     );
     return (
-      `keeps ${before} in its old release, since koi does not copy intended differences. ` +
+      `keeps ${before} in its old release, because koi does not copy paths that are meant to differ. ` +
       `If the new release needs it, create ${after} by hand`
     );
   });
@@ -161,7 +161,7 @@ function planCopy(
   const changes = [
     ...relinked.map(
       (path) =>
-        `~ ${shownPath(path)} (koi copies ${shownPath(master.targets[path] ?? '')}, and makes the link lead there)`,
+        `~ ${shownPath(path)} (koi copies ${shownPath(master.targets[path] ?? '')}, and points the link to it)`,
     ),
     ...replaced,
     ...inPlace.map(describeChange),

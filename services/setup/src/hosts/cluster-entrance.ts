@@ -185,7 +185,7 @@ async function askKnown(
   if (typeof facts === 'string') return facts;
   const { config } = facts;
   if (config === undefined) return `${name} has no configuration`;
-  if (config.name !== name) return `${destination} is ${config.name}, and not ${name}`;
+  if (config.name !== name) return `the host at ${destination} is ${config.name}, not ${name}`;
   if (isSameCluster(cluster, identityOf({ config, facts }))) return { ...host, facts, config };
-  return `${name} belongs to another cluster now, or has a new CA`;
+  return `${name} now belongs to another cluster, or has a new CA`;
 }

@@ -186,7 +186,7 @@ function memberIn({ host, facts }: LoginAttempt, via: Member): Member | string {
   if (config === undefined) return `${host.name} has no configuration`;
   if (config.name === host.name && config.cluster === via.config.cluster)
     return { ...host, facts, config };
-  return `${host.destination} is ${config.name} of cluster ${config.cluster}, and not ${host.name}`;
+  return `the host at ${host.destination} is ${config.name} of cluster ${config.cluster}, not ${host.name}`;
 }
 
 /**

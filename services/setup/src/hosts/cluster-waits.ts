@@ -67,7 +67,7 @@ export function whyStillWaiting(
 function whyOldList({ electors, leader }: Cluster, wanted: ElectorList, voters: readonly string[]) {
   const list = electors.map(({ name, address, priority }) => ({ name, address, priority }));
   const isNew = voters.includes(leader) && isSameList(list, wanted);
-  return isNew ? undefined : `${leader} leads with the old list`;
+  return isNew ? undefined : `the leader ${leader} is still using the old list`;
 }
 
 function whyNotAllVote(cluster: Cluster, voters: readonly string[]): string | undefined {
@@ -76,7 +76,7 @@ function whyNotAllVote(cluster: Cluster, voters: readonly string[]): string | un
 
 function whyNotInMaintenance(cluster: Cluster, names: readonly string[]): string | undefined {
   const silent = names.find((name) => !isHeard(cluster, name, 'runner'));
-  if (silent !== undefined) return `the runner of ${silent} is not heard`;
+  if (silent !== undefined) return `koi-runner on ${silent} is not responding`;
   const late = groupsIn(cluster)
     .flatMap(({ runners }) => runners)
     .filter(({ state }) => state !== RunnerState.DISCONNECTED)
@@ -94,12 +94,15 @@ function whyMasterUnheard(cluster: Cluster): string | undefined {
   );
   if (group === undefined) return undefined;
   const command = ['koi-admin', 'confirm-down', group.master, ...group.option].join(' ');
-  return `the master ${group.master} is not heard, and no host takes over: if it is off, type \`${command}\``;
+  return (
+    `the master ${group.master} is not responding, and no host is taking over: ` +
+    `if it is switched off, run \`${command}\``
+  );
 }
 
 /** Returns why a new host is not ready yet, or undefined if it is. Throws if one of its services has failed. */
 function whyNotServing(cluster: Cluster, name: string): string | undefined {
-  if (!isHeard(cluster, name, 'runner')) return `the runner of ${name} is not heard`;
+  if (!isHeard(cluster, name, 'runner')) return `koi-runner on ${name} is not responding`;
   const trouble = troubleOn(cluster, name, [PROBATION_CHECK, RUNNING_CHECK]);
   if (trouble !== undefined) {
     throw refused(
@@ -112,12 +115,12 @@ function whyNotServing(cluster: Cluster, name: string): string | undefined {
 }
 
 function whyStillNeeded(cluster: Cluster, name: string): string | undefined {
-  if (isHeard(cluster, name, 'runner')) return `${name} is still heard`;
+  if (isHeard(cluster, name, 'runner')) return `${name} is still responding`;
   for (const { master, waiting, replicated, runners } of groupsIn(cluster)) {
     const hasOthers = runners.some((one) => one.name !== name);
     if (master === name) return waiting || `${name} is still master`;
     const set = replicated.find(({ inSync }) => inSync.includes(name));
-    if (set !== undefined && hasOthers) return waiting || `${set.service} still counts on ${name}`;
+    if (set !== undefined && hasOthers) return waiting || `${set.service} still relies on ${name}`;
   }
   return undefined;
 }

@@ -25,9 +25,9 @@ export function describeData(
     if (best === undefined) return [];
     const unit = databaseOf(agents.get(service) ?? '')?.positionUnit;
     const line = ({ host, age }: typeof best, amount: string) =>
-      `${service} on ${host} had ${amount} when it was heard ${age} s ago`;
+      `${service} on ${host} had ${amount} when it last reported, ${age} s ago`;
     return [
-      line(best, 'the most known data'),
+      line(best, 'the most data that koi knows of'),
       ...others.map((one) => line(one, difference(one.data, best.data, best.host, unit))),
     ];
   });
@@ -37,8 +37,8 @@ function difference(data: string, most: string, host: string, unit: string | und
   if (compareServiceData(data, most) === 0) return `as much data as ${host}`;
   const [own, best] = [data.split('.'), most.split('.')];
   if (unit === undefined || own.length !== 2 || best.length !== 2)
-    return `less data than ${host} (position ${data} against ${most})`;
-  if (own[0] !== best[0]) return `the data of an earlier primary than ${host}`;
+    return `less data than ${host} (position ${data}, compared with ${most})`;
+  if (own[0] !== best[0]) return `data from an earlier primary than ${host}`;
   const missing = BigInt(best[1] ?? 0) - BigInt(own[1] ?? 0);
   return `${missing.toLocaleString('en')} ${unit} less than ${host}`;
 }

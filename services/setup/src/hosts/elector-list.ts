@@ -18,20 +18,30 @@ import type { Host } from './shell-host.ts';
  */
 const JOINS_WITHIN: Duration = 60_000;
 
-const NO_FAILOVER = 'maintenance is on until this change is complete, so there is no failover';
+const NO_FAILOVER =
+  'maintenance stays on until this change is complete, so no failover is possible';
 
 /**
  * Returns the step that writes the note of an unfinished change on a host, so that an interrupted command can continue.
  */
 export function noteChange(host: Host, note: ChangeNote): Step {
-  return { kind: 'write-note', host, note, title: `notes the change in ${UNFINISHED}` };
+  return {
+    kind: 'write-note',
+    host,
+    note,
+    title: `records in ${UNFINISHED} that a change is in progress`,
+  };
 }
 
 /** Returns the steps that remove the note of an unfinished change from `via` and from each member that has one. */
 export function dropNotes({ members, via }: Survey): readonly Step[] {
   return members
     .filter((member) => member === via || member.facts.unfinished !== '')
-    .map((host) => ({ kind: 'remove-note', host, title: `removes the note on ${host.name}` }));
+    .map((host) => ({
+      kind: 'remove-note',
+      host,
+      title: `records on ${host.name} that the change is complete`,
+    }));
 }
 
 /** Returns the step that writes the elector list into a host's koi.yaml. */
@@ -41,12 +51,19 @@ export function writeList(host: Host, list: ElectorList): Step {
 
 /** Returns the step that writes the protocol times into a host's koi.yaml. */
 export function writeTimes(host: Host, wanted: WantedTimes): Step {
-  return { kind: 'write-times', host, wanted, title: `writes the times on ${host.name}` };
+  return {
+    kind: 'write-times',
+    host,
+    wanted,
+    title: `writes the timeouts to koi.yaml on ${host.name}`,
+  };
 }
 
 /** Returns the step that restarts koi-elector or koi-runner on a host. */
 export function restart(host: Host, daemon: Daemon): Step {
-  const title = `restarts koi-${daemon} on ${host.name}${daemon === 'runner' ? ', whose services go on' : ''}`;
+  const title =
+    `restarts koi-${daemon} on ` +
+    `${host.name}${daemon === 'runner' ? ', while its services keep running' : ''}`;
   return { kind: 'restart', host, daemon, title };
 }
 
@@ -54,7 +71,7 @@ export function restart(host: Host, daemon: Daemon): Step {
 export function absentHostRemarks({ absent }: Survey): readonly Step[] {
   return [...absent].map(([name, why]) =>
     remark(
-      `leaves out ${name}, which keeps the old list until \`koi-setup add-host ${name}\`: ${why}`,
+      `skips ${name}, which keeps the old list until you run \`koi-setup add-host ${name}\`: ${why}`,
     ),
   );
 }
@@ -109,7 +126,9 @@ export function changeList(seen: Survey, { wanted, note, subject }: ListChange):
 /** Returns the step that turns maintenance off, or only a remark if it was on before the change. */
 export function endMaintenance({ via }: Survey, { wasInMaintenance }: ChangeNote): Step {
   if (wasInMaintenance)
-    return remark('leaves maintenance on, as it was: `koi-admin maintenance off` ends it');
+    return remark(
+      'leaves maintenance on, as it was before: run `koi-admin maintenance off` to turn it off',
+    );
   return turnMaintenance(via, false);
 }
 
@@ -159,7 +178,7 @@ function requireSafe(members: readonly Member[], wanted: ElectorList, reached: n
     const different = names.flat().filter((one) => !names.every((list) => list.includes(one)));
     if (different.length <= 1) continue;
     throw refused(
-      `the elector list on ${name} would change by more than one host at a time: ${different.join(' and ')}`,
+      `the elector list on ${name} would change by more than one host at a time: ${different.join(', ')}`,
       `first run \`koi-setup add-host ${name}\` to bring its list in line with the other hosts`,
     );
   }
@@ -176,9 +195,11 @@ function requireSafe(members: readonly Member[], wanted: ElectorList, reached: n
 export function electorCountAdvice({ length }: readonly unknown[]): readonly Step[] {
   if (length === 2)
     return [
-      remark('warning: with two electors, nobody takes over if a host fails: add a third vote'),
+      remark(
+        'warning: with two electors, no failover is possible if one of them fails: add a third voting host',
+      ),
     ];
   return length % 2 === 0
-    ? [remark(`note: ${length} electors survive no more failures than ${length - 1}`)]
+    ? [remark(`note: ${length} electors tolerate no more failures than ${length - 1}`)]
     : [];
 }

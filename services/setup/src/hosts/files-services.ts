@@ -37,14 +37,15 @@ export function asideWarnings(cluster: Cluster | undefined, leaving: string): re
     .filter(({ host, result }) => host === leaving && result === CheckResult.WARNING)
     .map(
       ({ service }) =>
-        `warning: files of ${service} are set aside on ${leaving}, and stay in /var/lib/koi-files there. ` +
-        '`koi-setup restore-files` reaches them only while that host is a member',
+        `warning: files of ${service} are set aside on ${leaving}, and will stay in /var/lib/koi-files there. ` +
+        '`koi-setup restore-files` can restore them only while that host is in the cluster',
     );
 }
 
 /** Returns a risk for each host that has set aside files of a service that leaves koi. */
 export function asideRisks(cluster: Cluster | undefined, leaving: string): readonly string[] {
-  const remedy = 'run `koi-setup restore-files` first, since it needs the service';
+  const remedy =
+    'run `koi-setup restore-files` first, because it works only while koi manages the service';
   return asideChecks(cluster)
     .filter(({ service, result }) => service === leaving && result === CheckResult.WARNING)
     .map(({ host }) => `risk: ${leaving} on ${host} has set files aside: ${remedy}`);

@@ -23,10 +23,12 @@ export interface FirstTimes {
 }
 
 const OFFER =
-  `the preset virtual holds pauses of up to ${longestToleratedPause(PRESETS.virtual) / 1_000} s, and a failover ` +
-  `then takes ${failoverTime(PRESETS.virtual)} instead of ${failoverTime(PRESETS.default)}`;
+  `the \`virtual\` preset tolerates pauses of up to ${longestToleratedPause(PRESETS.virtual) / 1_000} s, ` +
+  `but a failover then takes ${failoverTime(PRESETS.virtual)} instead of ${failoverTime(PRESETS.default)}`;
 
-const PRICE = `a Redis master that is cut off then loses up to ${PRESETS.virtual.masterLease / 1_000} s of writes`;
+const PRICE =
+  'with that preset, a Redis master that is cut off from the network ' +
+  `loses up to ${PRESETS.virtual.masterLease / 1_000} s of writes`;
 
 /**
  * Returns the preset of protocol times that `init` should write, if any: that of --times, or `virtual` if the user
@@ -48,11 +50,13 @@ export async function chooseTimes(
   const virtual = hosts.filter((_, index) => machines[index]?.isVirtual).map(({ name }) => name);
   if (virtual.length === 0 || machines.some(({ hasTiming }) => hasTiming)) return {};
   const are = virtual.length === 1 ? 'is a virtual machine' : 'are virtual machines';
-  const risk = `${virtual.join(', ')} ${are}, and with the default times a short pause causes a failover`;
+  const risk = `${virtual.join(', ')} ${are}, and with the default timeouts a short pause causes a failover`;
   const { ask } = session.terminal;
   if (ask === undefined || hasStarted || dryRun || session.options.output === 'json')
-    return { advice: `note: ${risk}: ${OFFER}. \`koi-setup set-times virtual\` changes to it` };
-  const question = [risk, OFFER, PRICE, 'Use the preset virtual? Type yes or no:'].join('\n');
+    return {
+      advice: `note: ${risk}: ${OFFER}. To switch to it, run \`koi-setup set-times virtual\``,
+    };
+  const question = [risk, OFFER, PRICE, 'Use the `virtual` preset? Type yes or no:'].join('\n');
   const answer = (await ask(question, 'yes')).trim();
   if (/^y(es)?$/i.test(answer)) return { preset: 'virtual' };
   if (/^no?$/i.test(answer)) return {};

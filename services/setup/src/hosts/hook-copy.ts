@@ -23,7 +23,7 @@ export function copyReceivers(host: Newcomer, { via, members }: Survey): readonl
     host,
     from,
     file,
-    title: `copies ${file} to ${host.name}, unless it is there`,
+    title: `copies ${file} to ${host.name} if it is missing there`,
   }));
 }
 
@@ -41,11 +41,17 @@ export function copyFence(host: Newcomer, seen: Survey, caHost: Host | undefined
   if (file === undefined)
     return [
       remark(
-        `warning: ${from.name} has a self-fence hook, and ${host.name} none: set runner.fence there`,
+        `warning: ${from.name} has a self-fence hook, but ${host.name} does not: set runner.fence there`,
       ),
     ];
   if (!file.startsWith('/etc/koi/') || file !== fence)
-    return [remark(`note: koi does not copy the self-fence hook ${file}: ${host.name} needs it`)];
-  const title = `copies the self-fence hook ${file} to ${host.name}, unless it is there: check that it fits that host`;
+    return [
+      remark(
+        `note: koi does not copy the self-fence hook ${file}: install it on ${host.name} yourself`,
+      ),
+    ];
+  const title =
+    `copies the self-fence hook ${file} to ${host.name} if it is missing there: ` +
+    'check that it is right for that host';
   return [{ kind: 'copy-program', host, from, file, title }];
 }

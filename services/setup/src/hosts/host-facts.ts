@@ -80,7 +80,7 @@ export async function factsOf(host: Host): Promise<Facts | string> {
   // What a forced command has printed counts more than a banner.
   const why =
     ((answers.length === 0 && out) || errors).trim().split('\n').at(-1) ||
-    'the login runs no commands';
+    'the login does not allow running commands';
   return `${NO_LOGIN} ${host.name}${place}: ${why}`;
 }
 

@@ -165,9 +165,10 @@ async function pollWait(executor: Executor, wait: Wait, waited: Duration): Promi
       );
     case 'await-charter': {
       if (await executor.hasCharter(host)) return { kind: 'done' };
-      const wayBack = `\`koi-setup remove-host ${host.name}\` gives it up, and ends maintenance`;
+      const wayBack = `To give up on this host and turn maintenance off, run \`koi-setup remove-host ${host.name}\``;
       return waitOutcome(
-        `${host.name} has no charter yet: the hosts must reach each other's port. ${wayBack}`,
+        `${host.name} has not received the cluster's state yet: ` +
+          `the hosts must be able to reach each other's elector port. ${wayBack}`,
       );
     }
     case 'await-masters':

@@ -18,10 +18,10 @@ import { replicaStates } from './replica-hosts.ts';
 export function whyNoVote({ electors }: Cluster, name: string): string | undefined {
   const elector = electors.find((one) => one.name === name);
   if (elector === undefined) return undefined;
-  if (!elector.heard) return `the elector of ${name} is not heard`;
+  if (!elector.heard) return `koi-elector on ${name} is not responding`;
   return elector.problem === '' && elector.charter
     ? undefined
-    : `${name}: ${elector.problem || 'it has no charter yet'}`;
+    : `${name}: ${elector.problem || "it has not received the cluster's state yet"}`;
 }
 
 /** The largest number of hosts that MariaDB and MySQL keep in sync. */
@@ -49,13 +49,15 @@ export function whyNotReady(cluster: Cluster, name: string): string | undefined 
     const runner = runners.find((one) => one.name === name);
     if (runner === undefined || (runner.stopped && runner.state === RunnerState.STOPPED))
       return undefined;
-    if (runner.state === RunnerState.DISCONNECTED) return `the runner of ${name} is not heard`;
+    if (runner.state === RunnerState.DISCONNECTED) return `koi-runner on ${name} is not responding`;
     const work = runner.services.find(({ progress }) => progress !== undefined);
     if (work !== undefined) return `${work.name} on ${name} ${work.progress?.text}`;
     const states = replicaStates(runner);
     if (states.length > 0 && runner.state === RunnerState.LIVE) {
       const isUnready = states.includes(ReadReplicaState.UNREADY);
-      return isUnready ? `the read replica ${name} does not follow the master yet` : undefined;
+      return isUnready
+        ? `the read replica ${name} is not replicating from the master yet`
+        : undefined;
     }
     if (runner.state < RunnerState.STANDBY) return `${name} is not ready: ${runner.rejected}`;
     const promoted = runners.find((one) => one.name === master)?.services ?? [];
@@ -114,7 +116,7 @@ export function requireRestartable(cluster: Cluster, name: string): void {
   if (check !== undefined)
     throw refused(
       `a service on ${name} ${describeRestartHarm(check)}`,
-      'when that is over, run the same command again',
+      'when that is resolved, run the same command again',
     );
 }
 

@@ -31,12 +31,12 @@ export function workingWatchdog(cluster: Cluster, name: string): string | undefi
 /** Returns why a host is not seen to work with this watchdog, or without one. Undefined if it is. */
 export function whyOtherWatchdog(cluster: Cluster, name: string, device: string | undefined) {
   if (!isHeard(cluster, name, 'runner'))
-    return `the runner of ${name} is not heard: \`journalctl -u koi-runner\` there may show why`;
+    return `koi-runner on ${name} is not responding: check \`journalctl -u koi-runner\` on that host`;
   const reported = reportedWatchdog(cluster, name);
   if (reported?.device !== device)
     return `${name} reports ${reported ? `the watchdog ${reported.device}` : 'no watchdog'}`;
   if (reported === undefined || workingWatchdog(cluster, name) !== undefined) return undefined;
-  return `the watchdog of ${name} has failed: ${reported.problem}`;
+  return `the watchdog on ${name} has failed: ${reported.problem}`;
 }
 
 /** Asks a host which watchdog suits it, or whether the `named` one does. That opens and stops its devices. */
@@ -96,7 +96,7 @@ export async function requireWatchdogTime(
   );
   if (times.demoteGrace >= shortest) return;
   throw refused(
-    `the watchdog ${device} of ${host.name} ${describeNeed(times, shortest)}`,
+    `the watchdog ${device} on ${host.name} ${describeNeed(times, shortest)}`,
     `run \`${longerTimesCommand(times, shortest)}\`, or first remove the watchdog with \`koi-setup watchdog --off\``,
   );
 }

@@ -50,7 +50,7 @@ export function knownClusters(session: CommandRun): readonly KnownCluster[] {
   try {
     return file === undefined ? [] : clustersIn(file);
   } catch (error) {
-    warn(session, `${file} is ignored: ${messageOf(error)}. Correct it, or remove it`);
+    warn(session, `ignoring ${file}: ${messageOf(error)}. Fix the file, or remove it`);
     return [];
   }
 }
@@ -95,7 +95,7 @@ export async function rememberHosts(
     const clusters = withCluster(before, { ...identity, hosts });
     if (!deepEqual(clusters, before)) await write(file, clusters);
   } catch (error) {
-    warn(session, `cannot remember the hosts in ${file}: ${messageOf(error)}`);
+    warn(session, `cannot save the list of hosts in ${file}: ${messageOf(error)}`);
   }
 }
 

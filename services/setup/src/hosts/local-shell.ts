@@ -78,7 +78,7 @@ export async function runLine(line: string, limit?: Duration, input = ''): Promi
     succeeded: false,
     code: null,
     out: '',
-    errors: `no answer in time: it was ended after ${formatDuration(limit)}`,
+    errors: `no answer in time: the command was stopped after ${formatDuration(limit)}`,
     hints: [
       'the host or its server may be hung, or an earlier step may still be running there',
       'use --timeout to allow more time for each step',

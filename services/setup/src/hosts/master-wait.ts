@@ -26,7 +26,7 @@ export async function attemptMasters(
   if (cluster === undefined || cluster.leader === '') return waitOutcome('nobody leads');
   requireElections(cluster);
   const silent = runners.find((name) => !isHeard(cluster, name, 'runner'));
-  if (silent !== undefined) return waitOutcome(`the runner of ${silent} is not heard`);
+  if (silent !== undefined) return waitOutcome(`koi-runner on ${silent} is not responding`);
   const unserved = groupsIn(cluster).find(lacksMaster);
   if (unserved === undefined) return outcomeWithOutages(cluster);
   const { group, master } = unserved;

@@ -22,7 +22,11 @@ const NOT_FOUND = 127;
 
 /** Returns the step that tests whether the hosts reach the electors' ports. */
 export function portTrial(work: Omit<PortsWork, 'kind'>): Step {
-  return { kind: 'try-ports', ...work, title: "checks that the hosts reach the electors' port" };
+  return {
+    kind: 'try-ports',
+    ...work,
+    title: "checks that the hosts can reach the electors' port",
+  };
 }
 
 function placeOf(address: string) {
@@ -87,7 +91,7 @@ export async function tryPorts(executor: Requester, work: PortsWork): Promise<Ou
       ),
     );
     if (answers.some((said, at) => lacksCommand(said) && trials[at]?.trial.listener))
-      return { kind: 'done', notes: ['left out, since a host has an earlier release of koi'] };
+      return { kind: 'done', notes: ['skipped, because a host has an earlier release of koi'] };
     return outcomeOfAll(answers.filter((said) => !lacksCommand(said)));
   };
   const start = executor.clock.now();

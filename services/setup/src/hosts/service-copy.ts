@@ -105,7 +105,7 @@ export function stagingSteps(copy: ServiceCopy): readonly Step[] {
     host,
     from,
     files: passwords,
-    title: `copies ${passwords.join(', ')} to ${name}, unless it is there`,
+    title: `copies ${passwords.join(', ')} to ${name} if missing there`,
   };
   const stageAgents = {
     kind: 'stage-agents',
@@ -119,7 +119,7 @@ export function stagingSteps(copy: ServiceCopy): readonly Step[] {
   return [
     ...(skipped.length === 0
       ? []
-      : [remark(`leaves ${skipped.join(', ')} on ${name} alone, because of runner.differs`)]),
+      : [remark(`leaves ${skipped.join(', ')} unchanged on ${name}, because of runner.differs`)]),
     ...(passwords.length === 0 || name === from.name ? [] : [copyPasswords]),
     ...(hasAgents ? [stageAgents] : []),
     {
@@ -136,7 +136,7 @@ export function stagingSteps(copy: ServiceCopy): readonly Step[] {
       host,
       stage,
       agents: hasAgents ? stageAgents.stage : undefined,
-      title: `checks them on ${name}`,
+      title: `checks the services on ${name}`,
       leaves: `${stage} is only a copy: correct the files in ${origin ?? `${directory} on ${from.name}`}`,
     },
   ];
@@ -152,9 +152,9 @@ export function activationSteps(copy: ServiceCopy, deletes: boolean): readonly S
   const takeAgents: Step = {
     kind: 'take-agents',
     host,
-    title: `puts the agents in place on ${host.name}`,
+    title: `installs the agents on ${host.name}`,
   };
-  const title = `puts ${agents.length === 0 ? 'them' : 'the services'} in place on ${host.name}`;
+  const title = `installs the services on ${host.name}`;
   return [
     ...(agents.length === 0 ? [] : [takeAgents]),
     { kind: 'take-services', host, skipped, deletes, title },

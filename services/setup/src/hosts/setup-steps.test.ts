@@ -54,6 +54,6 @@ test('a wait ends at its own limit, and says what it leaves', async (t) => {
   };
   const step = { kind: 'wait', title: 'waits', limit: 10, leaves: 'maintenance is on' } as const;
   const failure = await t.throwsAsync<Failure>(takeSteps(SESSION, interpreter, [step], {}));
-  t.is(failure.message, 'after 10 ms: d has no charter');
+  t.is(failure.message, 'timed out after 10 ms: d has no charter');
   t.true(failure.hints.includes('maintenance is on'));
 });

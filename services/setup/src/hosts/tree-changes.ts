@@ -80,14 +80,16 @@ export function describeCopy(
     if (before === undefined) return `adds ${name}`;
     const changes = changesIn(part, before);
     return changes.length === 0
-      ? `keeps ${name} as it is`
+      ? `leaves ${name} unchanged`
       : `changes ${name}: ${changes.join(', ')}`;
   });
   const surplus = [...theirs].filter(([name, { isAgent }]) => !isAgent && !ours.has(name));
   return [
     ...copied,
     ...surplus.map(([name]) =>
-      deletes ? `removes ${name}` : `leaves ${name}, which is not among them: --delete removes it`,
+      deletes
+        ? `removes ${name}`
+        : `keeps ${name}, which is not in the source directory: use --delete to remove it`,
     ),
   ];
 }

@@ -113,8 +113,8 @@ async function isAccepted(
   if (options.yes || options.dryRun) return true;
   if (session.terminal.ask === undefined && !offer.isNeeded) return false;
   const risks = [
-    `koi installs ${text}.`,
-    'With --no-install, the host joins with the packages that it has.',
+    `koi will install ${text}.`,
+    'To add the host with only the packages that it already has, use --no-install.',
   ];
   await confirmByTyping(session, { word: 'install', needs: 'add-host', risks });
   return true;
@@ -145,14 +145,14 @@ async function stepsFor(
   };
   const offer =
     options.install === false ? NO_OFFER : await offerOf(executor, { master, host }, wanted);
-  const text = `the packages of ${master.name} on ${host.name}: ${offer.shown.join(', ')}`;
+  const text = `these packages on ${host.name}, to match ${master.name}: ${offer.shown.join(', ')}`;
   const { servers, applications } = (await isAccepted(session, text, offer, options))
     ? offer
     : NO_OFFER;
   const about = { master: master.name, databases: found.map(({ packages: _, ...one }) => one) };
   const install = (packages: PackageOffer['servers']) => {
     const names = packages.filter(({ role }) => role === 'named').map(({ name }) => name);
-    const title = `installs ${names.join(', ')} on ${host.name}, as ${master.name} has them`;
+    const title = `installs ${names.join(', ')} on ${host.name}, to match ${master.name}`;
     return packages.length === 0 ? [] : [joiningStep(host, { ...about, packages }, title)];
   };
   const check = joiningStep(
@@ -162,8 +162,8 @@ async function stepsFor(
   );
   const held = offer.held.map(({ name, version }) =>
     remark(
-      `warning: ${host.name} keeps its version of ${name}, whose upgrade needs a database that takes writes. ` +
-        `To get ${version} later, see guides/application-upgrades.md in the manual`,
+      `warning: ${host.name} keeps its version of ${name}, because upgrading that package needs a ` +
+        `writable database. To upgrade to ${version} later, see guides/application-upgrades.md in the manual`,
     ),
   );
   return {
@@ -181,7 +181,7 @@ async function stepsFor(
         host,
         service,
         scope,
-        title: `gives ${host.name} the files of ${service} on ${master.name}`,
+        title: `copies the files of ${service} from ${master.name} to ${host.name}`,
       })),
   };
 }

@@ -71,6 +71,6 @@ export async function moveAway({ kind, server }: OwnData): Promise<string | unde
     '-c',
     movingCommand({ ...server, directory: place, dataNames: undefined }, kind),
   ]);
-  const cause = `the packages have created ${contents.join(', ')}, which this host does not need`;
-  return `${cause}: it is in ${place}.old now, and you can remove that`;
+  const cause = `installing the packages created ${contents.join(', ')}, which this host does not need`;
+  return `${cause}: that data was moved to ${place}.old, and you can delete it`;
 }

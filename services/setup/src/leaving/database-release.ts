@@ -55,7 +55,7 @@ async function tryFiles(service: CopiedService): Promise<void> {
   const { obstacles } = (await askAgent({ step: 'compare', service, source })).findings;
   if (obstacles.length > 0)
     throw refused(
-      obstacles.map((text) => `${service.name} may not start again: ${text}`).join('\n'),
+      obstacles.map((text) => `${service.name} might fail to restart: ${text}`).join('\n'),
     );
 }
 

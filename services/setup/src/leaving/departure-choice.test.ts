@@ -133,7 +133,7 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
         checks: [{ name: 'configuration-starts', result: CheckResult.WARNING }],
       },
     },
-    /may not start again/,
+    /might fail to restart/,
   ],
   [{ names: ['shop'] }, /no host has a service named shop/],
   [{ a: [DB, SCRIPTS], names: ['web'] }, /web has its own scripts/],
@@ -149,7 +149,7 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
     /cannot tell which host should keep running it/,
   ],
   [{ keepsStandbys: true, onB: BEHIND }, /db on b has not caught up with a/],
-  [{ keepsStandbys: true, b: noted(false) }, /has started without --keep-standbys/],
+  [{ keepsStandbys: true, b: noted(false) }, /was started without --keep-standbys/],
   [
     { a: noted(false, 'closed'), onB: { state: ServiceState.PROMOTED } },
     /koi has since promoted it on b/,
@@ -170,7 +170,7 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
     },
     /could lose data/,
   ],
-  [failing('virtual-ip', 'provider-routes'), /the provider may not route db to a/],
+  [failing('virtual-ip', 'provider-routes'), /the provider might not be routing db to a/],
   [failing('dns', 'dns-name'), /the name of db may not point to a/],
 ];
 
@@ -201,7 +201,7 @@ test('a DNS name stays on the master, and nothing is started for it', (t) => {
   );
   const titles = stepsOf(choice).map(({ title }) => title);
   t.true(titles.includes('leaves db stopped on a'));
-  t.notRegex(titles.join('\n'), /systemd|follows/);
+  t.notRegex(titles.join('\n'), /systemd|is replicating/);
 });
 
 test('a timer leaves koi too, and is never started on a standby', (t) => {

@@ -321,11 +321,11 @@ function requireSoundPrimary({ service, primary }: Handover, cluster: Cluster): 
   for (const { name, result, text } of checks) {
     if (name === 'provider-routes' && result !== CheckResult.PASSED)
       throw refused(
-        `the provider may not route ${service} to ${primary}: ${text}`,
+        `the provider might not be routing ${service} to ${primary}: ${text}`,
         `${wait}, or remove the setting provider`,
       );
     if (name === 'has-all-files' && result === CheckResult.FAILED)
-      throw refused(`${primary} may lack files of ${service}: ${text}`);
+      throw refused(`${primary} may be missing files of ${service}: ${text}`);
     // A warning of this check is only about the key's file.
     if (name === 'dns-name' && result === CheckResult.FAILED)
       throw refused(`the name of ${service} may not point to ${primary}: ${text}`, wait);
@@ -342,7 +342,7 @@ function requireFit(host: string, handover: Handover, cluster: Cluster): void {
     );
   const mistake = host === primary || keepsStandbys ? failing(START_CHECKS) : undefined;
   if (mistake !== undefined)
-    throw refused(`${service} on ${host} may not start again: ${mistake.text}`);
+    throw refused(`${service} on ${host} might fail to restart: ${mistake.text}`);
   if (host !== primary) {
     if (!keepsStandbys || follows(reported)) return;
     throw refused(

@@ -5,7 +5,7 @@ export const DNS: Release = {
   inspect: () => ({ units: [], places: {}, settings: {} }),
   release({ role, setting }) {
     const name = setting('name');
-    const note = `koi no longer changes ${name}: raise its TTL, delete _koi.${name}, and revoke the key`;
+    const note = `koi no longer updates ${name}: raise its TTL, delete _koi.${name}, and revoke the key`;
     return Promise.resolve(role === 'primary' ? [note] : []);
   },
 };

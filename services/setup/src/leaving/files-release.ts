@@ -18,7 +18,7 @@ export const FILES: Release = {
       .map((name) => `${state}/${name}`)
       .filter((path) => !filesAt(path).next().done);
     return Promise.resolve(
-      left.map((path) => `${path} stays, with files that may exist nowhere else`),
+      left.map((path) => `${path} was kept, because it contains files that may exist nowhere else`),
     );
   },
 };

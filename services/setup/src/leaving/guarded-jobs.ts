@@ -10,10 +10,10 @@ export function describeGuardedJobs(
   );
   if (lines.length === 0) return [];
   return [
-    'these files still ask `koi-admin is-master`:',
+    'these files still call `koi-admin is-master`:',
     ...lines,
-    "until you uninstall koi, their jobs run on koi's master, which can move away from your services",
-    'afterwards they run on no host, and may be skipped without an error',
+    "until you uninstall koi, their jobs run on koi's master, which may not be the host that runs your services",
+    'after you uninstall koi, they do not run on any host, and may be skipped without an error',
     'remove the condition on the host that keeps the application, and disable the jobs on the others',
   ];
 }

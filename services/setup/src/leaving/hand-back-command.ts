@@ -49,10 +49,10 @@ export async function handBack(
   const { departures, finished, staying } = choice;
   const say = (...titles: readonly string[]) =>
     takeSteps(session, interpreter, titles.map(remark), {});
-  await say(...finished.map((name) => `${name} has been handed back already`));
+  await say(...finished.map((name) => `${name} has already been handed back`));
   if (departures.length === 0)
     return await say(
-      ...(finished.length > 0 ? [] : ['there is no service that systemd could run']),
+      ...(finished.length > 0 ? [] : ['there are no services that can be handed back to systemd']),
       ...staying.map(describeStaying),
     );
   const checks = departuresByHost(departures, ({ unreleased }) => unreleased).map((share) =>
@@ -67,15 +67,15 @@ export async function handBack(
     ...departures.flatMap(describeDeparture),
     ...notes,
     ...departures.flatMap(({ handover }) => asideRisks(seen.cluster, handover.service)),
-    'risk: afterwards no other host takes over if one of these services fails',
+    'risk: after the hand-back, no other host will take over if one of these services fails',
     ...(staying.length > 0 && departures.some(({ agent }) => agent === 'files')
       ? [
-          'risk: an application that stays with koi finds outdated files after a change of the master',
+          'risk: an application that koi still manages will see outdated files after a failover or switchover',
         ]
       : []),
     ...(staying.length > 0 && departures.some(({ agent }) => agent === 'drbd')
       ? [
-          "risk: a service that stays with koi does not find the volume's files after a change of the master",
+          "risk: a service that koi still manages will not find the volume's files after a failover or switchover",
         ]
       : []),
     ...staying.map(describeStaying),
@@ -87,7 +87,8 @@ export async function handBack(
   if (options.dryRun) return;
   await say(
     ...(staying.length > 0 ? [] : await guardedJobsWarning(seen, interpreter)),
-    `if jobs for ${services} ask \`koi-admin is-master\`, take that out, and remove them from the standbys`,
+    `if any jobs for ${services} call \`koi-admin is-master\`, ` +
+      'remove that condition, and remove the jobs from the standbys',
     `the hand-back has finished: koi no longer manages ${services}`,
   );
 }

@@ -32,7 +32,8 @@ export type Step = StepOf<HandBackWork>;
 
 const FOLLOWS_WITHIN = 120_000;
 
-const IN_MAINTENANCE = 'the cluster may be in maintenance: then there is no failover';
+const IN_MAINTENANCE =
+  'the cluster may still be in maintenance, in which case no failover is possible';
 
 function standbysAmong(hosts: readonly string[], { handover }: Departure): readonly string[] {
   return hosts.filter((host) => host !== handover.primary);
@@ -101,12 +102,14 @@ function maintenance(isOn: boolean): Step {
   const title = isOn
     ? 'turns maintenance on'
     : 'turns maintenance off, so that koi stops the services';
-  const leaves = isOn ? IN_MAINTENANCE : `${IN_MAINTENANCE}. After its end the services are down`;
+  const leaves = isOn
+    ? IN_MAINTENANCE
+    : `${IN_MAINTENANCE}. Once maintenance is off, the services are down`;
   return { kind: 'maintenance', isOn, title, leaves };
 }
 
 function withdrawStep(share: HostDepartures): Step {
-  const title = `takes ${listOf(share)} out of the services of ${share.host}`;
+  const title = `removes ${listOf(share)} from koi's services on ${share.host}`;
   return { kind: 'withdraw', ...share, title, leaves: IN_MAINTENANCE };
 }
 
@@ -138,7 +141,7 @@ function closeStep(share: HostDepartures): Step {
     kind: 'request',
     host,
     request,
-    title: `notes on ${host} that the hand-back is complete`,
+    title: `records on ${host} that the hand-back is complete`,
   };
 }
 
@@ -153,8 +156,10 @@ function awaitFollowerStep(share: HostDepartures): Step {
     kind: 'request',
     host,
     request: { step: 'follows', services: servicesOf(share) },
-    title: `waits until ${host} follows`,
-    leaves: `the hand-back is complete, and the primary takes writes. The server's log on ${host} has the cause`,
+    title: `waits until ${host} is replicating`,
+    leaves:
+      'the hand-back is complete, and the primary is accepting writes. ' +
+      `Check the server's log on ${host} for the cause`,
     limit: FOLLOWS_WITHIN,
   };
 }
@@ -175,11 +180,11 @@ export function describeDeparture(departure: Departure): readonly string[] {
   if (agent === 'dns') return [`${service}: the name stays on ${primary}, and no longer moves`];
   if (agent === 'files')
     return [
-      `${service}: the files stay on all hosts, and are no longer copied. Those on ${primary} are the right ones`,
+      `${service}: the files stay on all hosts, but are no longer copied. The ones on ${primary} are up to date`,
     ];
   if (agent === 'drbd')
     return [
-      `${service}: koi removes DRBD's metadata on ${primary}, and mounts the device there by a new line in /etc/fstab`,
+      `${service}: koi removes DRBD's metadata on ${primary}, and adds a line to /etc/fstab to mount the device there`,
       `${service}: the copy on the other host stays as it is, and is no longer updated`,
     ];
   if (agent === 'systemd-timer')
@@ -187,7 +192,7 @@ export function describeDeparture(departure: Departure): readonly string[] {
       `${service}: the timer is enabled on ${primary}, and keeps its schedule`,
       ...(others === '' ? [] : [`${service}: it stays disabled on ${others}`]),
     ];
-  const restart = `${service}: restarts on ${primary} under systemd. Clients have to connect again`;
+  const restart = `${service}: restarts on ${primary} under systemd. Clients have to reconnect`;
   if (others === '') return [restart];
   if (agent === 'systemd-unit')
     return [
@@ -197,17 +202,24 @@ export function describeDeparture(departure: Departure): readonly string[] {
   return [
     restart,
     keepsStandbys
-      ? `${service}: the standbys on ${others} follow it, but commits do not wait for them`
-      : `${service}: the standbys on ${others} are stopped, and keep their data. --keep-standbys lets them follow`,
+      ? `${service}: the standbys on ${others} keep replicating, but commits do not wait for them`
+      : `${service}: the standbys on ${others} are stopped, and keep their data. ` +
+        'To keep them replicating, use --keep-standbys',
   ];
 }
 
 /** Returns a warning for the user about a service that is not handed back, and stays with koi. */
 export function describeStaying({ name, agent }: HostService): string {
   if (agent === 'virtual-ip' || agent === 'dns')
-    return `risk: ${name} stays with koi, and moves with its master, even away from a server that has left koi`;
+    return (
+      `risk: koi still manages ${name}, and moves it with its master, ` +
+      'even away from a server that was handed back'
+    );
   if (agent === 'files')
-    return `risk: ${name} stays with koi. If its master moves, koi sets aside what is written on the former one`;
-  if (agent === 'drbd') return `${name} stays with koi, which mounts it only on its master`;
-  return `${name} stays with koi, and stops when you uninstall koi`;
+    return (
+      `risk: koi still manages ${name}. If its master changes, ` +
+      'koi sets aside any files that are written on the old master'
+    );
+  if (agent === 'drbd') return `koi still manages ${name}, and mounts it only on its master`;
+  return `koi still manages ${name}, which stops when you uninstall koi`;
 }

@@ -83,7 +83,8 @@ async function take(request: HandBackRequest, config: Config): Promise<Answer> {
       for (const note of notes) {
         const { service, primary } = note.handover;
         const why = await releaseOf(note).whyNotFollowing?.(leaverOf(note, config), note.findings);
-        if (why !== undefined) return { missing: `${service} does not follow ${primary}: ${why}` };
+        if (why !== undefined)
+          return { missing: `${service} is not replicating from ${primary}: ${why}` };
       }
       return {};
   }
@@ -234,7 +235,7 @@ async function inspect(
   if (writes) await writeNote({ ...note, handover });
   const { units } = note.findings;
   if (writes || units.length === 0 || handover.primary !== config.name) return [];
-  return [`${handover.service}: its unit is ${units.join(', then ')}`];
+  return [`${handover.service}: its systemd unit is ${units.join(', then ')}`];
 }
 
 /**

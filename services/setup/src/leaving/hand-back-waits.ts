@@ -11,11 +11,11 @@ export function whyOutdated(
   { handover, isDecided }: Departure,
   cluster: Cluster,
 ): string | undefined {
-  if (!cluster.maintenance) return 'somebody has turned maintenance off';
+  if (!cluster.maintenance) return 'someone has turned maintenance off';
   const { epoch } = groupOf(handover.service, cluster) ?? cluster;
   return isDecided || Number(epoch) === handover.epoch
     ? undefined
-    : 'a master was elected since the checks';
+    : 'a master has been elected since the checks';
 }
 
 /**
@@ -44,7 +44,7 @@ export function whyNotDown(
   { handover: { service } }: Departure,
   cluster: Cluster,
 ): string | undefined {
-  if (!isHeard(cluster, host, 'runner')) return `the runner of ${host} is not heard`;
+  if (!isHeard(cluster, host, 'runner')) return `koi-runner on ${host} is not responding`;
   if (reportedOn(host, service, cluster) === undefined) return undefined;
   return cluster.maintenance
     ? 'maintenance is on'

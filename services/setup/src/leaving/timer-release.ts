@@ -42,7 +42,7 @@ export const SYSTEMD_TIMER: Release = {
     const isLoaded = propertyOf(timer, 'LoadState') === 'loaded';
     if (!isPrimary && isLoaded) runOrThrow(['systemctl', 'disable', '--now', '--', timer]);
     const removed = isLoaded ? removeMasterOnly(propertyOf(timer, 'Unit')) : undefined;
-    const notes = removed === undefined ? [] : [`${removed} is removed, because it needs koi`];
+    const notes = removed === undefined ? [] : [`removed ${removed}, because it depends on koi`];
     if (!isPrimary) return Promise.resolve(notes);
     enableUnit(timer);
     return Promise.resolve([...notes, ...startTimer(leaver, timer)]);

@@ -63,7 +63,7 @@ function requireOwnCopy(facts: DeviceFacts, { device, volume }: Volume): void {
       : stateOf({ device: facts }, volume) === 'live' && metadata.isConsistent;
   if (hasFiles && isOwn && !existsSync(`${volumeStateOf(volume)}/stale`)) return;
   throw refused(
-    `${device} ${fault ?? 'does not have a complete copy of this volume'}, so koi leaves it as it is`,
+    `${device} ${fault ?? 'does not have a complete copy of this volume'}, so koi leaves it unchanged`,
     `run \`wipefs --no-act ${device}\` to see what it contains. ` +
       'If this disk has failed, use the copy on the other host',
   );
@@ -82,7 +82,9 @@ export async function mountWithoutDrbd(subject: Volume, fstab = FSTAB): Promise<
     requireIdle(facts, device);
     const fault =
       faultOf(directory) ??
-      (hasEntries(directory) ? 'has files that the volume would hide: move them away' : undefined);
+      (hasEntries(directory)
+        ? 'contains files that the volume would hide: move them out of the way'
+        : undefined);
     if (fault !== undefined) throw refused(`${directory} ${fault}`);
   }
   if (facts.metadata !== undefined) changeMetadata(subject, 'wipe-md');
@@ -118,8 +120,11 @@ export const VOLUME: Release = {
     const isCopy = stateOf({ device: deviceFacts(device) }, subject.volume) === 'live';
     const copy = `${device} on ${leaver.host} keeps its copy, which is no longer updated`;
     return [
-      ...(isCopy ? [`${copy}. To free the device, run there: wipefs --all ${device}`] : []),
-      `${directory} stays empty and immutable on ${leaver.host}. To use it again, run there: chattr -i ${directory}`,
+      ...(isCopy
+        ? [`${copy}. To free the device, run this on that host: wipefs --all ${device}`]
+        : []),
+      `${directory} stays empty and immutable on ${leaver.host}. ` +
+        `To use it again, run this on that host: chattr -i ${directory}`,
     ];
   },
 };

@@ -48,7 +48,9 @@ export function ownerOf({ agent, settings }: CopiedService): User {
   }[agent]();
   const user = userNamed(name);
   if (user !== undefined && user.uid !== 0) return user;
-  throw refused(`this host has no user ${name} for the server: install the package of ${agent}`);
+  throw refused(
+    `the user ${name}, which the server runs as, does not exist on this host: install the package for ${agent}`,
+  );
 }
 
 /** Returns the path of koi-agent.js. Throws if it is missing. */
@@ -80,7 +82,7 @@ export async function askProgram<Schema extends v.GenericSchema>(
     once(agent, 'exit'),
   ]);
   if (out === '')
-    throw refused(`${service.name}: ${errors.trim() || 'koi-agent has ended without an answer'}`);
+    throw refused(`${service.name}: ${errors.trim() || 'koi-agent exited without answering'}`);
   const Reply = v.union([Refusal, v.object({ answer: answer as v.GenericSchema })]);
   const reply = parseMessage(Reply, out, `the answer of koi-agent for ${service.name}`);
   if ('answer' in reply) return reply.answer;

@@ -14,7 +14,7 @@ export function claimDirectory({ terminal }: CommandRun, path: string): void {
   if (lstatSync(path, { throwIfNoEntry: false }) !== undefined) {
     const aside = `${path}.kept.${Math.floor(terminal.wall() / 1_000)}`;
     renameSync(path, aside);
-    terminal.out(`moves ${path} to ${aside}, since it may not be koi's\n`);
+    terminal.out(`moves ${path} to ${aside}, because it may not belong to koi\n`);
   }
   writeFileSync(markOf(path), `koi-setup may empty ${path}\n`);
 }
@@ -25,8 +25,7 @@ export function unpackClaimed(session: CommandRun, path: string): void {
   rmSync(path, { recursive: true, force: true });
   mkdirSync(path, { mode: 0o755 });
   const { status, error } = spawnSync('tar', ['-x', '-p', '-C', path], { stdio: 'inherit' });
-  if (status !== 0)
-    throw refused(`tar has failed${error === undefined ? '' : `: ${error.message}`}`);
+  if (status !== 0) throw refused(`tar failed${error === undefined ? '' : `: ${error.message}`}`);
 }
 
 /** Removes a claimed directory with all its contents, and its mark file. */

@@ -88,7 +88,7 @@ export const run: Run<{ since?: string }> = async (session, _, { since = '-24h' 
       add(name, withoutValues(said, hidden, harmless));
     }
     if (spawnSync('tar', ['-c', '-C', folder, '.'], { stdio: 'inherit' }).status !== 0)
-      throw refused('tar has failed');
+      throw refused('tar failed');
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }
@@ -100,7 +100,7 @@ function secretsOf(file: string, notes: string[]): readonly string[] {
     using place = new GuardedPath(file);
     return secretsIn(place.read().bytes.toString());
   } catch (error) {
-    notes.push(`The logs may have the secrets in ${file}: ${messageOf(error)}\n`);
+    notes.push(`The logs may contain the secrets from ${file}: ${messageOf(error)}\n`);
     return [];
   }
 }

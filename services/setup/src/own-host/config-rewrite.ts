@@ -74,7 +74,7 @@ export const writeListen: Run = async (session, [model = '']) => {
   const own = await ownAddressLike(model).catch((error) => {
     throw refused(
       `this host has no address in the network of ${hostOf(model)}: ${messageOf(error)}`,
-      'connect it to that network, or write its http.listen into its koi.yaml',
+      'connect it to that network, or set http.listen in its koi.yaml',
     );
   });
   await rewriteConfig(session, (text) => {
@@ -85,7 +85,7 @@ export const writeListen: Run = async (session, [model = '']) => {
     document.setIn(['http', 'listen'], own);
     return document.toString({ lineWidth: 0 });
   });
-  session.terminal.out(`it answers HTTP at ${own}\n`);
+  session.terminal.out(`it serves HTTP at ${own}\n`);
 };
 
 /**
@@ -127,7 +127,7 @@ export function withWatchdog(text: string, device: string | undefined, file: str
   const document = parseDocument(text, { schema: 'failsafe' });
   const section = document.get('runner');
   if (isAlias(section))
-    throw refused(`\`runner\` in ${file} is an alias`, 'write it as plain keys and values');
+    throw refused(`\`runner\` in ${file} is a YAML alias`, 'write it as plain keys and values');
   if (document.getIn(['runner', 'watchdog']) === device) return text;
   if (isMap(section) && device === undefined) section.delete('watchdog');
   if (!isMap(section) || section.items.length === 0) document.delete('runner');
@@ -153,7 +153,7 @@ export const writeTimes: Run<{ readonly check?: boolean }> = async (session, wor
   const upgrade = storedUpgrade();
   if (upgrade !== undefined && !AT_REST.includes(upgrade.stage))
     throw refused(
-      `the upgrade to PostgreSQL ${upgrade.version} is under way`,
+      `the upgrade to PostgreSQL ${upgrade.version} is in progress`,
       `wait for it to finish, or continue it with \`${commandOf(upgrade)}\``,
     );
   changedConfig(session, (before, file) => {

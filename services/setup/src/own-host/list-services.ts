@@ -29,7 +29,7 @@ export function servicesToCopy(directory: string): readonly string[] {
   const isGroup = groupOfFolder(basename(directory)) !== undefined;
   if (isGroup || SERVICE_MARKERS.some((file) => existsSync(join(directory, file)))) {
     throw refused(
-      `${directory} is one ${isGroup ? 'group' : 'service'}, and not a services directory`,
+      `${directory} is a single ${isGroup ? 'group' : 'service'}, not a services directory`,
       `name the directory that contains it: ${dirname(directory)}`,
     );
   }
@@ -48,7 +48,7 @@ export function requireNoParent(directory: string): void {
   if (!isDirectory(inner) || isService(inner)) return;
   throw refused(
     `${inner} is a services directory, not a service`,
-    'name that directory instead. If a second `cp -a` has made it, keep only one of the two copies',
+    'name that directory instead. If it was created by running `cp -a` twice, keep only one of the two copies',
   );
 }
 
@@ -57,13 +57,13 @@ function requireService(place: string): void {
   const nested = join(place, basename(place));
   if (isService(nested))
     throw refused(
-      `${nested} is a copy of a service within that service`,
+      `${nested} is a copy of a service inside that same service`,
       'keep only one of the two copies',
     );
   if (isService(place) || readdirSync(place).every((name) => name === 'disabled')) return;
   throw refused(
     `${place} is not a service: it has neither ${SERVICE_FILE} nor a script such as start`,
-    `move it away, or give it a name with a dot, which koi ignores: ${basename(place)}.d`,
+    `move it elsewhere, or give it a name that contains a dot, such as ${basename(place)}.d, so that koi ignores it`,
   );
 }
 

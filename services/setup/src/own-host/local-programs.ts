@@ -68,7 +68,7 @@ export function runOrThrow(command: readonly string[], launch: LaunchOptions = {
   const { succeeded, out, errors } = tryProgram(command, launch);
   if (succeeded) return out;
   // Later words may be whole scripts.
-  throw refused(`${errors || out}\n\`${command.slice(0, 3).join(' ')}\` has failed`.trim());
+  throw refused(`${errors || out}\n\`${command.slice(0, 3).join(' ')}\` failed`.trim());
 }
 
 /** Looks up a user or a group of this host by its name or number. Returns both, or undefined if it does not exist. */

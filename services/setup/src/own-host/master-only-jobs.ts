@@ -27,7 +27,8 @@ export function guardedJobs(): string[] {
   const places = JOB_PLACES.filter((place) => existsSync(place));
   if (places.length === 0) return [];
   const { succeeded, code, out, errors } = tryProgram(['grep', '-rlE', ASKS, ...places]);
-  if (!succeeded && code !== NO_MATCH) throw refused(`koi cannot search the jobs: ${errors}`);
+  if (!succeeded && code !== NO_MATCH)
+    throw refused(`koi cannot search the cron jobs and systemd units: ${errors}`);
   return out.split('\n').filter(Boolean).toSorted();
 }
 

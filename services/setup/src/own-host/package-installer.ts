@@ -35,9 +35,9 @@ export function unfinishedPackages(): readonly string[] {
  */
 export function whyNotOffered(name: string, version: string, policy: string): string | undefined {
   const offered = /^\s*Candidate: (?:\d+:)?(\d\S*)/m.exec(policy)?.[1];
-  if (offered === undefined) return `apt has no package ${name}`;
+  if (offered === undefined) return `apt cannot find the package ${name}`;
   const fits = version === '' || offered.startsWith(`${version}.`);
-  return fits ? undefined : `apt offers ${name} ${offered}, and the other hosts have ${version}`;
+  return fits ? undefined : `apt offers ${name} ${offered}, but the other hosts have ${version}`;
 }
 
 /** Updates apt's lists, and throws unless it offers all packages, the first one in `version`. */
@@ -65,7 +65,7 @@ export async function installPackages(
   ...aptOptions: readonly string[]
 ): Promise<void> {
   const odd = packages.find((name) => !/^[A-Za-z0-9][\w.+-]*[\w+]$/.test(name));
-  if (odd !== undefined) throw refused(`${odd} is not the name of a package`);
+  if (odd !== undefined) throw refused(`${odd} is not a valid package name`);
   const isApt = installerHere() === 'apt-get';
   if (isApt) requireOffers(packages, version);
   const [first, ...more] = packages;

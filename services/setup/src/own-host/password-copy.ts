@@ -44,7 +44,8 @@ function packed(file: string): PackedPassword {
 }
 
 function copyFailure(file: string, error: unknown): Failure {
-  const remedy = 'put the file into a directory of root, such as /etc/koi, and change the setting';
+  const remedy =
+    'move the file to a directory that only root can write to, such as /etc/koi, and update the setting';
   const hints = error instanceof ForeignLinkError ? [remedy] : [];
   return refused(`cannot copy ${file}: ${messageOf(error)}`, ...hints);
 }
@@ -57,7 +58,7 @@ export const take: Run = async (session, files) => {
   const passwords = parseMessage(PackedPasswords, await pipedLine(), 'the copy of the passwords');
   for (const [index, file] of files.entries()) {
     const password = passwords[index];
-    if (password === undefined) throw refused(`${file} has not arrived`);
+    if (password === undefined) throw refused(`${file} was not received`);
     try {
       await store(file, password, (remark) => session.terminal.out(`${remark}\n`));
     } catch (error) {
@@ -78,7 +79,7 @@ async function store(
   if (found !== undefined && (!found.isFile() || found.size > 0)) return;
   const { base64, mode, user, group } = password;
   const [uid, gid] = [accountOf('passwd', user)?.number, accountOf('group', group)?.number];
-  if (uid === undefined) say(`this host has no user ${user}, so ${file} belongs to root`);
+  if (uid === undefined) say(`this host has no user named ${user}, so ${file} is owned by root`);
   await replaceFile(place.pinned, Buffer.from(base64, 'base64'), {
     mode,
     owner: { uid: uid ?? 0, gid: gid ?? 0 },

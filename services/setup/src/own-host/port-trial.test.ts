@@ -17,9 +17,11 @@ test('a port is reached if a server or the trial listens, and is named otherwise
   await tryPort(trial(1, 1));
   await tryPort(trial(2, 2));
   const failure = await t.throwsAsync(tryPort({ ...trial(1, 3), limit: 300 }), {
-    message: /^a does not reach port \d+ of b at 127.0.62.3: /,
+    message: /^a cannot reach port \d+ on b at 127.0.62.3: /,
   });
-  t.like(failure, { hints: ['open that port between the hosts in their firewalls'] });
+  t.like(failure, {
+    hints: ['allow connections to that port between the hosts in their firewalls'],
+  });
 });
 
 test("the listener does not take a host's daemon or client for its trial", async (t) => {

@@ -50,7 +50,7 @@ async function whyUnreachable(
     }
     await sleep(RETRY_EVERY);
   } while (!end.aborted);
-  return [`port ${port} of ${name} at ${address}: ${why}`];
+  return [`port ${port} on ${name} at ${address}: ${why}`];
 }
 
 /** Listens on the trial's port until all callers have connected, or `end` is aborted. */
@@ -95,9 +95,12 @@ export async function tryPort(trial: PortTrial): Promise<undefined> {
     answerCallers(trial, end),
     ...trial.peers.map((peer) => whyUnreachable(peer, end)),
   ]);
-  const lines = faults.flat().map((fault) => `${trial.name} does not reach ${fault}`);
+  const lines = faults.flat().map((fault) => `${trial.name} cannot reach ${fault}`);
   if (lines.length > 0)
-    throw refused(lines.join('\n'), 'open that port between the hosts in their firewalls');
+    throw refused(
+      lines.join('\n'),
+      'allow connections to that port between the hosts in their firewalls',
+    );
 }
 
 /**

@@ -49,7 +49,9 @@ export async function servicesWith(
 export async function postgresqlService(config: Config, name?: string): Promise<AgentService> {
   const [service, ...others] = await servicesWith('postgresql', config, name);
   if (service === undefined)
-    throw refused(`this host has no PostgreSQL service${name === undefined ? '' : ` ${name}`}`);
+    throw refused(
+      `this host has no PostgreSQL service${name === undefined ? '' : ` named ${name}`}`,
+    );
   if (others.length === 0) return service;
   throw refused(
     `this host has several PostgreSQL services: ${[service, ...others].map((one) => one.name).join(', ')}`,

@@ -29,7 +29,7 @@ export const stageServices: Run = async (session, skipped) => {
     const found = statSync(place, { throwIfNoEntry: false });
     if (skipped.includes(name)) rmSync(place, { recursive: true });
     else if (found === undefined)
-      throw refused(`${path} is a link to something that this host does not have`);
+      throw refused(`${path} is a link whose target does not exist on this host`);
     // The file `disabled` is meant for one host. A copy would take the services down on all of them.
     else if (found.isDirectory() && !lstatSync(place).isSymbolicLink())
       rmSync(join(place, 'disabled'), { force: true });
@@ -53,5 +53,5 @@ export const stageAgents: Run = async (session) => {
   unpackClaimed(session, stage);
   const dangling = readdirSync(stage).find((name) => !existsSync(join(stage, name)));
   if (dangling !== undefined)
-    throw refused(`the agent ${dangling} is a link to something that this host does not have`);
+    throw refused(`the agent ${dangling} is a link whose target does not exist on this host`);
 };

@@ -47,7 +47,7 @@ export const run: Run<{ delete?: boolean }> = async (session, skipped, options) 
   for (const { name, path } of present) {
     if (skipped.includes(name) || staged.some((one) => one.name === name)) continue;
     if (!options.delete) {
-      say(`leaves ${path}, which is not among them: --delete removes it`);
+      say(`keeps ${path}, which is not in the source directory: use --delete to remove it`);
       continue;
     }
     keep(path);

@@ -38,7 +38,7 @@ export function uploadDirectory({ runner }: Config, digest: string): string {
  * own. From there they are copied like any others.
  */
 export const receive: Run = async (session, [digest = '']) => {
-  if (!/^[\da-f]{64}$/.test(digest)) throw misused(`${digest} is no digest`);
+  if (!/^[\da-f]{64}$/.test(digest)) throw misused(`${digest} is not a valid digest`);
   const config = await readConfig(session);
   const tree = parseTree(await text(process.stdin));
   const upload = uploadDirectory(config, digest);

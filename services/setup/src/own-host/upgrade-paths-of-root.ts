@@ -40,7 +40,10 @@ export function serviceFileAt(path: string): GuardedPath {
     return new GuardedPath(resolve(path));
   } catch (error) {
     if (error instanceof ForeignLinkError)
-      throw refused(`koi changes ${path}, but ${error.message}`, 'put the file itself there');
+      throw refused(
+        `koi needs to change ${path}, but ${error.message}`,
+        'replace the link with the file itself',
+      );
     throw error;
   }
 }

@@ -35,7 +35,7 @@ import { startWatcher, watchUpgrade } from './upgrade-watcher.ts';
 async function store(upgrade: Upgrade, expected: string): Promise<void> {
   const stored = storedUpgrade();
   if (numberAndStageOf(stored) !== expected)
-    throw refused('another koi-setup has continued or ended this upgrade meanwhile');
+    throw refused('another koi-setup command has continued or ended this upgrade in the meantime');
   if (!deepEqual(stored, upgrade))
     await replaceFile(UPGRADE_FILE, `${JSON.stringify(upgrade, null, 2)}\n`, { mode: 0o644 });
 }
@@ -84,7 +84,7 @@ async function writeSettings(service: AgentService, wanted: LayoutSettings): Pro
   );
   if (changed.length === 0) return;
   if (wanted.data !== undefined && !hasNonRootOwner(wanted.data))
-    throw refused(`${wanted.data} is not a directory of postgres`);
+    throw refused(`${wanted.data} is not a directory that belongs to postgres`);
   using file = serviceFileAt(service.file);
   const { bytes, stats } = file.read();
   // This schema keeps every value as it is written.

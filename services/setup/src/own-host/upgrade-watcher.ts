@@ -103,7 +103,7 @@ export async function watchUpgrade(
   const act = async (what: string, words: readonly string[]) => {
     const { failure } = await runWords(words);
     say(
-      `${new Date().toISOString()} ${host}: the command is silent. ${what}: ${failure ?? 'done'}`,
+      `${new Date().toISOString()} ${host}: koi-setup has stopped responding. ${what}: ${failure ?? 'done'}`,
     );
     return failure === undefined;
   };

@@ -27,13 +27,16 @@ const VALUE = /^\d[\d.]*( ?[a-z%]+)?$/i;
  */
 export function readTimes([preset = '', ...settings]: readonly string[]): WantedTimes {
   if (!PRESET_NAMES.some((name) => name === preset))
-    throw misused(`${preset} is not a preset`, `name one first: ${PRESET_NAMES.join(', ')}`);
+    throw misused(
+      `${preset} is not a preset`,
+      `give one of these as the first argument: ${PRESET_NAMES.join(', ')}`,
+    );
   const own: Partial<Record<TimeKey, string>> = {};
   for (const setting of settings) {
     const key = TIME_KEYS.find((one) => setting.startsWith(`${one}=`));
     if (key === undefined)
       throw misused(
-        `${setting}: must be KEY=VALUE, with one of ${TIME_KEYS.join(', ')}`,
+        `${setting}: must be KEY=VALUE, where KEY is one of ${TIME_KEYS.join(', ')}`,
         'the other keys of `timing` need no restart: edit koi.yaml, and run `koi-admin reconfigure`',
       );
     const value = setting.slice(key.length + 1);

@@ -60,10 +60,13 @@ export function chooseWatchdog(devices: Devices, { demoteGrace, named, present }
     const { identity, shortest } = found;
     if (identity === SOFTDOG_IDENTITY && device !== SOFTDOG) {
       if (named)
-        rejected.push({ device, reason: 'it is softdog, whose number can change: name softdog' });
+        rejected.push({
+          device,
+          reason: 'it is softdog, whose device number can change: use the name softdog instead',
+        });
     } else if (shortest > demoteGrace) {
-      const grace = `timing.demoteGrace only ${formatDuration(demoteGrace)}`;
-      const reason = `its shortest timeout is ${formatDuration(shortest)}, and ${grace}`;
+      const grace = `timing.demoteGrace is only ${formatDuration(demoteGrace)}`;
+      const reason = `its shortest timeout is ${formatDuration(shortest)}, but ${grace}`;
       rejected.push({ device, reason, shortest });
     } else
       return {
@@ -82,8 +85,8 @@ export function describeChoice({ chosen, wasNamed, rejected }: Choice): string {
   const { device, identity, shortest } = chosen;
   const name = device.endsWith(identity) ? device : `${device} (${identity})`;
   if (device !== SOFTDOG)
-    return `gets ${name}, which is free and takes a timeout of ${formatDuration(shortest)}`;
-  if (wasNamed) return 'gets softdog, as named';
-  const lack = reasons ? `usable device (${reasons})` : 'device that koi knows to be punctual';
-  return `gets softdog, since it has no ${lack}`;
+    return `will use ${name}, which is free and supports a timeout of ${formatDuration(shortest)}`;
+  if (wasNamed) return 'will use softdog, as requested';
+  const lack = reasons ? `usable device (${reasons})` : 'device that is known to fire on time';
+  return `will use softdog, because it has no ${lack}`;
 }

@@ -73,7 +73,7 @@ export function refuseInstalled(folder: string): void {
   if (!existsSync(tls) || readdirSync(tls).length === 0) return;
   throw refused(
     `${tls} is not empty, and keys are never overwritten`,
-    `move it away: mv ${tls} ${tls}.old`,
+    `move it out of the way: mv ${tls} ${tls}.old`,
   );
 }
 
@@ -81,6 +81,6 @@ export function refuseInstalled(folder: string): void {
 export function installHostFiles(folder: string, material: HostMaterial, now: WallTime): void {
   const input = packBundle(material, undefined, now);
   const { error, status, stderr } = spawnSync('tar', ['-x', '-p', '-C', folder], { input });
-  if (error !== undefined) throw refused(`tar cannot be run: ${error.message}`, 'install tar');
+  if (error !== undefined) throw refused(`cannot run tar: ${error.message}`, 'install tar');
   if (status !== 0) throw refused(`tar failed: ${stderr.toString().trim()}`);
 }

@@ -20,10 +20,10 @@ test('a node is read in every form', (t) => {
 
 test('an invalid node is refused with a reason', (t) => {
   const cases: readonly (readonly [text: string, says: RegExp])[] = [
-    ['', /^"" is not a name/],
-    ['-o', /^"-o" is not a name: use at most 64 letters/],
-    ['../x', /is not a name/],
-    ['a b', /is not a name/],
+    ['', /^"" is not a valid name/],
+    ['-o', /^"-o" is not a valid name: use at most 64 letters/],
+    ['../x', /is not a valid name/],
+    ['a b', /is not a valid name/],
     ['a=', /must be host:port/],
     ['a=10.0.0.256', /must be host:port/],
     ['a=10.0.0.1:0', /must be host:port/],
@@ -79,10 +79,12 @@ test("this host's own name becomes the address from which it reaches the other h
   t.is((await resolveNodes(nodes.slice(0, 2), six))[0]?.address, '[fd00::1]:42012');
 
   for (const lonely of [network(names), network(names, { '10.0.0.9': '10.0.0.1' })]) {
-    await t.throwsAsync(resolveNodes(nodes, lonely), { message: /it reaches no other host/ });
+    await t.throwsAsync(resolveNodes(nodes, lonely), {
+      message: /this host has no route to any of the others/,
+    });
   }
   await t.throwsAsync(resolveNodes([readNode('a')], network(names)), {
-    message: /it reaches no other host/,
+    message: /this host has no route to any of the others/,
   });
 });
 
@@ -93,7 +95,7 @@ test('a name without an address and a duplicate address are refused', async (t) 
       instanceOf: Failure,
       message: `this host cannot resolve the name ${name}`,
     });
-    t.deepEqual(failure?.hints, [`write ${name}=ADDRESS`]);
+    t.deepEqual(failure?.hints, [`give its address too, as ${name}=ADDRESS`]);
   }
   await t.throwsAsync(resolveNodes([readNode('a'), readNode('d')], known), {
     message: 'a and d have the same address, 10.0.0.1:42012',
@@ -111,5 +113,7 @@ test('the real network', async (t) => {
 test('a host without a route to the others does not take 0.0.0.0 for its address', async (t) => {
   // The kernel refuses to connect to the broadcast address of the loopback network. Nothing is sent.
   const nodes = [readNode('localhost'), readNode('b=127.255.255.255')];
-  await t.throwsAsync(resolveNodes(nodes), { message: /it reaches no other host/ });
+  await t.throwsAsync(resolveNodes(nodes), {
+    message: /this host has no route to any of the others/,
+  });
 });

@@ -36,7 +36,7 @@ export function requireName(text: string): void {
   if (NAME_PATTERN.test(text)) return;
   const must =
     'use at most 64 letters, digits, dots, hyphens and underscores, and start with a letter or digit';
-  throw misused(`"${text}" is not a name: ${must}`);
+  throw misused(`"${text}" is not a valid name: ${must}`);
 }
 
 /**
@@ -108,7 +108,8 @@ async function ownAddress(name: string, others: readonly string[], network: Netw
     if (source !== undefined) return withDefaultPort(source);
   }
   throw refused(
-    `this host's address is unclear: ${name} is only a loopback address, and it reaches no other host`,
+    "koi cannot determine this host's address: " +
+      `${name} resolves only to a loopback address, and this host has no route to any of the others`,
     `give its address too, as ${name}=ADDRESS`,
   );
 }

@@ -87,9 +87,9 @@ test('a file to which tls cannot be added is refused, with the line to write', (
     [`${PRESENT}\ntls: insecure\n`, /has tls: insecure/],
     [
       `${PRESENT}\ntls: { ca: /ca, certificate: /c, key: /k }\n`,
-      /has other files in its tls section/,
+      /has different files in its tls section/,
     ],
-    [`${PRESENT}\ntls: { ca: tls/ca.pem }\n`, /has other files in its tls section/],
+    [`${PRESENT}\ntls: { ca: tls/ca.pem }\n`, /has different files in its tls section/],
   ];
   for (const [text, message] of cases) {
     const failure = t.throws(() => completeClusterText(FILE, text), {

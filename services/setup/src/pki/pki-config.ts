@@ -100,7 +100,7 @@ export function completeClusterText(file: string, text: string): string {
   const wanted = { ...present, tls: HOST_FILES };
   if (tls === undefined && isDeepStrictEqual(contentOf(completed), wanted)) return completed;
   if (namesHostFiles(file, tls)) return text;
-  const wrong = tls === 'insecure' ? 'tls: insecure' : 'other files in its tls section';
+  const wrong = tls === 'insecure' ? 'tls: insecure' : 'different files in its tls section';
   const section = tls === undefined ? 'no tls section' : wrong;
   throw refused(
     `${file} has ${section}, and koi-setup cannot correct that safely`,

@@ -64,7 +64,7 @@ export function readPki(directory: string): Pki {
   const [newest, ...older] = readAuthorities(file).map((pem) => readCertificate(pem, file, 'ca'));
   const cluster = newest === undefined ? undefined : clusterOfAuthority(newest.x509);
   if (newest === undefined || cluster === undefined) {
-    throw refused(`${file} is not a CA certificate made by \`koi-setup pki init\``);
+    throw refused(`${file} is not a CA certificate created by \`koi-setup pki init\``);
   }
   const folder = join(directory, 'nodes');
   const names = existsSync(folder) ? readdirSync(folder) : [];
@@ -82,7 +82,7 @@ export function nodeOf({ nodes, directory }: Pki, name: string): CertifiedNode {
   const names = nodes.map((one) => one.name).join(', ');
   throw refused(
     `${name} has no certificate in ${directory}; known names: ${names || 'none'}`,
-    `\`koi-setup pki issue ${name}\` makes one`,
+    `to create one, run \`koi-setup pki issue ${name}\``,
   );
 }
 
@@ -176,7 +176,7 @@ function certify(pki: Pki, name: string, roles: Roles, key: string, now: WallTim
   const end = newest.x509.validToDate.getTime();
   if (end <= now) {
     const text = `the CA expired on ${expiryDateOf(newest)}`;
-    throw refused(text, '`koi-setup pki renew --ca` makes a new one');
+    throw refused(text, 'to create a new one, run `koi-setup pki renew --ca`');
   }
   // A certificate must not be valid for longer than its CA.
   const validity = validFor(Math.min(CERTIFICATE_LIFETIME, end - now), now);
@@ -205,7 +205,7 @@ function readAuthorities(file: string): readonly string[] {
     if (!hasCode(error, 'ENOENT')) throw error;
     throw refused(
       `there is no CA in ${dirname(file)}: ${file} does not exist`,
-      'make one with `koi-setup pki init a b c`, or name another directory with --directory',
+      'create one with `koi-setup pki init a b c`, or name another directory with --directory',
     );
   }
 }

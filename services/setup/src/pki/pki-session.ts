@@ -58,12 +58,15 @@ function explainFileError(error: unknown): never {
   if (error instanceof Failure || code === undefined || syscall === undefined) throw error;
   if (code === 'EACCES' || code === 'EPERM') {
     throw refused(
-      `this user may not ${syscall} ${path}`,
+      `this user does not have permission to ${syscall} ${path}`,
       'run the command as root, or name other paths with --directory and --config',
     );
   }
   if (code === 'EEXIST' || code === 'ENOTEMPTY') {
-    throw refused(`${dest} already exists, and is not overwritten`, 'move it away, and try again');
+    throw refused(
+      `${dest} already exists, and will not be overwritten`,
+      'move it out of the way, and try again',
+    );
   }
   throw refused((error as Error).message);
 }

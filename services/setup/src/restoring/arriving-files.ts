@@ -26,8 +26,8 @@ function openTop(directory: string) {
   const top = openBelow('', rawOf(directory));
   if (top !== undefined) return top;
   throw refused(
-    `${directory} is missing, or a symbolic link leads to it`,
-    '`koi-admin why` shows more',
+    `${directory} is missing, or its path contains a symbolic link`,
+    'run `koi-admin why` for details',
   );
 }
 
@@ -39,8 +39,8 @@ function openWork(top: string, directory: string) {
     return work;
   work?.[Symbol.dispose]();
   throw refused(
-    `${directory}/${WORK_DIRECTORY} must be a directory of root with the mode 700`,
-    'move it away',
+    `${directory}/${WORK_DIRECTORY} must be a directory that is owned by root and has mode 700`,
+    'move it out of the way',
   );
 }
 
@@ -71,8 +71,8 @@ export function receiveParcel(
 ): readonly string[] {
   if (!hasRoom(top, parcel))
     throw refused(
-      `${formatBytes(BigInt(parcel.bytes))} more would nearly fill the disk of ${parcel.directory}`,
-      'make room on the master',
+      `another ${formatBytes(BigInt(parcel.bytes))} would nearly fill the disk that holds ${parcel.directory}`,
+      'free up disk space on the master',
     );
   mkdirSync(stage);
   try {
@@ -102,7 +102,7 @@ export function clearWork(state: string, directory: string): readonly string[] {
     if (!move(path, kept))
       return `${state} has no room for the replaced versions, so they stay in ${directory}/${WORK_DIRECTORY}/${name}`;
     return isLasting
-      ? `the versions that an interrupted command has kept are now in ${kept}`
+      ? `the versions that an interrupted command saved are now in ${kept}`
       : `the replaced versions are in ${kept} on the master, and ${EXPIRY}`;
   });
   unless(['ENOTEMPTY', 'ENOENT'], () => rmdirSync(`${top.path}/${WORK_DIRECTORY}`));

@@ -18,8 +18,8 @@ const HEADINGS: ReadonlyMap<Fate, string> = new Map([
   ['added', 'added'],
   ['replaced', 'replaced'],
   ['equal', 'already on the master'],
-  ['differs', 'not restored, because the master has another version'],
-  ['other-kind', 'not restored, because the master has another kind of file under that name'],
+  ['differs', 'not restored, because the master has a different version'],
+  ['other-kind', 'not restored, because the master has a different type of file with that name'],
   ['database', 'not restored, because that could damage a SQLite database'],
   ['repository', 'not restored, because that could damage a Git repository'],
   ['mailbox', 'not restored, because that could damage a mailbox'],
@@ -30,7 +30,8 @@ function* findingsOf({ top, stage }: Arrival, { directory, times, files }: Parce
   const copyOf = (time: string) => `${stage}/${time}${rawOf(directory)}`;
   if (sizeOf(...times.map(copyOf)).files !== files || !times.every((one) => statusOf(copyOf(one))))
     throw refused(
-      'other files have arrived than were listed: somebody has changed them, or restores them too',
+      'the files that arrived differ from those that were listed: ' +
+        'someone has changed them, or is restoring them at the same time',
     );
   for (const time of times)
     for (const finding of compare({ live: top, copy: copyOf(time), below: '' }))

@@ -123,7 +123,7 @@ async function restoreService(
   if (from && finds.every(({ parcels }) => parcels.length === 0))
     throw refused(
       seen.absent.get(from.host) ?? `${from.host} has no files of ${service} in ${from.directory}`,
-      `\`koi-setup restore-files ${service} --dry-run\` names the places that have some`,
+      `run \`koi-setup restore-files ${service} --dry-run\` to list the places that contain files`,
     );
   await reportFinds(restore, finds, options);
   const tidy = async (host: Member) => {
@@ -137,7 +137,7 @@ async function restoreService(
     await bring(session, restore, finds, options).catch(async (error: unknown) => {
       await tidy(restore.master).catch((cause: unknown) =>
         printNotes(session, [
-          `copies may stay on ${restore.master.name} until you run this command again: ${messageOf(cause)}`,
+          `copies may remain on ${restore.master.name} until you run this command again: ${messageOf(cause)}`,
         ]),
       );
       throw error;
@@ -148,7 +148,7 @@ async function restoreService(
   return names.flatMap(
     (name) =>
       seen.absent.get(name) ??
-      (isHeard(cluster, name, 'runner') ? [] : `the runner of ${name} is not heard`),
+      (isHeard(cluster, name, 'runner') ? [] : `koi-runner on ${name} is not responding`),
   );
 }
 
@@ -159,13 +159,16 @@ export function restoreFilesOn(executor: Requester): Run<RestoreOptions> {
     const all = (await filesServicesOn(executor, requireServiceSourceHost(seen))).map(
       ({ name }) => name,
     );
-    if (all.length === 0) throw refused('no service has the agent files');
+    if (all.length === 0) throw refused('no service uses the files agent');
     if (wanted !== undefined && !all.includes(wanted))
-      throw refused(`no service ${wanted} has the agent files`, `these have it: ${all.join(', ')}`);
+      throw refused(
+        `there is no service named ${wanted} that uses the files agent`,
+        `these services use it: ${all.join(', ')}`,
+      );
     if (options.from && wanted === undefined && all.length > 1)
       throw misused(
         '--from needs the name of a service',
-        `these have the agent files: ${all.join(', ')}`,
+        `these services use the files agent: ${all.join(', ')}`,
       );
     const missed: string[] = [];
     for (const service of wanted === undefined ? all : [wanted])
@@ -173,7 +176,7 @@ export function restoreFilesOn(executor: Requester): Run<RestoreOptions> {
     if (missed.length > 0)
       throw refused(
         [...new Set(missed)].join('\n'),
-        'such a host may have more files: run the same command again when it is a standby',
+        'such a host may have more files to restore: run the same command again when it is a standby',
       );
   };
 }

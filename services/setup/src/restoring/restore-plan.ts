@@ -68,7 +68,7 @@ export function mergeSteps(
     kind: 'request',
     from: restore.requestTo(master, { step: 'receipt', parcel, id }),
     request: restore.requestTo(host, { step: 'drop', parcel, id }),
-    title: `removes those that the master now has from ${restore.stateOn(host)}/aside on ${host.name}`,
+    title: `removes the files that the master now has from ${restore.stateOn(host)}/aside on ${host.name}`,
   };
   return parcel.shelf === 'aside' ? [merge, drop] : [merge];
 }

@@ -5,7 +5,7 @@ import type { ServiceRestore } from './service-restore.ts';
 
 const REMEDIES: Readonly<Record<Exclude<Obstacle, 'differs'>, string>> = {
   'other-kind':
-    'If you need a file whose name is taken by another kind of file, copy it to a new name by hand.',
+    'If you need a file whose name is taken by a different type of file, copy it to a new name by hand.',
   database:
     'To recover rows from a SQLite database, copy it with its -wal or -journal file to another directory, ' +
     'and open it there with sqlite3.',
@@ -13,8 +13,8 @@ const REMEDIES: Readonly<Record<Exclude<Obstacle, 'differs'>, string>> = {
     'To recover commits, push them again from a clone. Or copy the live repository to another directory, ' +
     'copy these files over it, and fetch from there.',
   mailbox:
-    "Keep a mailbox's live index. If a mail is still missing, import it with the mail server's own tool, " +
-    'such as `doveadm import`.',
+    "Keep a mailbox's live index. If a message is still missing, " +
+    "import it with the mail server's own tool, such as `doveadm import`.",
 };
 
 /** Says what each host has. It lists the files if the user has asked to see them, or has to decide on them. */
@@ -25,7 +25,7 @@ export async function reportFinds(
 ): Promise<void> {
   for (const { host, notes, others, strays } of finds) {
     const isEmpty = notes.length + others.length + strays.length === 0;
-    const what = from ? `files in ${from.directory}` : `set ${isEmpty ? 'no ' : ''}files aside`;
+    const what = from ? `files in ${from.directory}` : `set aside ${isEmpty ? 'no ' : ''}files`;
     const lines = dismiss ? [...notes, ...strays] : dryRun ? notes : [];
     await restore.say(`${restore.service}: ${host.name} has ${what}`, lines);
   }
@@ -53,16 +53,17 @@ export async function reportLeftovers(
   for (const { host, others, strays, kept } of finds) {
     if (others.length > 0)
       await restore.say(
-        `some files stay aside on ${host.name}, because they are not known to be the last files of a failed master`,
+        `some files remain set aside on ${host.name}, ` +
+          'because koi cannot tell that they are the last files that a failed master wrote',
         [
           ...others,
           'The host may have had them before it joined, or a program may have written them while it was a standby.',
-          `To add those that the master lacks, run ${command('--all')}.`,
+          `To restore the ones that are missing on the master, run ${command('--all')}.`,
         ],
       );
     if (strays.length > 0)
       await restore.say(
-        `some files stay aside on ${host.name}, because the service no longer has their directory`,
+        `some files remain set aside on ${host.name}, because their directory is no longer part of the service`,
         [...strays, 'If you need them, copy them by hand.'],
       );
     if (dryRun && kept.length > 0)
@@ -73,6 +74,6 @@ export async function reportLeftovers(
   }
   if (advice.length > 0 || finds.some(({ others, strays }) => others.length + strays.length > 0))
     await restore.say(
-      `when you need nothing more from \`aside\`, ${command('--dismiss')} ends koi's warning`,
+      `when you no longer need anything from \`aside\`, run ${command('--dismiss')} to clear koi's warning`,
     );
 }

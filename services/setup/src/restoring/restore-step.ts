@@ -42,7 +42,7 @@ function tar(
   // tar only warns, and gives the file's group the rights of the ACL's mask.
   const [unmapped] = /^.*: Cannot acl_from_text.*/m.exec(stderr) ?? [];
   if (unmapped !== undefined)
-    throw refused(unmapped, "add the users and groups in that file's ACL on the master");
+    throw refused(unmapped, "create the users and groups from that file's ACL on the master");
   return lines;
 }
 
@@ -114,7 +114,7 @@ function takeMasterStep(
   if (step === 'place' && merged.obstacles.length > 0)
     throw refused(
       'the missing files were added, but others conflict with live files, and are still set aside',
-      'finish the upgrade of koi, also on the machine where you run koi-setup, and run the command again',
+      'finish upgrading koi, including on the machine where you run koi-setup, and run the command again',
     );
   return merged;
 }

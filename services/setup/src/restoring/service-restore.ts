@@ -29,14 +29,14 @@ import { type Obstacle, RestoreAnswer, type RestoreRequest } from './restore-req
 /** `from`: the request whose output this one reads. */
 export type Work = Readonly<{ kind: 'request'; request: Request; from?: Request }>;
 
-const AGAIN = 'then run the same command again: it continues';
+const AGAIN = 'then run the same command again to continue';
 
 /** Returns the name of the service's master. Throws unless it is promoted, and has all files. */
 function requireMaster(service: string, cluster: Cluster | undefined): string {
   if (!cluster?.leader) throw refused('nobody leads', 'wait for the election', AGAIN);
   if (cluster.maintenance)
     throw refused(
-      'in maintenance koi does not know the state of its services',
+      'the cluster is in maintenance, so koi does not know the state of its services',
       'run `koi-admin maintenance off`',
       AGAIN,
     );
@@ -45,12 +45,12 @@ function requireMaster(service: string, cluster: Cluster | undefined): string {
   if (reported?.state !== ServiceState.PROMOTED || !isHeard(cluster, master, 'runner'))
     throw refused(
       `${service} is not promoted on any host`,
-      'correct what `koi-admin why` shows',
+      'fix the problem that `koi-admin why` reports',
       AGAIN,
     );
   const lack = whyIncomplete(reported);
   if (lack !== undefined)
-    throw refused(`the master ${master} may lack files of ${service}: ${lack}`, AGAIN);
+    throw refused(`the master ${master} may be missing files of ${service}: ${lack}`, AGAIN);
   return master;
 }
 

@@ -4,7 +4,7 @@ import { shelfEntryAt } from '@koi/lib/services/file-directories';
 import { namesIn } from '../own-host/user-files.ts';
 
 /** What happens to the files in a new entry of `kept`. */
-export const EXPIRY = 'koi deletes them after a week at the latest';
+export const EXPIRY = 'koi will delete them within a week';
 
 export function keptIn(state: string): string {
   mkdirSync(`${state}/kept`, { recursive: true, mode: 0o700 });

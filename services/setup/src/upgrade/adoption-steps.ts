@@ -15,11 +15,11 @@ export function adoptionSteps(
   identity: string,
 ): readonly Step[] {
   return [
-    { kind: 'stop-services', title: `stops the services of ${names.join(', ')}`, names, group },
-    { kind: 'await-stopped', title: 'waits until they are down', service, names },
+    { kind: 'stop-services', title: `stops the services on ${names.join(', ')}`, names, group },
+    { kind: 'await-stopped', title: 'waits until the services are down', service, names },
     {
       kind: 'adopt',
-      title: `gives them PostgreSQL ${version}`,
+      title: `switches these hosts to PostgreSQL ${version}`,
       service,
       names,
       group,
@@ -49,8 +49,8 @@ export function afterAdoption(service: string, names: readonly string[]): readon
       title: 'left to do:',
       tasks: [
         // Without a port, vacuumdb might reach another server of that host.
-        `make statistics on the primary, if you have not yet, with the port of the service ${service}: ` +
-          'vacuumdb --port PORT --all --analyze-in-stages',
+        'update the statistics on the primary if you have not already, ' +
+          `using the port of the service ${service}: vacuumdb --port PORT --all --analyze-in-stages`,
         'take a new base backup. Remove the old data and configuration on all hosts',
       ],
     },

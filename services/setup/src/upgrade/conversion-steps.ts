@@ -26,7 +26,7 @@ function leftOut({ absent }: KnownHosts, upgrade: Upgrade, option: string): read
   return [...absent]
     .filter(([name]) => name in upgrade.moves)
     .map(([name, why]) =>
-      remark(`leaves out ${name} (${why}). When it is back, type: ${commandOf(upgrade, option)}`),
+      remark(`skips ${name} (${why}). When it is back, run: ${commandOf(upgrade, option)}`),
     );
 }
 
@@ -66,7 +66,7 @@ export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly S
     watchStep(upgrade, inSync),
     {
       kind: 'demote',
-      title: `demotes ${primary}: from now on nobody can write`,
+      title: `demotes ${primary}: from now on, clients cannot write`,
       upgrade,
       group: group.group,
     },
@@ -77,16 +77,16 @@ export function convertSteps(upgrade: Upgrade, group: DatabaseGroup): readonly S
       standbys,
       needsStandby: isStrict(group, service),
     },
-    { kind: 'convert', title: `converts the data of ${primary}`, upgrade },
+    { kind: 'convert', title: `converts the data on ${primary}`, upgrade },
     {
       kind: 'link',
-      title: 'links the data of the identical standbys',
+      title: 'upgrades the standbys that have identical data, using hard links',
       upgrade,
       epoch: group.epoch,
     },
     {
       kind: 'note-open',
-      title: 'notes on the hosts that the new data count',
+      title: 'records on the hosts that the new data is now authoritative',
       upgrade,
       standbys,
     },
@@ -125,7 +125,7 @@ export function openSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   };
   const rest: Step = {
     kind: 'note-upgraded',
-    title: `PostgreSQL ${version} takes writes. Sees to the other hosts`,
+    title: `PostgreSQL ${version} is accepting writes. Updates the remaining hosts`,
     upgrade,
     keeper: due.find((name) => name === wayBack),
     ready,
@@ -147,20 +147,20 @@ export function tendSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   const { wayBack, openedAt, moves } = stored;
   const upgrade: Upgrade = { ...stored, stage: 'upgraded' };
   const back =
-    `\`${commandOf(upgrade, '--go-back')}\` returns to PostgreSQL ${oldVersionOf(upgrade)} on ${wayBack}, ` +
-    `and loses all writes since ${openedAt}`;
+    `you can run \`${commandOf(upgrade, '--go-back')}\` to return to PostgreSQL ` +
+    `${oldVersionOf(upgrade)} on ${wayBack}, which loses all writes since ${openedAt}`;
   return [
     {
       kind: 'tend',
-      title: 'makes statistics, and looks at the extensions and the archive',
+      title: 'updates the statistics, and checks the extensions and the archive',
       upgrade,
     },
     {
       kind: 'list-tasks',
       title: 'left to do:',
       tasks: [
-        "koi has changed the service's koi-service.yaml: do the same wherever you keep copies of it",
-        `when all is well, \`${commandOf(upgrade, '--finish')}\` removes the old data`,
+        "koi has changed the service's koi-service.yaml: make the same change in any copies that you keep",
+        `when everything works, run \`${commandOf(upgrade, '--finish')}\` to remove the old data`,
         ...(wayBack === '' ? [] : [`until then, ${back}`]),
       ],
     },
@@ -188,7 +188,7 @@ export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   );
   const undo: Step = {
     kind: 'undo',
-    title: `goes back to PostgreSQL ${oldVersionOf(stored)} on ${due.join(', ')}`,
+    title: `rolls back to PostgreSQL ${oldVersionOf(stored)} on ${due.join(', ')}`,
     upgrade: { ...stored, stage: 'going-back' },
     names: due,
     demotes: isLossy && !isReturning,
@@ -202,7 +202,7 @@ export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
   };
   const release: Step = {
     kind: 'release',
-    title: 'gives the old data back to koi',
+    title: 'lets koi use the old data again',
     upgrade: { ...stored, stage: 'released' },
     names: hostsBefore('open', stored, hosts.stored),
   };
@@ -218,12 +218,13 @@ export function backSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[] {
     ...(stored.stage === 'gone-back' ? undoing : back),
     {
       kind: 'note-gone-back',
-      title: `notes that the cluster is back at PostgreSQL ${oldVersionOf(stored)}`,
+      title: `records that the cluster is back on PostgreSQL ${oldVersionOf(stored)}`,
       upgrade: { ...stored, stage: 'gone-back' },
       names: hostsBefore('gone-back', stored, hosts.stored),
       result: isLossy
-        ? `the writes since ${openedAt} are lost. The other hosts copy ${wayBack}. Then take a new base backup`
-        : 'no write is lost',
+        ? `the writes since ${openedAt} are lost. The other hosts now copy the data from ${wayBack}. ` +
+          'When they have finished, take a new base backup'
+        : 'no writes were lost',
     },
   ];
 }
@@ -236,7 +237,10 @@ export function finishSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[]
   const { number, version } = stored;
   const [absent] = [...hosts.absent].filter(([name]) => name in stored.moves);
   if (absent !== undefined)
-    throw refused(absent[1], `all hosts take part: repair ${absent[0]}, or remove it`);
+    throw refused(
+      absent[1],
+      `this step needs all hosts: repair ${absent[0]}, or remove it from the cluster`,
+    );
   // The way back cannot be brought along again after its old data are removed. So that step stores that there is none.
   const hasSwitched = [...hosts.stored.values()].some(
     (own) => own?.number === number && own.wayBack === '',
@@ -253,7 +257,7 @@ export function finishSteps(hosts: KnownHosts, stored: Upgrade): readonly Step[]
   return [
     {
       kind: 'give-up-way-back',
-      title: 'gives up the way back',
+      title: 'gives up the option to roll back',
       upgrade,
       // That host first: a command that goes back at the same time needs it.
       names: due.toSorted((a, b) => Number(b === wayBack) - Number(a === wayBack)),

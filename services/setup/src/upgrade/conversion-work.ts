@@ -16,11 +16,18 @@ function compareEnds(
   const differing = standbys.filter((name) => answers.get(name)?.end !== end);
   const differences = differing.map(
     (name) =>
-      `${name} ends at ${answers.get(name)?.end ?? 'no shutdown in order'}, and ${primary} at ${end}`,
+      `${name} stopped ` +
+      `${answers.get(name)?.end === undefined ? 'without a clean shutdown' : `at ${answers.get(name)?.end}`}, ` +
+      `and ${primary} at ${end}`,
   );
   const identical = standbys.filter((name) => name !== wayBack && !differing.includes(name));
   if (differing.includes(wayBack) || (needsStandby && identical.length === 0))
-    throw refused(['a standby that the upgrade needs is not identical', ...differences].join('\n'));
+    throw refused(
+      [
+        'a standby that the upgrade needs does not have exactly the same data as the primary',
+        ...differences,
+      ].join('\n'),
+    );
   return { identical, differences };
 }
 
@@ -79,13 +86,13 @@ export class Conversion {
   async #compare(upgrade: Upgrade, standbys: readonly string[], needsStandby: boolean) {
     const { primary } = upgrade;
     const { end, notes } = await this.#hosts.take(primary, 'stop', upgrade);
-    if (end === undefined) throw refused(`the server of ${primary} has not shut down in order`);
+    if (end === undefined) throw refused(`the server on ${primary} did not shut down cleanly`);
     this.#found = { end };
     const ended = this.withFindings(upgrade);
     const answers = await this.#hosts.takeOnAll(standbys, 'stop', ended);
     const { identical, differences } = compareEnds(ended, answers, needsStandby);
     this.#identical = identical;
-    return [...notes, ...differences.map((text) => `${text}: it gets a copy`)];
+    return [...notes, ...differences.map((text) => `${text}: that standby will get a full copy`)];
   }
 
   /** Sends the patch to the identical standbys. Throws if the group has left manual mode or the old primary's epoch. */
@@ -96,7 +103,7 @@ export class Conversion {
     ]);
     // All hosts in sync are held by now, so this stays true.
     if (group.epoch !== epoch || !group.manual)
-      throw refused('another host has been master meanwhile, or is about to be');
+      throw refused('another host has been master in the meantime, or is about to become master');
     return this.#identical.map((name) => `${name} has the new data`);
   }
 
@@ -108,6 +115,6 @@ export class Conversion {
     // The primary comes first. If it is gone, it may have the only new data, and the others can still go back.
     await this.#hosts.take(open.primary, 'note', open);
     await this.#hosts.takeOnAll(standbys, 'note', open);
-    return [`going back loses all writes from now on, ${openedAt}`];
+    return [`a rollback loses all writes from now on (${openedAt})`];
   }
 }

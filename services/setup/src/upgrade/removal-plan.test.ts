@@ -29,6 +29,6 @@ test('an adoption replaces no databases of another server', (t) => {
   t.notThrows(adopting({ system: '7', isManaged: false }));
   t.notThrows(adopting({ system: '8', isManaged: true }));
   t.throws(adopting({ system: '8', isManaged: false }), {
-    message: /^on b, .* has other databases/,
+    message: /^on b, .* contains different databases/,
   });
 });

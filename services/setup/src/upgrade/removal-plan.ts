@@ -63,8 +63,8 @@ export function requireReplaceable(
   for (const [name, { found }] of answers) {
     if (found === undefined || found.isManaged || found.system === adopted) continue;
     throw refused(
-      `on ${name}, ${moves[name]?.next.data} has other databases than those of ${primary}`,
-      'move them away: a copy would replace them',
+      `on ${name}, ${moves[name]?.next.data} contains different databases from those on ${primary}`,
+      'move them elsewhere, because a copy would replace them',
     );
   }
 }

@@ -67,9 +67,9 @@ test('the upgrade of one service must have ended on all its hosts before that of
     `${choice('wiki', unfinished)}`,
     /`koi-setup upgrade-postgresql 18 --service shop --finish`$/,
   );
-  t.regex(`${choice(undefined, unfinished)}`, /the upgrade of shop has not ended$/);
+  t.regex(`${choice(undefined, unfinished)}`, /the upgrade of shop has not finished$/);
   t.like(choice('shop', unfinished), { service: 'shop' });
-  t.regex(`${choice('wiki', { a: at('gone-back'), b: at('open') })}`, /has not ended/);
-  t.regex(`${choice('wiki', { a: at('gone-back') })}`, /b may not know the end/);
+  t.regex(`${choice('wiki', { a: at('gone-back'), b: at('open') })}`, /has not finished/);
+  t.regex(`${choice('wiki', { a: at('gone-back') })}`, /b may not know that the upgrade/);
   t.deepEqual(choice('wiki', { a: at('finished'), b: at('finished') }), WIKI);
 });

@@ -55,10 +55,10 @@ export function chooseService(
   const [[, firstAbsence] = []] = hosts.absent;
   const service = named ?? names[0];
   if (service === undefined || names.length === 0)
-    throw refused(firstAbsence ?? 'no host has a service with the agent postgresql');
+    throw refused(firstAbsence ?? 'no host has a service that uses the postgresql agent');
   if (!names.includes(service))
     throw refused(
-      `no host has a PostgreSQL service ${service}`,
+      `no host has a PostgreSQL service named ${service}`,
       `choose one of: ${names.join(', ')}`,
     );
   const isOneOfSeveral = names.length > 1;
@@ -66,12 +66,15 @@ export function chooseService(
     throw refused(
       `the cluster has several PostgreSQL services: ${names.join(', ')}`,
       'name one with --service',
-      ...(running ? [`the upgrade of ${running.service} has not ended`] : []),
+      ...(running ? [`the upgrade of ${running.service} has not finished`] : []),
     );
   for (const { host } of reported.filter((one) => one.service === service)) {
     const facts = hosts.facts.get(host);
     if (facts?.services === undefined && (facts?.service ?? service) !== service)
-      throw refused(`${host} ${EARLIER_RELEASE}`, `that release upgrades only ${facts?.service}`);
+      throw refused(
+        `${host} ${EARLIER_RELEASE}`,
+        `that release can upgrade only ${facts?.service}`,
+      );
   }
   if (last !== undefined && last.service !== service) requireEnd(last, hosts, isOneOfSeveral);
   return { service, isOneOfSeveral };
@@ -83,7 +86,7 @@ function requireEnd(last: Upgrade, { stored, absent }: AskedHosts, isOneOfSevera
   if (!hasEnded(last, stored)) {
     const option = last.stage === 'upgraded' ? '--finish' : '';
     throw refused(
-      `${rule}, and the upgrade of ${last.service} to ${last.version} has not ended`,
+      `${rule}, and the upgrade of ${last.service} to ${last.version} has not finished`,
       `run \`${commandOf({ ...last, isOneOfSeveral }, option)}\``,
     );
   }
@@ -91,7 +94,8 @@ function requireEnd(last: Upgrade, { stored, absent }: AskedHosts, isOneOfSevera
     if (name in last.moves)
       throw refused(
         why,
-        `${rule}, and ${name} may not know the end of that of ${last.service}: repair it, or remove it`,
+        `${rule}, and ${name} may not know that the upgrade of ${last.service} has finished: ` +
+          'repair that host, or remove it from the cluster',
       );
   }
 }

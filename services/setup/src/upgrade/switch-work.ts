@@ -20,8 +20,10 @@ async function bringAlong(hosts: UpgradeHosts, name: string, upgrade: Upgrade) {
   const failure = isLinked ? await hosts.link(name, upgrade).catch(messageOf) : undefined;
   await hosts.take(name, 'open', upgrade);
   await hosts.order({ kind: 'reconfigure', name });
-  if (isLinked && failure === undefined) return [`${name} has linked its data`];
-  return [`${name} copies the primary, unless it has the new data${failure ? `: ${failure}` : ''}`];
+  if (isLinked && failure === undefined) return [`${name} has upgraded its data using hard links`];
+  return [
+    `${name} copies the data from the primary, unless it already has the new data${failure ? `: ${failure}` : ''}`,
+  ];
 }
 
 /** Has the way back keep its old data, brings the remaining hosts along, and stores the stage `upgraded`. */
@@ -65,11 +67,11 @@ async function requireVersion(hosts: UpgradeHosts, { upgrade, side }: WorkOf<'re
   const again = `run \`${commandOf(upgrade)}\``;
   if (found === undefined)
     throw refused(
-      `${primary} takes writes, but koi cannot ask it for its version`,
-      `when ssh reaches ${primary}, ${again}`,
+      `${primary} is accepting writes, but koi cannot query its version`,
+      `when ${primary} is reachable over ssh, ${again}`,
     );
   throw refused(
-    `${primary} takes writes with PostgreSQL ${moves[primary]?.[found].version}, and nothing is lost`,
+    `${primary} is accepting writes with PostgreSQL ${moves[primary]?.[found].version}, and nothing was lost`,
     `${again} again`,
   );
 }
@@ -109,7 +111,7 @@ export async function switchData(
       await hosts.takeOnAll(work.names, 'note', upgrade);
       return [work.result];
     case 'give-up-way-back':
-      await primaryOf(hosts, service, `${service} has no primary, so the old data stay`);
+      await primaryOf(hosts, service, `${service} has no primary, so koi keeps the old data`);
       for (const name of work.names) await hosts.take(name, 'note', upgrade);
       return [];
     case 'bring-along':

@@ -68,6 +68,6 @@ test('if watchers have started both versions, that of the primary decides', (t) 
 test('an upgrade to another version waits for the end of the last', (t) => {
   t.like(courseOf('upgrade', 19, new Map([['a', upgradeAt('upgraded')]])), {
     kind: 'refuse',
-    remedy: 'type `koi-setup upgrade-postgresql 18 --finish`',
+    remedy: 'run `koi-setup upgrade-postgresql 18 --finish`',
   });
 });

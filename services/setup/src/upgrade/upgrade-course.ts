@@ -77,13 +77,13 @@ export function hasEnded(upgrade: Upgrade, stored: StoredUpgrades): boolean {
 function afterTheEnd(wish: RequestedAction, last: Upgrade | undefined): Course {
   if (wish === 'upgrade') return { kind: 'begin', number: (last?.number ?? 0) + 1 };
   if (last === undefined)
-    return { kind: 'refuse', text: 'no upgrade has begun', remedy: `leave out --${wish}` };
+    return { kind: 'refuse', text: 'no upgrade has been started', remedy: `leave out --${wish}` };
   const isFinished = last.stage === 'finished';
-  const text = `the upgrade to ${last.version} ${isFinished ? 'is finished' : 'has gone back'}`;
+  const text = `the upgrade to ${last.version} ${isFinished ? 'is finished' : 'was rolled back'}`;
   if (isFinished === (wish === 'finish')) return { kind: 'nothing', text };
   const remedy = isFinished
-    ? 'the old data are removed, so only a backup leads back'
-    : `\`${commandOf(last)}\` begins anew`;
+    ? 'the old data has been removed, so you can go back only by restoring a backup'
+    : `to start again, run \`${commandOf(last)}\``;
   return { kind: 'refuse', text, remedy };
 }
 
@@ -116,7 +116,7 @@ export function courseOf(
     remedy: `run \`${commandOf(upgrade, option)}\``,
   });
   if (version !== upgrade.version)
-    return refuse('has not ended', upgrade.stage === 'upgraded' ? '--finish' : '');
+    return refuse('has not finished', upgrade.stage === 'upgraded' ? '--finish' : '');
   switch (upgrade.stage) {
     // Nobody has written to new data, and going back is quicker than finding out what is left of them.
     case 'begun':
@@ -124,14 +124,14 @@ export function courseOf(
     case 'going-back':
     case 'returning':
     case 'gone-back':
-      return wish === 'finish' ? refuse('has to go back') : { kind: 'go-back', upgrade };
+      return wish === 'finish' ? refuse('has to be rolled back') : { kind: 'go-back', upgrade };
     case 'open':
     case 'upgraded':
       if (wish === 'upgrade') return { kind: 'open', upgrade };
       if (wish === 'go-back') {
         if (upgrade.stage === 'open' && primary !== undefined && !stored.has(primary))
           return refuse(
-            `may have ended with either version, and the primary ${primary} does not answer`,
+            `may have ended on either version, and the primary ${primary} is not responding`,
             '--go-back',
           );
         return upgrade.wayBack === ''
@@ -144,7 +144,7 @@ export function courseOf(
     case 'finishing':
     case 'finished':
       return wish === 'go-back'
-        ? refuse('has given up the way back', '--finish')
+        ? refuse('can no longer be rolled back', '--finish')
         : { kind: 'finish', upgrade };
   }
 }

@@ -222,8 +222,9 @@ export class UpgradeHosts {
     const [identity] = /^\d+/.exec(values.find((one) => one.service === service)?.text ?? '') ?? [];
     if (identity !== undefined) return identity;
     throw refused(
-      `koi-runner on ${name} knows of no earlier primary`,
-      'start it. A cluster that has never had a primary takes these data with first-host',
+      `koi-runner on ${name} has no record of an earlier primary`,
+      'start it if it is not running. ' +
+        'If the cluster has never had a primary, use the first-host setting to adopt this data',
     );
   }
 
@@ -238,7 +239,7 @@ export class UpgradeHosts {
   #host(name: string): Host {
     const host = this.#hosts.get(name);
     if (host === undefined)
-      throw refused(this.absent.get(name) ?? `the cluster has no host ${name}`);
+      throw refused(this.absent.get(name) ?? `the cluster has no host named ${name}`);
     return host;
   }
 

@@ -96,7 +96,8 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     const { service, candidates, acceptsLoss } = work;
     const cluster = await this.#hosts.cluster();
     if (cluster === undefined) return 'nobody leads';
-    if (cluster.maintenance) return 'maintenance is on: `koi-admin maintenance off` ends it';
+    if (cluster.maintenance)
+      return 'maintenance is on: run `koi-admin maintenance off` to continue';
     const { manual, isServed, runners, group, waiting, waitingFor } = groupWith(service, cluster);
     if (isServed && !manual) return undefined;
     // A service fails if its settings have changed much later than its data.
@@ -106,17 +107,20 @@ export class UpgradeInterpreter implements Interpreter<UpgradeWork> {
     }
     // The leader may take a held host for a lost one, and advise a loss. But that host still has all commits.
     if (!manual && waiting !== '' && waitingFor === undefined)
-      return 'nobody is primary yet: `koi-admin why` has the cause. Do not accept a loss for a held host';
-    if (!manual) return waiting || 'nobody is primary yet';
+      return (
+        'there is no primary yet: run `koi-admin why` to see the cause. ' +
+        'Do not accept data loss because of a host that the upgrade is holding back'
+      );
+    if (!manual) return waiting || 'there is no primary yet';
     const name = candidates.find((candidate) =>
       runners.some((one) => one.name === candidate && one.state !== RunnerState.DISCONNECTED),
     );
-    if (name === undefined && candidates.length > 0) return `${candidates[0]} is not heard`;
+    if (name === undefined && candidates.length > 0) return `${candidates[0]} is not responding`;
     const order: Order =
       name === undefined
         ? { kind: 'elect', group }
         : { kind: 'force-promote', name, acceptsLoss, group };
     const { errors } = await this.#hosts.admin(order);
-    return errors.split('\n')[0] || 'nobody is primary yet';
+    return errors.split('\n')[0] || 'there is no primary yet';
   }
 }

@@ -44,7 +44,10 @@ export function databaseIn(cluster: Cluster, hosts: UpgradeHosts, service: strin
       why !== undefined &&
       (services.length === 0 || services.some((one) => one.name === service))
     )
-      throw refused(why, `each host with the database takes part: repair ${name}, or remove it`);
+      throw refused(
+        why,
+        `the upgrade needs every host that has the database: repair ${name}, or remove it from the cluster`,
+      );
   }
   const isRunner = ({ name }: { name: string }) => group.runners.some((one) => one.name === name);
   return { service, names: own.filter(isRunner).map(({ name }) => name), group };
@@ -61,7 +64,7 @@ export function requireReadyForUpgrade(
   if (cluster.maintenance)
     throw refused('maintenance is on', 'run `koi-admin maintenance off` first');
   if ((cluster.restart?.step ?? RestartStep.OVER) !== RestartStep.OVER)
-    throw refused('a rolling restart is under way', 'wait for it to finish');
+    throw refused('a rolling restart is in progress', 'wait for it to finish');
   if (group.manual || !group.isServed)
     throw refused(`${service} has no primary`, 'run `koi-admin why` to see the cause');
   for (const name of names) {
@@ -83,14 +86,18 @@ export function chooseWayBack({ service, group }: Database, named: string | unde
     .toSorted((one, other) => other.priority - one.priority)
     .map(({ name }) => name);
   const wayBack = named ?? standbys.at(-1);
-  const without = '`--way-back none` upgrades without one: take a backup first';
+  const without =
+    'to upgrade without the option to roll back, take a backup, and add `--way-back none`';
   if (wayBack === undefined)
     throw refused('no standby is in sync, so a rollback would not be possible', without);
   if (!standbys.includes(wayBack))
-    throw refused(`${wayBack} is not a standby in sync`, `name ${standbys.join(' or ') || 'none'}`);
+    throw refused(
+      `${wayBack} is not a standby that is in sync`,
+      `use --way-back with ${standbys.join(' or ') || 'none'}`,
+    );
   if (standbys.length === 1 && isStrict(group, service))
     throw refused(
-      `with synchronous: strict, commits need ${wayBack}, so it cannot be the way back`,
+      `with synchronous: strict, commits need ${wayBack}, so it cannot keep the old data for a rollback`,
       without,
     );
   return wayBack;
@@ -136,16 +143,16 @@ function describePause(
 ): readonly string[] {
   const estimate = Math.ceil((STEPS_TAKE + rehearsal) / 5_000) * 5_000;
   const stop =
-    `nobody can write for about ${formatDuration(estimate)}, ` +
-    'and the other services of the master are demoted meanwhile';
+    `clients cannot write for about ${formatDuration(estimate)}, ` +
+    "and the master's other services are demoted during that time";
   const limits = copiesOf(service, hosts).flatMap(({ pauseLimit }) => pauseLimit ?? []);
   if (limits.length === 0) return [`${stop}. Clients are disconnected`];
   const limit = Math.min(...limits);
-  if (limit >= 1.5 * estimate) return [`${stop}. Clients of PgBouncer wait`];
-  const remedy = `write pause-limit: ${formatDuration(2 * estimate)} into its service`;
+  if (limit >= 1.5 * estimate) return [`${stop}. PgBouncer's clients wait, and stay connected`];
+  const remedy = `set pause-limit: ${formatDuration(2 * estimate)} in the PgBouncer service`;
   return [
     stop,
-    `risk: clients of PgBouncer get errors after ${formatDuration(limit)}. Against that, ${remedy}`,
+    `risk: PgBouncer's clients get errors after ${formatDuration(limit)}. To prevent that, ${remedy}`,
   ];
 }
 
@@ -163,18 +170,21 @@ export function describePlan(
   const replicas = standbys.filter((name) => !inSync.includes(name));
   return [
     ...describeMoves(moves),
-    `${primary}: converts its data by links, and is the primary again`,
+    `${primary}: converts its data using hard links, and then becomes the primary again`,
     ...standbys.map((name) =>
       replicas.includes(name)
-        ? `${name}: is not in sync, so it copies ${primary}. If it is delayed, it loses the past that it holds`
-        : `${name}: links its own data if they are identical, and else copies ${primary}`,
+        ? `${name}: is not in sync, so it copies the data from ${primary}. ` +
+          'If it is a delayed replica, it loses the earlier state that it holds'
+        : `${name}: upgrades its own data using hard links if it is identical to the primary's, ` +
+          `and otherwise copies the data from ${primary}`,
     ),
     ...(standbys.length === replicas.length
-      ? [`risk: no standby can take over from ${primary} at first`]
+      ? [`risk: at first, no standby can take over from ${primary}`]
       : []),
     wayBack === ''
-      ? 'risk: no host keeps the old data, so only a backup leads back'
-      : `${wayBack}: keeps the old data as the way back, and serves nobody until \`${commandOf(upgrade, '--finish')}\``,
+      ? 'risk: no host keeps the old data, so you can go back only by restoring a backup'
+      : `${wayBack}: keeps the old data for a rollback, ` +
+        `and serves no clients until you run \`${commandOf(upgrade, '--finish')}\``,
     ...describePause(upgrade.service, hosts, answers.get(primary)?.rehearsal ?? 0),
     ...notesOf(answers),
     ...describeRemoval(answers, '--finish '),

@@ -99,7 +99,7 @@ export function deviceFacts(device: string): DeviceFacts {
     Number(readFileSync(`/sys/dev/block/${number}/${name}`, 'utf8'));
   if (property('ro') !== 0) return unusable('is read-only');
   const bytes = property('size') * 512;
-  if (bytes < 2 * BLOCK_BYTES) return unusable('has no space');
+  if (bytes < 2 * BLOCK_BYTES) return unusable('is too small');
   return {
     use: useOf(device, number),
     bytes,

@@ -27,7 +27,7 @@ export function isPresent(path: string): boolean {
 export function faultOf(directory: string): string | undefined {
   const parent = dirname(directory);
   if (!existsSync(parent) || !statSync(parent).isDirectory())
-    return `is missing, and so is the directory ${parent}: correct the name, or create ${parent}`;
+    return `is missing, and so is the directory ${parent}: correct the path, or create ${parent}`;
   const status = lstatSync(directory, { throwIfNoEntry: false });
   if (status?.isSymbolicLink() || realpathSync(parent) !== parent)
     return 'has a symbolic link in its path: name the real directory instead';
@@ -36,7 +36,10 @@ export function faultOf(directory: string): string | undefined {
   if (mount !== undefined)
     return `is or contains the mount point ${mount.target}: unmount it, or name another directory`;
   if (findProgram('lsattr') && !tryProgram(['lsattr', '-d', parent]).succeeded)
-    return 'is on a file system without `chattr +i`, which must protect the mount point: name another directory';
+    return (
+      'is on a file system that does not support `chattr +i`, ' +
+      'which koi needs to protect the mount point: name another directory'
+    );
   return objectionToDirectory(directory);
 }
 
@@ -77,7 +80,7 @@ export function protectMountPoint(directory: string): void {
     if (hasEntries(directory))
       throw refused(
         `something has created files in ${directory}`,
-        'stop it, and move these files away',
+        'stop it, and move these files elsewhere',
       );
   };
   if (!isPresent(directory)) mkdirSync(directory, { mode: 0o700 });

@@ -23,7 +23,7 @@ export function toolsStep(host: Host, packages: readonly string[]) {
 }
 
 export function labelStep(host: Host, subject: Volume, bytes: number | undefined) {
-  const title = `writes DRBD's metadata to ${subject.device} on ${host.name}, unless it has the volume's label`;
+  const title = `writes DRBD's metadata to ${subject.device} on ${host.name}, unless it already has the volume's label`;
   return volumeStep(host, { kind: 'label', ...subject, bytes }, title);
 }
 

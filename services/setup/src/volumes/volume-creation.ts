@@ -137,7 +137,7 @@ async function moveFiles(subject: Volume, source: string): Promise<void> {
     requireNoUsers(usersOf(path), path);
     if (fingerprintOf(path) !== before)
       throw refused(
-        `files in ${path} have changed during the copy, so koi has not put the volume into service`,
+        `files in ${path} changed during the copy, so koi did not put the volume into service`,
         'stop whatever writes there, such as a cron job or a timer',
       );
   };

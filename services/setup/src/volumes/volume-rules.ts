@@ -63,7 +63,7 @@ export function needsLabel(state: DeviceState): boolean {
 export function requireModule(version: string): void {
   if (version === '')
     throw refused(
-      'the running kernel has no module drbd',
+      'the running kernel has no drbd module',
       "boot a kernel that has it, such as Debian's linux-image-amd64",
     );
   if (!version.startsWith('8.4.'))
@@ -89,8 +89,9 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
   );
   if (other !== undefined && metadata?.hasData)
     throw refused(
-      `${device} has the data of koi's volume ${other.uuid}, which may be their only current copy`,
-      `to use them again, restore that service's file with \`volume: ${other.uuid}\`. Otherwise name another device`,
+      `${device} contains the data of koi's volume ${other.uuid}, and may be its only current copy`,
+      `to use that data again, restore the service's file with \`volume: ${other.uuid}\`. ` +
+        'Otherwise name another device',
     );
   const types = [...new Set(signatures.map(({ type }) => type))].join(', ') || 'drbd';
   throw refused(
@@ -101,8 +102,8 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
 
 export function withoutMaster(device: string): Failure {
   return refused(
-    `no master has the volume on ${device} mounted, so a new disk could not get its data`,
-    'make the host that has the data master first. `koi-admin why` shows what prevents that',
+    `no master has mounted the volume on ${device}, so there is nothing to copy to a new disk`,
+    'first make the host that has the data the master. Run `koi-admin why` to see what prevents that',
   );
 }
 
@@ -110,7 +111,7 @@ export function requireIdle({ use }: DeviceFacts, device: string): void {
   if (use !== undefined)
     throw refused(
       `${device} ${use}`,
-      `koi writes only to an unused device. \`lsblk ${device}\` shows more`,
+      `koi writes only to an unused device. Run \`lsblk ${device}\` for details`,
     );
 }
 
@@ -147,7 +148,7 @@ export function judgeFirstDevice(seen: Seen, subject: Subject): DeviceState {
   };
   if (stage === undefined ? state === 'blank' : expected[stage].includes(state)) return state;
   throw refused(
-    `${subject.device} is not as koi-setup left it, so koi will neither format it nor copy files onto it`,
+    `${subject.device} has changed since koi-setup last worked on it, so koi will not format it or copy files onto it`,
     ...howToStartAgain(subject),
   );
 }
@@ -180,8 +181,8 @@ export function requireMovable(
   const kept = keptPathOf(directory);
   if (hasEntries && hasKept)
     throw refused(
-      `${directory} has files, and ${kept} exists too, so koi cannot keep them under that name`,
-      `check which of the two has the right files, put those at ${directory}, and move the other away`,
+      `${directory} contains files, but koi cannot save them as ${kept}, because that already exists`,
+      `check which of the two has the right files, put those at ${directory}, and move the other out of the way`,
     );
 }
 
@@ -198,8 +199,9 @@ export function sourceOf(
   const state = stateOf(seen, volume);
   if (state === 'live' && hasEntries && fault === undefined)
     throw refused(
-      `${directory} has files again after they were moved to ${device}, and they may be newer than those on the volume`,
-      `to continue with the files on the volume, move ${directory} away`,
+      `${directory} contains files again after its contents were moved to ${device}, ` +
+        'and they may be newer than those on the volume',
+      `to continue with the files on the volume, move ${directory} out of the way`,
       ...howToStartAgain(subject),
     );
   requireMovable(seen.directory, directory);
@@ -207,8 +209,9 @@ export function sourceOf(
   if (!hasKept) return directory;
   if (state === 'formatted' && seen.note?.stage === 'copied') return kept;
   throw refused(
-    `${directory} has no files, but ${kept} exists and may have the application's files`,
-    `move ${kept} away, or back to ${directory}. An empty mount point can be removed after \`chattr -i ${directory}\``,
+    `${directory} is empty, but ${kept} exists and may contain the application's files`,
+    `move ${kept} out of the way, or back to ${directory}. ` +
+      `An empty mount point can be removed after \`chattr -i ${directory}\``,
   );
 }
 
@@ -225,6 +228,6 @@ export function requireNoUsers(users: readonly User[], directory: string): void 
     units.length === 0
       ? 'stop these processes first'
       : `stop these processes first, for example with \`systemctl stop ${units.join(' ')}\``,
-    "if they belong to one of koi's services, stop that with `koi-admin demote` instead",
+    "if they belong to one of koi's services, stop that service with `koi-admin demote` instead",
   );
 }
