@@ -73,7 +73,7 @@ here(
     await type('a', passfileLine(PASSWORD));
     t.regex(
       await type('a', 'koi-setup copy-services --from new'),
-      /in place on b\n {2}adds 50-postgresql\n[\s\S]*in place on a\n/,
+      /installs the services on b\n {2}adds 50-postgresql\n[\s\S]*installs the services on a\n/,
     );
     await database.createTable(await database.untilInSync());
     await database.untilInSync();
@@ -119,7 +119,7 @@ here('the lines of the page replace a dead host, and the master stays', async (t
   t.notRegex(await type('a', 'koi-setup add-host d --vote'), /maintenance|restarts/);
   await goesOn(t, ['a', 'b', 'c', 'd'], since);
   await cluster.cutPower('c');
-  t.regex(await type('a', hostsPage.line('remove-host')), /c is removed: it did not answer/);
+  t.regex(await type('a', hostsPage.line('remove-host')), /c has been removed: it did not respond/);
   t.deepEqual(await cluster.membership(), { ...before, electors: 'abd', runners: 'abd' });
   await database.assertNoLoss(t, SERVERS);
 });
@@ -186,7 +186,7 @@ here(
     );
     t.notRegex(await type('e', 'systemctl cat pgbouncer'), /zz-koi/);
     t.like(await cluster.membership(), { master: 'b', epoch: before.epoch + 1n });
-    t.is(await type('a', 'koi-admin failures'), 'no failures are on record\n');
+    t.is(await type('a', 'koi-admin failures'), 'no failures have been recorded\n');
     await cluster.untilReadyWithoutWarning('a');
     await goesOn(t, SERVERS, since);
   },

@@ -164,7 +164,7 @@ here('ordinary starts have left no warning about an answer, and no failure', asy
     const journal = await desk.host(host).journal('koi-runner', 0);
     t.regex(journal, /mariadb/);
     t.is(journal.match(/.*check answers has failed.*/g), null);
-    t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');
+    t.is(await desk.host(host).type('koi-admin failures'), 'no failures have been recorded\n');
   }
 });
 

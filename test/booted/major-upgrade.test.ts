@@ -127,7 +127,7 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   const plan = await cluster.type('check');
   await cluster.sql('b', 'drop database icu; drop database legacy');
   t.regex(plan, /a different collation version.* in: icu\n/);
-  t.regex(plan, /c: keeps the old data as the way back/);
+  t.regex(plan, /c: keeps the old data for a rollback/);
   t.regex(
     plan,
     /a, b, c: PostgreSQL \d+ no longer has the setting force_parallel_mode, so koi comments out \S+own.conf:4/,
@@ -189,7 +189,7 @@ here('the way back has everything from before the upgrade, and says what it lose
     .guest('a')
     .attempt(cluster.command('go-back').replace(' --yes', ''));
   t.is(unasked.code, 2);
-  t.regex(unasked.out, /risk: all writes since \d{4}-.* UTC are lost/);
+  t.regex(unasked.out, /risk: all writes since \d{4}-.* UTC will be lost/);
   t.regex(await cluster.type('go-back', 'b'), /a, b: koi can only copy .* empty \/srv\/space/);
   for (const host of ['a', 'b']) await on(host, 'rm -r /srv/space/*');
   t.is(await cluster.untilInSync(), 'c');
@@ -217,7 +217,7 @@ here('a standby that is behind is not linked', async (t) => {
   content = await contentOn('c');
   const { code, err } = await command;
   t.is(code, 0, err);
-  t.regex(await on('c', 'cat upgrade.log'), /a ends at .*: it gets a copy/);
+  t.regex(await on('c', 'cat upgrade.log'), /a stopped at .*: that standby will get a full copy/);
   t.is(await cluster.untilInSync(['a', 'c']), 'c');
   t.not(await inodeOn('a', newData()), inode);
   t.is(await contentOn('a'), content);
@@ -236,9 +236,9 @@ here('the end links the last standby, and removes the old version', async (t) =>
   await cluster.guests.cutPower('a');
   await command;
   await cluster.guests.switchOn('a');
-  t.regex(await on('a', 'cat finish.log'), /b has linked its data/);
+  t.regex(await on('a', 'cat finish.log'), /b has upgraded its data using hard links/);
   await cluster.guests.until('there is a leader', ({ leader }) => leader !== '');
-  t.regex((await cluster.attempt('go-back')).err, /has given up the way back/);
+  t.regex((await cluster.attempt('go-back')).err, /can no longer be rolled back/);
   await cluster.untilInSync();
   await cluster.type('finish');
   for (const host of ['a', 'b', 'c']) {
@@ -250,7 +250,7 @@ here('the end links the last standby, and removes the old version', async (t) =>
       .attempt(`find ${oldWal.get(host)} -maxdepth 1 -type f`);
     t.is(left.out, '', `the old WAL on ${host}`);
   }
-  t.regex(await cluster.type('upgrade'), /all hosts have PostgreSQL \d+ already/);
+  t.regex(await cluster.type('upgrade'), /all hosts already have PostgreSQL \d+/);
   await cluster.guests.untilReadyWithoutWarning('a');
   t.deepEqual(cluster.guests.faults(), []);
 });

@@ -91,7 +91,7 @@ export function testMysqlPage(
         t.not(code, 0, 'only koi starts it');
         t.is(
           (await guest.type('koi-admin failures')).trim(),
-          'no failures are on record',
+          'no failures have been recorded',
           guest.name,
         );
         const found = await cluster.untilTrue(`${guest.name} has everything`, async () => {

@@ -116,7 +116,7 @@ here('so does the archive, which says what it does', (t) => {
   );
   checkLife(t, said);
   const planned = inCopy(fromArchive('0.1.0', '--dry-run'));
-  t.regex(planned, /^copies koi to \/usr\/lib\/koi, .*\nmakes the user koi /);
+  t.regex(planned, /^copies koi to \/usr\/lib\/koi, .*\ncreates the user koi /);
 });
 
 here(

@@ -163,7 +163,7 @@ here('K6: one command replaces a dead host with a bare Debian', async (t) => {
   await loseB();
   t.regex(
     await typeBlock(guide, 'replace'),
-    /the packages have created the database redmine_default/,
+    /installing the packages created the database redmine_default/,
   );
   await untilVerdict(t, WITHOUT_WARNING);
   t.is(await desk.host('b').type(`dpkg-query -W -f '\${Version}' redmine`), versions.later);

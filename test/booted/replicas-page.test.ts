@@ -109,7 +109,7 @@ here('the lines for changed services keep the replicas', async (t) => {
 here('the others reboot while a read replica is away', async (t) => {
   await type('e', 'systemctl stop ssh koi-runner');
   const plan = await desk.type('koi-setup reboot --dry-run');
-  t.regex(plan, /leaves out the read replica e/);
+  t.regex(plan, /skips the read replica e/);
   t.notRegex(plan, /makes d master|reboots e/);
 });
 

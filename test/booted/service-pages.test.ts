@@ -62,7 +62,7 @@ withValkey('Valkey is installed, configured, switched over and handed back', asy
     t.regex(await desk.host(host).type('valkey-cli get deed'), /^NOAUTH/);
     t.is(await desk.host(host).property('valkey-server', 'ActiveState'), 'active');
     t.is(await desk.host(host).property('valkey-server', 'UnitFileState'), 'enabled');
-    t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');
+    t.is(await desk.host(host).type('koi-admin failures'), 'no failures have been recorded\n');
   }
 });
 
@@ -88,7 +88,7 @@ here('a server with a socket and its worker are added together, and handed back'
   await desk.host(first).type(`koi-admin promote ${next} --wait`);
   await untilSucceeds(next, '[ $(wc -l </run/batches) -ge 3 ]');
   t.deepEqual(await untilSucceeds(next, listens), [next]);
-  t.is(await desk.host(next).type('koi-admin failures'), 'no failures are on record\n');
+  t.is(await desk.host(next).type('koi-admin failures'), 'no failures have been recorded\n');
   await desk.typeLines(new MarkedPage('operation/leaving.md').lines('hand-back'));
   t.deepEqual(await untilSucceeds(next, 'systemctl is-enabled site1.0.socket'), [next]);
 });

@@ -133,7 +133,7 @@ here('three commands protect a database with extensions and its own rule', async
   t.is(await desk.host('c').property('koi-runner', 'ActiveState'), 'inactive');
   for (const host of PAIR) {
     t.is(await sql(host, 'show cron.database_name'), 'shop');
-    t.is(await desk.host(host).type('koi-admin failures'), 'no failures are on record\n');
+    t.is(await desk.host(host).type('koi-admin failures'), 'no failures have been recorded\n');
     t.is(await desk.host(host).type('systemctl --failed --no-legend'), '');
   }
 });
@@ -254,7 +254,7 @@ here('the times change on all hosts, and neither the master nor a server notices
   const before = [await desk.guests.membership(), await starts()];
   t.regex(await desk.type('koi-setup set-times patient masterLease=12s'), /^after: .* 13\.4 s$/m);
   const [said = ''] = await desk.typeLines(new MarkedPage('operation/routine.md').lines('times'));
-  t.regex(said, /^note: koi.yaml on c.acme.test loses .*timing.masterLease: 12s$/m);
+  t.regex(said, /^note: these settings are removed from koi\.yaml on c.acme.test, because .*timing.masterLease: 12s$/m);
   await desk.untilReady();
   await assertNoLoss(t);
   t.deepEqual([await desk.guests.membership(), await starts()], before);

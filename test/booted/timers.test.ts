@@ -169,7 +169,7 @@ here('a hand-back enables the timers on one host, and names what still needs koi
   await startLongJob(master);
   const said = await desk.type('koi-setup hand-back --yes');
   t.log(said);
-  t.regex(said, /still ask.*\n +on a: \/etc\/cron.d\/shop\n +on b: \/etc\/cron.d\/shop\n/);
+  t.regex(said, /still call.*\n +on a: \/etc\/cron.d\/shop\n +on b: \/etc\/cron.d\/shop\n/);
   t.deepEqual(await hostsWhere('pgrep -x job && rm /run/busy'), [master]);
   for (const timer of Object.keys(TIMERS))
     t.deepEqual(await hostsWhere(`systemctl is-enabled ${timer}.timer`), [master]);

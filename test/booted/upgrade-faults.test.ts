@@ -71,7 +71,7 @@ here('a conversion that fails goes back by itself, also without a terminal', asy
   await running;
   t.regex(
     await guest.type('cat errors'),
-    /pg_upgrade failed.*public\.late\.one.*has not taken place/s,
+    /pg_upgrade failed.*public\.late\.one.*did not take place/s,
   );
   await cluster.assertNoLoss(t, guestNames, { since });
   await cluster.sql(await cluster.untilInSync(), 'drop table late');

@@ -201,7 +201,8 @@ restarts koi-runner.`)
     .addOptions(STEPS)
     .details(`
 Before each reboot, koi waits until all hosts are ready. If you run the command
-on one of the hosts, that host is rebooted last.`)
+on one of the hosts, that host is rebooted as late as possible, and its reboot
+ends the command.`)
     .examples('reboot', 'reboot b c', 'reboot --via a')
     .runs(() => import('./commands/reboot.ts'));
   program

@@ -62,7 +62,7 @@ async function checkOnlyReads(t: ExecutionContext, options: readonly string[]): 
     t.is(exit, 1, command);
     t.regex(err, /reader\/monitor may not call .* can only read.*--admin/);
   }
-  t.regex((await koiAdmin(words('reconfigure'))).err, /is a reader's configuration/);
+  t.regex((await koiAdmin(words('reconfigure'))).err, /is a read-only client's configuration/);
 }
 
 test.serial(

@@ -81,7 +81,7 @@ test.serial('F7: a follower has one service restarted, on any host and in any gr
     rmSync(fileOf(service, host));
     const { exit, out, err } = await admin('restart-service', service, ...words);
     t.is(exit, 0, err);
-    const result = actions.endsWith('promote') ? 'runs again' : 'stands by again';
+    const result = actions.endsWith('promote') ? 'is running again' : 'is standing by again';
     t.true(out.endsWith(`${service} on ${host} ${result}\n`), out);
     t.is(readFileSync(fileOf(service, host), 'utf8').trim().replaceAll('\n', ' '), actions);
   }

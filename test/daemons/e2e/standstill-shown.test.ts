@@ -56,7 +56,7 @@ test.serial('an elector that was paused for 3 s reports 2 s at least, even a lea
       seen.electors.some(({ name, longestAway }) => name === host && tellsStop(longestAway)),
     );
     const [part] = partsOf(host, after);
-    t.regex(part ?? '', / stood still for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m);
+    t.regex(part ?? '', / stalled for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m);
     t.is(after.master, before.master);
     // The log names the lease that the pause could have cost.
     t.regex(cluster.host(host).tail(), /loop was \d\.\d s late.* timing\.leaderLease \(800 ms\)/);
@@ -76,7 +76,7 @@ test.serial(
     );
     t.regex(
       partsOf(host, after).at(-1) ?? '',
-      / stood still for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m,
+      / stalled for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m,
     );
     t.is(after.master, before.master);
     t.regex(cluster.host(host).tail(), /loop was \d\.\d s late.* timing\.masterLease \(1\.6 s\)/);

@@ -44,7 +44,7 @@ test('the steps in the manual after a total outage make the last master master a
   for (const host of HOSTS) cluster.koi.host(host).start(false);
   await cluster.koi.until('an elector leads', () => true);
   await type(demote);
-  const promotions = [...(await type(events)).matchAll(/all services of (\w) are promoted/g)];
+  const promotions = [...(await type(events)).matchAll(/all services on (\w) are promoted/g)];
   t.is(promotions.at(-1)?.[1], last);
   for (const host of HOSTS) cluster.koi.host(host).start();
   await cluster.koi.until('all hosts stand by', ({ runners }) => {

@@ -33,7 +33,7 @@ async function restart(...words: readonly string[]): Promise<readonly string[]> 
   const elector = `unix:${cluster.koi.socket('a', 'elector')}`;
   const { exit, out, err } = await koiAdmin(['restart', ...words, '--elector', elector]);
   if (exit !== 0) throw new Error(`${out}${err}`);
-  return [...out.matchAll(/^(?:stopping|another host takes over from) \w+/gm)].map(
+  return [...out.matchAll(/^(?:stopping|another host is taking over from) \w+/gm)].map(
     ([step]) => step,
   );
 }
@@ -53,7 +53,7 @@ test('new settings and a new release are applied with a single switchover', asyn
     steps,
     [one, other]
       .map((host) => `stopping ${host}`)
-      .concat(`another host takes over from ${master}`, `stopping ${master}`),
+      .concat(`another host is taking over from ${master}`, `stopping ${master}`),
   );
   await cluster.writer.untilWrites();
   t.log(`${Math.round(cluster.writer.gapSince(moment))} ms without a confirmed row`);

@@ -28,7 +28,7 @@ for (const shell of ['dash', 'bash']) {
     }
     for (const data of ['', '-1', '1..2', '.1', '1.', 'a', '1 2', '1\n2', '1.2.3.4.5.6.7.8.9']) {
       const { code, said } = say(service, shell, 'koi_tell_data "$1"', data);
-      t.deepEqual([code, said.startsWith('koi_tell_data wants up to 8 whole numbers')], [1, true]);
+      t.deepEqual([code, said.startsWith('koi_tell_data expects up to 8 whole numbers')], [1, true]);
     }
     t.is(told(service, 'data'), '9223372036854775807');
     t.deepEqual(readdirSync(service.tell), ['data'], 'nothing is left of how it was written');
@@ -41,7 +41,7 @@ for (const shell of ['dash', 'bash']) {
       t.deepEqual(say(service, shell, 'koi_keep "$1"', text), { code: 0, said: 'went on' });
       t.is(told(service, 'value'), text);
     }
-    const refusal = { code: 1, said: 'koi_keep keeps 1024 bytes and no more' };
+    const refusal = { code: 1, said: 'koi_keep can store at most 1024 bytes' };
     t.deepEqual(say(service, shell, 'koi_keep "$1"', 'é'.repeat(513)), refusal);
   });
 
@@ -49,7 +49,7 @@ for (const shell of ['dash', 'bash']) {
     const service = new TrialService({});
     t.teardown(() => service.remove());
     for (const report of ['koi_tell_position', 'koi_tell_replicas']) {
-      const refusal = { code: 1, said: `${report} wants a text of one line` };
+      const refusal = { code: 1, said: `${report} expects a single line of text` };
       t.deepEqual(say(service, shell, `${report} "$1"`, '1.2\naccept-loss'), refusal);
     }
     t.is(say(service, shell, 'koi_tell_position 1.2').code, 0);
@@ -70,7 +70,7 @@ for (const shell of ['dash', 'bash']) {
     t.is(say(service, shell, 'koi_rest 10000').said, 'went on');
     t.is(told(service, 'rest'), '10000');
     const { code, said } = say(service, shell, 'koi_rest 10s');
-    t.deepEqual([code, said], [1, 'koi_rest wants milliseconds such as 10000 instead of "10s"']);
+    t.deepEqual([code, said], [1, 'koi_rest expects milliseconds such as 10000, not "10s"']);
   });
 
   test(title('what needs a restart is reported again by each status'), (t) => {
@@ -130,7 +130,7 @@ for (const shell of ['dash', 'bash']) {
     t.is(told(service, 'cgroups'), `${names.join('\n')}\n`);
     for (const name of ['', '/', 'a.service', '/a\n/b']) {
       const { code, said } = say(service, shell, 'koi_kill_cgroup "$1"', name);
-      t.deepEqual([code, said.startsWith('koi_kill_cgroup wants a path')], [1, true], name);
+      t.deepEqual([code, said.startsWith('koi_kill_cgroup expects a path')], [1, true], name);
     }
   });
 
@@ -167,7 +167,7 @@ for (const shell of ['dash', 'bash']) {
     const { KOI_TELL: _, ...env } = service.environment('x');
     const { code, said } = service.runCommand([shell, '-euc', text], env);
     t.is(code, 94);
-    const functions = said.match(/koi_\w+(?= does nothing: KOI_TELL is not set)/g);
+    const functions = said.match(/koi_\w+(?= has no effect: KOI_TELL)/g);
     t.deepEqual(
       functions,
       words.map((word) => `koi_${word.split(' ')[0]}`),

@@ -55,7 +55,7 @@ test('-o json has the same, with every key of each setting', async (t) => {
 test('the error for an unknown agent lists the known ones', async (t) => {
   const { exit, err } = await koiAdmin(['agents', 'apache']);
   t.is(exit, 1);
-  t.regex(err, /there is no agent "apache"; known names: command, .*virtual-ip$/m);
+  t.regex(err, /there is no agent named "apache"; the available agents are: command, .*virtual-ip$/m);
 });
 
 /** Writes a configuration and a services directory with these files. */

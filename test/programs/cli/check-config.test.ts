@@ -22,20 +22,20 @@ cluster: shop
 this host: a, its elector listens on 10.0.0.1:42012
 electors: a, b, c (highest rank first)
 majority: 2 of 3, so 1 may fail
-times: heartbeat 200 ms, leaderLease 800 ms, masterLease 1.6 s, demoteGrace 1 s, drift 3 %
+timeouts: heartbeat 200 ms, leaderLease 800 ms, masterLease 1.6 s, demoteGrace 1 s, drift 3 %
 worst-case failover: 2.678 s without a master if its host dies
 worst-case failover: 3.238 s if the leading elector dies too, including 560 ms for an election
-failover: add the time for scripts, disk writes and the network
-safety margin: the old master is down 78 ms before a new one starts, 0 ms if their clocks differ by 3 %
-safety margin: remaining processes of the old one get SIGKILL 378 ms before that start
-after a lost lease, within these times by the clock of that host:
-  +   0 ms  the lease ends; koi-runner starts the demote scripts, highest priority first
+failover: these times do not include scripts, disk writes and network delays
+safety margin: the old master is down 78 ms before a new one starts, or 0 ms before if their clocks differ by 3 %
+safety margin: any remaining processes on the old master get SIGKILL 378 ms before the new one starts
+when a master loses its lease, each step happens within the time shown, by that host's clock:
+  +   0 ms  the lease expires; koi-runner starts the demote scripts, highest priority first
   +  40 ms  if koi-runner has not started them, koi-deadman does
   +  50 ms  the first demote scripts are running, even on a busy host
   + 700 ms  services that are still promoted are killed, then their stop scripts run
-  + 880 ms  if koi-runner hangs during this, koi-deadman kills it and continues
+  + 880 ms  if koi-runner hangs in the meantime, koi-deadman kills it and continues
   +    1 s  if a service is still promoted, the fence hook runs (none: runner.fence is not set)
-  +1.078 s  the earliest promotion elsewhere; 1 s if clocks differ by 3 %
+  +1.078 s  the earliest time at which another host is promoted (1 s if clocks differ by 3 %)
 `,
     err:
       'koi-admin: warning: with tls: insecure, any host that can reach the electors ' +
@@ -79,7 +79,7 @@ runner: { fence: /nowhere/fence, watchdog: softdog }
   );
   t.regex(
     out,
-    /\n {2}\+ *5\.33 s {2}the earliest promotion elsewhere; 5 s if clocks differ by 5 %/,
+    /\n {2}\+ *5\.33 s {2}the earliest time at which another host is promoted \(5 s if clocks differ by 5 %\)/,
   );
   t.regex(out, /\+ *5 s {2}if a service is still promoted, the watchdog resets the host \(softdog/);
   t.regex(err, /warning: runner\.fence: \/nowhere\/fence does not exist/);

@@ -14,8 +14,8 @@ function check({ config }: HostDirectory, ...words: readonly string[]) {
 for (const [files, complaint] of [
   [{}, 'does not exist: create it, or correct the path'],
   [{ secret: ' \n' }, 'is empty: write the password into it'],
-  [{ secret: '\r\nhush\n' }, 'has an empty first line: write the password there'],
-  [{ 'secret/file': 'x' }, 'is a directory, and must be a file'],
+  [{ secret: '\r\nhush\n' }, 'has an empty first line: put the password on that line'],
+  [{ 'secret/file': 'x' }, 'is a directory, but must be a file'],
 ] as const) {
   test(`an error, with its line: the password file ${complaint}`, async (t) => {
     const host = new HostDirectory(t);
@@ -36,7 +36,7 @@ test('a password that everybody can read is only a warning', async (t) => {
   chmodSync(join(host.folder, 'secret'), 0o644);
   const { exit, err } = await check(host);
   t.is(exit, 0);
-  t.regex(err, /warning: .*every user can read the password in .*: chmod 600 /);
+  t.regex(err, /warning: .*any user can read the password in .*: run chmod 600 /);
 });
 
 test('a password file that another user can replace is named', async (t) => {
@@ -50,7 +50,7 @@ test('a password file that another user can replace is named', async (t) => {
   chmodSync(join(host.folder, 'home'), 0o770);
   const { exit, err } = await check(host);
   t.is(exit, 0);
-  t.regex(err, /warning: another user than root can replace .*secret, by writing to .*home: put/);
+  t.regex(err, /warning: a user other than root can replace .*secret by writing to .*home: move/);
   rmSync(join(host.folder, 'home/secret'));
   symlinkSync('../empty', join(host.folder, 'home/secret'));
   const linked = await check(host);
@@ -96,7 +96,7 @@ test('--services refuses a service that koi would not run, which is otherwise a 
 
 const SHOP = 'agent: command\ncommand: [/bin/true]\n';
 const KEYS =
-  /^each failure of shop makes cache fail over.*`failed: \{ restarts: 3, failover: false \}`/;
+  /^every failure of shop makes cache fail over.*`failed: \{ restarts: 3, failover: false \}`/;
 const ORDER = /^shop starts before address is up.* above 60$/;
 
 for (const [what, folder, text, expected] of [

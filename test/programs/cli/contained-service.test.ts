@@ -55,7 +55,7 @@ test('F4, F6: why names the service, and a database that cannot be suspended', a
   const { address } = await startFake(t, { explanation });
   const { out } = await koiAdmin(['why', '--elector', address]);
   t.regex(out, /^DOWN: shop on a fails .*: it crashes$/m);
-  t.regex(out, /db: an outage of the network would end its sessions, because it may need mount/);
+  t.regex(out, /db: a network outage would disconnect its clients, because it may need mount/);
 });
 
 for (const [command, code] of [
@@ -90,11 +90,11 @@ test("F7: restart-service follows its own order, in the service's group", async 
   fake.views.write(
     inGroup({ ...DOWN, state: ServiceState.STARTING, restartOrder: 7n, restarting: true }),
   );
-  await run.until('a starts shop');
+  await run.until('a is starting shop');
   fake.views.write(inGroup({ ...SHOP, restartOrder: 7n }));
   t.like(await run.result, {
     exit: 0,
-    out: 'restarting shop on a (revision 12)\nshop on a runs again\n',
+    out: 'restarting shop on a (revision 12)\nshop on a is running again\n',
   });
   t.deepEqual(fake.commands, ['restart-service shop a']);
 });
@@ -124,7 +124,7 @@ test('F7: restart-service fails if the service is back after a failure that it h
   fake.views.write(seen(groupWith({ ...SHOP, restartOrder: 7n, restarts: 1 })));
   const { exit, err } = await koiAdmin(['restart-service', 'shop', '--elector', fake.address]);
   t.is(exit, 1);
-  t.regex(err, /shop on a runs, but a script of its restart has failed/);
+  t.regex(err, /shop on a is running, but a script failed during its restart/);
 });
 
 test('F7: an empty host does not mean the master', async (t) => {

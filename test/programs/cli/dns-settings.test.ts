@@ -20,12 +20,12 @@ async function check(t: ExecutionContext, setting: string, value: string, key = 
 }
 
 for (const [setting, value, remedy] of [
-  ['name', 'db', /must be a full name/],
-  ['name', '"db.example.com\\nupdate delete example.com"', /must be a full name/],
-  ['name', '"*.example.com"', /must be a full name/],
-  ['name', 'db..example.com', /must be a full name/],
-  ['name', '192.0.2.10', /must be a full name/],
-  ['zone', 'ample.com', /must be the end of db.example.com, like example.com/],
+  ['name', 'db', /must be a fully qualified name/],
+  ['name', '"db.example.com\\nupdate delete example.com"', /must be a fully qualified name/],
+  ['name', '"*.example.com"', /must be a fully qualified name/],
+  ['name', 'db..example.com', /must be a fully qualified name/],
+  ['name', '192.0.2.10', /must be a fully qualified name/],
+  ['zone', 'ample.com', /must be a suffix of db.example.com, like example.com/],
   ['server', 'ns.example.com', /must be an IP address/],
   ['server', 'fe80::1%eth0', /must not be a link-local address/],
   ['addresses', '192.0.2.1', /must be HOST=ADDRESS/],
@@ -33,9 +33,9 @@ for (const [setting, value, remedy] of [
   ['addresses', 'a=127.0.1.1', /clients cannot reach/],
   ['addresses', 'a=2001:DB8:0::1', /short form: 2001:db8::1/],
   ['addresses', 'b=192.0.2.2', /add a=ADDRESS/],
-  ['ttl', '1500ms', /whole seconds/],
+  ['ttl', '1500ms', /whole number of seconds/],
   ['interval', '10ms', /at least 1s/],
-  ['take-over', 'yes', /that the check dns-name shows/],
+  ['take-over', 'yes', /that the dns-name check reports/],
 ] as const) {
   test.serial(`dns: ${setting}: ${value} is refused`, async (t) => {
     const { exit, err } = await check(t, setting, value);
@@ -73,7 +73,7 @@ for (const [title, key, code] of [
 test.serial('dns: a key in another form is refused, and not quoted', async (t) => {
   const { exit, err } = await check(t, 'ttl', '5s', 'hmac-sha256:koi:c2VjcmV0\n');
   t.is(exit, 1);
-  t.regex(err, /yaml:5:\d+: key-file: \S+ is not a TSIG key: write it as tsig-keygen/);
+  t.regex(err, /yaml:5:\d+: key-file: \S+ is not a TSIG key: use the format that tsig-keygen/);
   t.notRegex(err, /c2VjcmV0/);
 });
 

@@ -19,7 +19,7 @@ test('if no elector listens, it exits with 3 and lists the addresses', async (t)
   t.is(
     err,
     `koi-admin: error: no elector answers
-koi-admin: hint: asked 127.0.0.1:${port} (the connection was refused: nothing listens there, or a firewall rejects it)
+koi-admin: hint: tried 127.0.0.1:${port} (the connection was refused: nothing listens there, or a firewall rejects it)
 koi-admin: hint: start koi-elector there, or correct the addresses in the configuration
 `,
   );
@@ -119,9 +119,9 @@ runner: { socket: ./r.sock }
   t.is(exit, 3);
   t.is(
     err,
-    `koi-admin: error: no koi daemon on this host answers
-koi-admin: hint: asked ${folder}/e.sock (there is no such socket), ${folder}/r.sock (there is no such socket)
-koi-admin: hint: run the command as root, or start them: \`systemctl start koi-elector koi-runner\`
+    `koi-admin: error: none of the koi daemons on this host is responding
+koi-admin: hint: tried ${folder}/e.sock (there is no such socket), ${folder}/r.sock (there is no such socket)
+koi-admin: hint: run the command as root, or start the daemons with \`systemctl start koi-elector koi-runner\`
 `,
   );
 });
@@ -134,7 +134,7 @@ test('it exits with 3 after --timeout if an elector never answers', async (t) =>
     err,
     `koi-admin: error: ${address} did not answer within 200 ms
 koi-admin: hint: if you requested a change, it may have taken effect: check with \`koi-admin get-cluster\`
-koi-admin: hint: wait longer with --timeout
+koi-admin: hint: use --timeout to wait longer
 `,
   );
 });
@@ -211,7 +211,7 @@ elector: { socket: ${socket} }
   for (const command of ['elect', 'watch']) {
     const { exit, err } = await koiAdmin([command, '--config', config]);
     t.is(exit, 3);
-    t.regex(err, /error: this host's elector does not answer.*koi-silent.*systemctl status/s);
+    t.regex(err, /error: this host's elector is not responding.*koi-silent.*systemctl status/s);
   }
 });
 
@@ -227,7 +227,7 @@ elector: { socket: /nonexistent/elector.sock }
   for (const command of ['elect', 'watch']) {
     const { exit, err } = await typeOn('a', command);
     t.is(exit, 3);
-    t.regex(err, /error: this host's elector does not answer.*no such socket.*systemctl status/s);
+    t.regex(err, /error: this host's elector is not responding.*no such socket.*systemctl status/s);
     t.regex((await typeOn('d', command)).err, /error: not for a host/);
   }
 });

@@ -51,10 +51,10 @@ const FAILOVER = {
 };
 
 const GROUP = `failover from a to b (epoch 2): no master for at least 2.7 s
-├─ detected  22:14:20.005          a failed or fell silent
-├─ demoted   22:14:22.685  +2.7 s  all services of a are demoted
+├─ detected  22:14:20.005          a failed or stopped responding
+├─ demoted   22:14:22.685  +2.7 s  all services on a are demoted
 ├─ decided   22:14:22.690  +5 ms   b is chosen
-├─ promoted  22:14:22.725  +35 ms  all services of b are promoted
+├─ promoted  22:14:22.725  +35 ms  all services on b are promoted
 └─ margin                          down 0.31 s after the lease ended, 0.69 s before anybody else could be promoted
 `;
 
@@ -81,7 +81,7 @@ ${GROUP.replace(/^/gm, '  ').trimEnd()}
   await koiAdmin(['events', '--since', '1m', '--elector', address], since);
   t.deepEqual(looks.slice(1), ['events after 10 since ever', 'events after 0 since 1700000030']);
   const none = await koiAdmin(['events', '--after', '12', '--elector', address]);
-  t.is(none.out, 'no events are on record for that time\n');
+  t.is(none.out, 'no events were recorded in that period\n');
 });
 
 test('--failovers shows only the summaries', async (t) => {
@@ -118,7 +118,7 @@ test('summaries distinguish switchovers and unfinished failovers', async (t) => 
   const heads = out.split('\n').filter((line) => /^\w/.test(line));
   t.deepEqual(heads, [
     'switchover from a to b (epoch 2): no master for at least 2.7 s',
-    'failover from a to b (epoch 3): not over yet',
+    'failover from a to b (epoch 3): still in progress',
     'interruption of a, whose primary was only suspended (epoch 2): no master for at least 2.7 s',
   ]);
   t.regex(out, /asked {5}22:14:20.005 {10}requested by an administrator\n/);
@@ -135,7 +135,7 @@ test('--follow continues after the last event when its elector dies or the leade
   first.happenings.write({ leader: 'a', events: EVENTS.slice(1, 2) });
   await run.until('a was not heard');
   first.happenings.write({ leader: '' });
-  await run.until('a no longer leads');
+  await run.until('a is no longer the leader');
   await first.die();
   await run.until('a is counted out');
   t.deepEqual(second.looks.slice(0, 1), ['watch events after 8']);
@@ -153,10 +153,10 @@ test('--follow continues after the last event when its elector dies or the leade
   t.regex(before, /everything of b is promoted/, 'not before its last event');
   t.is(
     err,
-    `koi-admin: a no longer leads
-koi-admin: ${first.address}: the connection broke; asking another elector
-koi-admin: ${second.address} answers now
-koi-admin: b leads now
+    `koi-admin: a is no longer the leader
+koi-admin: ${first.address}: the connection broke; trying another elector
+koi-admin: ${second.address} is responding now
+koi-admin: b is now the leader
 `,
   );
 });

@@ -26,7 +26,7 @@ test.serial('files are compared with koi.yaml, and with those of all groups', as
     'web.group/more': 'agent: files\ndirectory:\n- /srv/a/b/\n- HERE\n',
   });
   t.regex(err, /files.koi-service.yaml:1:8: .*needs the cluster's certificates/);
-  t.regex(err, /more.koi-service.yaml:1:8: .*the service files has the port 42013 too/);
+  t.regex(err, /more.koi-service.yaml:1:8: .*the service files also uses port 42013/);
   t.regex(err, /yaml:3:3: .*overlaps with a directory of the service files/);
   t.regex(err, /yaml:4:3: .*overlaps with koi's own/);
 });

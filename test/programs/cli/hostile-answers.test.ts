@@ -163,7 +163,7 @@ test('events --follow and --wait print no control characters', async (t) => {
   fake.happenings.write({ ...told, events: told.events.map((one) => ({ ...one, number: 99n })) });
   await run.until('99');
   fake.happenings.cut();
-  await run.until('asking another elector');
+  await run.until('trying another elector');
   run.interrupt();
   const followed = await run.result;
   assertHarmless(t, followed.out + followed.err, line.join(' '));

@@ -78,7 +78,7 @@ test('without root it uses sudo, starts no runner on a witness, and remembers th
   t.regex(calls, /me@c sudo systemctl enable --now koi-elector\n/);
   t.regex(calls, /ops@a sudo koi-admin get-cluster --check\nkoi-admin get-cluster\n/);
   t.notRegex(stdout, /then on each host/);
-  t.regex(stdout, /\nnext: `koi-setup add-service postgresql`.*\n$/);
+  t.regex(stdout, /\nnext: run `koi-setup add-service postgresql`.*\n$/);
   t.deepEqual(JSON.parse(read('.config/koi/clusters.json')).clusters[0].hosts, [
     { name: 'a', user: 'ops', destination: 'a' },
     { name: 'b', user: 'ops', destination: '10.0.0.2' },

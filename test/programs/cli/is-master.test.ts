@@ -55,7 +55,7 @@ test('it cannot tell if koi-runner is stopped or hangs, or without a configurati
   for (const { ask } of [hostWith(t, 'elector', 'runner'), hostWith(t), hanging]) {
     const { exit, err } = await ask(SOON);
     t.is(exit, 255);
-    t.regex(err, /cannot tell whether this host is master: koi-runner does not answer/);
+    t.regex(err, /cannot tell whether this host is master: koi-runner is not responding/);
   }
   t.is((await koiAdmin(['is-master', '--config', '/nonexistent'])).exit, 255);
 });
@@ -75,7 +75,7 @@ test('a forgotten or mistyped group is an error, and so is a host without servic
   for (const [{ exit, err }, expected] of [
     [await grouped.ask(), /all its services are in groups\n.*use --group web\n/],
     [await grouped.ask(['--group', 'wep']), /no services in group wep/],
-    [await empty.ask(), /koi runs no services here/],
+    [await empty.ask(), /koi runs no services on this host/],
   ] as const) {
     t.is(exit, 255);
     t.regex(err, expected);

@@ -9,7 +9,7 @@ import { SHOP } from './shop.ts';
 const test = anyTest.serial;
 
 const LOST_FOR_GOOD =
-  'koi-admin: hint: if a majority is gone for good, `koi-setup continue-without HOST...` goes on with the others\n';
+  'koi-admin: hint: if a majority of the voting hosts is gone for good, run `koi-setup continue-without HOST...` to continue with the rest\n';
 
 const TREE = `cluster shop, as a sees it
 leader: b (term 3)
@@ -22,7 +22,7 @@ electors
    its list has 2 electors
 runners
 ├─ a  master
-│  ├─ 01  database  promoted   needs a restart for max_connections
+│  ├─ 01  database  promoted   needs a restart to apply max_connections
 │  └─     web       promoting
 ├─ b  failed        passive  priority 7
 │  failed 12.0 s ago
@@ -44,7 +44,7 @@ electors
    its list has 2 electors
 runners
 ├─ a  master        active   priority 0  up 3.0 h   heard 100 ms ago  epoch 2  released 1  koi 0.2.0 (0123456789ab)
-│  ├─ 01  database  promoted   promotable  status runs (process 4711)  needs a restart for max_connections
+│  ├─ 01  database  promoted   promotable  status is running (process 4711)  needs a restart to apply max_connections
 │  └─     web       promoting  promotable
 ├─ b  failed        passive  priority 7  up 95.0 s  heard 50 ms ago                        koi 0.1.0
 │  failed 12.0 s ago
@@ -85,8 +85,8 @@ test('get-cluster shows what the leader waits for, and who stopped a runner', as
   t.deepEqual(out.split('\n').slice(1, 8), [
     'leader: b (term 3)',
     'master: nobody (epoch 2)',
-    'maintenance: on, koi neither runs scripts nor changes the master',
-    'manual: an administrator demoted the master; `koi-admin elect` resumes elections',
+    'maintenance: on, so koi does not run scripts or change the master',
+    'manual: an administrator demoted the master; run `koi-admin elect` to resume elections',
     'target: b will become master',
     'waiting: a may still be promoted (2.0 s at most)',
     'automatic failover: BLOCKED: no other runner is electable',
@@ -126,11 +126,11 @@ test('get-cluster shows delayed event loops, and the time left after a lost leas
   const lines = out.split('\n');
   t.true(
     lines.some((line) =>
-      line.endsWith('priority 2  no charter  stood still for 3.2 s, 12.0 s ago'),
+      line.endsWith('priority 2  no charter  stalled for 3.2 s, 12.0 s ago'),
     ),
     out,
   );
-  t.true(lines.includes('│  stood still for 3.2 s, 12.0 s ago'), out);
+  t.true(lines.includes('│  stalled for 3.2 s, 12.0 s ago'), out);
   t.true(lines.includes(`│  lost its lease at 2023-11-15 22:13:20 UTC: ${text}`), out);
   t.is(lines.filter((line) => line.includes('lost its lease')).length, 1);
 });
@@ -166,8 +166,8 @@ test('get-cluster without a leader shows the known state and exits with 3', asyn
   t.is(
     err,
     `koi-admin: error: nobody leads
-koi-admin: hint: a hears a majority of the electors, so an election may be under way: wait some seconds, and try again
-koi-admin: hint: if it stays so, correct the problems shown above, and check the network and the load of the hosts
+koi-admin: hint: a is in contact with a majority of the electors, so an election may be in progress: wait a few seconds, and try again
+koi-admin: hint: if there is still no leader, fix the problems shown above, and check the network and the load on the hosts
 `,
   );
 });
@@ -177,7 +177,7 @@ const CHANGES: readonly (readonly [args: string, command: string, out: string])[
   [
     'demote',
     'demote',
-    'demoting the master until `koi-admin elect` or `koi-admin promote` (revision 12)',
+    'demoting the master until you run `koi-admin elect` or `koi-admin promote` (revision 12)',
   ],
   ['elect', 'elect', 'electing a master (revision 12)'],
   ['maintenance on', 'maintenance true', 'turning maintenance on (revision 12)'],
@@ -209,19 +209,19 @@ const REFUSALS = [
     koiError('RUNNER_NOT_ELECTABLE', 'Runner b cannot become master: it is passive.'),
     1,
     'koi-admin: error: runner b cannot become master: it is passive\n' +
-      'koi-admin: hint: `koi-admin why` shows the state of each runner\n',
+      'koi-admin: hint: run `koi-admin why` to see the state of each runner\n',
   ],
   [
     koiError('RUNNER_UNKNOWN', 'No runner is called b: known are a and c.'),
     1,
     'koi-admin: error: no runner is called b: known are a and c\n' +
-      'koi-admin: hint: `koi-admin get-cluster` lists the runners\n',
+      'koi-admin: hint: run `koi-admin get-cluster` to list the runners\n',
   ],
   [
     koiError('MAINTENANCE', 'The cluster is in maintenance.'),
     1,
     'koi-admin: error: the cluster is in maintenance\n' +
-      'koi-admin: hint: `koi-admin maintenance off` ends it\n',
+      'koi-admin: hint: run `koi-admin maintenance off` first\n',
   ],
   [
     koiError('OUTCOME_UNKNOWN', 'The leader lost its office.'),
@@ -233,13 +233,13 @@ const REFUSALS = [
     koiError('NO_LEADER', 'Nobody leads: b hears 1 of 3 electors.'),
     3,
     'koi-admin: error: nobody leads: b hears 1 of 3 electors\n' +
-      'koi-admin: hint: `koi-admin get-cluster` shows the state of each elector\n',
+      'koi-admin: hint: run `koi-admin get-cluster` to see the state of each elector\n',
   ],
   [
     koiError('NO_QUORUM', 'B hears 1 of 3 electors.'),
     3,
     'koi-admin: error: b hears 1 of 3 electors\n' +
-      'koi-admin: hint: `koi-admin get-cluster` shows the state of each elector\n' +
+      'koi-admin: hint: run `koi-admin get-cluster` to see the state of each elector\n' +
       LOST_FOR_GOOD,
   ],
 ] as const;
@@ -256,7 +256,7 @@ test('a hint names the group of the command', async (t) => {
   const refusal = koiError('RUNNER_NOT_ELECTABLE', 'Runner b cannot become master: it is passive.');
   const { address } = await startFake(t, { refusal });
   const result = await koiAdmin(['promote', 'b', '--group', 'web', '--elector', address]);
-  t.regex(result.err, /hint: `koi-admin why --group web` shows the state/);
+  t.regex(result.err, /hint: run `koi-admin why --group web` to see the state/);
 });
 
 test('confirm-down asks for confirmation on a terminal, and needs --yes elsewhere', async (t) => {
@@ -267,7 +267,7 @@ test('confirm-down asks for confirmation on a terminal, and needs --yes elsewher
   t.is(
     alone.err,
     `koi-admin: error: there is no terminal to ask for confirmation, so confirm-down needs --yes
-koi-admin: hint: first make sure that b is powered off or fenced: otherwise there may be two masters
+koi-admin: hint: first make sure that b is powered off or fenced, or you may end up with two masters
 `,
   );
   const wrong = await koiAdmin(args, { typed: 'yes' });

@@ -46,7 +46,7 @@ test('an error in a local agent is shown with its line', async (t) => {
   const all = await admin('agents');
   t.like(all, {
     exit: 0,
-    err: 'koi-admin: warning: `koi-admin agents local/redis` shows errors\n',
+    err: 'koi-admin: warning: an agent has errors: run `koi-admin agents local/redis` to see them\n',
   });
   for (const words of [['agents', 'local/redis'], ['check-config']]) {
     const { exit, err } = await admin(...words);

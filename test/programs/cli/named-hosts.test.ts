@@ -118,6 +118,6 @@ for (const word of ['switchover', 'failover']) {
   test(`${word} points to promote`, async (t) => {
     const { exit, err } = await koiAdmin([word, 'b']);
     t.is(exit, 2);
-    t.regex(err, /hint: `koi-admin promote HOST` makes another host master/);
+    t.regex(err, /hint: to make another host the master, run `koi-admin promote HOST`/);
   });
 }

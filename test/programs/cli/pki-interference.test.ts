@@ -150,11 +150,11 @@ seriallyAsRoot('a user without permission gets an error', async (t) => {
   process.seteuid?.(0);
   t.regex(
     shown.err,
-    /this user may not open .*\/pki\/ca\.pem\n.*hint: run the command as root, or name other paths/,
+    /this user does not have permission to open .*\/pki\/ca\.pem\n.*hint: run the command as root, or name other paths/,
   );
   t.regex(
     begun.err,
-    /this user may not mkdir .*\n.*hint: run the command as root, or name other paths/,
+    /this user does not have permission to mkdir .*\n.*hint: run the command as root, or name other paths/,
   );
   t.deepEqual([shown.exit, begun.exit], [1, 1]);
 });
@@ -163,7 +163,7 @@ test('errors of the system are reported in a sentence', async (t) => {
   const home = await madeHome(t);
   const cases: readonly (readonly [command: string, says: RegExp])[] = [
     ['bundle b --to /nonexistent/b.tar', /no such file or directory/],
-    [`bundle b --to ${home.folder}`, /already exists, and is not overwritten/],
+    [`bundle b --to ${home.folder}`, /already exists, and will not be overwritten/],
   ];
   for (const [command, says] of cases) {
     const { exit, err } = await home.pki(command);
@@ -171,5 +171,5 @@ test('errors of the system are reported in a sentence', async (t) => {
     t.regex(err, says);
   }
   writeFileSync(join(home.directory, 'ca.pem'), 'x');
-  t.regex((await home.pki('show')).err, /is not a CA certificate made by/);
+  t.regex((await home.pki('show')).err, /is not a CA certificate created by/);
 });

@@ -24,7 +24,7 @@ test('a reader gets no second role', async (t) => {
   for (const role of ['elector', 'runner', 'admin']) {
     const { exit, err } = await home.pki(`issue monitor --reader --${role}`);
     t.is(exit, 2);
-    t.regex(err, /use --reader alone/);
+    t.regex(err, /use --reader on its own/);
   }
   t.notRegex((await home.pki('show')).out, /monitor/);
 });

@@ -45,8 +45,8 @@ test('init: a host that is not in the list gets no certificate', async (t) => {
   const home = new PkiHome(t);
   const { exit, out } = await home.pki(`init a=10.0.0.1 b=10.0.0.2 c=10.0.0.3`);
   t.is(exit, 0);
-  t.regex(out, /^installed no certificate here: this host is not a or b or c$/m);
-  t.regex(out, /^made the CA of cluster koi /m);
+  t.regex(out, /^did not install a certificate here: this host is not a or b or c$/m);
+  t.regex(out, /^created the CA of cluster koi /m);
   t.is(out.match(/ \| ssh root@/g)?.length, 3);
   t.deepEqual(readdirSync(home.folder).toSorted(), ['koi.yaml', 'pki']);
 });
@@ -104,7 +104,7 @@ test('existing files are not overwritten', async (t) => {
   const before = all();
   const again = await home.pki(INIT);
   t.is(again.exit, 1);
-  t.regex(again.err, /already has the cluster's CA/);
+  t.regex(again.err, /already contains the cluster's CA/);
   t.is((await home.pki('issue b')).exit, 1);
   rmSync(home.directory, { recursive: true });
   const installed = await home.pki(INIT);
@@ -117,7 +117,7 @@ test('existing files are not overwritten', async (t) => {
   mkdirSync(other.directory);
   writeFileSync(join(other.directory, 'ca.key'), 'old');
   const full = await other.pki(INIT);
-  t.regex(full.err, /has other files, but no ca\.pem/);
+  t.regex(full.err, /is not empty, but contains no ca\.pem/);
   t.deepEqual(readdirSync(other.folder), ['pki']);
 });
 
@@ -143,7 +143,7 @@ test('the roles come from the options, or else from the elector list', async (t)
       setup: true,
     });
     t.is(exit, 2, name);
-    t.regex(err, /is not a name/);
+    t.regex(err, /is not a valid name/);
   }
 });
 

@@ -37,7 +37,7 @@ test('if a host does not come back, it reports the state and the command that co
   t.regex(err, /^koi-admin: error: b has failed: no disk$/m);
   t.regex(err, /^koi-admin: hint: a is master$/m);
   t.regex(err, /^koi-admin: hint: restarted: none; still to do: b, a$/m);
-  t.regex(err, /^koi-admin: hint: to continue: `koi-admin restart b a`$/m);
+  t.regex(err, /^koi-admin: hint: to continue, run `koi-admin restart b a`$/m);
   t.deepEqual(fake.commands, ['restart']);
 });
 
@@ -46,7 +46,7 @@ test('Ctrl-C ends the command, and not the restart', async (t) => {
   run.interrupt();
   const { exit, err } = await run.result;
   t.is(exit, 130);
-  t.regex(err, /restarting all hosts \(revision 12\) continues without this command/);
+  t.regex(err, /restarting all hosts \(revision 12\) continues in the background/);
   t.deepEqual(fake.commands, ['restart']);
 });
 
@@ -55,7 +55,7 @@ test('the end of a later restart is not taken for its own', async (t) => {
   fake.views.write(seen(RestartStep.OVER, { number: 2n }));
   const { exit, err } = await run.result;
   t.is(exit, 1);
-  t.regex(err, /the leader does not know this restart any more/);
+  t.regex(err, /the leader no longer has a record of this restart/);
 });
 
 test('--timeout limits each step, and not their sum', async (t) => {
@@ -66,8 +66,8 @@ test('--timeout limits each step, and not their sum', async (t) => {
   }
   const { exit, out, err } = await run.result;
   t.is(exit, 1);
-  t.regex(out, /another host takes over from b\nstopping b\n$/);
-  t.regex(err, /is not complete after 3 ?s/);
+  t.regex(out, /another host is taking over from b\nstopping b\n$/);
+  t.regex(err, /did not complete within 3 ?s/);
 });
 
 test('a leader of an earlier release is named as the cause, also behind another elector', async (t) => {

@@ -51,8 +51,8 @@ test('why names each memory problem once, with the daemons that have it', async 
     { host: 'w', electorMemoryProblem: 'no right' },
   ];
   t.deepEqual(await why(t, hosts), [
-    'memory protection refused for koi-runner on a, b and koi-elector on a: no cgroup',
-    'memory protection refused for koi-elector on w: no right',
+    'memory protection was refused for koi-runner on a, b and koi-elector on a: no cgroup',
+    'memory protection was refused for koi-elector on w: no right',
   ]);
 });
 
@@ -66,5 +66,5 @@ test('why explains the master and the runners before it names a memory problem',
     },
   });
   const { out } = await koiAdmin(['why', '--elector', address]);
-  t.regex(out, /^a is master\nrunners now\n.*\nmemory protection refused/);
+  t.regex(out, /^a is master\nrunners now\n.*\nmemory protection was refused/);
 });

@@ -49,5 +49,5 @@ test('five healthy hosts with four services fit on one screen', async (t) => {
   t.regex(out, /^(.{1,80}\n){1,23}$/);
   t.regex(out, /postgresql, redis, address, shop {2}started/);
   t.notRegex(out, /299 ms/);
-  t.regex((await getCluster(t, { electors, runners }, '-o', 'wide')).out, /stood still for 299 ms/);
+  t.regex((await getCluster(t, { electors, runners }, '-o', 'wide')).out, /stalled for 299 ms/);
 });

@@ -214,7 +214,7 @@ async function letPass(cluster: ServedCluster, over: () => boolean): Promise<voi
  */
 function withoutChance(text: string): string {
   return text
-    .replaceAll('waiting for the record of how long there was no master\n', '')
+    .replaceAll('waiting for the cluster to record how long there was no master\n', '')
     .replace(/(?:[0-9A-F]{2}:){7,31}[0-9A-F]{2}/g, 'FI:NG:ER:PR:IN:T')
     .replace(/"serial": "[0-9A-F]+"/g, '"serial": "SERIAL"')
     .replace(/-[0-9a-f]{16}\.key/g, '-KEYID.key');

@@ -59,7 +59,7 @@ runner: { servicesDirectory: services, stateDirectory: run, socket: runner.sock 
     writeFileSync(file, `${text}recovery: { delay: 3s, promotionHold: 2m }\n`);
     const right = reload();
     t.is(right.status, 0, right.stderr);
-    t.regex(right.stdout, /in force now: recovery\./);
+    t.regex(right.stdout, /now in effect: recovery\./);
     writeFileSync(file, `${text}recovery: { delay: 3 }\n`);
     const wrong = reload();
     t.is(wrong.status, 1);

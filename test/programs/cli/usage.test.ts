@@ -12,23 +12,23 @@ test('an invalid command line exits with 2, an error and a hint', async (t) => {
     [
       ['promote'],
       "koi-admin: error: missing required argument 'runner'\n" +
-        'koi-admin: hint: `koi-admin --help` lists the commands\n',
+        'koi-admin: hint: run `koi-admin --help` to list the commands\n',
     ],
     [
       ['maintenance', 'maybe'],
       "koi-admin: error: command-argument value 'maybe' is invalid for argument 'on|off'. " +
         'Allowed choices are on, off\n' +
-        'koi-admin: hint: `koi-admin --help` lists the commands\n',
+        'koi-admin: hint: run `koi-admin --help` to list the commands\n',
     ],
     [
       ['elect', '--timeout', '5'],
       'koi-admin: error: --timeout 5: must be a duration like 500ms, 5s or 1m\n' +
-        'koi-admin: hint: `koi-admin --help` lists the commands\n',
+        'koi-admin: hint: run `koi-admin --help` to list the commands\n',
     ],
     [
       ['elect', '--elector', 'b'],
       'koi-admin: error: --elector b: "b" must be host:port, like 10.0.0.1:42012 or [fd00::1]:42012\n' +
-        'koi-admin: hint: `koi-admin --help` lists the commands\n',
+        'koi-admin: hint: run `koi-admin --help` to list the commands\n',
     ],
   ];
   for (const [args, err] of cases) {
@@ -38,8 +38,8 @@ test('an invalid command line exits with 2, an error and a hint', async (t) => {
     [['elect', '-o', 'xml'], '--output xml: Allowed choices are text, wide, json'],
     [['events', '--after', '-3'], '--after -3: must be a whole number'],
     [['why', '--epoch', 'now'], '--epoch now: must be a whole number'],
-    [['events', '--since', 'noon'], '--since noon: must be like 10m, 12:03 or "2026-11-23 12:03"'],
-    [['status', 'b', '--check'], '--check is for the whole cluster: leave out the node'],
+    [['events', '--since', 'noon'], '--since noon: must be a time like 10m, 12:03 or "2026-11-23 12:03"'],
+    [['status', 'b', '--check'], '--check applies to the whole cluster: leave out the node'],
     [['reconfigure', 'b', '--all'], 'use either a runner or --all, not both'],
     [['pki', 'isue'], "unknown command 'isue'"],
     [['pki', 'show', '--timeout', '5s'], "unknown option '--timeout'"],

@@ -65,20 +65,20 @@ test('promote --wait shows each step, and how long there was no master', async (
   const run = startKoiAdmin(['promote', 'b', '--wait', '--elector', fake.address]);
   await fake.views.players(1);
   fake.views.write(seen(DEMOTES));
-  await run.until('a demotes web');
+  await run.until('a is demoting web');
   fake.views.write(seen(PROMOTES));
-  await run.until('b promotes web');
+  await run.until('b is promoting web');
   fake.views.write(seen(DONE));
   await fake.happenings.players(1);
   // The record comes only with the next commit.
   fake.happenings.write({ leader: 'a' });
-  await run.until('waiting for the record');
+  await run.until('waiting for the cluster to record');
   fake.answer({ failovers: FAILOVERS });
   fake.happenings.write({ leader: 'a', events: [{ number: 9n }] });
   t.deepEqual(await run.result, {
     exit: 0,
     out: 'promoting b (revision 12)\nb is master (epoch 3)\nthere was no master for at least 310 ms\n',
-    err: 'a demotes web\nb promotes web\nwaiting for the record of how long there was no master\n',
+    err: 'a is demoting web\nb is promoting web\nwaiting for the cluster to record how long there was no master\n',
   });
 });
 
@@ -89,7 +89,7 @@ test('an accepted change does not fail if its elector is away for a moment', asy
   await run.until('the daemon is stopping');
   fake.answer({ watchRefusal: undefined });
   fake.views.write(seen(DEMOTES));
-  await run.until('a demotes web');
+  await run.until('a is demoting web');
   fake.answer({ watchRefusal });
   fake.views.write(seen(DONE));
   await until(() => fake.looks.length > 0, { what: 'it asks for the record' });
@@ -106,7 +106,7 @@ test('--wait ends at once if the electors refuse the certificate', async (t) => 
   const { address } = await startFake(t, { cluster: seen(BEFORE), watchRefusal });
   const { exit, err } = await koiAdmin(['elect', '--wait', '--timeout=5s', '--elector', address]);
   t.is(exit, 1);
-  t.regex(err, /error: the certificate has expired.*continues without this command/s);
+  t.regex(err, /error: the certificate has expired.*continues in the background/s);
 });
 
 test("--wait outlasts a restart of this host's elector, while the others refuse root", async (t) => {
@@ -123,12 +123,12 @@ test('on a terminal --wait is the default, and the line is updated in place', as
   const fake = await startFake(t, { cluster: seen(BEFORE), failovers: FAILOVERS });
   fake.views.write(seen(DEMOTES));
   const run = startKoiAdmin(['promote', 'b', '--elector', fake.address], { watched: true });
-  await run.until('a demotes web');
+  await run.until('a is demoting web');
   fake.happenings.write({ leader: 'a' });
   fake.views.write(seen(DONE));
   const { exit, err } = await run.result;
   t.is(exit, 0);
-  t.is(err, '\r\u001b[Ka demotes web\r\u001b[K');
+  t.is(err, '\r\u001b[Ka is demoting web\r\u001b[K');
 });
 
 test('--no-wait and JSON return after the commit', async (t) => {
@@ -154,14 +154,14 @@ test('Ctrl-C ends it at once with 130, and it reports that the change continues'
   const fake = await startFake(t, { cluster: seen(BEFORE) });
   fake.views.write(seen(DEMOTES));
   const run = startKoiAdmin(['promote', 'b', '--wait', '--elector', fake.address]);
-  await run.until('a demotes web');
+  await run.until('a is demoting web');
   run.interrupt();
   t.deepEqual(await run.result, {
     exit: 130,
     out: 'promoting b (revision 12)\n',
     err:
-      'a demotes web\n\nkoi-admin: error: interrupted: promoting b (revision 12) ' +
-      'continues without this command: follow it with `koi-admin watch`\n',
+      'a is demoting web\n\nkoi-admin: error: interrupted: promoting b (revision 12) ' +
+      'continues in the background: run `koi-admin watch`\n',
   });
 });
 
@@ -195,9 +195,9 @@ test('after --timeout it exits with 1, and reports that the change continues', a
   t.is(exit, 1);
   t.is(
     err,
-    `a demotes web
-koi-admin: error: promoting b is not complete after 3 s
-koi-admin: hint: it continues without this command: follow it with \`koi-admin watch\`, or wait longer with --timeout
+    `a is demoting web
+koi-admin: error: promoting b did not complete within 3 s
+koi-admin: hint: it continues in the background: run \`koi-admin watch\` to follow it, or use --timeout to wait longer
 `,
   );
 });
@@ -213,7 +213,7 @@ test('a change that fails is reported with the reason', async (t) => {
   );
   const { exit, err } = await koiAdmin(['promote', 'b', '--wait', '--elector', fake.address]);
   t.is(exit, 1);
-  t.is(err, 'koi-admin: error: b has not become master: status 93\n');
+  t.is(err, 'koi-admin: error: b did not become master: status 93\n');
 });
 
 test('when its elector dies, it continues with another one', async (t) => {
@@ -224,7 +224,7 @@ test('when its elector dies, it continues with another one', async (t) => {
   );
   second.views.write(seen(BEFORE));
   const run = startKoiAdmin(['stop', 'a', '--wait', '--config', config]);
-  await run.until('a demotes web');
+  await run.until('a is demoting web');
   await first.die();
   await second.views.players(1);
   second.views.write(
@@ -246,7 +246,7 @@ test('when its elector dies, it continues with another one', async (t) => {
     'stopping a (revision 12)\n' +
       'a is stopped, b is master\nthere was no master for at least 310 ms\n',
   );
-  t.is(err, 'a demotes web\na: the connection broke; asking another elector\na answers now\n');
+  t.is(err, 'a is demoting web\na: the connection broke; trying another elector\na is responding now\n');
 });
 
 const ENDS: readonly (readonly [args: string, view: ClusterInit, out: string])[] = [
@@ -288,7 +288,7 @@ const ENDS: readonly (readonly [args: string, view: ClusterInit, out: string])[]
   [
     'recover',
     { ...BEFORE, revision: 12n, runners: [runner('b', LIVE, STARTED)] },
-    'services run on b',
+    'services are running on b',
   ],
 ];
 

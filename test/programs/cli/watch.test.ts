@@ -25,7 +25,7 @@ electors
    its list has 2 electors
 runners
 ├─ a  master                             epoch 2
-│  ├─ 01  database  promoted   status runs  needs a restart for max_connections
+│  ├─ 01  database  promoted   status is running  needs a restart to apply max_connections
 │  └─     web       promoting
 ├─ b  failed        passive  priority 7
 │  cannot become master: it is passive
@@ -118,9 +118,9 @@ test('it continues with another elector when its own dies, and shows this', asyn
   await first.die();
   await screen.until('cluster shop, as b sees it');
   for (const news of [
-    'a: the connection broke; asking another elector',
+    'a: the connection broke; trying another elector',
     'automatic failover: UNKNOWN: this view is out of date',
-    'b answers now',
+    'b is responding now',
     'leader: a (term 4)',
   ]) {
     t.true(screen.text.includes(`12:03:11 ${news}`), news);
@@ -188,10 +188,10 @@ test('it leaves an elector without a leader for one that has a leader', async (t
   second.views.write({ ...OFFICE, elector: 'b' });
   const config = writeElectors(t, first.address, second.address);
   const run = startKoiAdmin(['watch', '--config', config], { wall: WALL });
-  await run.until('b answers now');
+  await run.until('b is responding now');
   run.interrupt();
   const { out } = await run.result;
-  t.true(out.includes('12:03:11 a: the elector knows no leader; asking another elector\n'), out);
+  t.true(out.includes('12:03:11 a: the elector does not know of a leader; trying another elector\n'), out);
 });
 
 test('it stays with the elector of --elector when that loses its leader', async (t) => {
@@ -203,5 +203,5 @@ test('it stays with the elector of --elector when that loses its leader', async 
   await run.until('leader: nobody');
   await delay(LEADERLESS_MAX + 200);
   run.interrupt();
-  t.notRegex((await run.result).out, /asking another elector/);
+  t.notRegex((await run.result).out, /trying another elector/);
 });

@@ -35,5 +35,5 @@ test('koi-admin says so if koi-setup is missing', (t) => {
   rmSync(join(place, 'koi-setup.js'));
   const { status, stderr } = type('koi-admin', 'pki', 'show');
   t.is(status, 1);
-  t.regex(stderr, /koi-setup is missing: install koi again/);
+  t.regex(stderr, /koi-setup is missing: reinstall koi/);
 });

@@ -67,7 +67,7 @@ test('an agent that is a link to nothing is refused, and so is a missing stage',
   symlinkSync(join(host.folder, 'nothing'), join(host.folder, 'source/agents/web'));
   const { status, stderr } = stage(host, 'web');
   t.is(status, 1);
-  t.regex(stderr, /the agent web is a link to something that this host does not have/);
+  t.regex(stderr, /the agent web is a link whose target does not exist on this host/);
 });
 
 test("a local agent's password file is copied, and a report has none of its texts", (t) => {

@@ -145,7 +145,7 @@ test.serial('the limit ends all processes of a step on its host, and frees the l
   // No signal from this side could find or end that process.
   const stubborn = "trap '' TERM; (flock alive sleep 100 &); sleep 100 | cat";
   const said = await SSH.pipe(shell('sleep 100'), shell(stubborn, { locks: true, limit: 2_000 }));
-  t.is(said.errors, 'no answer in time: it was ended after 2 s');
+  t.is(said.errors, 'no answer in time: the command was stopped after 2 s');
   t.true(haveEnded());
   t.like(await SSH.request(shell('true', { locks: true, limit: 20_000 })), { code: 0 });
 });

@@ -170,7 +170,7 @@ test('what is not from a failed master is only added with --all', async (t) => {
     t,
     'put "$B/last" 1 5; put "b/aside/T2$D/joined" 2 5; put "b/aside/T2$D/settings" package 9; put "$D/settings" live 1',
   );
-  t.regex(await site.restore(REPLACE), /not known to be the last.*2 files.*files --all`/s);
+  t.regex(await site.restore(REPLACE), /cannot tell that they are the last.*2 files.*files --all`/s);
   t.is(site.sh('ls "$D" b/aside/ | grep -v :'), 'last settings  T2');
   t.regex(await site.restore({ all: true }), /files --all --replace`/);
   t.is(site.sh('cat "$D"/*; grep -rh . b'), '2 1 live package');
@@ -192,9 +192,9 @@ test('R5: --replace asks, ignores dates, and keeps the live versions, also on an
     );
     return 'replace';
   });
-  t.regex(said, /replaced: 3 files\n.*\/a\/kept\/.* after a week/s);
+  t.regex(said, /replaced: 3 files\n.*\/a\/kept\/.* within a week/s);
   assertReplaced(t, site);
-  t.regex(await site.restore(), /b has set no files/);
+  t.regex(await site.restore(), /b has set aside no files/);
 });
 
 test('R5: --replace only replaces the versions that it has shown', async (t) => {
@@ -293,7 +293,7 @@ test('--dismiss asks, and moves only what it has shown to where it expires', asy
     site.sh('put "b/aside/T2$D/late" late 5');
     return 'dismiss';
   });
-  t.regex(said, /after a week at the latest/);
+  t.regex(said, /within a week/);
   t.is(site.sh('ls -A "$D"; ls b/aside; cat b/kept/*/gone/g b/kept/*"$D/f"'), 'T2 stray last');
   for (const name of site.sh('ls b/kept').split(' ')) t.regex(name, KEPT_ENTRY);
 });
@@ -358,7 +358,7 @@ test('a sparse file stays sparse, also the version that is kept on another disk'
 test('R5: nothing is removed after a cut archive, or without the same complete master', async (t) => {
   const site = new Site(t, VERSIONS);
   site.afterStep = (step) => step === 'pack' && truncateSync(`${site.folder}/pipe`, 7 * 512);
-  await t.throwsAsync(site.restore(), { message: /other files have arrived/ });
+  await t.throwsAsync(site.restore(), { message: /the files that arrived/ });
   site.afterStep = (step) => {
     if (step === 'merge') site.cluster = clusterOf('b');
   };
@@ -378,7 +378,7 @@ test('a failed command says so if it could not remove its copies on the master',
     if (steps.includes('receive')) throw new Error(`no answer to ${step}`);
   };
   await t.throwsAsync(site.restore(), { message: /no answer to receive/ });
-  t.regex(site.lines.join('\n'), /copies may stay on a until you run .* again: no answer to tidy/);
+  t.regex(site.lines.join('\n'), /copies may remain on a until you run .* again: no answer to tidy/);
 });
 
 test('R7: links are not followed, and no file replaces one of another kind', async (t) => {
@@ -387,7 +387,7 @@ test('R7: links are not followed, and no file replaces one of another kind', asy
     `put out/x outside 1; ln -s "$PWD/out" "$D/sub"; ln -s "$PWD/out/x" "$D/x"; mkdir "$D/dir"
     put "$B/sub/x" 1 4000000000; put "$B/x" 2 4000000000; put "$B/dir" 3 4000000000; ln -s "$PWD/out" "$D/.koi-files"`,
   );
-  await t.throwsAsync(site.restore(), { message: /must be a directory of root/ });
+  await t.throwsAsync(site.restore(), { message: /must be a directory that is owned by root/ });
   site.sh('rm "$D/.koi-files"');
   await site.restore(REPLACE);
   t.is(site.sh('grep -r . out "$D"; grep -rh . b/aside | sort'), 'out/x:outside 1 2 3');
@@ -424,7 +424,7 @@ test("the master's own files come too, the latest version wins, and other files 
     'put "$B/f" b 5; put "a/aside/T0-last$D/f" a 6; put "a/aside/T0-last$D/g" own 6; put b/aside/T0/gone/g stray 5',
   );
   site.afterStep = (step) => step === 'merge' && site.sh('put "b/aside/T2-last$D/late" late 5');
-  t.regex(await site.restore(), /no longer has their directory/);
+  t.regex(await site.restore(), /their directory is no longer part of the service/);
   t.is(site.sh('cat "$D"/*; grep -rh . a b | sort'), 'b own a late stray');
 });
 

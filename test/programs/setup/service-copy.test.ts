@@ -47,7 +47,7 @@ test("an administrator's own services.new and services.old are kept", (t) => {
   const own = { 'services.new/20-web/start': 'draft', 'services.old/20-web/start': 'backup' };
   host.write('.', { ...own, 'services/20-web/start': OLD, 'source/20-web/start': NEW });
   const said = stage(host).out + stage(host).out + host.setup(['take-services']).out;
-  const places = [...said.matchAll(/^moves .* to .*\/(services.*), since/gm)].map(([, to]) => to);
+  const places = [...said.matchAll(/^moves .* to .*\/(services.*), because/gm)].map(([, to]) => to);
   t.deepEqual(
     places.map((place) => host.read(`${place}`)),
     [{ '20-web/start': 'draft' }, { '20-web/start': 'backup' }],
@@ -64,7 +64,7 @@ test('a service with another priority is renamed, and does not exist twice', (t)
 test('only --delete removes a service, and a group with its last one', (t) => {
   const live = { '20-web/start': OLD, 'shop.group/10-cart/start': OLD };
   const host = staged(t, live, { '20-web/start': OLD });
-  t.regex(host.setup(['take-services']).out, /^leaves shop\.group\/10-cart, .* --delete removes/);
+  t.regex(host.setup(['take-services']).out, /^keeps shop\.group\/10-cart, .* --delete to remove/);
   t.deepEqual(host.read('services'), live);
   stage(host);
   t.regex(host.setup(['take-services', '--delete']).out, /^removes shop\.group\/10-cart/);
@@ -91,12 +91,12 @@ test('`disabled` is not copied, and stays on the host that has it', (t) => {
 test('a broken archive, a link to nothing and a missing stage are refused', (t) => {
   const host = new HostDirectory(t);
   t.regex(host.setup(['take-services']).err, /services\.new does not exist: nothing was copied/);
-  t.regex(host.setup(['stage-services'], 'x'.repeat(2_000)).err, /error: tar has failed/);
+  t.regex(host.setup(['stage-services'], 'x'.repeat(2_000)).err, /error: tar failed/);
   mkdirSync(join(host.folder, 'source'));
   symlinkSync(join(host.folder, 'nothing'), join(host.folder, 'source/20-web'));
   const { exit, err } = stage(host);
   t.is(exit, 1);
-  t.regex(err, /20-web is a link to something that this host does not have/);
+  t.regex(err, /20-web is a link whose target does not exist on this host/);
 });
 
 test('list-passwords names the password files that a copy of the directory would lack', (t) => {
@@ -142,7 +142,7 @@ test("a password file is neither read nor written through another user's link", 
   chmodSync(join(host.folder, 'home'), 0o777);
   symlinkSync('../private', join(host.folder, 'home/keys'));
   const refusal =
-    /error: cannot copy .*home\/keys is a link that another user .*\n.*hint: put the file/;
+    /error: cannot copy .*home\/keys is a link that another user .*\n.*hint: move the file/;
   const read = host.setup(['pack-passwords', join(host.folder, 'home/keys/key')]);
   t.like(read, { exit: 1, out: '' });
   t.regex(read.err, refusal);
@@ -159,7 +159,7 @@ test('list-services refuses one service or group, which is no services directory
   for (const path of ['20-web', 'shop.group', 'shop.group/30-db'])
     t.regex(
       list(`source/${path}`).err,
-      /is one (service|group), and not a services directory/,
+      /is a single (service|group), not a services directory/,
       path,
     );
 });

@@ -99,10 +99,10 @@ test('a copy says what it adds, changes and leaves, and finds what may be a mist
   });
   const wanted = await treeOf(checkout);
   t.deepEqual(describeCopy(wanted, live, false), [
-    'keeps db as it is',
+    'leaves db unchanged',
     'changes web: moves to 30-web, start, removes stop',
     'adds deploy',
-    'leaves mail, which is not among them: --delete removes it',
+    'keeps mail, which is not in the source directory: use --delete to remove it',
   ]);
   t.deepEqual(newExecutables(wanted, live), ['deploy']);
   symlinkSync('../30-web/start', join(checkout.folder, 'services/10-db/status'));
@@ -114,9 +114,9 @@ test('a copy says what it adds, changes and leaves, and finds what may be a mist
 test('a nested copy, and a directory that is no service, are refused', (t) => {
   for (const [path, why] of [
     ['services/20-web/start', /source\/services is a services directory, not a service/],
-    ['20-web/20-web/start', /20-web\/20-web is a copy of a service within/],
-    ['docs/index.md', /source\/docs is no service/],
-    ['shop.group/old/20-web/start', /shop\.group\/old is no service/],
+    ['20-web/20-web/start', /20-web\/20-web is a copy of a service inside/],
+    ['docs/index.md', /source\/docs is not a service/],
+    ['shop.group/old/20-web/start', /shop\.group\/old is not a service/],
   ] as const) {
     const host = placeWith(t, { 'source/20-web/start': SCRIPT, [`source/${path}`]: SCRIPT });
     t.regex(host.setup(['list-services', join(host.folder, 'source')]).err, why);

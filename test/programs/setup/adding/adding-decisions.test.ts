@@ -79,14 +79,14 @@ const PLANS: readonly Row[] = [
     a: mariadb(ONLY_ACCOUNTS),
     b: mariadb(ONLY_ACCOUNTS),
     line: 'mariadb',
-    says: /gives b the configuration of a.*runs on a/s,
+    says: /copies the configuration from a to b.*runs on a/s,
   },
   {
     title: '--yes discards accounts, and names them',
     a: withServers(server(ONLY_ACCOUNTS)),
     b: FILLED,
     options: { yes: true },
-    says: /on a: a copy of b discards the account x, the account y\n.*gives a the configuration.*runs on b/s,
+    says: /on a: copying the data from b discards the account x, the account y\n.*copies the configuration from b to a.*runs on b/s,
   },
   {
     title: 'a dry run names a lock-out without a question',
@@ -114,7 +114,7 @@ const PLANS: readonly Row[] = [
     a: listening(1, '0.0.0.0'),
     b: { ...listening(2, '192.0.2.2'), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /READY.*\nOn b, PostgreSQL listens only.*\nThen type `koi-admin restart`/,
+    says: /READY.*\nOn b, PostgreSQL listens only.*\nThen run `koi-admin restart`/,
   },
   {
     title: 'so is an address for a foreign listener',
@@ -171,32 +171,32 @@ const PLANS: readonly Row[] = [
     title: 'the packages of extensions come before the configuration',
     a: FILLED,
     b: { ...EMPTY, extensions: ['postgresql-15-cron'] },
-    says: /installs postgresql-15-cron on b\n.*gives b the configuration of a\n.*adds 50-postgresql on a/s,
+    says: /installs postgresql-15-cron on b\n.*copies the configuration from a to b\n.*adds 50-postgresql on a/s,
   },
   {
     title: 'a standby keeps its data and its configuration',
     a: STANDBY,
     b: FILLED,
     says: /a keeps its data/,
-    omits: /gives a/,
+    omits: /copies the configuration from . to a/,
   },
   {
     title: 'a standby that a hand-back has stopped is compared when koi runs the primary',
     a: FILLED,
     b: withServers(server({ data: 'standby', isParked: true, isRunning: false })),
-    says: /works on a.*compares the data on b with those on a\nadds 50-postgresql on b/s,
+    says: /is working on a.*compares the data on b with the data on a\nadds 50-postgresql on b/s,
   },
   {
     title: 'so is the standby of a primary that is stopped',
     a: withServers(server({ ...SHOP, isRunning: false })),
     b: STANDBY,
-    says: /works on a.*compares the data on b/s,
+    says: /is working on a.*compares the data on b/s,
   },
   {
     title: 'people learn that the server opens to the network, and that all hosts need its archive',
     a: withServers(server({ ...SHOP, isLocalOnly: true, archives: true })),
     b: EMPTY,
-    says: /also on the network.*has to reach that archive.*adds 50-postgresql on a/s,
+    says: /also listen on the network.*must be able to reach that archive.*adds 50-postgresql on a/s,
   },
   {
     title: '--keep-config only compares',
@@ -204,20 +204,20 @@ const PLANS: readonly Row[] = [
     b: EMPTY,
     options: { keepConfig: true },
     says: /checks that b has/,
-    omits: /gives b/,
+    omits: /copies the configuration from . to b/,
   },
   {
     title: 'a password that any host has is kept',
     a: FILLED,
     b: { ...EMPTY, passwords: { [PASSFILE]: 'old' } },
-    says: /keeps the password.*\ncopies it to a/,
-    omits: /makes the password/,
+    says: /keeps the existing password.*\ncopies it to a/,
+    omits: /generates the password/,
   },
   {
     title: 'room for one copy is enough, with a warning',
     a: withServers(server({ ...SHOP, bytes: 5_000 * MIB })),
     b: EMPTY,
-    says: /too little for a second copy.*READY/s,
+    says: /which is not enough for the second copy.*READY/s,
   },
   {
     title: "Red Hat's family gets the package of postgresql.org that the primary has",
@@ -239,7 +239,7 @@ const PLANS: readonly Row[] = [
     a: { ...STANDBY, manager: 'patroni' },
     b: FILLED,
     maintenance: true,
-    says: /patroni runs on a.*adds 50-postgresql on a.*after `koi-admin maintenance off`/s,
+    says: /patroni is running on a.*adds 50-postgresql on a.*when you run `koi-admin maintenance off`/s,
     omits: /makes b master|waits/,
   },
   {
@@ -247,7 +247,7 @@ const PLANS: readonly Row[] = [
     a: RUNNING,
     b: RUNNING,
     line: 'postgresql delay=120m port=5432',
-    says: /all hosts have postgresql already.*READY/s,
+    says: /all hosts already have postgresql.*READY/s,
     omits: /adds|password|checks/,
   },
   {
@@ -262,7 +262,7 @@ const PLANS: readonly Row[] = [
     b: mariadb(),
     c: APPLICATIONS,
     line: 'mariadb',
-    says: /notes on c that it lacks mariadb on purpose.*jdbc:mariadb:\/\/ADDRESS\/shop/s,
+    says: /records on c that mariadb is left out on purpose.*jdbc:mariadb:\/\/ADDRESS\/shop/s,
     omits: /(installs|adds).* on c/,
   },
   {
@@ -278,7 +278,7 @@ const PLANS: readonly Row[] = [
     a: { ...mariadb(), services: ADDRESS },
     b: { ...mariadb(SHOP), services: ADDRESS },
     line: 'mariadb',
-    says: /makes b master: the other services move there too.*\/\/192\.0\.2\.10\/shop/s,
+    says: /makes b master, which also moves the other services there.*\/\/192\.0\.2\.10\/shop/s,
   },
   {
     title: "Red Hat's MariaDB gets its first data",
@@ -294,7 +294,7 @@ const PLANS: readonly Row[] = [
     a: redis(),
     b: redis({ data: 'own', contents: ['3 keys'] }),
     line: 'redis first-host=b',
-    says: /clients need the password.*lets Redis on a listen.*works on b.*adds 50-redis on a.*redis:\/\/ADDRESS:6379/s,
+    says: /clients need the password.*configures Redis on a to listen.*is working on b.*adds 50-redis on a.*redis:\/\/ADDRESS:6379/s,
     omits: /first-host:/,
   },
   {
@@ -302,14 +302,14 @@ const PLANS: readonly Row[] = [
     a: mariadb({ ...SHOP, bind: ['192.0.2.1'] }),
     b: mariadb(),
     line: 'mariadb',
-    says: /listens only on 192\.0\.2\.1: for a virtual address, write `bind-address = \*`.*\nDo the same on b/,
+    says: /listens only on 192\.0\.2\.1: to use a virtual address, set `bind-address = \*`.*\nDo the same on b/,
   },
   {
     title: 'a Redis without keys keeps its password',
     a: redis(),
     b: redis({ password: 'one' }),
     line: 'redis',
-    says: /makes the password \S+ on b/,
+    says: /generates the password file \S+ on b/,
   },
   {
     title: 'Valkey is found',
@@ -324,14 +324,14 @@ const PLANS: readonly Row[] = [
     b: RUNNING,
     c: { ...APPLICATIONS, packages: ['pgbouncer'] },
     line: 'pgbouncer',
-    says: /pgbouncer on c.*PgBouncer on a.*gives c .*adds pgbouncer on c.*clerk@localhost:6432\/shop/s,
+    says: /pgbouncer on c.*PgBouncer on a.*from a to c.*adds pgbouncer on c.*clerk@localhost:6432\/shop/s,
   },
   {
     title: "a pooler's own configuration stays, and is the model",
     a: RUNNING,
     b: { ...RUNNING, pooler: { port: 7000, isConfigured: true } },
     line: 'pgbouncer',
-    says: /gives a the configuration of b.*localhost:7000/s,
+    says: /copies the configuration from b to a.*localhost:7000/s,
     omits: /configures PgBouncer/,
   },
   {
@@ -382,7 +382,7 @@ const PLANS: readonly Row[] = [
     title: 'a local agent is copied, and gets its password and its first host',
     a: { lacksAgent: true },
     line: 'local/mariadb',
-    says: /agent: local\/mariadb\n {2}first-host: a.*from b to a.*makes the password \/etc\/koi\/mariadb.password/s,
+    says: /agent: local\/mariadb\n {2}first-host: a.*from b to a.*generates the password file \/etc\/koi\/mariadb.password/s,
   },
 ];
 
@@ -393,7 +393,7 @@ const REFUSALS: readonly Row[] = [
     b: { ...withServers(server({ freeBytes: MIB, isRunning: false })), ports: [5432] },
     c: { ...FILLED, extensions: ['cron'], passwords: { [PASSFILE]: 'two' } },
     line: 'postgresql first-host=a',
-    says: /b another program.*MiB free.*make room.*c has the database.*differs between.*a mistake.*c lacks cron/s,
+    says: /b another program.*MiB free.*free up disk space.*c has the database.*differs between.*a mistake.*c lacks cron/s,
   },
   {
     title: 'with each host that lacks a unit',
@@ -414,14 +414,14 @@ const REFUSALS: readonly Row[] = [
     a: mariadb({ ...SHOP, accounts: ['the account x'] }),
     b: mariadb(ONLY_ACCOUNTS),
     line: 'mariadb',
-    says: /needs --yes\n.*on b: a copy of a discards the account y\n$/,
+    says: /needs --yes\n.*on b: copying the data from a discards the account y\n$/,
   },
   {
     title: 'to discard accounts that it cannot read without a question',
     a: mariadb(SHOP),
     b: mariadb({ accounts: undefined, accountsError: 'the table is encrypted' }),
     line: 'mariadb',
-    says: /needs --yes\n.*on b: a copy of a discards all its accounts.*: the table is encrypted\n$/,
+    says: /needs --yes\n.*on b: copying the data from a discards all its accounts.*: the table is encrypted\n$/,
   },
   {
     title: 'to lock clients out without a question, before it installs anything',
@@ -440,14 +440,14 @@ const REFUSALS: readonly Row[] = [
     a: listening(1, 'localhost', '192.0.2.1'),
     b: listening(2, 'localhost', '::'),
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /on a, PostgreSQL.*`listen_addresses = '\*'` in postgresql.conf:60.*on b, PostgreSQL.*koi-admin restart/s,
+    says: /On a, PostgreSQL.*`listen_addresses = '\*'` in postgresql.conf:60.*On b, PostgreSQL.*koi-admin restart/s,
   },
   {
     title: 'a database that would not listen on the address',
     a: { ...mariadb({ ...SHOP, bind: ['192.0.2.1'] }), services: ADDRESS },
     b: { ...mariadb(), services: ADDRESS },
     line: 'mariadb',
-    says: /refused at 192.0.2.10\n.*on a, MariaDB .*`bind-address = \*`.*\n.*which restarts the servers/,
+    says: /refused at 192.0.2.10\n.*On a, MariaDB .*`bind-address = \*`.*\n.*which restarts the servers/,
   },
   {
     title: 'two hosts with data, even if one is stopped',
@@ -474,7 +474,7 @@ const REFUSALS: readonly Row[] = [
     a: redis({ data: 'own' }),
     b: redis({ data: 'own' }),
     line: 'redis first-host=a',
-    says: /would replace/,
+    says: /would overwrite/,
   },
   {
     title: 'a first-host that is the witness',
@@ -503,7 +503,7 @@ const REFUSALS: readonly Row[] = [
     title: 'Patroni',
     a: FILLED,
     b: { ...STANDBY, manager: 'patroni' },
-    says: /patroni runs on b.*postgresql-takeover/s,
+    says: /patroni is running on b.*postgresql-takeover/s,
   },
   {
     title: 'an old version',
@@ -523,7 +523,7 @@ const REFUSALS: readonly Row[] = [
     a: mariadb(SHOP),
     b: { installer: undefined },
     line: 'mariadb',
-    says: /b lacks mariadb-server 10.11/,
+    says: /b needs mariadb-server 10.11/,
   },
   {
     title: 'a full disk',
@@ -542,7 +542,7 @@ const REFUSALS: readonly Row[] = [
     a: FILLED,
     b: withServers(server({ ...SHOP, key: '16/main' })),
     line: 'postgresql first-host=a',
-    says: /16\/main has port 5432/,
+    says: /16\/main already uses port 5432/,
   },
   {
     title: 'marked data without a service',
@@ -553,7 +553,7 @@ const REFUSALS: readonly Row[] = [
     title: 'a name that the electors remember',
     a: FILLED,
     remembered: ['postgresql'],
-    says: /remembers.*--name/s,
+    says: /still has records.*--name/s,
   },
   {
     title: 'data on a passive host',
@@ -628,7 +628,7 @@ const REFUSALS: readonly Row[] = [
   { title: 'a setting that is given twice', line: 'postgresql port=1 port=2', says: /given twice/ },
   { title: 'a relative path', line: 'postgresql passfile=pass', says: /absolute path/ },
   { title: 'a cluster without a name', line: 'postgresql cluster=17', says: /like 17\/main/ },
-  { title: 'a missing setting', line: 'systemd-unit', says: /needs unit.*add unit=nginx.service/s },
+  { title: 'a missing setting', line: 'systemd-unit', says: /needs the setting unit.*add unit=nginx.service/s },
   { title: 'a pooler without PostgreSQL', line: 'pgbouncer', says: /add-service postgresql/ },
   {
     title: 'a missing interface',
@@ -756,7 +756,7 @@ test('add-service: a cluster that stays BLOCKED is a failure, with the reason', 
     { hosts: { a: FILLED, b: EMPTY }, blocked: 'b is slow' },
     'postgresql',
   );
-  t.regex(failure, /b is slow.*not protected yet/s);
+  t.regex(failure, /b is slow.*cannot fail over yet/s);
   t.notRegex(said, /READY: /);
 });
 

@@ -40,7 +40,7 @@ test('a unit or command next to a database gets the keys, and starts after its a
     t.deepEqual(shop, [70, KEYS]);
     t.regex(
       said,
-      /shop starts after db, address\n.*restarts it in place, with no failover of db\n/,
+      /shop starts after db, address\n.*restarts it in place, without failing over db\n/,
     );
     t.notRegex(said, /to change/);
   }
@@ -84,7 +84,7 @@ test("a user's own choice wins, key by key", async (t) => {
   t.deepEqual(early.shop, [55, 'failed: { restarts: 0, failover: false, timeout: 5s }']);
   const moving = await add(STACK, `${UNIT} failed.failover=true`);
   t.deepEqual(moving.shop, [70, 'failed: { restarts: 3, failover: true }']);
-  t.regex(moving.said, /if shop fails more than 3 times, koi fails db over too/);
+  t.regex(moving.said, /if shop fails more than 3 times, koi also fails over db/);
 });
 
 for (const [doubt, sketch] of [
@@ -95,7 +95,7 @@ for (const [doubt, sketch] of [
   test(`the keys are not written: ${doubt}`, async (t) => {
     const { shop, said } = await add(STACK, UNIT, { via: 'a' }, sketch);
     t.deepEqual(shop, [70, undefined]);
-    t.regex(said, new RegExp(`once all hosts understand these keys\n.*${doubt}`));
+    t.regex(said, new RegExp(`once all hosts support these settings\n.*${doubt}`));
     const typed = await add({}, `${UNIT} failed.restarts=1`, { via: 'a' }, sketch);
     t.regex(typed.failure, new RegExp(`only if all hosts are known to support.*\n.*${doubt}`));
     t.deepEqual(typed.world.moments.trace, []);
@@ -111,7 +111,7 @@ test('a database that joins applications names the keys for those that lack them
   const a = { ...withServers(server(SHOP)), services };
   const b = { ...withServers(server()), services };
   const { said } = await tryAdding({ hosts: { a, b } }, 'postgresql');
-  t.true(said.includes(`write \`${KEYS}\` into the koi-service.yaml of shop\n`), said);
+  t.true(said.includes(`add \`${KEYS}\` to the koi-service.yaml of shop\n`), said);
   t.regex(said, /shop does not wait for postgresql\..*READY: /s);
 });
 

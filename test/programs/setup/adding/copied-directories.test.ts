@@ -53,13 +53,13 @@ test('add-service files refuses before any change', async (t) => {
   for (const [trial, message] of [
     [add(having(90), having(80)), /a has 90 files .* b has 80 files .*first-host=HOST/s],
     [add({ ...WEB, ...having(0) }, having(80)), /cannot tell which host/],
-    [add(having(0, '/srv/up'), having(0, '/srv/up')), /no host has \/srv\/up/],
+    [add(having(0, '/srv/up'), having(0, '/srv/up')), /\/srv\/up does not exist on any host/],
     [add(having(9, '/srv/up'), having(0)), /exists only on b/],
     [add(FILES, FILES, 'directory=/srv/old/x'), /overlaps with a directory of the service files/],
-    [add(FILES, FILES, 'directory=/srv/up port=42013'), /is in use/],
+    [add(FILES, FILES, 'directory=/srv/up port=42013'), /is already in use/],
     [add({}, {}, 'directory=/etc'), /is specific to each host/],
     [add({}, {}, 'directory=/srv/up exclude=*'), /every file/],
-    [add({}, {}, 'exclude=x'), /needs directory/],
+    [add({}, {}, 'exclude=x'), /needs the setting directory/],
   ] as const) {
     const { failure, world } = await trial;
     t.regex(failure, message);

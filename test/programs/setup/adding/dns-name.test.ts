@@ -41,7 +41,7 @@ test('add-service dns: each host that has the key by then proves it', async (t) 
 test('add-service dns refuses a missing key, a missing setting and a second service', async (t) => {
   const twin = 'agent: dns\nname: db.example.com\nserver: 192.0.2.53\nkey-file: /etc/koi/dns.key\n';
   for (const [trial, message] of [
-    [add({}, {}), /no host has the key \/etc\/koi\/dns.key.*guides\/dns.md/s],
+    [add({}, {}), /no host has the key file \/etc\/koi\/dns.key.*guides\/dns.md/s],
     [add(WITH_KEY, {}, {}, 'dns name=db.example.com'), /add server=192.0.2.53/],
     [
       add(

@@ -74,8 +74,8 @@ test('A1: a host objects to a program that its agent would not run', async (t) =
   for (const [directoryMode, mode, sentence] of [
     [0o755, 0o755, /^none$/],
     [0o755, 0o644, /is not an executable file/],
-    [0o755, 0o775, /another user/],
-    [0o777, 0o755, /another user/],
+    [0o755, 0o775, /a user other than root/],
+    [0o777, 0o755, /a user other than root/],
   ] as const) {
     chmodSync(join(folder, 'programs'), directoryMode);
     chmodSync(provider, mode);

@@ -134,16 +134,16 @@ asRoot(
   async (t) => {
     const pair = new Pair(t, 'mkdir app; echo a | tee app/1 >app/2', 'mkdir app; echo b >app/1');
     const shown = await pair.compare();
-    t.regex(await pair.copy(shown, (parcel) => parcel.subarray(0, -1)), /not arrived completely/);
+    t.regex(await pair.copy(shown, (parcel) => parcel.subarray(0, -1)), /incomplete/);
     pair.type('a', 'echo c >app/2');
-    t.regex(await pair.copy(shown), /app\/2 has changed on the master/);
+    t.regex(await pair.copy(shown), /app\/2 changed on the master/);
     const again = await pair.compare();
     pair.type('b', 'echo d >app/1');
     t.regex(await pair.copy(again), /have changed since they were compared/);
     const written = again.order.written.map((one) => ({ ...one, access: '644:no-such-user:root' }));
     t.regex(
       await pair.copy({ ...again, order: { ...(await pair.compare()).order, written } }),
-      /user no-such-user, which this host lacks/,
+      /user no-such-user, which does not exist on this host/,
     );
     t.is(pair.type('b', 'grep -r . app'), 'app/1:d\n');
     t.deepEqual(pair.saved, []);
@@ -164,7 +164,7 @@ asRoot('K6: a link to an older release is changed, and that release stays as it 
   const older = 'mkdir -p shop/1; echo 1 >shop/1/app; ln -s 1 shop/current';
   const pair = new Pair(t, `${RELEASES}; ln -s 2 shop/current`, older, ['shop/current']);
   t.deepEqual((await pair.compare()).changes, [
-    '~ shop/current (koi copies shop/2, and makes the link lead there)',
+    '~ shop/current (koi copies shop/2, and points the link to it)',
   ]);
   t.is(await pair.copy(), '');
   t.is(pair.type('b', LISTING), pair.type('a', LISTING));
@@ -188,7 +188,7 @@ asRoot("A1: root does not follow a user's link to files of somebody else", async
     new Pair(t, misled, plain, ['shop/current']),
   ]) {
     const before = pair.type('b', LISTING);
-    t.regex(await pair.copy(), /shop\/current is a link that another user than root can change/);
+    t.regex(await pair.copy(), /shop\/current is a link that a user other than root can change/);
     t.is(pair.type('b', LISTING), before);
   }
 });
@@ -224,7 +224,7 @@ asRoot(
 
 asRoot('K6: a copy that fails halfway says where the former files are', async (t) => {
   const pair = new Pair(t, 'mkdir app; echo a >app/1', 'mkdir -p app/.koi-draft; echo b >app/1');
-  t.regex(await pair.copy(), /former files are in \S+\/former\/web-/);
+  t.regex(await pair.copy(), /previous files are in \S+\/former\/web-/);
 });
 
 asRoot(

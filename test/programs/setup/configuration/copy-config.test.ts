@@ -110,7 +110,7 @@ test('copy-config changes nothing unasked, in a dry run, or if any server refuse
     hosts.type({}, () => 'no'),
     { message: /not confirmed/ },
   );
-  await t.throwsAsync(hosts.type({}, undefined, 'web'), { message: /web is no service/ });
+  await t.throwsAsync(hosts.type({}, undefined, 'web'), { message: /there is no service named web/ });
   await hosts.type({ dryRun: true });
   for (const name of 'ac') {
     hosts.refusing = name;
@@ -123,7 +123,7 @@ test('copy-config is named by status after an interruption at any step, and cont
   for (const count of EFFECTS.keys()) {
     const hosts = Object.assign(new Hosts(), { effectsMax: count });
     await t.throwsAsync(hosts.type({ yes: true }), { message: /this step failed/ });
-    t.regex(await hosts.warnings(), /type `koi-setup copy-config db` again/);
+    t.regex(await hosts.warnings(), /run `koi-setup copy-config db` again/);
     await Object.assign(hosts, { effectsMax: Number.POSITIVE_INFINITY }).type({ yes: true });
     t.deepEqual(Object.fromEntries(hosts.loaded), { a: 'new', b: 'new', c: 'new' });
     t.is(await hosts.warnings(), '');
@@ -144,7 +144,7 @@ test('copy-config names a dead host, and serves the others', async (t) => {
   const hosts = new Hosts();
   lose(hosts.world, 'c');
   await hosts.type({ yes: true });
-  t.regex(hosts.printed, /leaves out c/);
+  t.regex(hosts.printed, /skips c/);
   t.deepEqual(
     hosts.effects,
     EFFECTS.filter((effect) => !effect.endsWith(' c')),

@@ -232,7 +232,7 @@ withPostgres("a standby is told which of the primary's variables it lacks", (t) 
   t.deepEqual(files.compare().notes, []);
   files.lay({ ...fresh, 'main/environment': 'TZ = UTC\n' });
   const note =
-    /^lacks BACKUP_KEY, unlike the primary: set the same in HERE\/etc\/main\/environment/m;
+    /^does not set BACKUP_KEY, but the primary does: add the same settings to HERE\/etc\/main\/environment/m;
   t.regex(files.compare().notes.join('\n'), note);
   t.regex(files.take('--new').out, note);
 });

@@ -154,10 +154,10 @@ test('a service that koi has taken again is handed back anew, to its new primary
   const type = () =>
     handBack(quietSession(lines), executorOn(world), [], { ...OPTIONS, keepStandbys: true });
   await type();
-  t.regex(lines.at(-2) ?? '', /jobs for db ask `koi-admin is-master`, take that out/);
+  t.regex(lines.at(-2) ?? '', /jobs for db call `koi-admin is-master`, remove that condition/);
   t.is(lines.at(-1), 'the hand-back has finished: koi no longer manages db');
   await type();
-  t.is(lines.at(-1), 'db has been handed back already');
+  t.is(lines.at(-1), 'db has already been handed back');
   for (const host of world.hosts)
     Object.assign(host, {
       isInstalled: true,
@@ -185,6 +185,6 @@ test('the jobs that still ask koi-admin are named, and so is a host that cannot 
   };
   const lines: string[] = [];
   await handBack(quietSession(lines), { ...executor, request }, [], OPTIONS);
-  t.regex(lines.join('\n'), /on a: \/etc\/cron.d\/shop\n.*run on no host.*check the jobs on b/s);
+  t.regex(lines.join('\n'), /on a: \/etc\/cron.d\/shop\n.*not run on any host.*check the jobs on b/s);
   t.regex(lines.at(-1) ?? '', /has finished/);
 });

@@ -42,7 +42,7 @@ test('each service gets the steps of its agent, with its own settings', (t) => {
   t.regex(told, /ONLY ON THE HOST\sTHAT WAS MASTER LAST/);
   t.regex(told, /50-db:\n.*synchronous_standby_names\/d \/pgdata\/postgresql\.auto\.conf/);
   t.regex(told, /rm -rf \/pgdata\/pg_replslot\/koi__wal_\*/);
-  t.regex(told, /55-files:\n.*master last has the right files/);
+  t.regex(told, /55-files:\n.*master last has the current files/);
   t.regex(told, /web:\n +systemctl enable --now base\.service nginx\.service\n/);
 });
 

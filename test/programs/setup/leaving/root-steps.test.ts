@@ -66,11 +66,11 @@ test("root changes no file that the database's user can have chosen", async (t) 
 test('the unit of an address repeats no word, unless an earlier hand-back has named it', (t) => {
   const settings = { agent: 'virtual-ip', addresses: '192.0.2.9/32', interface: 'lo' };
   const host = new LeavingHost(t, { service: 'address', settings });
-  t.deepEqual(host.take('check').notes, ['address: its unit is virtual-address.service']);
+  t.deepEqual(host.take('check').notes, ['address: its systemd unit is virtual-address.service']);
   host.write('etc/systemd/system', {
     'address-address.service': '# Written by koi-setup hand-back.\n',
   });
-  t.deepEqual(host.take('check').notes, ['address: its unit is address-address.service']);
+  t.deepEqual(host.take('check').notes, ['address: its systemd unit is address-address.service']);
 });
 
 test('directories lose their mark, and the files that were set aside stay', (t) => {
@@ -80,6 +80,6 @@ test('directories lose their mark, and the files that were set aside stay', (t) 
   host.write(state, { mark: '{}', 'aside/time/srv/uploads/one': '1' });
   host.take('note');
   host.take('withdraw');
-  t.regex(host.take('release').notes.join(), /-a-trial\/aside stays/);
+  t.regex(host.take('release').notes.join(), /-a-trial\/aside was kept/);
   t.deepEqual(host.read(state), { 'aside/time/srv/uploads/one': '1' });
 });

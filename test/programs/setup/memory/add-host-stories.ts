@@ -185,7 +185,7 @@ test("add-host: a new host, and one that has missed set-times, get the cluster's
 for (const [hosts, hook, says] of [
   ['abc', '/etc/koi/fence', /^copy-program: copies the self-fence hook \/etc\/koi\/fence to d/m],
   ['abc', '/usr/sbin/fence', /^remark: .*does not copy the self-fence hook \/usr\/sbin\/fence/m],
-  ['bc', '/etc/koi/fence', /^remark: warning: b has a self-fence hook, and d none/m],
+  ['bc', '/etc/koi/fence', /^remark: warning: b has a self-fence hook, but d does not/m],
 ] as const) {
   test(`add-host: the self-fence hook ${hook} of ${hosts} is copied or named`, async (t) => {
     const world = clusterOf({ ...THREE, blank: 'd' });

@@ -69,7 +69,7 @@ test('continue-without: a master that was lost in maintenance is confirmed down'
 test('continue-without: while the hosts are still heard, it says to wait', async (t) => {
   const world = clusterOf({ voters: 'abc', runners: 'abc', typedOn: 'c' });
   const failure = await t.throwsAsync(without('ab').type(world, quietSession()));
-  t.regex(Object(failure).hints.join(), /wait some seconds and try again/);
+  t.regex(Object(failure).hints.join(), /wait a few seconds and try again/);
 });
 
 test('continue-without: electors with different times are refused until their files agree', async (t) => {

@@ -108,10 +108,10 @@ test('set-times: a host that is down is named, and gets the times when the comma
   const lines: string[] = [];
   await PATIENT(world, quietSession(lines));
   t.deepEqual(lines.slice(0, 2), [
-    'before, on a, b: default, with a failover in 2.7 s',
-    'after: patient, with a failover in 11.3 s',
+    'before, on a, b: default, with a failover time of 2.7 s',
+    'after: patient, with a failover time of 11.3 s',
   ]);
-  t.regex(lines.at(-2) ?? '', /^warning: c is left out.*type `koi-setup set-times patient` again/);
+  t.regex(lines.at(-2) ?? '', /^warning: c was skipped.*run `koi-setup set-times patient` again/);
   world.lost.clear();
   world.typedOn = world.host('c');
   world.typedOn.boot(world.now);
@@ -124,7 +124,7 @@ test('set-times: a host that is down is named, and gets the times when the comma
 test('set-times: after the death of the master it ends maintenance, and names the way to a new one', async (t) => {
   const world = clusterOf(THREE);
   const first = await failureAfter(world, 'writing the times on b', () => die(world, 'a'));
-  t.regex(first, /maintenance may be on.* until `koi-setup set-times patient` is complete/);
+  t.regex(first, /maintenance may still be on.* until `koi-setup set-times patient` has finished/);
   settle(world);
   await t.throwsAsync(PATIENT(world, quietSession()), { message: /`koi-admin confirm-down a`/ });
   t.false(world.charter.maintenance);
@@ -204,7 +204,7 @@ const REFUSALS: readonly Refusal[] = [
     before: (world) => world.host('c').disk.store(PROGRAM, EARLIER_RELEASE),
   },
   {
-    says: /^c has another elector list/,
+    says: /^the elector list on c differs/,
     before(world) {
       const { disk } = world.host('c');
       disk.store(CONFIG_FILE, disk.read(CONFIG_FILE).replace('priority: 3', 'priority: 9'));
@@ -216,10 +216,10 @@ const REFUSALS: readonly Refusal[] = [
     view: { restart: create(RestartSchema, { step: RestartStep.STOP }) },
   },
   {
-    says: /^a switchover to c is under way/,
+    says: /^a switchover to c is in progress/,
     view: { groups: [create(GroupSchema, { name: 'web', master: 'b', target: 'c' })] },
   },
-  { says: /^the master a is not heard/, before: (world) => world.host('a').stop('runner') },
+  { says: /^the master a is not responding/, before: (world) => world.host('a').stop('runner') },
 ];
 
 for (const { says, args = ['patient'], before, view = {} } of REFUSALS) {
@@ -250,6 +250,6 @@ test('set-times: the keys that a file loses are named before any step', async (t
   const steps = await prepare({ ...executor, act }, quietSession(), ['patient'], {});
   t.regex(
     steps[2]?.title ?? '',
-    /^note: koi.yaml on a loses .*: timing.heartbeat: 1s, timing.masterLease: 9s$/,
+    /^note: these settings are removed from koi\.yaml on a, because .*: timing.heartbeat: 1s, timing.masterLease: 9s$/,
   );
 });

@@ -92,13 +92,13 @@ test('watchdog: it says which device and why, takes the master last, and restart
   t.deepEqual(
     (await outputOf(world, ON)).split('\n').filter((text) => !text.startsWith(' ')),
     [
-      'b gets softdog, since it has no device that koi knows to be punctual',
-      `a gets ${DEVICE} (i6300ESB timer), which is free and takes a timeout of 1 s`,
+      'b will use softdog, because it has no device that is known to fire on time',
+      `a will use ${DEVICE} (i6300ESB timer), which is free and supports a timeout of 1 s`,
       'sets runner.watchdog to softdog on b',
-      'restarts koi-runner on b, whose services go on',
+      'restarts koi-runner on b, while its services keep running',
       'waits until b reports that its watchdog is armed or idle',
       `sets runner.watchdog to ${DEVICE} on a`,
-      'restarts koi-runner on a, whose services go on',
+      'restarts koi-runner on a, while its services keep running',
       'waits until a reports that its watchdog is armed or idle',
     ],
   );
@@ -119,10 +119,10 @@ test('watchdog: a device is stored by its identity, also one that was set up by 
   };
   giveHardware(world, 'a');
   upgrade('b');
-  t.regex(await outputOf(world, ON), /^b gets identity:i6300ESB timer, which is free/m);
+  t.regex(await outputOf(world, ON), /^b will use identity:i6300ESB timer, which is free/m);
   t.is(watchdogsOf(world), `${DEVICE} ${lastingName} -`);
   upgrade('a');
-  t.regex(await outputOf(world, ON), /^a keeps \/dev\/watchdog0, .* now named identity:/m);
+  t.regex(await outputOf(world, ON), /^a keeps \/dev\/watchdog0, .* now refers to it as identity:/m);
   t.is(watchdogsOf(world), `${lastingName} ${lastingName} -`);
 });
 
@@ -195,7 +195,7 @@ test('watchdog: each refusal comes before any change, and has its remedy', async
 test('watchdog: a host whose watchdog fails ends the command, with the cause', async (t) => {
   const world = clusterOf(PAIR);
   world.host('b').watchdogFault = 'perl is missing';
-  t.regex(await outputOf(world, ON), /error: .*the watchdog of b has failed: perl is missing/);
+  t.regex(await outputOf(world, ON), /error: .*the watchdog on b has failed: perl is missing/);
   t.is(watchdogsOf(world), '- softdog -');
 });
 
@@ -205,7 +205,7 @@ test('watchdog: a host that is down, or whose runner is stopped, is named', asyn
   lose(world, 'd');
   t.regex(
     await outputOf(world, ON),
-    /warning: koi-runner does not run on c.*\nwarning: d is left out/,
+    /warning: koi-runner is not running on c.*\nwarning: d was skipped/,
   );
   t.is(watchdogsOf(world), 'softdog softdog softdog -');
   t.false(world.host('c').running.has('runner'));
@@ -217,9 +217,9 @@ test('set-times refuses times that are too short for a watchdog, reported or not
   giveHardware(world, 'b', 3_000);
   await set('default', 'demoteGrace=4s');
   await outputOf(world, ON);
-  t.regex(await set('fast', 'demoteGrace=900ms'), /^error: the watchdog softdog of a needs .* 1 s/);
+  t.regex(await set('fast', 'demoteGrace=900ms'), /^error: the watchdog softdog on a needs .* 1 s/);
   const refusal =
-    /^error: the watchdog \/dev\/watchdog0 of b needs .* 3 s, not 2 s\n.*demoteGrace=3s/;
+    /^error: the watchdog \/dev\/watchdog0 on b needs .* 3 s, not 2 s\n.*demoteGrace=3s/;
   t.regex(await set('default', 'demoteGrace=2s'), refusal);
   world.host('b').stop('runner');
   t.regex(await set('default', 'demoteGrace=2s'), refusal);

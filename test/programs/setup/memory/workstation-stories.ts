@@ -89,7 +89,7 @@ test('workstation: it never chooses between clusters, nor takes another for the 
   for (const { disk } of other.hosts)
     disk.store(TRUSTED, '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----');
   await t.throwsAsync(look(other, { cluster: 'test' }), {
-    message: /^x belongs to another cluster/,
+    message: /^x now belongs to another cluster/,
   });
 });
 
@@ -99,7 +99,7 @@ test('workstation: a damaged list is named and kept, and --via still works', asy
   const damaged = readFileSync(file, 'utf8').replace('"root"', '"-oProxyCommand=x"');
   writeFileSync(file, damaged);
   t.is((await look(world, { via: 'b' })).via.name, 'b');
-  t.regex(said.join('\n'), /clusters\.json is ignored/);
+  t.regex(said.join('\n'), /ignoring \S+clusters\.json/);
   t.is(readFileSync(file, 'utf8'), damaged);
 });
 
@@ -157,7 +157,7 @@ test('status: after an interrupted hand-back it is not READY, also on the witnes
   t.is(await showStatus(executor, session, {}), 1);
   t.regex(
     said.splice(0).join('\n'),
-    /^DOWN: koi has given up db,.*\n+warning: .*`koi-setup hand-back db`/,
+    /^DOWN: koi no longer manages db,.*\n+warning: .*`koi-setup hand-back db`/,
   );
   const status = async () => printed({ elector: 'a' });
   t.is(

@@ -32,6 +32,6 @@ test("a wait without one does not repeat the leader's advice to accept a loss", 
   t.deepEqual(await outcomeWith({ waiting: 'type koi-admin promote b --accept-data-loss' }), {
     kind: 'waiting',
     missing:
-      'nobody is primary yet: `koi-admin why` has the cause. Do not accept a loss for a held host',
+      'there is no primary yet: run `koi-admin why` to see the cause. Do not accept data loss because of a host that the upgrade is holding back',
   });
 });

@@ -124,7 +124,7 @@ const WRONG: readonly (readonly [string, Use, Mistake, RegExp])[] = [
     'goes back without a demotion',
     'go-back',
     changing('undo', (step) => ({ ...step, demotes: false })),
-    /nobody is primary yet/,
+    /there is no primary yet/,
   ],
   [
     'promotes the old version before it has its data',
@@ -136,7 +136,7 @@ const WRONG: readonly (readonly [string, Use, Mistake, RegExp])[] = [
     'removes the old data of the way back first',
     'finish',
     swapping('bring-along', 'clean'),
-    /old data stay/,
+    /koi keeps the old data/,
   ],
 ];
 

@@ -38,9 +38,9 @@ test('the volume gets all that the directory has, and is never written again', a
   const digest = host.digest();
   await host.create();
   host.shell('chattr -i app; echo newer >app/db');
-  await t.throwsAsync(host.create(), { message: /has files again/ });
+  await t.throwsAsync(host.create(), { message: /contains files again/ });
   await removeNote(host.subject);
-  await t.throwsAsync(host.create(), { message: /neither format it nor copy/ });
+  await t.throwsAsync(host.create(), { message: /not format it or copy/ });
   t.is(host.digest(), digest);
 });
 
@@ -80,7 +80,7 @@ const DEVICES: Readonly<Record<string, readonly [string, RegExp]>> = {
   'a volume of a removed service': [
     `${META} create-md; ${META} write-dev-uuid 1111111122224333; ${META} set-gi 8000000000000000:0:0:0:1:1;
       mkfs.ext4 -qF -E nodiscard -U 11111111-2222-4333-8444-555555555555 $DEVICE 16M`,
-    /has the data of koi's volume 11111111-/,
+    /contains the data of koi's volume 11111111-/,
   ],
   'old metadata': [`${META} create-md`, /signature of drbd/],
   'the label of another volume': [
@@ -117,8 +117,8 @@ test('a file, an open device and a small device are refused', async (t) => {
 
 const DIRECTORIES: Readonly<Record<string, readonly [string, RegExp]>> = {
   'is a link': ['mv app real; ln -s real app', /symbolic link/],
-  'has an earlier original': ['mkdir app.before-koi', /exists too/],
-  'is empty next to an original': ['mv app app.before-koi', /may have the application's files/],
+  'has an earlier original': ['mkdir app.before-koi', /because that already exists/],
+  'is empty next to an original': ['mv app app.before-koi', /may contain the application's files/],
   'is too large': ['head -c 60M /dev/zero >app/large', /too small/],
   'was mounted by hand': [
     'mkdir look; mount -t ext4 $DEVICE look; echo 1 >look/only; umount look',
@@ -149,7 +149,7 @@ test('a process, a mount or a write in the directory keeps the volume from going
   user.kill();
   await once(user, 'exit');
   const writing = host.watched(() => host.create(), '[ $NAME != cp ] || date +%N >app/db');
-  await t.throwsAsync(writing, { message: /have changed during the copy/ });
+  await t.throwsAsync(writing, { message: /changed during the copy/ });
   t.is(host.state, 'formatted');
   host.shell('rm -r app/*');
   await t.throwsAsync(host.create(), { message: /keeps those of the earlier copy/ });
@@ -168,7 +168,7 @@ for (const count of [1, 2])
     mkdirSync(state);
     const digest = host.digest();
     await labelStandby(subject, BYTES);
-    await t.throwsAsync(host.create(), { message: /neither format it nor copy/ });
+    await t.throwsAsync(host.create(), { message: /not format it or copy/ });
     t.is(host.digest(), digest);
     t.true(existsSync(state));
     const original = host.listing('app');

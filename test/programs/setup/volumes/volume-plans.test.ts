@@ -66,7 +66,7 @@ const REFUSALS: Readonly<Record<string, readonly [Sketch, string, RegExp]>> = {
     'drbd device=/dev/vg0/app directory=/srv/x',
     /already uses the device/,
   ],
-  'no module': [pair({}, { module: '' }), LINE, /on b: the running kernel has no module/],
+  'no module': [pair({}, { module: '' }), LINE, /on b: the running kernel has no drbd module/],
   'DRBD 9': [pair({ module: '9.2.8', packages: ['psmisc'] }), LINE, /DRBD 9\.2\.8/],
   'a smaller standby': [
     pair({}, { device: { ...BLANK, bytes: BLANK.bytes - 512 } }),
@@ -122,7 +122,7 @@ test('nothing changes in a dry run, or without a confirmation', async (t) => {
   const dry = await tryAdding(pair({ packages: ['psmisc'] }), LINE, { dryRun: true });
   t.regex(dry.said, /koi-admin demote.*"kind":"fill".*koi-admin promote a/s);
   const unasked = await tryAdding(pair({ packages: ['psmisc'] }), LINE);
-  t.regex(unasked.failure, /needs --yes.*koi overwrites \/dev\/vg0\/app on a and b/s);
+  t.regex(unasked.failure, /needs --yes.*koi will overwrite \/dev\/vg0\/app on a and b/s);
   t.deepEqual([...changesIn(dry.world), ...changesIn(unasked.world)], []);
 });
 
