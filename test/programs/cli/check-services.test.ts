@@ -54,7 +54,7 @@ test('a password file that another user can replace is named', async (t) => {
   rmSync(join(host.folder, 'home/secret'));
   symlinkSync('../empty', join(host.folder, 'home/secret'));
   const linked = await check(host);
-  t.regex(linked.err, /warning: .*secret is a link that another user than root can have made/);
+  t.regex(linked.err, /warning: .*secret is a link that a user other than root could have created/);
   t.notRegex(linked.err, /is empty/);
 });
 
