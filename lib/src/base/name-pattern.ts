@@ -23,5 +23,5 @@ export function objectionToServiceName(name: string): string {
   if (name.includes('/')) return 'it has a slash in its name';
   if (name.includes(NO_TEXT)) return 'its name is not UTF-8';
   if (isSafeToPrint(name)) return '';
-  return 'it has a control character in its name, or one that reverses or hides text';
+  return 'its name contains a control character, or a character that reverses or hides text';
 }

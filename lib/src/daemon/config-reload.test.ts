@@ -34,7 +34,7 @@ async function stage(t: ExecutionContext, daemon: Daemon, ...lines: readonly str
 test('some changes are applied, others are reported as waiting for a restart, each time again', async (t) => {
   const { write, reload, applied, said } = await stage(t, 'runner');
   t.deepEqual(await reload.reload('SIGHUP'), { applied: [], restart: [] });
-  t.regex(said.at(-1) ?? '', /^SIGHUP: read .*koi\.yaml again: nothing has changed$/);
+  t.regex(said.at(-1) ?? '', /^SIGHUP: reloaded .*koi\.yaml: nothing has changed$/);
   t.is(applied.length, 0);
   const change = ['services: { startTimeout: 1m }', 'runner: { mode: passive, socket: x.sock }'];
   write(ELECTORS, ...change, 'timing: { heartbeat: 100ms, status: 3s }');
@@ -43,7 +43,10 @@ test('some changes are applied, others are reported as waiting for a restart, ea
     restart: ['runner.socket', 'timing.heartbeat'],
   });
   t.is(applied[0] && scriptTimeouts(applied[0]).timeouts.start, 60_000);
-  t.regex(said.at(-1) ?? '', /in force now: runner\.mode, .*after a restart: runner\.socket/);
+  t.regex(
+    said.at(-1) ?? '',
+    /now in effect: runner\.mode, .*effect until a restart: runner\.socket/,
+  );
   // The applied key has not changed again; the other one still waits for a restart.
   t.deepEqual(await reload.reload('SIGHUP'), {
     applied: [],
@@ -71,7 +74,7 @@ test('a wrong file is refused with all its problems, and the previous one stays 
   write(ELECTORS, 'timing: { status: soon }', 'recovry: {}');
   const error = await t.throwsAsync(reload.reload('SIGHUP'), { instanceOf: ConfigError });
   t.regex(error?.message ?? '', /koi\.yaml:4:\d+: timing\.status.*\n.*koi\.yaml:5:1: recovry/);
-  t.true(said.at(-1)?.includes('the previous one stays in force'));
+  t.true(said.at(-1)?.includes('the previous one stays in effect'));
   t.is(applied.length, 0);
   t.is(reload.readAt, before);
   rmSync(file);

@@ -88,7 +88,7 @@ export class ConfigReload {
         : caught;
       if (!(error instanceof ConfigError)) throw error;
       log.error(
-        `${orderedBy}: the configuration is wrong, and the previous one stays in force:\n${error.message}`,
+        `${orderedBy}: the configuration is invalid, so the previous one stays in effect:\n${error.message}`,
       );
       throw error;
     }
@@ -131,10 +131,10 @@ function valuesOf(config: Config): ReadonlyMap<string, unknown> {
 }
 
 function describeOutcome(file: string, { applied, restart }: ReloadOutcome): string {
-  if (applied.length + restart.length === 0) return `read ${file} again: nothing has changed`;
+  if (applied.length + restart.length === 0) return `reloaded ${file}: nothing has changed`;
   const parts: string[] = [];
-  if (applied.length > 0) parts.push(`in force now: ${applied.join(', ')}`);
+  if (applied.length > 0) parts.push(`now in effect: ${applied.join(', ')}`);
   if (restart.length > 0)
-    parts.push(`changed, but in force after a restart: ${restart.join(', ')}`);
-  return `read ${file} again; ${parts.join('; ')}`;
+    parts.push(`changed, but not in effect until a restart: ${restart.join(', ')}`);
+  return `reloaded ${file}; ${parts.join('; ')}`;
 }

@@ -95,9 +95,9 @@ export async function runDaemon(options: DaemonOptions): Promise<void> {
     if (isTemporary(error)) {
       log.error(
         { err: error },
-        `cannot continue: ${messageOf(error)}: the daemon ends, and starts again when it can`,
+        `cannot continue: ${messageOf(error)}. The daemon is exiting, and will start again when it can`,
       );
-    } else log.fatal({ err: error }, 'internal fault: the daemon ends');
+    } else log.fatal({ err: error }, 'internal fault: the daemon is exiting');
   });
   log.info(`version ${formatBuild(BUILD)}`);
   for (const warning of configWarnings(config, daemon)) log.warn(warning);

@@ -68,7 +68,7 @@ export async function lockDirectory(directory: string, asked?: () => void) {
     if (await acceptsConnections(theirs)) {
       await release();
       throw new DirectoryInUse(
-        `another process uses ${directory}: stop it, or configure another stateDirectory`,
+        `another process is using ${directory}: stop it, or configure a different stateDirectory`,
       );
     }
     // Names are random and never used twice, so a dead one stays dead.

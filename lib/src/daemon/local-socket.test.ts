@@ -25,7 +25,7 @@ test('a socket in a directory that is not mounted yet is opened when that is mou
   const path = join(folder, 'run', 'a.sock');
   const socket = await openLocalSocket(createServer(), path, context);
   t.false(existsSync(path));
-  t.regex(said[0] ?? '', /^there is no socket .* for koi-admin yet/);
+  t.regex(said[0] ?? '', /^the socket .* for koi-admin is not available yet/);
   mkdirSync(join(folder, 'later'));
   await until(() => existsSync(path));
   await socket.stop(0);
@@ -42,8 +42,8 @@ test('a socket that can never be opened is refused at once, and a waiting one en
   const socket = await openLocalSocket(createServer(), join(folder, 'run', 'a.sock'), context);
   await socket.stop(0);
   t.deepEqual(
-    said.map((text) => text.split(' ', 3).join(' ')),
-    ['there is no', 'cannot start yet,'],
+    said.map((text) => text.split(' ', 2).join(' ')),
+    ['the socket', 'cannot start'],
     'the end of the wait is no fault',
   );
 });

@@ -34,10 +34,10 @@ export async function openWhenPossible(
     return await open();
   } catch (error) {
     if (!isTemporary(error)) throw error;
-    log.warn(`there is no ${what} yet: everything else works (${messageOf(error)})`);
+    log.warn(`the ${what} is not available yet, but everything else works (${messageOf(error)})`);
     const wait = new StartWait({ clock, log, notifier: undefined });
     const opened = wait.until(open).catch((later: unknown) => {
-      if (!(later instanceof WaitEnded)) log.error(`there will be no ${what}: ${String(later)}`);
+      if (!(later instanceof WaitEnded)) log.error(`could not open the ${what}: ${String(later)}`);
       return undefined;
     });
     return {

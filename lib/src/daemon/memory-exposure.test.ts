@@ -22,12 +22,15 @@ test('a protected daemon has no exposure', (t) => {
 });
 
 test('an ordinary score for the out-of-memory killer is an exposure', (t) => {
-  t.regex(exposuresWith({ '/proc/self/oom_score_adj': '0\n' }), /^the kernel may kill it[^\n]*$/);
+  t.regex(
+    exposuresWith({ '/proc/self/oom_score_adj': '0\n' }),
+    /^the kernel may kill this daemon[^\n]*$/,
+  );
 });
 
 test('swap is an exposure only if the host has some, and no cgroup above the daemon forbids it', (t) => {
   const allowed = { [`${UNIT}/koi-daemon/memory.swap.max`]: 'max\n' };
-  t.regex(exposuresWith(allowed), /^it may be swapped out: restart koi-runner /);
+  t.regex(exposuresWith(allowed), /^this daemon may be swapped out: restart koi-runner /);
   t.regex(exposuresWith({ '/proc/self/cgroup': '4:memory:/\n' }), /swapped out/);
   t.is(exposuresWith({ ...allowed, '/proc/swaps': HEADINGS }), '');
   t.is(exposuresWith({ ...allowed, [`${UNIT}/memory.swap.max`]: '0\n' }), '');

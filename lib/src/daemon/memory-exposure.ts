@@ -22,12 +22,13 @@ export function memoryExposures(unit: string, read = readKernelFile): readonly s
   return [
     ...(mayBeKilled
       ? [
-          'the kernel may kill it first: OOMScoreAdjust= is not in force, and needs CAP_SYS_RESOURCE',
+          'the kernel may kill this daemon first: OOMScoreAdjust= is not in effect, and needs CAP_SYS_RESOURCE',
         ]
       : []),
     ...(hasSwap && !forbidsSwap(read)
       ? [
-          `it may be swapped out: restart ${unit} by its unit, on a host with cgroup v2's memory controller`,
+          'this daemon may be swapped out: ' +
+            `restart ${unit} through systemd, on a host with the cgroup v2 memory controller`,
         ]
       : []),
   ];

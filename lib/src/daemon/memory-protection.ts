@@ -74,13 +74,13 @@ export class MemoryProtection {
       setTimeout(() => this.#startPin(), RESTART_AFTER).unref();
     };
     child.once('error', (error) => onEnd(`cannot be started: ${error.message}. Install Perl`));
-    child.once('exit', (code, signal) => onEnd(`has ended with ${code ?? signal}`));
+    child.once('exit', (code, signal) => onEnd(`exited with ${code ?? signal}`));
     // The exit reports a broken pipe.
     child.stdin.on('error', () => {}).write(this.#list);
     createInterface(child.stdout).on('line', (line) => {
       const refusal = /^refused (.*)/.exec(line)?.[1];
       this.#review(
-        refusal && `${refusal}. It needs CAP_IPC_LOCK, or a host that grants LimitMEMLOCK=`,
+        refusal && `${refusal}. It needs CAP_IPC_LOCK, or a host that allows LimitMEMLOCK=`,
       );
     });
   }
@@ -88,11 +88,12 @@ export class MemoryProtection {
   /** Looks at the protection again. `unlocked` is why the daemon's code is not locked in memory. */
   #review(unlocked: string | undefined): void {
     const { program, log } = this.#options;
-    const code = unlocked === undefined ? [] : [`its code may be dropped from memory: ${unlocked}`];
+    const code =
+      unlocked === undefined ? [] : [`this daemon's code may be evicted from memory: ${unlocked}`];
     const problem = [...memoryExposures(program), ...code].join('; ') || undefined;
     if (problem === this.#problem) return;
     this.#problem = problem;
-    if (problem !== undefined) log.info(`if this host lacks memory, ${problem}`);
+    if (problem !== undefined) log.info(`if this host runs low on memory, ${problem}`);
     this.#onChange(problem);
   }
 }

@@ -40,7 +40,10 @@ test('with certificates, an elector with a loopback name listens on all addresse
   const found = await ask('db1:42012', ['db2:42012'], files);
   t.is(found.address, '0.0.0.0:42012');
   t.true(found.reachable);
-  t.regex(found.remark, /^db1 is 127\.0\.1\.1 on this host, .* listens on 0\.0\.0\.0:42012$/);
+  t.regex(
+    found.remark,
+    /^db1 resolves to 127\.0\.1\.1 on this host, .* listens on 0\.0\.0\.0:42012$/,
+  );
   t.is((await ask('six:42012', ['db2:42012'], files)).address, '[::]:42012');
   // Runners of other hosts may report to a lone elector.
   t.is((await ask('db1:42012', [], files)).address, '0.0.0.0:42012');

@@ -33,14 +33,14 @@ export async function findOwnAddress(
   const local = await Promise.all(others.map(({ address }) => isHere(hostOf(address), find)));
   // All electors are on one host, so this is a trial.
   if (others.length > 0 && local.every(Boolean)) return plain;
-  const remark = `${host} is ${first} on this host, an address that no other host can reach`;
+  const remark = `${host} resolves to ${first} on this host, an address that no other host can reach`;
   if (typeof config.tls === 'object') {
     // Callers without a certificate of this cluster are refused on any address.
     const everywhere = isIP(first) === 6 ? '[::]' : '0.0.0.0';
     const address = `${everywhere}:${port}`;
     return { address, remark: `${remark}: its elector listens on ${address}`, reachable: true };
   }
-  const remedy = `give ${host} its real address in /etc/hosts, or write addresses in \`electors\``;
+  const remedy = `give ${host} its real address in /etc/hosts, or use IP addresses in \`electors\``;
   return { address: listen, remark: `${remark}: ${remedy}`, reachable: false };
 }
 

@@ -40,7 +40,9 @@ export function raisePriority(daemon: Daemon, log: Pick<Log, 'warn'>): void {
   const words = ['--all-tasks', '--rr', '--pid', PRIORITIES[daemon], String(process.pid)];
   const { status, error, stderr } = spawnSync('chrt', words, { cwd: '/', encoding: 'utf8' });
   if (status === 0) return;
-  log.warn(`it keeps the lowest real-time priority: ${error?.message ?? stderr.trim()}`);
+  log.warn(
+    `could not raise this daemon above the lowest real-time priority: ${error?.message ?? stderr.trim()}`,
+  );
 }
 
 /** Returns the command line that runs a command with the priority of a starting daemon. */
@@ -54,7 +56,7 @@ export function asStartingDaemon(
 export function priorityWarning(): string {
   if (readScheduling(process.pid)?.realTime !== false) return '';
   const effect = 'on a busy host it may lose its lease, and demote its services too late';
-  return `it has no real-time priority: ${effect}`;
+  return `this daemon has no real-time priority: ${effect}`;
 }
 
 /**

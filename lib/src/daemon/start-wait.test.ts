@@ -49,7 +49,7 @@ test('it tries again, logs the reason once, and continues when it can', async (t
   await pass(30_000);
   t.is(attempts, 30_000 / RETRY_EVERY);
   t.deepEqual(said, [
-    'cannot start yet, and tries again until it can: 10.0.0.1 is no address of this host',
+    'cannot start yet, and will keep trying: 10.0.0.1 is no address of this host',
   ]);
   there = true;
   await pass(RETRY_EVERY);

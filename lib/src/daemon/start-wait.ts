@@ -55,7 +55,7 @@ export class StartWait {
         } catch (error) {
           if (!isTemporary(error)) throw error;
           const why = messageOf(error);
-          this.#log.warn(`cannot start yet, and tries again until it can: ${why}`);
+          this.#log.warn(`cannot start yet, and will keep trying: ${why}`);
           hush();
           hush = this.#keepNotifying(why, readyAt);
         }
@@ -78,7 +78,7 @@ export class StartWait {
     this.#wake = resolve;
     if (!this.#ended) await promise;
     cancel();
-    if (this.#ended) throw new WaitEnded('told to end while it waited');
+    if (this.#ended) throw new WaitEnded('asked to shut down while waiting to start');
   }
 
   /**

@@ -57,7 +57,7 @@ test('one that others could read is closed to them', async (t) => {
 test('a directory that others could write to is refused, unless it is empty', async (t) => {
   const directory = old(t, 0o777);
   const message = await refusalOf(t, directory);
-  t.true(message.endsWith(`check it, then chmod 0700 ${directory}`), message);
+  t.true(message.endsWith(`check them, then run chmod 0700 ${directory}`), message);
   const empty = place(t);
   mkdirSync(empty);
   chmodSync(empty, 0o775);
@@ -75,5 +75,5 @@ test('a directory below one that others can write to is refused', async (t) => {
 asRoot('what belongs to somebody else is refused', async (t) => {
   const directory = old(t, 0o700);
   chownSync(directory, STRANGER, 0);
-  t.regex(await refusalOf(t, directory), /state belongs to user 54321, .*: chown -R 0 \//);
+  t.regex(await refusalOf(t, directory), /state belongs to user 54321, .*: run chown -R 0 \//);
 });

@@ -38,14 +38,14 @@ export async function openStateDirectory(directory: string): Promise<void> {
   if (uid !== own) {
     throw new Error(
       `${directory} belongs to user ${uid}, not to the user of this process (${own}): ` +
-        `chown -R ${own} ${quotePath(directory)}, or run the daemon as that user`,
+        `run chown -R ${own} ${quotePath(directory)}, or run the daemon as that user`,
     );
   }
   // In an empty directory there is nothing that others could have changed.
   if ((mode & 0o022) !== 0 && readdirSync(directory).length > 0) {
     throw new Error(
-      `${directory} may be written by others (mode ${octal(mode)}), so others may have changed its content: ` +
-        `check it, then chmod 0700 ${quotePath(directory)}`,
+      `${directory} is writable by other users (mode ${octal(mode)}), who may have changed its contents: ` +
+        `check them, then run chmod 0700 ${quotePath(directory)}`,
     );
   }
   chmodSync(directory, STATE_DIRECTORY_MODE);

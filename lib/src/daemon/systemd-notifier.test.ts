@@ -27,7 +27,7 @@ test('without systemd there are no messages', (t) => {
 test('a unit without the launcher causes a warning, since systemd would wait in vain', (t) => {
   const unit = { NOTIFY_SOCKET: '/run/systemd/notify' };
   t.is(connectNotifier(unit), undefined);
-  t.regex(whyCannotNotify(unit), /only if its launcher has started it/);
+  t.regex(whyCannotNotify(unit), /only if it is started through its launcher/);
   t.is(whyCannotNotify({ ...unit, KOI_NOTIFY_DESCRIPTOR: '3' }), '');
 });
 

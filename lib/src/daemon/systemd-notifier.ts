@@ -25,8 +25,8 @@ export function connectNotifier(env: Environment = process.env, notify = notifyB
 export function whyCannotNotify(env: Environment = process.env): string {
   if (env['NOTIFY_SOCKET'] === undefined || notifyBy(env) !== undefined) return '';
   return (
-    'systemd waits for messages that this daemon can send only if its launcher has started it: start ' +
-    '/usr/sbin/koi-elector or /usr/sbin/koi-runner, or use Type=exec without WatchdogSec='
+    'systemd expects notifications that this daemon can send only if it is started through its launcher: ' +
+    'start /usr/sbin/koi-elector or /usr/sbin/koi-runner, or use Type=exec without WatchdogSec='
   );
 }
 

@@ -31,6 +31,6 @@ export function describeFault(program: string, error: unknown): string {
   const bug = `this is a bug in koi ${formatBuild(BUILD)}`;
   return (
     `${program}: internal fault: ${escapeControlCharacters(`${name}: ${told}`)} (${escapeControlCharacters(place)})\n` +
-    `${program}: hint: ${bug}: report it with the line above and with what you did\n`
+    `${program}: hint: ${bug}: please report it, with the line above and a description of what you did\n`
   );
 }

@@ -45,7 +45,7 @@ export function queryPackages(format: string, names: readonly string[]): string 
   if (error !== undefined) throw new Error(`${program} cannot be run: ${error.message}`);
   const complaints = stderr.replaceAll(/^dpkg-query: no packages found matching .*\n/gm, '').trim();
   if (status === null || (status !== 0 && /\berror\b/.test(complaints)))
-    throw new Error(`${program} has failed: ${complaints.replaceAll('\n', ' ')}`);
+    throw new Error(`${program} failed: ${complaints.replaceAll('\n', ' ')}`);
   return stdout.replaceAll(/^package \S+ is not installed\n/gm, '');
 }
 

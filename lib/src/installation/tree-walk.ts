@@ -27,9 +27,9 @@ export interface Tree {
 export class TooLargeError extends Error {
   constructor(path: string, excess: string) {
     super(
-      `${shownPath(path)} is too large to compare, since the service's paths have ${excess}. ` +
-        'Name smaller parts of it in same.paths, or a file that has its version, ' +
-        'or list its logs and caches in runner.differs on all hosts',
+      `${shownPath(path)} is too large to compare, because the service's paths contain ${excess}. ` +
+        'In same.paths, list smaller parts of it or a file that contains its version. ' +
+        'Or list its logs and caches in runner.differs on all hosts',
     );
     this.name = 'TooLargeError';
   }

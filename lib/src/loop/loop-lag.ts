@@ -47,10 +47,12 @@ export function createLagWatch({ lease, heartbeat, log }: LagWatchOptions): LagW
   const what = `timing.${lease.key} (${describeDuration(lease.duration)})`;
   return (lag) => {
     if (lag < LAG_WARN_SHARE * spare) return;
-    const effect = lag < spare ? 'a longer delay may cost a lease' : 'it may have cost a lease';
+    const effect =
+      lag < spare ? 'a longer delay could cause a lease to expire' : 'a lease may have expired';
     log.warn(
-      `its loop was ${describeDuration(lag)} late, and ${what} can spare ${describeDuration(spare)}, ` +
-        `so ${effect}: look for a lack of CPU, swapping, a slow disk or a paused virtual machine, or raise both leases`,
+      `its loop was ${describeDuration(lag)} late, and ${what} allows for a delay ` +
+        `of ${describeDuration(spare)}, so ${effect}: check for CPU overload, ` +
+        'swapping, a slow disk or a paused virtual machine, or raise both lease timeouts',
     );
   };
 }

@@ -148,7 +148,8 @@ export function createLoop<Input, Effect extends { readonly kind: string }>(
     },
     feed(input) {
       if (stopped) return;
-      if (queue.length >= QUEUE_MAX) fail(new Error(`${QUEUE_MAX} inputs wait for the loop`));
+      if (queue.length >= QUEUE_MAX)
+        fail(new Error(`${QUEUE_MAX} inputs are waiting for the event loop`));
       queue.push(input);
       run();
     },

@@ -5,6 +5,6 @@ export const DOWN_CHECK = 'is-down';
 
 /** Returns the sentences about a service that a host has left behind, with the remedy. */
 export function describeLeftover(service: string, host: string, failure: string): string {
-  const remedy = `Remove the cause on ${host}, or reboot that host. koi repeats the script until it succeeds`;
+  const remedy = `Fix the cause on ${host}, or reboot that host. koi retries the script until it succeeds`;
   return `${service} may still be active on ${host}: ${failure.replace(/\.$/, '')}. ${remedy}`;
 }

@@ -107,7 +107,7 @@ export interface Readings extends Health {
 /** Formats a check's result for people: "check disk has failed: it is full". */
 export function describeCheck({ name, result, text, untried }: Check): string {
   const verb = { failed: 'has failed', warning: 'warns', passed: 'has passed' }[result];
-  return `check ${name} ${untried ? 'is awaited' : verb}${text === '' ? '' : `: ${text}`}`;
+  return `check ${name} ${untried ? 'is pending' : verb}${text === '' ? '' : `: ${text}`}`;
 }
 
 /**
@@ -115,7 +115,8 @@ export function describeCheck({ name, result, text, untried }: Check): string {
  * `configuration-starts` means that the service would stay down, and gives "would not start again: TEXT".
  */
 export function describeRestartHarm({ name, text }: Pick<Check, 'name' | 'text'>): string {
-  const harm = name === 'configuration-starts' ? 'would not start again' : 'must not restart now';
+  const harm =
+    name === 'configuration-starts' ? 'would not start again' : 'must not be restarted now';
   return `${harm}: ${text}`;
 }
 

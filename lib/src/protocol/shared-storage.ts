@@ -9,9 +9,10 @@ export const DRBD_CHECK = 'drbd-data';
 
 /** Returns the warning about a service with such storage, on `hosts` that nothing would reset. */
 export function describeMissingFence(service: string, hosts: readonly string[]): string {
-  const cause = `a kill cannot release the storage of ${service}`;
+  const cause = `killing ${service} cannot release its storage`;
   const lack = `there is no working fence hook or watchdog on ${hosts.join(', ')}`;
-  const remedy = 'Type `koi-setup watchdog`, with a demoteGrace that is enough to unmount';
+  const remedy =
+    'Run `koi-setup watchdog`, and make sure that demoteGrace is long enough for unmounting';
   return `${cause}, and ${lack}: after a lost lease, two hosts could write to it. ${remedy}`;
 }
 
@@ -19,5 +20,5 @@ export function describeMissingFence(service: string, hosts: readonly string[]):
 export function describeDrbd(service: string): string {
   const cause = `koi does not protect the DRBD data of ${service}`;
   const remedy = "Use DRBD's own quorum, or a service whose replication koi manages";
-  return `${cause}: a stale secondary says UpToDate, and koi may promote it. ${remedy}`;
+  return `${cause}: a stale secondary still reports UpToDate, so koi might promote it. ${remedy}`;
 }

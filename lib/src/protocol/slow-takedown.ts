@@ -9,7 +9,7 @@ export function describeSlowTakedown(
   demoteGrace: Duration,
 ): string {
   const took = describeDuration(demotion);
-  const cause = `by the last times of the scripts, ${service} would be demoted only after ${took}`;
-  const limit = `which is too late for a timing.demoteGrace of ${describeDuration(demoteGrace)}`;
-  return `a lost lease would reset ${host}, as after a short network outage: ${cause}, ${limit}`;
+  const cause = `judging by the last run of the scripts, it would take ${took} to demote ${service}`;
+  const limit = `which is too long for a timing.demoteGrace of ${describeDuration(demoteGrace)}`;
+  return `a lost lease would reset ${host}, even after a short network outage: ${cause}, ${limit}`;
 }

@@ -15,7 +15,7 @@ export function clientsFromWire(wire: readonly Client[]): readonly Client[] {
     const family = isIP(address);
     const areAddresses = family !== 0 && family === isIP(serverAddress);
     if (!areAddresses || !isPort(serverPort) || !ports.every(isPort))
-      throw koiError('REQUEST_INVALID', 'clients has an entry that is no TCP connection');
+      throw koiError('REQUEST_INVALID', 'clients has an entry that is not a TCP connection');
     list.add({ serverAddress, serverPort, address, ports });
   }
   return list.clients;

@@ -62,7 +62,7 @@ export class AddressBook {
     };
     this.#save = () => {
       written = written.then(write).catch((error) => {
-        warn(`the addresses of the hosts are not kept for the next start: ${messageOf(error)}`);
+        warn(`could not save the hosts' addresses for the next start: ${messageOf(error)}`);
       });
     };
   }

@@ -108,7 +108,8 @@ test('when the server dies a stream breaks, and calls after it fail at once', as
 
 test('each has its own message: no listener, no answer, and a caller that stops waiting', async (t) => {
   await t.throwsAsync(Connection.dial('127.0.0.1:1', PATIENT), {
-    message: 'the connection was refused: nothing listens there, or a firewall rejects it',
+    message:
+      'the connection was refused: nothing is listening there, or a firewall is rejecting connections',
   });
   await t.throwsAsync(Connection.dial('unix:/nonexistent/x.sock', PATIENT), {
     message: 'there is no such socket',
@@ -118,10 +119,10 @@ test('each has its own message: no listener, no answer, and a caller that stops 
   t.teardown(() => mute.close());
   const address = `127.0.0.1:${(mute.address() as AddressInfo).port}`;
   await t.throwsAsync(Connection.dial(address, { within: 900, signal: forever }), {
-    message: 'it accepted the connection, but did not answer within 900 ms',
+    message: 'it accepted the connection, but did not respond within 900 ms',
   });
   await t.throwsAsync(Connection.dial(address, { within: 900, handshakeMax: 1_000 }), {
-    message: 'it accepted the connection, but did not answer within 1000 ms',
+    message: 'it accepted the connection, but did not respond within 1000 ms',
   });
   await t.throwsAsync(Connection.dial(address, { within: 20_000, signal: AbortSignal.abort() }), {
     message: 'stopped',
@@ -137,11 +138,11 @@ test('a message says that the port belongs to another program', async (t) => {
     const address = `127.0.0.1:${(other.address() as AddressInfo).port}`;
     return (await t.throwsAsync(Connection.dial(address, PATIENT)))?.message;
   });
-  const stranger = 'the server there is not a koi daemon: is the port right?';
+  const stranger = 'the server at that address is not a koi daemon: check the port';
   t.deepEqual(await Promise.all(said), [
     stranger,
     stranger,
-    'it closed the connection without an answer',
+    'it closed the connection without responding',
   ]);
 });
 

@@ -9,11 +9,11 @@ function failure(code: string, syscall = 'connect'): Error {
 }
 
 for (const [code, sentence] of [
-  ['ECONNREFUSED', /refused: nothing listens there/],
+  ['ECONNREFUSED', /refused: nothing is listening there/],
   ['EHOSTUNREACH', /cannot be reached/],
-  ['ENETUNREACH', /has no route there/],
+  ['ENETUNREACH', /has no route to that address/],
   ['EADDRNOTAVAIL', /has no address or no free port/],
-  ['ETIMEDOUT', /does not answer/],
+  ['ETIMEDOUT', /is not responding/],
   ['EPERM', /firewall/],
   ['EMFILE', /the connection failed \(EMFILE\)/],
 ] as const) {
@@ -25,8 +25,8 @@ for (const [code, sentence] of [
 test('an unknown name, one that cannot be looked up, and one that takes too long', (t) => {
   const said = (code: string) => describeConnectError(failure(code, 'getaddrinfo'), TO);
   t.regex(said('ENOTFOUND'), /the name db2 is not known/);
-  t.regex(said('EAI_AGAIN'), /the name db2 cannot be looked up now \(EAI_AGAIN\)/);
-  t.regex(describeTimeout(600, TO, 'begun'), /the name db2 was not looked up within 600 ms/);
+  t.regex(said('EAI_AGAIN'), /the name db2 cannot be looked up right now \(EAI_AGAIN\)/);
+  t.regex(describeTimeout(600, TO, 'begun'), /the name db2 could not be looked up within 600 ms/);
   t.is(describeTimeout(600, TO, 'found'), 'no connection within 600 ms');
   const numeric = { ...TO, host: '192.0.2.1' };
   t.is(describeTimeout(600, numeric, 'begun'), 'no connection within 600 ms');
@@ -34,5 +34,8 @@ test('an unknown name, one that cannot be looked up, and one that takes too long
 
 test('a missing socket file, and one of another user', (t) => {
   t.is(describeConnectError(failure('ENOENT'), undefined), 'there is no such socket');
-  t.is(describeConnectError(failure('EACCES'), undefined), 'this user may not use it');
+  t.is(
+    describeConnectError(failure('EACCES'), undefined),
+    'this user does not have permission to use it',
+  );
 });

@@ -16,30 +16,33 @@ export function describeTimeout(
   progress: DialProgress,
 ): string {
   const time = `within ${within} ms`;
-  if (progress === 'connected') return `it accepted the connection, but did not answer ${time}`;
+  if (progress === 'connected') return `it accepted the connection, but did not respond ${time}`;
   if (progress === 'found' || to === undefined || isIP(to.host) !== 0)
     return `no connection ${time}`;
-  return `the name ${to.host} was not looked up ${time}: does a name server answer?`;
+  return `the name ${to.host} could not be looked up ${time}: check that the name server is responding`;
 }
 
 /** Messages for the error codes of a connection to an address. */
 const CAUSES: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'the connection was refused: nothing listens there, or a firewall rejects it',
+  ECONNREFUSED:
+    'the connection was refused: nothing is listening there, or a firewall is rejecting connections',
   ECONNRESET: 'the connection broke',
-  EHOSTUNREACH: 'that host cannot be reached: it is down or cut off, or a firewall rejects this',
-  ENETUNREACH: 'this host has no route there',
+  EHOSTUNREACH:
+    'that host cannot be reached: it is down or disconnected, or a firewall is rejecting connections',
+  ENETUNREACH: 'this host has no route to that address',
   ENETDOWN: "this host's network is down",
   EADDRNOTAVAIL: 'this host has no address or no free port for this connection',
-  ETIMEDOUT: 'that host does not answer',
-  EPERM: "this host forbids it: see its firewall's rules, and IPAddressDeny= in the unit",
-  EACCES: 'this host forbids it: look for a prohibited route, or a denial by SELinux',
+  ETIMEDOUT: 'that host is not responding',
+  EPERM:
+    'this host blocks the connection: check its firewall rules, and IPAddressDeny= in the unit',
+  EACCES: 'this host blocks the connection: look for a prohibited route or an SELinux denial',
 };
 
 /** Messages for the error codes of a connection to a socket file. */
 const SOCKET_CAUSES: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'the connection was refused: its daemon is gone',
+  ECONNREFUSED: 'the connection was refused: the daemon is no longer running',
   ENOENT: 'there is no such socket',
-  EACCES: 'this user may not use it',
+  EACCES: 'this user does not have permission to use it',
 };
 
 /** Explains the system's error from a failed connection attempt for people. `to` is undefined for a socket file. */
@@ -48,7 +51,8 @@ export function describeConnectError(error: Error, to: Address | undefined): str
   if (to !== undefined && 'syscall' in error && error.syscall === 'getaddrinfo') {
     return code === 'ENOTFOUND'
       ? `the name ${to.host} is not known: correct it, or add it to DNS or /etc/hosts`
-      : `the name ${to.host} cannot be looked up now (${code}): check the name server, or add it to /etc/hosts`;
+      : `the name ${to.host} cannot be looked up right now (${code}): ` +
+          'check the name server, or add the name to /etc/hosts';
   }
   const known = (to === undefined ? SOCKET_CAUSES : CAUSES)[code];
   return known ?? `the connection failed (${code === '' ? error.message : code})`;
@@ -56,6 +60,6 @@ export function describeConnectError(error: Error, to: Address | undefined): str
 
 /** Returns the message for a connection that ended before the server spoke HTTP/2, after `received` bytes from it. */
 export function describeNoGreeting(received: number): string {
-  if (received > 0) return 'the server there is not a koi daemon: is the port right?';
-  return 'it closed the connection without an answer';
+  if (received > 0) return 'the server at that address is not a koi daemon: check the port';
+  return 'it closed the connection without responding';
 }

@@ -104,7 +104,7 @@ test('the link reconnects to a silent peer', async (t) => {
   await until(() => events.includes('lost'));
   t.deepEqual(events.slice(0, 3), [
     'open',
-    `trouble: it was not heard for ${SILENCE_MAX} ms`,
+    `trouble: it has not responded for ${SILENCE_MAX} ms`,
     'lost',
   ]);
   speaks = true;
@@ -139,7 +139,7 @@ test('if the peer ends the stream, the link reports it and reconnects', async (t
   await until(() => events.includes('here'));
   for (const stream of peer.streams) stream.end();
   await until(() => events.filter((event) => event === 'open').length === 2);
-  t.deepEqual(events.slice(0, 4), ['open', 'here', 'trouble: it ended the stream', 'lost']);
+  t.deepEqual(events.slice(0, 4), ['open', 'here', 'trouble: it closed the stream', 'lost']);
 });
 
 test('a peer that accepts and then refuses is called less and less often', async (t) => {
@@ -233,7 +233,7 @@ test('if a CA is removed all streams are closed, even if peers refuse the new on
   await until(() => first.events.includes('lost'));
   tls.change('newer');
   await until(() => second.events.includes('lost'));
-  t.false(second.events.some((event) => event.startsWith('trouble: it was not heard')));
+  t.false(second.events.some((event) => event.startsWith('trouble: it has not responded')));
 });
 
 test('the time of an attempt that gets no answer counts as the wait before the next one', async (t) => {

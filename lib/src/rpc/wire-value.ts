@@ -71,7 +71,7 @@ export const COUNT_MAX = 2 ** 52;
 export function countFromWire(wire: bigint, field: string): number {
   const count = Number(wire);
   if (count <= COUNT_MAX) return count;
-  throw koiError('REQUEST_INVALID', `${field} is ${wire}: more than this daemon can count`);
+  throw koiError('REQUEST_INVALID', `${field} is ${wire}, which is too large for this daemon`);
 }
 
 /** Returns `translate(value)`, or undefined if the value is undefined. */
@@ -97,8 +97,8 @@ export function nameFromWire(name: string, field: string): string {
   if (name === '') throw koiError('REQUEST_INVALID', `${field} is empty`);
   throw koiError(
     'REQUEST_INVALID',
-    `${field} is ${quoted(name)}, which is not a name: it has at most 64 letters, digits, dots, hyphens and ` +
-      'underscores and starts with a letter or digit',
+    `${field} is ${quoted(name)}, which is not a name: ` +
+      'a name has at most 64 letters, digits, dots, hyphens and underscores, and starts with a letter or digit',
   );
 }
 
@@ -147,7 +147,7 @@ export function boundedList<Item>(
   if (list.length <= max) return list;
   throw koiError(
     'REQUEST_INVALID',
-    `${field} has ${list.length} entries: at most ${max} are taken`,
+    `${field} has ${list.length} entries, but at most ${max} are allowed`,
   );
 }
 

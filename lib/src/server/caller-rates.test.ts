@@ -37,7 +37,7 @@ test('the open streams of a method are limited for each certificate', (t) => {
     rates.enterStream(alice, WATCH),
   );
   t.throws(() => rates.enterStream(alice, WATCH), {
-    message: /^32 such calls .* are open: end some$/,
+    message: /^32 calls of this kind are already open .*: close some of them$/,
   });
   t.notThrows(() => rates.enterStream(alice, ATTACH));
   t.notThrows(() => rates.enterStream(byCertificate(CAROL), WATCH));

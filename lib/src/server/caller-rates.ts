@@ -51,7 +51,10 @@ export class CallerRates {
     const key = `${namesOf(caller)} ${path}`;
     const open = this.#streams.get(key) ?? 0;
     if (caller.trust === 'certificates' && open >= limits.STREAMS_PER_CALLER_MAX) {
-      throw koiError('OVERLOADED', `${open} such calls with one certificate are open: end some`);
+      throw koiError(
+        'OVERLOADED',
+        `${open} calls of this kind are already open with this certificate: close some of them`,
+      );
     }
     this.#streams.set(key, open + 1);
     return () => void this.#streams.set(key, (this.#streams.get(key) ?? 1) - 1);
@@ -65,8 +68,8 @@ export class CallerRates {
     const hasFew = open.filter((one) => one === name).length < each;
     const hasReserve = hasFew && (mayActAs(caller, 'admin') || mayActAs(caller, 'elector'));
     if (open.length >= limits.WATCHES_MAX + (hasReserve ? all : 0)) {
-      const text = `all callers together have reached the limit of ${limits.WATCHES_MAX} such watches`;
-      throw koiError('OVERLOADED', `${text}: end some, or ask another elector`);
+      const text = `the limit of ${limits.WATCHES_MAX} such watches, which all callers share, has been reached`;
+      throw koiError('OVERLOADED', `${text}: close some of them, or ask another elector`);
     }
     const leave = this.enterStream(caller, path);
     open.push(name);

@@ -63,6 +63,6 @@ export function requireName(caller: Caller, role: IdentityRole, name: string): v
   if (mayActAs(caller, role, name)) return;
   throw koiError(
     'PERMISSION_DENIED',
-    `it calls itself ${role} ${name}, and its certificate is for ${caller.identities.map(formatIdentity).join(', ')}`,
+    `it claims to be ${role} ${name}, but its certificate is for ${caller.identities.map(formatIdentity).join(', ')}`,
   );
 }

@@ -41,7 +41,7 @@ test('connections from one address are limited, and a closed one makes room', (t
   first.prove();
   const { count, refusal } = fill(() => 'a', 2 * CONNECTIONS_PER_ADDRESS_MAX);
   t.is(count, CONNECTIONS_PER_ADDRESS_MAX - 1);
-  t.regex(refusal, /connections of one address are open/);
+  t.regex(refusal, /connections from this address are already open/);
   first.release();
   t.not(typeof limits.admit('a'), 'string');
   t.is(typeof limits.admit('a'), 'string');
@@ -50,7 +50,7 @@ test('connections from one address are limited, and a closed one makes room', (t
 test('the rate of handshakes from one address is limited', (t) => {
   const { clock, limits, letIn } = stage();
   for (let n = 0; n < HANDSHAKES_PER_ADDRESS.burst; n += 1) letIn('a').release();
-  t.regex(String(limits.admit('a')), /too many connections are opened within a second/);
+  t.regex(String(limits.admit('a')), /too many connections were opened within a second/);
   clock.pass(SECOND);
   for (let n = 0; n < HANDSHAKES_PER_ADDRESS.rate; n += 1) letIn('a').release();
   t.is(typeof limits.admit('a'), 'string');

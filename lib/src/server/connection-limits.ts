@@ -39,11 +39,11 @@ export class ConnectionLimits {
     const address = this.#address(from);
     const apart = [...address.clients.values()].reduce((sum, count) => sum + count, 0);
     if (address.connections - apart >= limits.CONNECTIONS_PER_ADDRESS_MAX) {
-      return `${limits.CONNECTIONS_PER_ADDRESS_MAX} connections of one address are open`;
+      return `${limits.CONNECTIONS_PER_ADDRESS_MAX} connections from this address are already open`;
     }
     // Known peers do not wait behind strangers.
     if (!address.bucket.take(now) || !(address.known || this.#strangers.take(now))) {
-      return 'too many connections are opened within a second';
+      return 'too many connections were opened within a second';
     }
     address.connections += 1;
     return undefined;

@@ -8,7 +8,9 @@ import { READS_WAITING_MAX, READS_WORK_MAX } from '../rpc/limits.ts';
 /** The longest rest. A longer turn was hardly the work of one read. */
 const REST_MAX: Duration = 100;
 
-export const TOO_MANY_READS = `${READS_WAITING_MAX} reads of all callers are waiting: ask less often`;
+export const TOO_MANY_READS =
+  `${READS_WAITING_MAX} read requests from all callers are already waiting: ` +
+  'send requests less often';
 
 export class ReadQueue {
   /** By caller. The first one has the next turn, so a caller with many reads delays each other one by a single read. */

@@ -19,7 +19,7 @@ test('a caller needs one of the roles in the table', (t) => {
   t.notThrows(() => requireRole(alice, GET_CLUSTER));
   t.throws(() => requireRole(alice, ATTACH), {
     message:
-      'admin/alice may not call koi.runner.v1.RunnerService/Attach: it needs the role runner',
+      'admin/alice does not have permission to call koi.runner.v1.RunnerService/Attach: it needs the role runner',
   });
   t.throws(() => requireRole(alice, RELOAD));
   t.notThrows(() => requireRole(root, RELOAD));
@@ -30,9 +30,9 @@ test('a caller needs one of the roles in the table', (t) => {
 test('a refused reader is told what to use instead', (t) => {
   const reader: Caller = { ...alice, identities: [{ role: 'reader', name: 'monitor' }] };
   for (const [path, message] of [
-    ['/koi.admin.v1.AdminService/GetSomethingNew', /can only read.*pki issue NAME --admin/],
-    [RELOAD, /can only read.*socket as root/],
-    [ATTACH, /can only read.*use koi.admin.v1.AdminService/],
+    ['/koi.admin.v1.AdminService/GetSomethingNew', /is read-only.*pki issue NAME --admin/],
+    [RELOAD, /is read-only.*socket as root/],
+    [ATTACH, /is read-only.*use koi.admin.v1.AdminService/],
   ] as const) {
     t.throws(() => requireRole(reader, path), { message });
   }

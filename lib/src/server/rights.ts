@@ -78,14 +78,18 @@ export function requireRole(
   const who =
     caller.trust === 'socket' ? 'root' : caller.identities.map(formatIdentity).join(' and ');
   const why = onlyReads(caller.identities)
-    ? `its certificate can only read. ${remedyFor(roles)}`
+    ? `its certificate is read-only. ${remedyFor(roles)}`
     : `it needs the role ${roles.join(' or ')}`;
-  throw koiError('PERMISSION_DENIED', `${who} may not call ${path.slice(1)}: ${why}`);
+  throw koiError(
+    'PERMISSION_DENIED',
+    `${who} does not have permission to call ${path.slice(1)}: ${why}`,
+  );
 }
 
 /** What a reader can do about a method that needs one of these roles. */
 function remedyFor(roles: readonly IdentityRole[]): string {
-  if (roles.includes('admin')) return 'Use one from `koi-setup pki issue NAME --admin`';
+  if (roles.includes('admin'))
+    return 'Use a certificate created by `koi-setup pki issue NAME --admin`';
   if (roles.includes('root')) return "Call the daemon's socket as root";
   return "This call is for koi's daemons: use koi.admin.v1.AdminService";
 }

@@ -74,7 +74,9 @@ export function guardCalls(
 
     function enterStream(): void {
       if (streams.size >= STREAMS_PER_CONNECTION_MAX) {
-        const text = `${streams.size} streams are open on this connection: end some, or open another connection`;
+        const text =
+          `${streams.size} streams are already open on this connection: ` +
+          'close some of them, or open another connection';
         throw koiError('OVERLOADED', text);
       }
       leave = methods.get(path)?.isRead

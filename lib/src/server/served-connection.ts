@@ -101,7 +101,8 @@ function enqueue(call: ArrivingCall, caller: Caller, serving: Serving, goAway: (
   if (queue.add(queued)) call.onEnd(() => queue.remove(queued));
   else call.refuse(statusOf(NO_ROOM));
   if (!queue.isFlooded) return;
-  const text = 'it floods this daemon with calls that it cancels, or that find no room to wait';
+  const text =
+    'it is flooding this daemon with calls that it cancels, or that do not fit into the queue';
   serving.refusals.note(describeCaller(caller), text);
   goAway();
 }
@@ -119,6 +120,6 @@ function enqueueRead(call: ArrivingCall, caller: Caller, { reads, refusals }: Se
 
 const NO_ROOM = koiError(
   'OVERLOADED',
-  `${limits.CALLS_WAITING_MAX} calls with one certificate are waiting: ` +
+  `${limits.CALLS_WAITING_MAX} calls with this certificate are already waiting: ` +
     `make at most ${limits.CALLS_PER_CALLER.rate} calls a second`,
 );

@@ -41,7 +41,7 @@ export function converse<Request, Response>(options: ConversationOptions<Request
   const outbox = new Outbox<Response>({
     capacity,
     onOverflow: () =>
-      finish(koiError('OVERLOADED', 'the caller does not read the messages sent to it')),
+      finish(koiError('OVERLOADED', 'the caller is not reading the messages sent to it')),
   });
   let lastHeard = clock.now();
   let introduced = false;

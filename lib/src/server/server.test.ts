@@ -71,7 +71,9 @@ test('a Unix socket is its owner’s alone, and is removed on stop', async (t) =
 test('a socket that a living process serves is refused, and an old one is replaced', async (t) => {
   const path = join(await folder(t), 'elector.sock');
   const first = await listen(echoServer(), `unix:${path}`);
-  await t.throwsAsync(listen(echoServer(), `unix:${path}`), { message: /served by another/ });
+  await t.throwsAsync(listen(echoServer(), `unix:${path}`), {
+    message: /another process is listening on/,
+  });
   await first.stop(0);
 
   // This socket file is left over from a killed daemon: nobody listens on it.
@@ -91,7 +93,7 @@ test('an address that another process uses is refused with the remedy', async (t
   const first = await listen(echoServer(), '127.0.0.1:0');
   t.teardown(() => first.stop(0));
   await t.throwsAsync(listen(echoServer(), first.address), {
-    message: /another process uses it: stop that process, or choose another port/,
+    message: /another process is using it: stop that process, or choose another port/,
   });
 });
 

@@ -24,10 +24,10 @@ export async function claimSocket(path: string, mode = SOCKET_MODE) {
   }
   const found = await lstat(path).catch(() => undefined);
   if (found !== undefined && !found.isSocket()) {
-    throw new Error(`${path} is not a socket: move it away or configure another socket`);
+    throw new Error(`${path} is not a socket: move it out of the way, or configure another socket`);
   }
   if (found !== undefined && (await acceptsConnections(path))) {
-    throw new Error(`${path} is served by another process: stop that one first`);
+    throw new Error(`another process is listening on ${path}: stop that process first`);
   }
   await mkdir(dirname(path), { recursive: true, mode: DIRECTORY_MODE });
   await rm(temporaryPath, { force: true });

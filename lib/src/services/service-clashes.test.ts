@@ -36,7 +36,7 @@ async function objectionTo(t: ExecutionContext, first: string, second: string) {
   symlinkSync('data', join(top, 'link'));
   const directory = join(top, 'services');
   const entry = await readLoneService(join(top, 'new/second'), agentFoldersOf(directory), []);
-  if (entry === undefined || entry.objection?.includes('is wrong'))
+  if (entry === undefined || entry.objection?.includes('is invalid'))
     throw new Error(entry?.objection);
   return await objectionByOthers(entry, directory);
 }

@@ -19,7 +19,7 @@ import { partInSuspension } from './suspending-agents.ts';
 
 const OBJECTIONS_SHOWN_MAX = 3;
 
-const PRIORITY_FORM = 'a priority has one or two digits and a hyphen, as in 90-web';
+const PRIORITY_FORM = 'a priority is one or two digits followed by a hyphen, as in 90-web';
 
 /** The scripts that take a service down. Another host's promotion may have to wait for them. */
 const TAKEDOWN_SCRIPTS: readonly Action[] = ['demote', 'stop'];
@@ -55,7 +55,7 @@ export function parseName(entry: string): Pick<ServiceDefinition, 'name' | 'prio
 export function whyNameIsIgnored(entry: string): string {
   if (entry.includes('.')) return 'it has a dot in its name';
   if (entry.endsWith('~')) return 'its name ends in ~';
-  if (entry.startsWith('#') && entry.endsWith('#')) return 'its name is between # and #';
+  if (entry.startsWith('#') && entry.endsWith('#')) return 'its name starts and ends with #';
   return objectionToServiceName(entry);
 }
 
@@ -76,7 +76,8 @@ export async function readEntry(
       const name = parseName(entry);
       if (/^(\d{3,}-|\d+_)./.test(entry))
         reading.problems.push(
-          `${escapeControlCharacters(entry)} has no place in the order of the services: ${PRIORITY_FORM}`,
+          `${escapeControlCharacters(entry)} has no valid priority, ` +
+            `so it has no place in the order of the services: ${PRIORITY_FORM}`,
         );
       if (found.isDirectory()) return { ...name, ...(await readDirectory(path, reading)) };
       if (found.isFile() && (found.mode & 0o111) !== 0) {
@@ -124,7 +125,7 @@ export async function withScriptFlaws(
   // The reason why a service is not promoted is logged when it would be promoted.
   problems.push(...new Set(flaws.filter((flaw) => flaw !== '' && flaw !== down)));
   if (down === undefined) return entry;
-  const noWayDown = `it is not promoted, because it could not be taken down again: ${down}`;
+  const noWayDown = `it will not be promoted, because koi could not take it down again: ${down}`;
   return { ...entry, noWayDown: mistake === undefined ? noWayDown : `${noWayDown}; ${mistake}` };
 }
 
@@ -189,15 +190,16 @@ function misnamedFile(path: string, names: ReadonlySet<string>): string | undefi
   // A service with scripts may have files in YAML of its own.
   const name = [...names].find((one) => isMeant(one) && (!hasScripts || /^koi/i.test(one)));
   return (
-    name && `${join(path, escapeControlCharacters(name))} is not read: rename it to ${SERVICE_FILE}`
+    name && `${join(path, escapeControlCharacters(name))} is ignored: rename it to ${SERVICE_FILE}`
   );
 }
 
 /** The settings in force from its koi-service.yaml, and the mistakes in it. */
 function settingsInForce(found: SettingsInForce): Partial<ServiceDefinition> {
   const { settings, mistake, isAgentWrong } = found;
-  const wrong = `because its ${isAgentWrong ? 'agent' : SERVICE_FILE} is wrong`;
-  if (settings === undefined) return { objection: `its scripts are not run, ${wrong}: ${mistake}` };
+  const wrong = `because its ${isAgentWrong ? 'agent' : SERVICE_FILE} is invalid`;
+  if (settings === undefined)
+    return { objection: `its scripts will not be run, ${wrong}: ${mistake}` };
   const { status, timeouts, digests, onFailure, same } = settings;
   const inForce = {
     status,
@@ -207,7 +209,7 @@ function settingsInForce(found: SettingsInForce): Partial<ServiceDefinition> {
     ...(same && { same }),
   };
   if (mistake === '') return inForce;
-  const noWayDown = `it is not promoted, ${wrong}, and the previous settings stay in force: ${mistake}`;
+  const noWayDown = `it will not be promoted, ${wrong}, and the previous settings stay in effect: ${mistake}`;
   return { ...inForce, noWayDown };
 }
 
@@ -242,5 +244,7 @@ async function objectionToScripts(
   const told = [...found].slice(0, OBJECTIONS_SHOWN_MAX).join('; ');
   const more = found.size - OBJECTIONS_SHOWN_MAX;
   const rest = more > 0 ? ` (and ${more} more)` : '';
-  return { objection: `its scripts are not run, because others could change them: ${told}${rest}` };
+  return {
+    objection: `its scripts will not be run, because other users could change them: ${told}${rest}`,
+  };
 }

@@ -69,7 +69,7 @@ for (const [file, hasScripts, isNamed] of [
     await mkdir(join(directory, 'web'));
     await writeFile(join(directory, 'web', file), '');
     if (hasScripts) await script('web/start');
-    const remark = `${join(directory, 'web', file)} is not read: rename it to koi-service.yaml`;
+    const remark = `${join(directory, 'web', file)} is ignored: rename it to koi-service.yaml`;
     t.is((await read())[0]?.remark, isNamed ? remark : undefined);
   });
 }
@@ -80,7 +80,7 @@ test('M17: a copy with the same name and a lower priority does not replace the s
   await read();
   await script('10-proxy');
   t.like(await read(), [{ name: 'proxy', priority: 50 }]);
-  t.regex(warnings.join(), /10-proxy is ignored: there is another service proxy/);
+  t.regex(warnings.join(), /10-proxy is ignored: there is another service named proxy/);
 });
 
 test('directories and executables are services', async (t) => {
@@ -170,7 +170,7 @@ test('a second service with the same name is refused', async (t) => {
     services.map(({ priority }) => priority),
     [10],
   );
-  t.regex(warnings[0] ?? '', /20-web is ignored: there is another service web/);
+  t.regex(warnings[0] ?? '', /20-web is ignored: there is another service named web/);
 });
 
 test('a file `disabled` disables the service, and does not count as a change of the scripts', async (t) => {

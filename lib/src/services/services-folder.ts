@@ -161,7 +161,7 @@ export async function servicesIn(
 function withinLimit(services: readonly FolderEntry[]): readonly FolderEntry[] {
   const most = Math.max(PROMOTABLE_LEAST, PROMOTABLE_PER_PROCESSOR * availableParallelism());
   const noWayDown =
-    `it is not promoted, and this host cannot be master: no more than ${most} of its ` +
+    `it will not be promoted, and this host cannot be master: no more than ${most} of its ` +
     `${services.length} services can be taken down in time. Combine small services into one`;
   return services.map((entry, index) => (index === most ? { ...entry, noWayDown } : entry));
 }
@@ -177,9 +177,11 @@ function withoutDuplicates(
   for (const entry of entries) {
     const isCopy = known.some((one) => one.name === entry.name) && !known.includes(entry);
     if (isCopy || byName.has(entry.name)) {
-      problems.push(`${pathOf(entry)} is ignored: there is another service ${entry.name}`);
+      problems.push(`${pathOf(entry)} is ignored: there is another service named ${entry.name}`);
     } else if (byName.size >= SERVICES_MAX) {
-      problems.push(`${pathOf(entry)} is ignored: there are ${SERVICES_MAX} services already`);
+      problems.push(
+        `${pathOf(entry)} is ignored: the limit of ${SERVICES_MAX} services has been reached`,
+      );
     } else {
       byName.set(entry.name, entry);
     }

@@ -23,7 +23,7 @@ for (const [left, said] of [
   [7 * DAY, /expires in 7 days/],
   [DAY, /expires in 24 hours/],
   [90 * 60_000, /expires in 90 minutes/],
-  [0, /expired on 2030-06-01T00:00:00Z: no new connection is accepted; renew it/],
+  [0, /expired on 2030-06-01T00:00:00Z, so new connections will be refused: renew it/],
 ] as const) {
   test(`${left / DAY} days before its end`, (t) => {
     t.regex(describeExpiry(leaf, END - left) ?? '', said);
@@ -41,6 +41,6 @@ test('a certificate that is not valid yet causes a warning that names its effect
   const early = leaf.validFromDate.getTime() - DAY;
   t.regex(
     describeExpiry(leaf, early) ?? '',
-    /is not valid before .*: is this host's clock wrong\?/,
+    /is not valid before .*, so other hosts will refuse it: check this host's clock/,
   );
 });

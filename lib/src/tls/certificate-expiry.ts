@@ -19,10 +19,13 @@ export function describeExpiry(certificate: Dated, now: WallTime): string | unde
     : `this host's certificate (${subject})`;
   const fix = certificate.ca ? 'koi-setup pki renew --ca' : 'koi-setup pki renew';
   if (now < from) {
-    return `${what} is not valid before ${describeMoment(from)}: is this host's clock wrong? Peers refuse it`;
+    return (
+      `${what} is not valid before ${describeMoment(from)}, ` +
+      "so other hosts will refuse it: check this host's clock"
+    );
   }
   if (now >= to) {
-    return `${what} expired on ${describeMoment(to)}: no new connection is accepted; renew it (${fix})`;
+    return `${what} expired on ${describeMoment(to)}, so new connections will be refused: renew it (${fix})`;
   }
   if (to - now > NOTICE) return undefined;
   return `${what} expires in ${describeDays(to - now)}, on ${describeMoment(to)}: renew it (${fix})`;

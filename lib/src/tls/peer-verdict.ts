@@ -32,7 +32,7 @@ export function judgePeer(
 ): ProvenPeer | string {
   const { raw } = socket.getPeerCertificate();
   if (raw === undefined) {
-    return `it shows no certificate: give it one of cluster "${cluster}" (koi-setup pki)`;
+    return `it presented no certificate: give it a certificate for cluster "${cluster}" (koi-setup pki)`;
   }
   const certificate = new X509Certificate(raw);
   if (!socket.authorized) return describeCode(String(socket.authorizationError), certificate);
@@ -52,7 +52,7 @@ export function judgePeer(
   if (expected !== undefined && !identities.some(fits)) {
     const carried = identities.map(formatIdentity).join(', ');
     const wanted = `${expected.role}/${expected.name ?? '…'}`;
-    return `its certificate is for ${carried}, not for ${wanted}: is this the address of another host?`;
+    return `its certificate is for ${carried}, not for ${wanted}: check whether this address belongs to another host`;
   }
   return { identities, certificate, expires: certificate.validToDate.getTime() };
 }
@@ -63,20 +63,20 @@ function describeCode(code: string, certificate: X509Certificate): string {
   const { validToDate, validFromDate } = certificate;
   // TLS has the same code for an expired CA.
   if (code === 'CERT_HAS_EXPIRED' && validToDate.getTime() > Date.now()) {
-    return `the CA of its certificate, ${issuer}, has expired: make another one (koi-setup pki renew --ca)`;
+    return `the CA that signed its certificate, ${issuer}, has expired: create a new CA (koi-setup pki renew --ca)`;
   }
   if (code === 'CERT_HAS_EXPIRED') {
-    const remedy = 'renew it (koi-setup pki renew), or correct a clock that is wrong';
+    const remedy = 'renew it (koi-setup pki renew), or correct the clock if it is wrong';
     return `its certificate expired on ${describeMoment(validToDate)}: ${remedy}`;
   }
   if (code === 'CERT_NOT_YET_VALID') {
     const from = describeMoment(validFromDate);
-    return `its certificate is not valid before ${from}: is the clock of one of both hosts wrong?`;
+    return `its certificate is not valid before ${from}: check the clocks of both hosts`;
   }
   const what = KNOWN_CHAIN_CODES.has(code)
     ? `its certificate is signed by ${issuer}, a CA that is not trusted here`
     : `its certificate, signed by ${issuer}, is not accepted (${code})`;
-  return `${what}: both hosts need bundles of one cluster`;
+  return `${what}: both hosts need certificate bundles from the same cluster`;
 }
 
 const KNOWN_CHAIN_CODES: ReadonlySet<string> = new Set([
@@ -92,10 +92,10 @@ const KNOWN_CHAIN_CODES: ReadonlySet<string> = new Set([
 export function describeDialError(error: Error): string {
   const code = 'code' in error ? String(error.code) : '';
   if (PLAINTEXT_CODES.has(code)) {
-    return 'it does not speak TLS: it has no `tls` in its configuration, or is not an elector';
+    return 'it does not use TLS: it has no `tls` in its configuration, or is not an elector';
   }
   if (code === 'ERR_SSL_TLSV1_ALERT_PROTOCOL_VERSION' || code === 'ERR_SSL_UNSUPPORTED_PROTOCOL') {
-    return 'it does not speak TLS 1.3';
+    return 'it does not support TLS 1.3';
   }
   if (code === 'ECONNRESET') {
     return 'it closed the connection during the handshake: see its log (it may have reached a limit on connections)';
@@ -107,13 +107,13 @@ export function describeDialError(error: Error): string {
 export function describeCallerError(error: Error): string {
   const code = 'code' in error ? String(error.code) : '';
   if (code === 'ERR_SSL_UNSUPPORTED_PROTOCOL' || code === 'ERR_SSL_WRONG_VERSION_NUMBER') {
-    return 'it does not speak TLS 1.3';
+    return 'it does not support TLS 1.3';
   }
   if (code === 'ERR_TLS_HANDSHAKE_TIMEOUT') return 'it did not finish its handshake in time';
   if (code === 'ECONNRESET')
-    return 'it left during the handshake: it may not trust this certificate';
+    return 'it disconnected during the handshake: it might not trust this certificate';
   if (/ALERT_(UNKNOWN_CA|BAD_CERTIFICATE|CERTIFICATE)/.test(code)) {
-    return `it does not accept this certificate (${code}): both hosts need bundles of one cluster`;
+    return `it does not accept this certificate (${code}): both hosts need certificate bundles from the same cluster`;
   }
   return `its handshake failed (${code === '' ? error.message : code})`;
 }

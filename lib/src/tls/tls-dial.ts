@@ -36,7 +36,7 @@ export function startClientTls(socket: Socket, dial: DialTls): Promise<TLSSocket
       secured.off('error', failed).off('close', closed);
       const verdict = judgePeer(secured, dial.cluster, dial.expected);
       if (typeof verdict === 'string') fail(verdict);
-      else if (secured.alpnProtocol !== ALPN_PROTOCOLS[0]) fail('it does not speak HTTP/2');
+      else if (secured.alpnProtocol !== ALPN_PROTOCOLS[0]) fail('it does not support HTTP/2');
       else resolve(secured);
     });
   });

@@ -45,12 +45,12 @@ export function readTlsMaterial(files: TlsFiles, cluster: string, wanted?: Ident
     throw new TlsFileError(`${files.ca} contains a certificate that is not a CA: ${name}`);
   }
   const [leaf] = certificatesIn(cert, files.certificate);
-  if (leaf === undefined) throw new TlsFileError(`${files.certificate} holds no certificate`);
+  if (leaf === undefined) throw new TlsFileError(`${files.certificate} contains no certificate`);
   checkKey(leaf, key, files);
   if (!signedByAny(leaf, authorities)) {
     throw new TlsFileError(
-      `${files.certificate} is signed by "${commonName(leaf.issuer)}", and ${files.ca} does not contain that CA: ` +
-        'copy the files of one bundle',
+      `${files.certificate} is signed by "${commonName(leaf.issuer)}", ` +
+        `but ${files.ca} does not contain that CA: copy all files from the same bundle`,
     );
   }
   const { identities, strangers } = identitiesOf(leaf, cluster);
@@ -66,7 +66,7 @@ export function readTlsMaterial(files: TlsFiles, cluster: string, wanted?: Ident
   ) {
     const carried = identities.map((one) => identityUri(cluster, one)).join(', ');
     throw new TlsFileError(
-      `${files.certificate} carries ${carried}, and ${identityUri(cluster, wanted)} is needed here: ` +
+      `${files.certificate} is for ${carried}, but ${identityUri(cluster, wanted)} is needed here: ` +
         "copy this host's own bundle, or correct `name`",
     );
   }
@@ -90,7 +90,7 @@ function contextOf(options: SecureContextOptions, files: TlsFiles): SecureContex
   } catch (error) {
     const why = error instanceof Error && 'reason' in error ? error.reason : error;
     throw new TlsFileError(
-      `${files.certificate} and ${files.key} cannot be used: ${why}: copy both of one bundle`,
+      `${files.certificate} and ${files.key} cannot be used: ${why}: copy both from the same bundle`,
       { cause: error },
     );
   }
@@ -102,11 +102,11 @@ function checkKey(leaf: X509Certificate, key: Buffer, files: TlsFiles): void {
     matches = leaf.checkPrivateKey(createPrivateKey(key));
   } catch (error) {
     // The parser's message might quote the file, so it is not shown.
-    throw new TlsFileError(`${files.key} holds no private key in PEM`, { cause: error });
+    throw new TlsFileError(`${files.key} contains no private key in PEM format`, { cause: error });
   }
   if (matches) return;
   throw new TlsFileError(
-    `${files.key} is not the key of ${files.certificate}: copy both of one bundle`,
+    `${files.key} is not the key of ${files.certificate}: copy both from the same bundle`,
   );
 }
 
@@ -114,17 +114,17 @@ function certificatesIn(pem: Buffer, file: string): readonly X509Certificate[] {
   const blocks = pem
     .toString('latin1')
     .match(/-----BEGIN CERTIFICATE-----[\s\S]*?-----END CERTIFICATE-----/g);
-  if (blocks === null) throw new TlsFileError(`${file} holds no certificate in PEM`);
+  if (blocks === null) throw new TlsFileError(`${file} contains no certificate in PEM format`);
   try {
     return blocks.map((block) => new X509Certificate(block));
   } catch (error) {
-    throw new TlsFileError(`${file} holds a damaged certificate`, { cause: error });
+    throw new TlsFileError(`${file} contains a damaged certificate`, { cause: error });
   }
 }
 
 const UNREADABLE: Readonly<Record<string, string>> = {
-  ENOENT: 'there is no such file: `koi-setup pki` makes it',
-  EACCES: "this user may not read it: it has to belong to the daemon's user",
+  ENOENT: 'there is no such file: create it with `koi-setup pki`',
+  EACCES: "this user does not have permission to read it: it must belong to the daemon's user",
 };
 
 /** Size of a file with certificates or a key. The daemons parse it on the thread that renews the lease. */
@@ -138,7 +138,7 @@ function read(file: string): Buffer {
     throw new TlsFileError(`${file} cannot be read: ${UNREADABLE[code] ?? code}`, { cause: error });
   }
   throw new TlsFileError(
-    `${file} is larger than 64 KiB: it needs only this cluster's certificates`,
+    `${file} is larger than 64 KiB: it should contain only this cluster's certificates`,
   );
 }
 

@@ -126,7 +126,7 @@ export class TlsReload {
     this.#cancelRead = clock.at(clock.now() + SETTLING, () => {
       this.reload().catch((error: unknown) => {
         if (!(error instanceof TlsFileError)) throw error;
-        const text = `the certificates are wrong, and the previous ones stay in force: ${error.message}`;
+        const text = `the new certificates are invalid, so the previous ones stay in effect: ${error.message}`;
         if (isLastTry) log.error(text);
         else if (this.#started) this.#readSoon(true);
       });

@@ -116,7 +116,7 @@ test('it leads a cluster of one, and SIGTERM ends it with 0 and removes its sock
   await elector.saying('leader of term');
   elector.child.kill('SIGTERM');
   t.is(await elector.ended, 0);
-  t.regex(elector.said.err, /resigned term/);
+  t.regex(elector.said.err, /resigned from term/);
   await t.throwsAsync(stat(join(folder, 'elector.sock')), { code: 'ENOENT' });
 });
 
@@ -140,11 +140,11 @@ test('SIGHUP reads the configuration again; a wrong one is refused, and the daem
   await elector.saying('listening on');
   await appendFile(file, '\npreempt: true\nrecovery: { promotionHold: 5s }');
   elector.child.kill('SIGHUP');
-  await elector.saying('in force now: recovery.promotionHold');
-  t.regex(elector.said.err, /in force after a restart: preempt/);
+  await elector.saying('now in effect: recovery.promotionHold');
+  t.regex(elector.said.err, /not in effect until a restart: preempt/);
   await appendFile(file, '\nrecovry: {}');
   elector.child.kill('SIGHUP');
-  await elector.saying('the previous one stays in force');
+  await elector.saying('the previous one stays in effect');
   t.regex(elector.said.err, /koi\.yaml:9:1: recovry/);
   elector.child.kill('SIGTERM');
   t.is(await elector.ended, 0);

@@ -38,7 +38,7 @@ function proxyFor(scheme: string): string | undefined {
   const proxy = names.map((name) => env[name]).find(Boolean);
   if (proxy === undefined || /^https?:/i.test(proxy)) return proxy;
   // Node would silently bypass any other kind of proxy.
-  if (proxy.includes('://')) throw new Error('only an HTTP proxy works: set https_proxy');
+  if (proxy.includes('://')) throw new Error('only HTTP proxies are supported: set https_proxy');
   return `http://${proxy}`;
 }
 

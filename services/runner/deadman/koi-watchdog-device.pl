@@ -78,7 +78,7 @@ sub node_of {
     if (my ($identity) = $name =~ /^identity:(.+)$/) {
         my @nodes = nodes_with($identity);
         die qq(this host has no watchdog called "$identity": load its driver, or use softdog\n) if !@nodes;
-        die qq(@{[join ' and ', @nodes]} are each called "$identity": name one by its path, or use softdog\n) if @nodes > 1;
+        die qq(@{[join ' and ', @nodes]} are all called "$identity": name one by its path, or use softdog\n) if @nodes > 1;
         return $nodes[0];
     }
     my $path = realpath($name) // $name;
@@ -112,13 +112,14 @@ sub take {
     my $file;
     if (!sysopen($file, $path, O_WRONLY)) {
         die "$path cannot be opened: $!. koi-runner needs root for it, and a container has no watchdog\n" if $! != EBUSY;
-        die "another program has $path, such as systemd with RuntimeWatchdogSec=: use another device, or end that\n";
+        die "another program is using $path, such as systemd with RuntimeWatchdogSec=: " .
+            "use another device, or make that program release it\n";
     }
     my $self = bless { file => $file, path => $path, identity => $identity, lasting => $lasting, seconds => 0 }, $class;
     $self->stop;
     # Some devices count in larger steps, and round a timeout up.
     $self->{timeouts} = [grep { $self->set_timeout($_) } 1 .. $TIMEOUT_MAX];
-    $self->{shortest} = $self->{timeouts}[0] or die "$path takes no timeout of $TIMEOUT_MAX s or less: use softdog\n";
+    $self->{shortest} = $self->{timeouts}[0] or die "$path supports no timeout of $TIMEOUT_MAX s or less: use softdog\n";
     $self->stop;
     return $self;
 }

@@ -89,7 +89,7 @@ test('--help explains the signals, including SIGUSR2', async (t) => {
   t.is(await ended, 0);
   t.regex(said.out, /\n {2}SIGTERM, SIGINT {2}demotes and stops/);
   t.regex(said.out, /\n {2}SIGUSR2 {10}detaches: exits 0 and leaves everything running/);
-  t.regex(said.out, /\n {2}SIGHUP {11}reads the configuration again/);
+  t.regex(said.out, /\n {2}SIGHUP {11}reloads the configuration/);
 });
 
 test('SIGTERM and SIGUSR2 end it cleanly during its start too', async (t) => {
@@ -97,7 +97,9 @@ test('SIGTERM and SIGUSR2 end it cleanly during its start too', async (t) => {
   for (const signal of ['SIGTERM', 'SIGUSR2'] as const) {
     const runner = run(t, '--config', file);
     // Its first log line, long before it listens.
-    await runner.saying(signal === 'SIGTERM' ? 'no record of an earlier' : 'continues where');
+    await runner.saying(
+      signal === 'SIGTERM' ? 'no record of an earlier' : 'resuming from the state of',
+    );
     t.is(await end(runner.child, signal, runner.ended), 0);
   }
 });
@@ -122,14 +124,15 @@ test('its log begins with its build, and where it continues or that there is no 
   t.true(sentences(first.said.err)[0]?.startsWith(`version ${VERSION}`));
   t.is(
     sentences(first.said.err)[1],
-    `there is no record of an earlier process in ${folder}/state: status scripts show which services run`,
+    `there is no record of an earlier process in ${folder}/state: ` +
+      'the status scripts will show which services are running',
   );
   const second = run(t, '--config', file);
   await second.saying('reports to 1 electors');
   t.is(await end(second.child, 'SIGUSR2', second.ended), 0);
   t.is(
     sentences(second.said.err)[1],
-    'continues where an earlier process ended: no services; it never held a lease',
+    'resuming from the state of an earlier process: no services; it never held a lease',
   );
   await writeFile(join(folder, 'state', 'record.json'), '{');
   const third = run(t, '--config', file);
@@ -144,7 +147,7 @@ test('a copied host that is refused again and again logs each message once', asy
   server.add(RunnerService, {
     async *attach() {
       attempts += 1;
-      const text = 'another runner named a is connected and heard';
+      const text = 'another runner named a is already connected and responding';
       yield await Promise.reject(koiError('SESSION_TAKEN', text));
     },
   });
@@ -152,12 +155,12 @@ test('a copied host that is refused again and again logs each message once', asy
   t.teardown(() => elector.stop(0));
   const { file } = await hostOf(t, elector.address);
   const runner = run(t, '--config', file);
-  await runner.saying('is lost');
+  await runner.saying('lost the connection');
   await until(() => attempts >= 5);
   t.is(await end(runner.child, 'SIGTERM', runner.ended), 0);
   const said = sentences(runner.said.err);
-  t.is(said.filter((sentence) => sentence.includes('refuses this runner')).length, 1);
-  t.is(said.filter((sentence) => sentence === 'the stream to elector a is lost').length, 1);
+  t.is(said.filter((sentence) => sentence.includes('refused this runner')).length, 1);
+  t.is(said.filter((sentence) => sentence === 'lost the connection to elector a').length, 1);
 });
 
 test('if two use one services directory, the second promotes nothing and names the first', async (t) => {
@@ -168,7 +171,7 @@ test('if two use one services directory, the second promotes nothing and names t
   const runners = [one, other].map(({ file }) => run(t, '--config', file));
   await Promise.race(runners.map((runner) => runner.saying('another koi-runner')));
   const told = runners.map(
-    ({ said }) => /another koi-runner, process (\d+), uses/.exec(said.err)?.[1],
+    ({ said }) => /another koi-runner, process (\d+), is using/.exec(said.err)?.[1],
   );
   const ids = runners.map(({ child }) => String(child.pid));
   // Either of the two may be first.

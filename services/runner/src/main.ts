@@ -64,7 +64,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     lockDirectory(config.runner.stateDirectory, standsIn ? detach : undefined).catch(
       (error: Error) => {
         if (standsIn && error instanceof DirectoryInUse) {
-          log.info('the next koi-runner already runs: no stand-in is needed');
+          log.info('the next koi-runner is already running: no stand-in is needed');
           process.exit(EXIT_STOPPED);
         }
         throw new StartRefusal(`cannot use runner.stateDirectory: ${error.message}`, {
@@ -159,7 +159,7 @@ async function start(context: DaemonContext): Promise<() => void> {
     await lock.release();
     // When a stand-in ends, that protection belongs to the next koi-runner.
     if (!standsIn) allowSwap();
-    log.info(detached ? 'stopped: the next koi-runner continues with its services' : 'stopped');
+    log.info(detached ? 'stopped: the next koi-runner will take over the services' : 'stopped');
     exit(EXIT_STOPPED);
   }
 
@@ -172,7 +172,9 @@ async function start(context: DaemonContext): Promise<() => void> {
   if (detaching) detach();
   if (standsIn) {
     setTimeout(() => {
-      log.warn('no koi-runner has taken over: promoted services go down at the end of their lease');
+      log.warn(
+        'no koi-runner has taken over: promoted services will be taken down when their lease expires',
+      );
       detach();
     }, standInPatience(masterLease));
   }
@@ -195,13 +197,13 @@ if (process.argv[2] === 'try') {
 await runDaemon({
   program: 'koi-runner',
   purpose:
-    'Supervises the services of this host, and promotes them while it has a lease of the leader.',
+    'Supervises the services of this host, and promotes them while it holds a lease from the leader.',
   signals: [
     'SIGTERM, SIGINT  demotes and stops its services, then exits 0; a second signal kills them',
     'SIGUSR2          detaches: exits 0 and leaves everything running for the next koi-runner;',
     '                 on a master, a second process keeps the lease meanwhile, for 30 s or more',
-    'SIGHUP           reads the configuration again; what needs a restart is named in the log',
-    'However it ends, promoted services stay up until the lease ends. Then koi-deadman takes them down.',
+    'SIGHUP           reloads the configuration, and logs any changes that need a restart',
+    'No matter how it exits, promoted services stay up until the lease expires. Then koi-deadman takes them down.',
   ],
   daemon: 'runner',
   start,

@@ -67,7 +67,7 @@ for (const leader of ['a', 'b', 'c']) {
 test('another host dies: the master stays', async (t) => {
   const found = await run(present('c'), 'host-dies', 'a');
   // Two of three electors are left, and one of them is on the master's host.
-  t.is(found.text, 'host a dies: b stays master, no failover left');
+  t.is(found.text, 'host a dies: b stays master, no further failover is possible');
   t.is(found.failover, undefined);
   t.is(found.leader, 'c');
 });

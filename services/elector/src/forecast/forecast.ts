@@ -132,7 +132,7 @@ function describe(outcome: Omit<Forecast, 'text'>, present: ClusterSnapshot): st
   }
   if (leader === undefined) found.push('nobody can lead');
   else if (leader !== options.name) found.push(`${leader} leads`);
-  if (blocked.length > 0) found.push('no failover left');
+  if (blocked.length > 0) found.push('no further failover is possible');
   // F2: these are restarted in place.
   const services = runners.find(({ name }) => name === subject)?.report.services ?? [];
   const contained = services.filter((one) => one.contained).map(({ name }) => name);

@@ -91,7 +91,7 @@ export class ConditionWatch {
   async #checkDisk(): Promise<void> {
     const { directory, clock } = this.#options;
     const cause = await obstacleToWrites(directory);
-    this.#note({ diskProblem: cause && `it could not store its next vote: ${cause}` });
+    this.#note({ diskProblem: cause && `it would not be able to save its next vote: ${cause}` });
     if (clock.now() >= this.#writtenAt + SLOW_WRITE_REMEMBERED)
       this.#note({ slowWrite: undefined });
     if (this.#isStarted)
@@ -116,7 +116,7 @@ export async function obstacleToWrites(directory: string): Promise<string> {
   try {
     await access(directory, constants.W_OK);
     const lacksRoom = await isFull(directory, ROOM_BYTES);
-    return lacksRoom ? `the file system of ${directory} is full: make room` : '';
+    return lacksRoom ? `the file system of ${directory} is full: free some space` : '';
   } catch (error) {
     return messageOf(error);
   }

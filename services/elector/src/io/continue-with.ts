@@ -29,7 +29,7 @@ async function changeRecord(file: string, survivors: readonly string[]): Promise
   const { name, electors, elector } = await loadConfig(file);
   const isListed = (one: string) => electors.some((listed) => listed.name === one);
   if (!survivors.includes(name) || !survivors.every(isListed)) {
-    throw new Error(`name the electors of ${file} that are left, ${name} among them`);
+    throw new Error(`list the remaining electors from ${file}, including ${name}`);
   }
   // Drop root, so that the elector's user still owns the record.
   const { uid, gid } = statSync(elector.stateDirectory);
@@ -47,7 +47,7 @@ async function changeRecord(file: string, survivors: readonly string[]): Promise
       Date.now(),
     );
     if (record === undefined)
-      throw new Error(`${name} has no charter, so it must be given up, too`);
+      throw new Error(`${name} has no charter, so it must be treated as lost too`);
     await writeRecord(elector.stateDirectory, record);
   } finally {
     await lock.release();

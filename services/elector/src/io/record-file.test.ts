@@ -122,7 +122,7 @@ test('C3: a damaged file is refused with its name and what to do', async (t) => 
   await writeFile(file, '');
   t.regex(await refusal(), /first line/);
   await writeFile(file, whole.replace('record 1', 'record 2'));
-  t.regex(await refusal(), /format is 2/);
+  t.regex(await refusal(), /says format 2/);
   await writeFile(file, whole);
   await appendFile(file, 'x');
   t.regex(await refusal(), /checksum/);
@@ -152,7 +152,7 @@ test('only one process can use a state directory', async (t) => {
   const directory = join(await folder(t), 'state');
   const first = await lockDirectory(directory);
   t.is((await stat(directory)).mode & 0o777, 0o700);
-  await t.throwsAsync(lockDirectory(directory), { message: /another process uses/ });
+  await t.throwsAsync(lockDirectory(directory), { message: /another process is using/ });
   await first.release();
   const second = await lockDirectory(directory);
   await second.release();

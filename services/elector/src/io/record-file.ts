@@ -36,10 +36,10 @@ const EMPTY: ElectorRecord = { grantedTerm: 0, grantedTo: undefined, charter: un
 export class DamagedRecordError extends StartRefusal {
   constructor(file: string, what: string, cause?: unknown) {
     super(
-      `${file} is damaged: ${what}. This elector does not start, because it may have forgotten a ` +
-        'vote. If the other electors have a leader, move the file away: this elector then gets the ' +
-        'charter from that leader. Only if a majority has lost its state, stop all electors and copy ' +
-        'the state directory of one that still has its charter to the others',
+      `${file} is damaged: ${what}. This elector will not start, because it may have forgotten a vote. ` +
+        'If the other electors have a leader, move the file away, and this elector will get the ' +
+        'charter from that leader. Only if a majority of the electors have lost their state: ' +
+        'stop all electors, and copy the state directory from one that still has its charter to the others',
       cause === undefined ? undefined : { cause },
     );
     this.name = 'DamagedRecordError';
@@ -159,7 +159,10 @@ export function decodeRecord(text: string, file: string): ElectorRecord {
     throw new DamagedRecordError(file, 'its content is not a record', error);
   }
   if (format === `${formatOf(record)}`) return record;
-  throw new DamagedRecordError(file, `its format is ${format}, but its content has another one`);
+  throw new DamagedRecordError(
+    file,
+    `its header says format ${format}, but its content is in a different format`,
+  );
 }
 
 function checksum(body: string): string {

@@ -149,7 +149,7 @@ test('M6: a new process knows earlier failures and their number', (t) => {
   t.is(trial.report?.failures.length, 1);
   trial.folder(WEB);
   trial.assign();
-  t.regex(logged(trial.pass(9_000)), /failures are forgotten/);
+  t.regex(logged(trial.pass(9_000)), /failures were cleared/);
 });
 
 test('M6: without a record, status scripts find out the states, and promoted services are demoted', (t) => {
@@ -198,5 +198,5 @@ test('M6: services that the previous process killed at its end start again autom
   trial.finish();
   t.is(trial.report?.state, 'failed');
   trial.feed({ kind: 'killed', service: 'web' });
-  t.regex(logged(trial.pass(11_000)), /failures are forgotten/);
+  t.regex(logged(trial.pass(11_000)), /failures were cleared/);
 });

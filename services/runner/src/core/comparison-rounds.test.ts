@@ -44,7 +44,7 @@ test('K6: an old survey or an old manifest gets a warning', (t) => {
   const warningOf = (change: Partial<ComparisonFindings>) =>
     standbyOf('a').checksOf({ ...findings, ...change }, 120_000).standby[1]?.text ?? '';
   t.is(warningOf({}), '');
-  t.regex(warningOf({ surveyedAt: 20_000 }), /may be slow, or hang/);
+  t.regex(warningOf({ surveyedAt: 20_000 }), /may be slow or hung/);
   t.regex(warningOf({ fetchedAt: 20_000 }), /has not sent/);
   t.regex(warningOf({ problem: '/opt/x is too large' }), /\/opt\/x is too large/);
 });

@@ -127,7 +127,7 @@ export class ComparisonRounds {
     const { problem, compared, addedAt, surveyedAt, fetchedAt } = findings;
     if (problem !== '') return `koi cannot compare its packages and paths: ${problem}`;
     if (now - surveyedAt > CURRENT_FOR)
-      return 'koi has not been able to read its packages and paths for 90 s: a file system may be slow, or hang';
+      return 'koi has not been able to read its packages and paths for 90 s: a file system may be slow or hung';
     const patience = compared === undefined ? AWAITED_FOR : CURRENT_FOR;
     if (
       this.model === undefined ||
@@ -135,8 +135,9 @@ export class ComparisonRounds {
     )
       return '';
     return (
-      `koi cannot compare its packages and paths with the master ${this.model}, which has not sent a list of them. ` +
-      'That host needs the same key `same`, and it and an elector need this release of koi'
+      `koi cannot compare its packages and paths with the master ${this.model}, ` +
+      'which has not sent a list of them. The master needs the same `same` setting, ' +
+      'and both the master and an elector must run this release of koi'
     );
   }
 }

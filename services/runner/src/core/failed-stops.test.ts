@@ -146,7 +146,7 @@ test('L1: `recover` makes koi forget a removed service, but no other one', (t) =
   t.is(downCheck(trial), `stop exited with code 32: ${BUSY}`);
   trial.folder();
   failAll(trial);
-  t.regex(downCheck(trial) ?? '', /busy\. It has been removed: if nothing of it is left/);
+  t.regex(downCheck(trial) ?? '', /busy\. The service has been removed: if nothing is left of it/);
   trial.assign({ release: 1, recovery: 2 });
   t.deepEqual(trial.runner.services, []);
 });
@@ -231,7 +231,7 @@ test('L2: without a fence the role moves, and koi says what is left until a stop
   t.like(trial.report, { released: 1, promoted: false });
   t.regex(
     logged(trial.effects),
-    /disk may still be active on a: stop exited with code 32: .*busy\. Remove/,
+    /disk may still be active on a: stop exited with code 32: .*busy\. Fix/,
   );
   t.is(downCheck(trial), `stop exited with code 32: ${BUSY}`);
   t.deepEqual(begun(trial.folder(DISK)), ['disk stop']);

@@ -128,7 +128,10 @@ export class FailedStops {
     if (this.#isPlanned(now)) {
       supervision.preparation.giveUp(`${options.name} cannot take down ${causes.join('; ')}`);
     } else if (options.hasFence) {
-      say('error', `this host gives up its lease, so that it is reset: ${causes.join('; ')}`);
+      say(
+        'error',
+        `this host is giving up its lease so that it will be reset: ${causes.join('; ')}`,
+      );
       lostLease.giveUp(now);
     } else {
       this.#abandon();

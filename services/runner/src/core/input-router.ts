@@ -54,7 +54,7 @@ export class InputRouter {
     },
     late: ({ away }, now) => {
       if (!this.#parts.reporting.late(away, now)) return;
-      this.#parts.say('warn', `this daemon was away for ${describeDuration(away)}`);
+      this.#parts.say('warn', `this daemon was stalled for ${describeDuration(away)}`);
     },
     options: ({ options }, now) => {
       // Running scripts keep their time limit, and a remembered failure keeps its delay.
@@ -63,7 +63,7 @@ export class InputRouter {
     },
     stop: (_input, now) => this.#onStop(now),
     detach: () => {
-      this.#parts.say('info', 'told to detach: everything stays as it is for the next runner');
+      this.#parts.say('info', 'detaching: everything is left running for the next koi-runner');
       this.#parts.shutdown.detached = true;
     },
     'demotion-claimed': ({ epoch, by }, now) => this.#parts.lostLease.onClaimed(epoch, by, now),
@@ -164,14 +164,14 @@ export class InputRouter {
       replicas.withdrawDurable(services);
     containment.hear(assignment.restartOrders ?? []);
     if (recovery.hear(assignment.recovery)) {
-      say('info', 'told to forget failures');
+      say('info', 'clearing failures on request');
       containment.retryAll();
       if (!supervision.failed) recovery.settle();
     }
     const before = this.#reconfigure;
     this.#reconfigure = assignment.reconfigure;
     if (before === undefined || assignment.reconfigure <= before) return;
-    say('info', 'told to read the configuration again');
+    say('info', 'reloading the configuration on request');
     this.#parts.emit({ kind: 'reconfigure' });
     this.#parts.roundAt = now;
   }
@@ -179,10 +179,12 @@ export class InputRouter {
   #onStop(now: Instant): void {
     const { shutdown, supervision, maintenance, keepsServices } = this.#parts;
     if (!shutdown.begun) {
-      const services = maintenance ? 'stay as they are: maintenance' : 'are taken down first';
+      const services = maintenance
+        ? 'are left as they are, because maintenance is on'
+        : 'will be taken down first';
       shutdown.begin(`services ${services}`, now);
       return;
     }
-    shutdown.hurry('the daemon was told twice to end', supervision, keepsServices);
+    shutdown.hurry('the daemon received a second request to shut down', supervision, keepsServices);
   }
 }

@@ -39,7 +39,7 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
     switchover: mayStay ? parts.switchover : undefined,
     suspension: {
       resumableFrom: told?.resumableFrom,
-      told: told?.reason ?? 'no leader was heard',
+      told: told?.reason ?? 'no leader has responded',
       since: ownLease.demoteAt,
       length: options.suspendFor ?? 0,
     },

@@ -37,7 +37,7 @@ export class Shutdown {
     this.begun = true;
     this.#demoting = true;
     this.#timeLimit = now + TAKEDOWN_MAX;
-    this.#say('info', `told to end: ${why}`);
+    this.#say('info', `shutting down: ${why}`);
   }
 
   /**
@@ -62,7 +62,9 @@ export class Shutdown {
     const late = now >= this.#timeLimit;
     if (!late && (!this.#demoting || supervision.promoted)) return [];
     const what = this.#demoting ? 'demoted' : 'stopped';
-    const why = `the daemon ends, and not all services were ${what} within ${describeDuration(TAKEDOWN_MAX)}`;
+    const why =
+      'the daemon is shutting down, ' +
+      `and not all services were ${what} within ${describeDuration(TAKEDOWN_MAX)}`;
     if (!this.#demoting) {
       this.hurry(why, supervision, keepsServices);
       return [];

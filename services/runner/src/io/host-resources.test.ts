@@ -223,7 +223,7 @@ test('M17: two services that an earlier release has started both continue', asyn
   group.restart(true);
   await group.settle([COPY, WEB]);
   t.like(group.trial.runner.services, [{ state: 'started' }, { state: 'started' }]);
-  t.regex(group.log.join(), /Both continue/);
+  t.regex(group.log.join(), /Both keep running/);
 });
 
 test('M17: two equal workers of one group both start after a boot, as in earlier releases', async (t) => {

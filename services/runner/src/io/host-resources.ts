@@ -81,19 +81,19 @@ function withSettingsOf(previous: FolderEntry, entry: FolderEntry): FolderEntry 
 /** Returns what happens to a service and why, and what to do, as the words after its path. */
 function describeRuling({ kind, clash, rival }: Ruling, isRivalLeaving: boolean): string {
   const cause = describeClash(clash, rival.path);
-  if (isRivalLeaving) return `waits: it ${cause}, which has to stop first`;
+  if (isRivalLeaving) return `is waiting: it ${cause}, which has to stop first`;
   const consequence = {
-    refused: `is refused, and none of its scripts runs: it ${cause}`,
+    refused: `is refused, and none of its scripts will be run: it ${cause}`,
     unchanged: `keeps its previous settings: with the new ones it ${cause}`,
-    shared: `${cause}. Both continue, but koi may refuse one of them after a boot`,
+    shared: `${cause}. Both keep running, but koi may refuse one of them after a reboot`,
     contested: `${cause}. koi cannot tell which is the original, and runs neither`,
-    pending: `waits until a leader is heard: it ${cause}`,
+    pending: `is waiting for contact with a leader: it ${cause}`,
   }[kind];
   return kind === 'pending' ? consequence : `${consequence}. ${remedyFor(clash)}`;
 }
 
 function whyNotPromoted(name: string, folder: string): string {
-  return `it is not promoted, because there is a service ${name} in ${folder} too: remove one of them`;
+  return `it will not be promoted, because there is also a service ${name} in ${folder}: remove one of them`;
 }
 
 export class HostResources {

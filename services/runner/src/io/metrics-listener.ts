@@ -39,7 +39,7 @@ interface MetricsOptions extends Pick<DaemonContext, 'config' | 'log' | 'tls'> {
 export async function listenForMetrics(options: MetricsOptions): Promise<MetricsListener> {
   const { address, config, log, onProblem } = options;
   const others = `/ui or /hosts/${config.name}/primary`;
-  const elsewhere = `this host does not vote, and has only /metrics: ask one that votes for ${others}\n`;
+  const elsewhere = `this host does not vote, so it serves only /metrics: ask a voting host for ${others}\n`;
   const answer = ({ path }: HttpQuery): Reply =>
     path === '/metrics'
       ? { status: 200, type: METRICS_TYPE, text: metricsOf(options) }
@@ -56,9 +56,9 @@ export async function listenForMetrics(options: MetricsOptions): Promise<Metrics
     }
   };
   try {
-    return await openWhenPossible(`listener for HTTP on ${address}`, open, options);
+    return await openWhenPossible(`HTTP listener on ${address}`, open, options);
   } catch (error) {
-    log.error(`there is no listener for HTTP: ${messageOf(error)}`);
+    log.error(`could not open the HTTP listener: ${messageOf(error)}`);
     return undefined;
   }
 }

@@ -111,7 +111,7 @@ const rereading: readonly Row[] = [
       const stage = await RunnerStage.standby(t, ['web', 'mail']);
       await rename(join(stage.services, 'mail'), join(stage.services, 'mail.off'));
       await stage.holds('its leaving', () => stage.service('mail') === undefined);
-      await stage.line(/mail has left the services directory/);
+      await stage.line(/mail was removed from the services directory/);
       await stage.state('standby');
       t.is(stage.service('web')?.state, 'started');
     },

@@ -143,7 +143,7 @@ const ending: readonly Row[] = [
       if (action === 'stop') stage.order('stopped');
       await stage.stateOf('web', 'failed');
       await stage.line(/^it hears SIGTERM$/);
-      const why = `web has failed: ${action} was ended because it ran longer than 1.0 s after`;
+      const why = `web has failed: ${action} exceeded its timeout of 1.0 s after`;
       const [, seconds] = await stage.line(new RegExp(`^${why} (\\d+\\.\\d+) s;`));
       t.true(Number(seconds) >= 1.9, `${seconds} s`);
       t.is(stage.core.state, 'failed');
@@ -177,7 +177,7 @@ const ending: readonly Row[] = [
         await stage.line(/^it hangs$/);
         if (event === 'stop') stage.order('stopped');
         else stage.answer('mail', 'status', 'exit 1');
-        await stage.line(new RegExp(`web: ${action} is cut short`));
+        await stage.line(new RegExp(`web: interrupting ${action}`));
         // A status has only 10 ms before SIGKILL, which may be too short to print anything.
         if (action !== 'status') await stage.line(/^it hears SIGTERM$/);
         await stage.stateOf('web', 'stopped');

@@ -78,7 +78,10 @@ export class RecordStore {
       const found: StoredRecord = JSON.parse(readFileSync(path, 'utf8'), decode);
       if (found.format !== FORMAT) throw new Error(`its format is not ${FORMAT}`);
       if (found.boot !== this.#clocks.boot) {
-        return none(`${path} is from an earlier boot, so nothing in it still runs`, false);
+        return none(
+          `${path} is from an earlier boot, so nothing listed in it is still running`,
+          false,
+        );
       }
       const { mandate: lease, ...rest } = found.record;
       return { ...this.#translate({ lease, ...rest }), objection: '' };
@@ -213,14 +216,17 @@ export function describeFoundRecord(
     const services = record.services.map(({ definition, state }) => `${definition.name} ${state}`);
     const they = services.join(', ') || 'no services';
     const lease = describeLease(record.lease, now);
-    return { level: 'info', text: `continues where an earlier process ended: ${they}; ${lease}` };
+    return {
+      level: 'info',
+      text: `resuming from the state of an earlier process: ${they}; ${lease}`,
+    };
   }
   const none = objection || `there is no record of an earlier process in ${directory}`;
   const then =
     record === undefined
-      ? ': status scripts show which services run'
-      : ', but koi-runner may have run since the boot: ' +
-        'services without a clear status are demoted before they are started';
+      ? ': the status scripts will show which services are running'
+      : ', but koi-runner may have run since this host booted: ' +
+        'services without a clear status will be demoted before they are started';
   const isExpected = record === undefined && objection === '';
   return { level: isExpected ? 'info' : 'warn', text: `${none}${then}` };
 }
@@ -230,6 +236,6 @@ function describeLease({ epoch, released, leaseEnd }: LeaseRecord, now: Instant)
   if (epoch <= released) return `epoch ${epoch} was released`;
   const left = leaseEnd - now;
   return left > 0
-    ? `epoch ${epoch}, its lease runs for another ${describeDuration(left)}`
+    ? `the lease of epoch ${epoch} is valid for another ${describeDuration(left)}`
     : `the lease of epoch ${epoch} ended ${describeDuration(-left)} ago`;
 }

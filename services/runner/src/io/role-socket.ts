@@ -29,7 +29,7 @@ export async function openRoleSocket(options: RoleOptions) {
   try {
     return await openWhenPossible(what, () => listen(path, options), options);
   } catch (error) {
-    options.log.warn(`there is no ${what}: ${messageOf(error)}`);
+    options.log.warn(`could not open the ${what}: ${messageOf(error)}`);
     return undefined;
   }
 }

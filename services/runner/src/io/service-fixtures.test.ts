@@ -90,7 +90,7 @@ test.serial('floods without end: a stop ends it like any other script', async (t
   await stage.line(/^one of very many lines$/);
   stage.order('stopped');
   await stage.stateOf('floods-output', 'stopped');
-  await stage.line(/start is cut short: it should not run/);
+  await stage.line(/interrupting start: it should not run/);
   t.is(stage.core.state, 'stopped');
 });
 
@@ -174,7 +174,7 @@ test.serial('is a dangling link: it is ignored, and warned about once', async (t
 const failing: readonly (readonly [string, string, RegExp])[] = [
   ['fails', 'fails with a code', /^start exited with code 3: \w/],
   ['closes-output', 'closes its output, and fails later', /^start exited with code 4$/],
-  ['dies-by-signal', 'exits by signal', /^start was ended by SIGABRT$/],
+  ['dies-by-signal', 'exits by signal', /^start was killed by SIGABRT$/],
   ['bad-interpreter', 'has a bad interpreter', /the interpreter of .*start, does not exist/],
   ['dangling-script', 'has a script that is a dangling link', /is a link to a missing file/],
   ['not-executable', 'has a script that is not executable', /is not executable: chmod \+x/],

@@ -246,7 +246,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
     'read-folder': () => void readFolder().catch(onFault),
     reconfigure: () => {
       installations.hurry();
-      void reload.reload('told by the leader').catch(unlessConfigError(onFault));
+      void reload.reload('reload requested by the leader').catch(unlessConfigError(onFault));
     },
     record: (effect) => {
       deadmanLink.keep(effect.record);

@@ -83,7 +83,7 @@ export function manageServiceGroups(options: Omit<ServiceGroupOptions, 'name'>) 
 
   async function end(name: string, group: ServiceGroup): Promise<void> {
     ending.add(name);
-    log.info(`the directory of group ${name} is gone: its services are taken down`);
+    log.info(`the directory of group ${name} is gone: taking down its services`);
     group.stop();
     const { detached } = await group.ended;
     if (!detached) group.leave();

@@ -53,10 +53,10 @@ export async function startStandIn(log: Pick<Log, 'info' | 'warn'>): Promise<voi
     stdio: ['ignore', 'inherit', 'inherit'],
   });
   child.unref();
-  log.info(`process ${child.pid} keeps the lease until the next koi-runner is there`);
+  log.info(`process ${child.pid} will keep the lease until the next koi-runner has started`);
   const why = await Promise.race([
-    once(child, 'exit').then(([code, signal]) => `it has ended by ${signal ?? `code ${code}`}`),
+    once(child, 'exit').then(([code, signal]) => `it exited with ${signal ?? `code ${code}`}`),
     sleep(STAND_IN_MAX, `it did not start within ${STAND_IN_MAX} ms`, { ref: false }),
   ]).catch(messageOf);
-  log.warn(`no stand-in keeps the lease for the next koi-runner: ${why}`);
+  log.warn(`there is no stand-in to keep the lease for the next koi-runner: ${why}`);
 }

@@ -30,7 +30,9 @@ test('no record: the line names the directory', (t) => {
   const { directory, account } = stateOf(t);
   t.deepEqual(account(), {
     level: 'info',
-    text: `there is no record of an earlier process in ${directory}: status scripts show which services run`,
+    text:
+      `there is no record of an earlier process in ${directory}: ` +
+      'the status scripts will show which services are running',
   });
 });
 
@@ -41,7 +43,7 @@ test('a record: the line has the services, the epoch and the remaining lease', (
   t.is(level, 'info');
   t.regex(
     text,
-    /^continues where an earlier process ended: disk promoted, web promoted; epoch 1, its lease runs for .* 1\.6 s$/,
+    /^resuming from .*: disk promoted, web promoted; the lease of epoch 1 is valid for .* 1\.6 s$/,
   );
   trial.now += 4_000;
   t.regex(account().text, /; the lease of epoch 1 ended 2\.4 s ago$/);
@@ -51,7 +53,7 @@ test('a service on its way, and an epoch that was released', (t) => {
   const { trial, keep, account } = stateOf(t);
   trial.assign({ target: 'standby', release: 1 });
   keep();
-  t.regex(account().text, /web demoting; epoch 1, its lease/);
+  t.regex(account().text, /web demoting; the lease of epoch 1 is valid/);
   trial.end('web');
   trial.end('disk');
   keep();
@@ -65,14 +67,14 @@ test('a record of an earlier boot, and a damaged one: the line has the path', (t
   t.deepEqual(account('boot-2'), {
     level: 'warn',
     text:
-      `${file} is from an earlier boot, so nothing in it still runs: ` +
-      'status scripts show which services run',
+      `${file} is from an earlier boot, so nothing listed in it is still running: ` +
+      'the status scripts will show which services are running',
   });
   writeFileSync(file, readFileSync(file, 'utf8').slice(0, 100));
   t.is(account().level, 'warn');
   t.true(account().text.startsWith(`${file} is damaged: `));
   const lost =
-    /, but koi-runner may have run since the boot: services without a clear status are demoted before/;
+    /, but koi-runner may have run since this host booted: services without a clear status will be demoted before/;
   t.regex(account().text, lost);
   rmSync(file);
   t.regex(account().text, /^there is no record of an earlier process in /);

@@ -86,7 +86,7 @@ export class TrackRecordKeeper {
     } catch (error) {
       if (!hasCode(error, 'ENOENT'))
         this.#log.warn(
-          `this host's past is forgotten, because ${this.#file} is damaged: ${messageOf(error)}`,
+          `this host's history is lost, because ${this.#file} is damaged: ${messageOf(error)}`,
         );
       return undefined;
     }
@@ -102,7 +102,7 @@ export class TrackRecordKeeper {
     } catch (error) {
       if (!this.#hasFailed)
         this.#log.warn(
-          `after a boot koi will not know when this host last served: ${messageOf(error)}`,
+          `after a reboot, koi will not know when this host last served: ${messageOf(error)}`,
         );
       this.#hasFailed = true;
     }

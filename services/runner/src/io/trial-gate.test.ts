@@ -50,5 +50,5 @@ test('the core learns of the end of maintenance when each trial has ended', asyn
   t.deepEqual(gate.pass(END, true), { ...END, assignment });
   await gate.whenOver(() => t.deepEqual(ended.toSorted(), ['store', 'web']));
   t.is(gate.pass(END, true), END);
-  t.deepEqual(said, ['waiting for the end of koi-admin try on this host']);
+  t.deepEqual(said, ['waiting for koi-admin try to finish on this host']);
 });

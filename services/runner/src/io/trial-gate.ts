@@ -63,14 +63,12 @@ export class TrialGate {
   }
 
   async #ask(): Promise<void> {
-    this.#log.info('waiting for the end of koi-admin try on this host');
+    this.#log.info('waiting for koi-admin try to finish on this host');
     try {
       // This also removes the lock of a trial that was killed.
       for (const directory of this.#locked) await (await lockDirectory(directory)).release();
     } catch (error) {
-      this.#log.warn(
-        `koi-admin try has not ended yet on this host: waiting for it: ${messageOf(error)}`,
-      );
+      this.#log.warn(`still waiting for koi-admin try to finish on this host: ${messageOf(error)}`);
       await sleep(ASK_AGAIN);
     }
   }

@@ -32,7 +32,9 @@ export async function dryRun(setting: TrialSetting): Promise<number | null> {
   if (file === undefined) throw new TrialRefusal(`${name} has no script ${DRY_RUN}`);
   const [unsafe] = await objectionsToPath(file);
   if (unsafe !== undefined) {
-    throw new TrialRefusal(`${file} is not run, because others could change it: ${unsafe}`);
+    throw new TrialRefusal(
+      `${file} will not be run, because other users could change it: ${unsafe}`,
+    );
   }
   const places = { output: { fifoOf: () => '' }, reportFiles: { directoryOf: () => directory } };
   const plans = new ScriptPlans({ ...config, ...config.runner, node: config.name, group }, places);

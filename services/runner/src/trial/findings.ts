@@ -27,8 +27,8 @@ export const MEANING: Readonly<Partial<Record<Outcome, string>>> = {
 };
 
 export const REPLACED_AGENT =
-  "the agent's program has ended or hung, and koi had to replace it. " +
-  'It must keep running, and have a free thread for pings';
+  "the agent's program exited or hung, and koi had to replace it. " +
+  'It must keep running, and keep a thread free to answer pings';
 
 /** Whether `said` is a correct answer of a status script after this step of the trial. */
 export function isExpectedStatus(after: TrialStep, said: Outcome): boolean {
@@ -44,16 +44,16 @@ export function judgeStatus(answers: ReadonlyMap<TrialStep, Outcome>): readonly 
   const first = answers.get('start') ?? 'failed';
   if (answers.has('promote') && [...answers.values()].every((said) => said === first)) {
     return [
-      `status always gives the same answer: ${MEANING[first] ?? 'it fails'}. koi would not notice if the service ` +
-        'died: let status check the service, and exit with 90 to 93',
+      `status always gives the same answer: ${MEANING[first] ?? 'it fails'}. ` +
+        'koi would not notice if the service died: make status check the service and exit with a code from 90 to 93',
     ];
   }
   return [...answers]
     .filter(([after, said]) => !isExpectedStatus(after, said))
     .map(
       ([after, said]) =>
-        `status is wrong after ${after}: ${MEANING[said] ?? 'it fails'}. Let it check the processes of the service, ` +
-        `not the files that they leave; if it is right, ${after} has not worked`,
+        `status is wrong after ${after}: ${MEANING[said] ?? 'it fails'}. Make it check the service's processes, ` +
+        `not the files that they leave behind. If the status is correct, then ${after} did not work`,
     );
 }
 
@@ -69,7 +69,7 @@ export function judgeTime(action: 'demote' | 'stop', took: Duration, { timing }:
   const share = isDemote ? KILL_SHARE : 1 - KILL_SHARE;
   const enough = describeDuration(Math.ceil(took / share / 100) * 100);
   return [
-    `${action} is too slow for a lost lease: it took ${describeDuration(took)} of ${describeDuration(left)}. ` +
-      `Make it faster, or set timing.demoteGrace to ${enough} or more`,
+    `${action} is too slow for a lost lease: it took ${describeDuration(took)}, ` +
+      `but only ${describeDuration(left)} is available. Make it faster, or set timing.demoteGrace to ${enough} or more`,
   ];
 }

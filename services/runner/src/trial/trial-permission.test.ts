@@ -20,6 +20,6 @@ test('a silent koi-runner is a refusal with a remedy, and no internal fault', as
   const connection = await Connection.dial(listener.address, options);
   await t.throwsAsync(fetchRunnerStanding(connection, undefined, 300), {
     instanceOf: TrialRefusal,
-    message: /does not answer on this host: .*timeout\ncheck the host's load/,
+    message: /is not responding on this host: .*timeout\ncheck the host's load/,
   });
 });

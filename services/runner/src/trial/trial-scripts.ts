@@ -142,7 +142,7 @@ export function openTrialScripts(setting: TrialSetting, standing: Permission['ru
     kill: () =>
       new Promise<void>((resolve) => {
         onKilled = resolve;
-        runner.kill(entry.name, 'the trial ends it');
+        runner.kill(entry.name, 'the trial is killing it');
       }),
     /** Whether a kill only reaches processes in the process groups of the scripts. */
     hasGroupsOnly: () => runner.state.trees.treeOf(entry.name).kind === 'groups',

@@ -83,7 +83,7 @@ export async function runTrial(
     level = before;
     if (before !== 'stopped') {
       say(
-        `${entry.name} is ${before}: it is taken down now, and will be ${before} again at the end\n`,
+        `${entry.name} is ${before}: it will be taken down now, and ${before} again at the end\n`,
       );
       await takeDown();
     }
@@ -94,7 +94,7 @@ export async function runTrial(
         findings.push(...judgeStatus(answers));
     } catch (error) {
       if (!(error instanceof Interruption)) throw error;
-      say(`\nthe trial ends early: ${over}\n`);
+      say(`\nthe trial was aborted: ${over}\n`);
     }
     await takeDown();
     if (before === 'stopped' || lost.aborted) return;
@@ -115,12 +115,12 @@ export async function runTrial(
     const found = seen === 'started' && needsNoStart ? 'stopped' : seen;
     if (runner === undefined && found !== 'stopped') {
       throw new TrialRefusal(
-        `${entry.name} is ${found}, although koi-runner does not run\nstop it first`,
+        `${entry.name} is ${found}, although koi-runner is not running\nstop it first`,
       );
     }
     if (found === 'promoted' && objection !== '') {
       throw new TrialRefusal(
-        `${entry.name} is promoted, and could not be promoted again: ${objection}`,
+        `${entry.name} is promoted, and could not be promoted again after the trial: ${objection}`,
       );
     }
     return found;
@@ -160,7 +160,7 @@ export async function runTrial(
     };
     let problem = await attempt();
     if (role === 'master' && problem !== '')
-      say(`  check    status.master is awaited for ${describeDuration(start)}: ${problem}\n`);
+      say(`  check    waiting up to ${describeDuration(start)} for status.master: ${problem}\n`);
     while (role === 'master' && problem !== '' && performance.now() - begun < start) {
       await sleep(ASK_AGAIN);
       problem = await attempt();
@@ -183,9 +183,9 @@ export async function runTrial(
     if (left.length > 0) {
       const why = scripts.hasGroupsOnly()
         ? 'They have left the process group of their script (setsid, a double fork), and this host has no cgroups: ' +
-          'start them without that, or run koi-runner as its systemd unit does'
+          'start them so that they stay in the group, or run koi-runner the way its systemd unit does'
         : 'They have left the cgroup of the service: name their own cgroup with koi_kill_cgroup';
-      findings.push(`processes survive a kill: ${list(left)}. ${why}`);
+      findings.push(`some processes survived a kill: ${list(left)}. ${why}`);
     }
     const { said } = await step('status');
     const { place } = entry;
@@ -211,8 +211,8 @@ export async function runTrial(
     if (said === 'declined') untried = `it has declined to be promoted: ${how}`;
     else if (!isAgain) findings.push(how);
     else {
-      const remedy = 'It has to complete unfinished work, and to succeed if there is none';
-      findings.push(`run again, ${how}. ${remedy}`);
+      const remedy = 'The script must complete any unfinished work, and succeed if there is none';
+      findings.push(`when run a second time, ${how}. ${remedy}`);
     }
     return undefined;
   }
@@ -292,7 +292,7 @@ export async function runTrial(
     const left = scripts.processes();
     // If koi-runner acts again, it has its own processes there.
     if (left.length === 0 || lost.aborted) return;
-    const finding = `processes survive stop: ${list(left)}. The stop script has to wait for them`;
+    const finding = `some processes survived the stop script: ${list(left)}. It must wait for them to exit`;
     if (over === '') findings.push(finding);
     await scripts.kill();
     scripts.endEscaped();

@@ -108,7 +108,7 @@ async function readNewService(path: string, servicesDirectory: string): Promise<
   const entry = await readLoneService(path, agentFoldersOf(servicesDirectory), problems);
   if (entry !== undefined && entry.remark === undefined) return entry;
   throw new TrialRefusal(
-    [`${path} is no service`, ...problems].map(escapeControlCharacters).join('\n'),
+    [`${path} is not a service`, ...problems].map(escapeControlCharacters).join('\n'),
   );
 }
 

@@ -79,10 +79,12 @@ function withMaster(master: string, input: LossInput): LossChoice {
   if (isHeard && held !== undefined) return refused(held);
   if (isHeard && entry.report.state === 'master')
     return { kind: 'needless', runner: master, text: `${master} is master` };
-  if (isHeard) return notYet(`${master} has the role of master, and is not promoted`);
+  if (isHeard) return notYet(`${master} has been chosen as master, but is not promoted`);
   if (charter.maintenanceAcknowledged < charter.maintenanceChange)
     return refused(describeUnconfirmed(master, false, charter));
-  return notYet(`${master} is not heard: its lease and grace must be over first`);
+  return notYet(
+    `${master} is not responding: koi must wait for its lease and grace period to expire`,
+  );
 }
 
 /** Whether a member of all in-sync sets is heard whose settings let it become master. True without sets. */
@@ -103,7 +105,7 @@ function hasSuccessor(input: LossInput): boolean {
 function withoutLoss(input: LossInput): LossChoice {
   const choice = choose(input);
   if (choice.chosen !== undefined) return notYet(`${choice.chosen.name} is about to be elected`);
-  const text = `no data are missing, but nobody can be master: ${nobodyElectable(choice).text}`;
+  const text = `no data is missing, but no host can be master: ${nobodyElectable(choice).text}`;
   const isLasting = ({ name }: ReportedEntry) =>
     choice.rejections.some(({ runner, rule }) => runner === name && LASTING.has(rule));
   const heard = survivors(input).filter(({ name }) =>
@@ -127,7 +129,9 @@ function awaitRestartingHost({
     const silence = now - Math.max(startedAt, entry?.heardAt ?? startedAt);
     if (roster.heard(entry, now) || silence >= ABSENT_AFTER) continue;
     const limit = describeDuration(ABSENT_AFTER);
-    return notYet(`${name} may only be restarting: it counts as lost after ${limit} of silence`);
+    return notYet(
+      `${name} might just be restarting: it counts as lost after ${limit} without a response`,
+    );
   }
   return undefined;
 }
@@ -150,14 +154,16 @@ function awaitUnreportedData(input: LossInput): LossChoice | undefined {
       }
       // After a restart, a delayed replica knows the end of its log only when it has replayed the log.
       if (found.replication?.readReplica === 'delayed')
-        return notYet(`${service} on ${name} is delayed, and may have more than it has replayed`);
+        return notYet(
+          `${service} on ${name} is a delayed replica, and may have more data than it has replayed`,
+        );
       const failed = found.checks?.find(({ result }) => result === 'failed');
       // A server that is still starting reports no data, for any length of time.
       const isEmpty = !members.includes(name) && failed === undefined;
       if (isSettled(name, found, input) && (found.data !== undefined || isEmpty)) continue;
       const cause = found.failure || failed?.text;
       return notYet(
-        `${service} on ${name} has not reported yet what is on disk${cause ? `: ${cause}` : ''}`,
+        `${service} on ${name} has not yet reported what it has on disk${cause ? `: ${cause}` : ''}`,
       );
     }
   }
@@ -178,7 +184,7 @@ function isSettled(host: string, service: ServiceReport, input: LossInput): bool
  */
 function bestOf(input: LossInput): LossChoice {
   const fullest = withMostData(input);
-  if (fullest.length === 0) return refused('no host that is heard reports any data');
+  if (fullest.length === 0) return refused('none of the responding hosts reports any data');
   const rejections = fullest.flatMap((entry) => rejectionAfterLoss(entry, input) ?? []);
   const able = fullest.filter(({ name }) => !rejections.some(({ runner }) => runner === name));
   const nearest = Math.min(...able.map(({ report }) => distanceFromRole(report)));
@@ -195,9 +201,11 @@ function bestOf(input: LossInput): LossChoice {
   const data = input.charter.inSync.map(
     ({ service }) => `${service} ${dataOf(report, service, input) || 'none'}`,
   );
-  const reasons = [`it has the most data of the hosts that are heard (${data.join(', ')})`];
+  const reasons = [`it has the most data of the responding hosts (${data.join(', ')})`];
   if (equals.length < able.length)
-    reasons.push(isReadReplica(report) ? 'it serves without a delay' : 'it is not a read replica');
+    reasons.push(
+      isReadReplica(report) ? 'it is not a delayed replica' : 'it is not a read replica',
+    );
   if (best.rule !== 'only-one') reasons.push(best.reason);
   return { kind: 'chosen', runner: name, text: reasons.join(', and ') };
 }

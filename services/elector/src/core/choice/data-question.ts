@@ -51,7 +51,7 @@ export class DataQuestion {
     if (late === undefined) return undefined;
     return {
       rule: 'data-awaited',
-      text: `${late.name} has not reported yet how much data it has`,
+      text: `${late.name} has not yet reported how much data it has`,
       until,
     };
   }

@@ -42,7 +42,7 @@ test('M2: a runner that gets no replies is not chosen, with this reason, until i
   }
   const lost = driver.core.cluster(now);
   t.deepEqual([lost.master, lost.epoch], [undefined, 4]);
-  t.regex(lost.waiting, /s: it has had no reply for 6/);
+  t.regex(lost.waiting, /s: it has received no reply for 6/);
   reporting(driver, now, now, { s: {} });
   const found = driver.core.cluster(now);
   t.deepEqual([found.master, found.epoch], ['s', 5]);

@@ -27,12 +27,12 @@ const ELECTABLE: readonly ElectableRule[] = [
     against: (entry, _report, { roster, now }) =>
       roster.fresh(entry, now)
         ? undefined
-        : `not heard for ${describeDuration(now - entry.heardAt)}`,
+        : `no response for ${describeDuration(now - entry.heardAt)}`,
   },
   {
     name: 'not-connected',
     against: (entry, _report, { roster }) =>
-      roster.reaches(entry) ? undefined : 'its stream to the leader is broken',
+      roster.reaches(entry) ? undefined : 'it has lost its connection to the leader',
   },
   {
     // M2: a runner that would get no lease must not be elected.
@@ -47,7 +47,7 @@ const ELECTABLE: readonly ElectableRule[] = [
     against: (entry, _report, { options }) =>
       entry.digest === options.timesDigest
         ? undefined
-        : "its protocol times differ from the electors'",
+        : "its timing settings differ from the electors'",
   },
   {
     name: 'in-maintenance',
@@ -62,8 +62,7 @@ const ELECTABLE: readonly ElectableRule[] = [
   },
   {
     name: 'passive',
-    against: (_entry, report) =>
-      report.mode === 'passive' ? 'passive by configuration' : undefined,
+    against: (_entry, report) => (report.mode === 'passive' ? 'configured as passive' : undefined),
   },
   {
     name: 'stopped',
@@ -73,9 +72,7 @@ const ELECTABLE: readonly ElectableRule[] = [
   {
     name: 'read-replica',
     against: (entry, report, { charter }) =>
-      isRejectedAsReplica(entry.name, report, charter)
-        ? 'a read replica by configuration'
-        : undefined,
+      isRejectedAsReplica(entry.name, report, charter) ? 'configured as a read replica' : undefined,
   },
   {
     // D4, D6: a promoted runner must be a member of every in-sync set.
@@ -106,7 +103,7 @@ const ELECTABLE: readonly ElectableRule[] = [
 ];
 
 function describeLateness({ delay }: RosterEntry, { unanswered }: Report): string {
-  if (unanswered >= delay) return `it has had no reply for ${describeDuration(unanswered)}`;
+  if (unanswered >= delay) return `it has received no reply for ${describeDuration(unanswered)}`;
   return `its reports arrive ${describeDuration(delay)} late`;
 }
 

@@ -98,7 +98,7 @@ export function describeFailedChecks(
   if (first === undefined) return undefined;
   const { service, name, text, untried } = first;
   const more = others.length === 0 ? '' : ` (also failed: ${namesOf(others)})`;
-  return `${service} on ${host} ${untried ? 'awaits' : 'fails'} the check ${name}${text && `: ${text}`}${more}`;
+  return `${service} on ${host} ${untried ? 'is waiting for' : 'fails'} the check ${name}${text && `: ${text}`}${more}`;
 }
 
 /** Joins the names of the checks with commas. */

@@ -19,18 +19,19 @@ export function objectionToForgetting(service: string, input: RuleInput): string
         (one.report.services.some(({ name }) => name === service) ||
           one.report.waiting?.includes(service)),
     );
-  if (holder !== undefined) return `${holder.name} has ${service}: remove it from all hosts first`;
+  if (holder !== undefined)
+    return `${holder.name} still has ${service}: remove it from all hosts first`;
   if (!storedServices(charter).includes(service)) return undefined;
   const sets = charter.inSync.filter((set) => set.service === service);
   for (const runner of [...charter.runners, ...forgottenMembers(sets, charter)]) {
     const entry = roster.get(runner);
     if (!roster.heard(entry, now)) {
-      const remedy = `start it, or type "koi-admin forget ${runner}" if it is gone for good`;
-      return `${runner} is not heard, and may still have ${service}: ${remedy}`;
+      const remedy = `start it, or run "koi-admin forget ${runner}" if it is gone for good`;
+      return `${runner} is not responding, and may still have ${service}: ${remedy}`;
     }
     if (entry.hasShownServices !== true) {
       const remedy = 'start it if it is stopped, and check that it can read its services directory';
-      return `${runner} has not shown its services, and may still have ${service}: ${remedy}`;
+      return `${runner} has not reported its services, and may still have ${service}: ${remedy}`;
     }
   }
   return undefined;
@@ -55,6 +56,6 @@ export function hasRemoved(entry: RosterEntry | undefined, service: string): boo
 
 /** Says that hosts lack a service that has an in-sync set, and how to end that. */
 export function describeRemoved(service: string, hosts: readonly string[]): string {
-  const remedy = `put it back, or remove it from all hosts and type "koi-admin forget-service ${service}"`;
-  return `${service} is not among the services of ${hosts.join(' and ')}: ${remedy}`;
+  const remedy = `put it back, or remove it from all hosts and run "koi-admin forget-service ${service}"`;
+  return `${service} is missing from the services of ${hosts.join(' and ')}: ${remedy}`;
 }

@@ -102,7 +102,7 @@ export class GroupRosters {
     digest: string,
     now: Instant,
   ): string | undefined {
-    if (this.#refuses(group)) return `there are ${GROUPS_MAX} groups of services already`;
+    if (this.#refuses(group)) return `the limit of ${GROUPS_MAX} service groups has been reached`;
     return this.of(group).connect(runner, session, digest, now);
   }
 

@@ -12,6 +12,6 @@ export function describeHeldDecline({ charter, roster }: RuleInput): string | un
   if (held === undefined) return undefined;
   const demote = commandFor(charter, 'demote --wait');
   const promote = commandFor(charter, `promote ${master} --accept-loss`);
-  const remedy = `To continue with the data of ${master} instead: ${demote}, then ${promote}`;
+  const remedy = `To continue with the data on ${master} instead, run ${demote}, then ${promote}`;
   return `${held.name} has no primary until a standby is in sync for all databases. ${remedy}`;
 }

@@ -19,7 +19,7 @@ export function listenerFailureOf(
   const isSilent = peer !== undefined && !peers.heard(peer, now);
   // A silent elector is already covered by the check for too few electors. It counts here only if other hosts use its
   // listener.
-  const silence = isSilent && own.http === 'network' ? 'its koi-elector is not heard' : '';
+  const silence = isSilent && own.http === 'network' ? 'its koi-elector is not responding' : '';
   const cause = silence || own.httpProblem;
   return cause === '' ? undefined : describeNoAnswer(name, cause);
 }

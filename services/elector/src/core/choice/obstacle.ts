@@ -36,7 +36,7 @@ export const TARGET_LEASES = 2;
 export function obstacle(input: ObstacleInput): Waiting | undefined {
   if (input.charter.manual) {
     const [elect, promote] = ['elect', 'promote NAME'].map((one) => commandFor(input.charter, one));
-    const text = `an administrator demoted the master: ${elect} or ${promote} resumes elections`;
+    const text = `an administrator demoted the master: run ${elect} or ${promote} to resume elections`;
     return { rule: 'manual', text, until: NEVER };
   }
   // M2: even if the charter names no master, there may be one that this leader cannot know.
@@ -45,7 +45,8 @@ export function obstacle(input: ObstacleInput): Waiting | undefined {
     return { rule: 'unknown-holder', text, until: input.countedOutAt };
   }
   if (input.now < input.restsUntil) {
-    const text = 'the last elected runners got no lease: the next election waits a moment';
+    const text =
+      'the most recently elected runners did not receive a lease: the next election is delayed briefly';
     return { rule: 'elected-in-vain', text, until: input.restsUntil };
   }
   const arrival = describeArrival(input.charter);
@@ -79,12 +80,12 @@ function awaitedData(input: ObstacleInput): Waiting | undefined {
   const electable = roster.all().filter((entry) => rejection(entry, input) === undefined);
   const unsure = electable.find((entry) => mayReplicate(entry, input));
   if (unsure !== undefined) {
-    const text = `${unsure.name} has not reported yet whether it replicates its data`;
+    const text = `${unsure.name} has not yet reported whether it replicates its data`;
     return { rule: 'data-awaited', text, until: charter.epoch > 0 ? seal.answersDueAt : NEVER };
   }
   const late = electable.find((entry) => owesSealAfterDecline(entry, input));
   if (late !== undefined) {
-    const text = `${late.name} has not reported yet what is on disk`;
+    const text = `${late.name} has not yet reported what it has on disk`;
     return { rule: 'data-awaited', text, until: seal.answersDueAt };
   }
   if (charter.target !== undefined || question.number === 0) return undefined;
@@ -98,7 +99,8 @@ function firstStart(input: ObstacleInput): Waiting | undefined {
   const until = input.startedAt + input.options.initialPromotion;
   if (now >= until) return undefined;
   const rule = 'first-start';
-  if (!input.knewRunners) return { rule, text: 'first start: runners may still come up', until };
+  if (!input.knewRunners)
+    return { rule, text: 'first start: waiting for more runners to come up', until };
   const missing = charter.runners.filter((name) => !roster.heard(roster.get(name), now));
   if (missing.length === 0) return undefined;
   return { rule, text: `first start: ${missing.join(', ')} has not reported yet`, until };
@@ -120,7 +122,7 @@ export function awaitedTarget(input: ObstacleInput): Waiting | undefined {
   const { target } = input.charter;
   if (target === undefined) return undefined;
   if (isCatchingUp(target, input)) {
-    const text = `${target}, which is wanted as master, replays what it has received`;
+    const text = `${target}, the requested master, is still replaying the data that it has received`;
     return { rule: 'target-awaited', text, until: NEVER };
   }
   const entry = roster.get(target);
@@ -128,7 +130,7 @@ export function awaitedTarget(input: ObstacleInput): Waiting | undefined {
   if (fresh && roster.reaches(entry)) return undefined;
   const until = fresh ? NEVER : targetAwaitedUntil(input.options, input.startedAt);
   if (now >= until) return undefined;
-  const text = `${target}, which is wanted as master, is not heard yet`;
+  const text = `${target}, the requested master, has not responded yet`;
   return { rule: 'target-awaited', text, until };
 }
 
@@ -143,13 +145,13 @@ export function describeLostHolder(
 ): string {
   const { masterLease, demoteGrace } = options.times;
   const lease = `${lastLease === undefined ? 'at most ' : ''}${describeDuration(lastLease ?? masterLease)}`;
-  const over = `its lease (${lease}) and grace (${describeDuration(demoteGrace)}) are over`;
+  const over = `its lease (${lease}) and grace period (${describeDuration(demoteGrace)}) have expired`;
   const entry = roster.get(holder);
   if (entry?.report === undefined) {
-    return `${holder} has not answered since this leader started: ${over}`;
+    return `${holder} has not responded since this leader took over: ${over}`;
   }
   if (roster.heard(entry, now)) return `${holder} came back without its lease: ${over}`;
-  return `${holder} has not answered for ${describeDuration(now - entry.heardAt)}: ${over}`;
+  return `${holder} has not responded for ${describeDuration(now - entry.heardAt)}: ${over}`;
 }
 
 /**
@@ -159,10 +161,13 @@ export function describeLostHolder(
 export function describeUnconfirmed(holder: string, restarted: boolean, charter: Charter): string {
   const order = commandFor(charter, `confirm-down ${holder}`);
   if (!restarted) {
-    return `${holder} has not confirmed the end of maintenance: start it, or, if it is certainly down, run ${order}`;
+    return (
+      `${holder} has not confirmed the end of maintenance: ` +
+      `start it, or, if you are sure that it is down, run ${order}`
+    );
   }
   return (
-    `${holder} was restarted in maintenance and has lost its record: ` +
+    `${holder} was restarted during maintenance and has lost its saved state: ` +
     `once all its services are demoted, run ${order}`
   );
 }

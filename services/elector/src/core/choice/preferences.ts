@@ -23,7 +23,7 @@ export function recentFailureAge(
 export function describePromotionHold(report: Report, promotionHold: Duration): string | undefined {
   const ago = recentFailureAge(report, promotionHold);
   if (ago === undefined) return undefined;
-  return `failed ${describeDuration(ago)} ago, held for ${describeDuration(promotionHold)}`;
+  return `failed ${describeDuration(ago)} ago, and is held back for ${describeDuration(promotionHold)}`;
 }
 
 /** A runner with the facts that the preferences compare. */
@@ -72,7 +72,7 @@ export const PREFERENCES: readonly Preference[] = [
   {
     // After the data: a host with less would first have to fetch the rest from the slow one (D4), or lose it.
     name: 'quick-takeover',
-    reason: () => 'it takes over within timing.takeoverLimit',
+    reason: () => 'it can take over within timing.takeoverLimit',
     behind: () => 'its takeover would take longer than timing.takeoverLimit',
     compare: (a, b) => Number(b.isSlow) - Number(a.isSlow),
   },
@@ -85,20 +85,20 @@ export const PREFERENCES: readonly Preference[] = [
   {
     // This spreads groups over the hosts. With a single group it never decides.
     name: 'fewest-roles',
-    reason: () => 'it is master of fewer other groups',
-    behind: () => 'it is master of more other groups',
+    reason: () => 'it is the master of fewer other groups',
+    behind: () => 'it is already the master of more groups',
     compare: (a, b) => b.roles - a.roles,
   },
   {
     name: 'longest-uptime',
-    reason: (report) => `it is up longest (${describeDuration(report.uptime)})`,
-    behind: (report) => `it is up for ${describeDuration(report.uptime)}`,
+    reason: (report) => `it has been up the longest (${describeDuration(report.uptime)})`,
+    behind: (report) => `it has been up for ${describeDuration(report.uptime)}`,
     compare: (a, b) => a.report.uptime - b.report.uptime,
   },
   {
     name: 'greatest-name',
-    reason: () => 'its name is the greatest',
-    behind: () => 'its name is smaller',
+    reason: () => 'its name sorts last',
+    behind: () => 'its name sorts earlier',
     compare: (a, b) => (a.name > b.name ? 1 : -1),
   },
 ];

@@ -32,7 +32,7 @@ export function ranking(input: RuleInput): readonly Rank[] {
 function laterPlace(entry: Candidate, before: Candidate, { charter, options }: RuleInput): Rank {
   const runner = entry.name;
   if (before.name === charter.target) {
-    return { runner, rule: 'target', reason: `an administrator wants ${before.name}` };
+    return { runner, rule: 'target', reason: `an administrator requested ${before.name}` };
   }
   const shared = drawbacksOf(before, options.promotionHold).map(({ rule }) => rule);
   const drawback = drawbacksOf(entry, options.promotionHold).find(

@@ -86,7 +86,7 @@ export function reasonToSkip(host: string, scope: Scope): string | undefined {
   const isOutside = ({ charter, roster }: RuleInput) =>
     isReadReplica(roster.get(host)?.report) && charter.master !== host;
   const isAway = scope.some(isOutside) && scope.every((input) => !heardReport(host, input));
-  return isAway ? `the read replica ${host} is not heard` : undefined;
+  return isAway ? `the read replica ${host} is not responding` : undefined;
 }
 
 /** Returns what harm a restart of the host would do, or undefined if none is known. */
@@ -106,7 +106,7 @@ function describeLastHost(master: string, input: RuleInput): string {
   );
   const [stop, start] = ['stop', 'start'].map((order) => commandFor(charter, `${order} ${master}`));
   const why = reasons.length === 0 ? '' : ` (${reasons.join('; ')})`;
-  const remedy = `${stop} and ${start} restart it without one`;
+  const remedy = `to restart it anyway, run ${stop} and then ${start}`;
   return `${groupPrefixOf(input)}no other host could take over from ${master}${why}: ${remedy}`;
 }
 
@@ -149,7 +149,9 @@ export function outageOfSuccessor(host: string, input: RuleInput): string | unde
   if (successor === undefined) return undefined;
   const outage = describeFailedChecks(successor, containedOutages(heardReport(successor, input)));
   const order = commandFor(input.charter, `promote ${successor} --force`);
-  return outage && `${host} stays master until ${order} or a repair, since ${outage}`;
+  return (
+    outage && `${host} stays master until you fix the problem or run ${order}, because ${outage}`
+  );
 }
 
 /** Whether the master has promoted its services, and no other one is wanted. */

@@ -57,7 +57,7 @@ export function resumption(input: ObstacleInput): Chosen | undefined {
     (charter.master === undefined && now >= input.countedOutAt);
   if (!isDown || now < input.restsUntil || stillPromoted(input, input.gone) !== undefined)
     return undefined;
-  const reason = 'it had only suspended its primary, and no other host was elected meanwhile';
+  const reason = 'it had only suspended its primary, and no other host was elected in the meantime';
   return { chosen: candidateOf(entry, input), rule: 'resumed', reason, rejections: [] };
 }
 

@@ -27,7 +27,7 @@ const REJECTED: readonly {
   {
     title: 'older than three heartbeats + 50 ms',
     rule: 'not-heard',
-    reason: /not heard for 650 ms/,
+    reason: /no response for 650 ms/,
     age: 650,
   },
   {
@@ -90,9 +90,9 @@ test('a live runner is rejected with the service that is not promotable', (t) =>
   const checks = [{ name: 'first-host', result: 'failed', text: 'first-host is x' }] as const;
   const stuck = situation({ r: { state: 'live', services: [{ ...service, checks }] } });
   t.is(choose(stuck).rejections[0]?.reason, 'web is not promotable: first-host is x');
-  const failure = 'its scripts are not run';
+  const failure = 'its scripts will not be run';
   const refused = situation({ r: { state: 'live', services: [{ ...service, failure }] } });
-  t.is(choose(refused).rejections[0]?.reason, 'web: its scripts are not run');
+  t.is(choose(refused).rejections[0]?.reason, 'web: its scripts will not be run');
 });
 
 test("the administrator's target is chosen before anything else", (t) => {
@@ -135,7 +135,7 @@ test('a runner that failed within the last minute is held back, unless it is the
   const choice = choose(situation({ r: failed, s: {} }));
   t.is(choice.chosen?.name, 's');
   t.is(choice.rejections[0]?.rule, 'recently-failed');
-  t.regex(choice.rejections[0]?.reason ?? '', /failed 41.0 s ago, held for 60.0 s/);
+  t.regex(choice.rejections[0]?.reason ?? '', /failed 41.0 s ago, and is held back for 60.0 s/);
   t.is(choose(situation({ r: failed })).chosen?.name, 'r');
   t.is(choose(situation({ r: { ...failed, sinceFailure: 60_000 }, s: {} })).chosen?.name, 'r');
 });
@@ -183,7 +183,7 @@ test('M15: the leader objects to a successor whose elector is silent, if load ba
     }
     return objectionTo('b', { ...given, peers })?.flaw;
   };
-  t.is(flawWith('network', 0), 'would not get the clients');
+  t.is(flawWith('network', 0), 'would not be reached by the clients');
   t.is(flawWith('network', NOW), undefined);
   t.is(flawWith('local', 0), undefined);
 });

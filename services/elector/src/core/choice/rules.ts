@@ -55,7 +55,7 @@ export function choose(input: RuleInput): Choice {
   const candidates = electable(input);
   const target = candidates.find((entry) => entry.name === charter.target);
   if (target !== undefined) {
-    return { chosen: target, rule: 'target', reason: 'an administrator wants it', rejections };
+    return { chosen: target, rule: 'target', reason: 'an administrator requested it', rejections };
   }
   const { preferred, held } = withoutDrawbacks(candidates, input.options.promotionHold);
   const best = prefer(preferred);
@@ -121,7 +121,7 @@ export function prefer(candidates: readonly Candidate[]): Omit<Chosen, 'rejectio
   const [first, ...rest] = candidates;
   if (first === undefined) return undefined;
   if (rest.length === 0)
-    return { chosen: first, rule: 'only-one', reason: 'it is the only electable runner' };
+    return { chosen: first, rule: 'only-one', reason: 'it is the only eligible runner' };
   let left: readonly Candidate[] = candidates;
   for (const preference of PREFERENCES) {
     const best = left.reduce((a, b) => (preference.compare(b, a) > 0 ? b : a));
@@ -131,5 +131,5 @@ export function prefer(candidates: readonly Candidate[]): Omit<Chosen, 'rejectio
     }
     left = equals;
   }
-  return { chosen: first, rule: 'greatest-name', reason: 'its name is the greatest' };
+  return { chosen: first, rule: 'greatest-name', reason: 'its name sorts last' };
 }

@@ -67,7 +67,7 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
     const until = seal.answersDueAt;
     if (seal.number === undefined || now < until) {
       const verb = awaited.length === 1 ? 'reports' : 'report';
-      const text = `${set.service} waits until ${awaited.join(' and ')} ${verb} what is on disk`;
+      const text = `${set.service} is waiting until ${awaited.join(' and ')} ${verb} what is on disk`;
       return { rule: 'data-awaited', text, until };
     }
     const order = commandFor(charter, 'promote --accept-loss');
@@ -75,7 +75,7 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
       adviceInUpgrade(set.service, awaited, input) ??
       adviceAfterRemoval(set.service, awaited, input) ??
       describeStart(set.service, awaited, input) ??
-      `${describeMissing(set, awaited, input)}. To lose them and continue: ${order}`;
+      `${describeMissing(set, awaited, input)}. To accept their loss and continue, run ${order}`;
     return { rule: 'data-missing', text, until: NEVER };
   }
   return awaitedCommonMember(input);
@@ -94,7 +94,7 @@ function describeStart(service: string, awaited: readonly string[], input: RuleI
   const isStarting = (name: string) =>
     isHeard(name, input) && serviceOf(input.roster.get(name), service)?.state === 'starting';
   if (!awaited.every(isStarting)) return undefined;
-  return `${service} waits for ${awaited.join(' and ')}: the server is starting there`;
+  return `${service} is waiting for ${awaited.join(' and ')}, where the server is still starting`;
 }
 
 /** D6: returns the wait for an administrator if each host that could be master is in only some of the sets. */
@@ -109,9 +109,9 @@ function awaitedCommonMember(input: SealInput): Waiting | undefined {
   const sets = charter.inSync.map(
     ({ service, members }) => `${service} on ${members.join(' and ')}`,
   );
-  const cause = `no host that is ready is in sync for all services (${sets.join(', ')})`;
+  const cause = `none of the ready hosts is in sync for all services (${sets.join(', ')})`;
   const order = commandFor(charter, 'promote --accept-loss');
-  const text = `${cause}. Bring the last master back, or lose data and continue: ${order}`;
+  const text = `${cause}. Bring the last master back. Or, to accept the loss of data and continue, run ${order}`;
   return { rule: 'data-missing', text, until: NEVER };
 }
 
@@ -127,11 +127,11 @@ function describeMissing(set: InSyncSet, awaited: readonly string[], input: Seal
   const causes = sentences.map((sentence) => `${sentence}. `).join('');
   const others = awaited.filter((name) => !isSetBack(name) && !doubted.includes(name));
   const last = `the last ${describeLosable(set)}`;
-  if (others.length === 0) return `${causes}No member in sync has ${last}`;
+  if (others.length === 0) return `${causes}None of the hosts in sync has ${last}`;
   const hoped = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
   return hoped.length === 0
-    ? `${causes}${service}: ${last} may have been only on ${others.join(' and ')}, where the data are gone`
-    : `${causes}${service} waits for ${hoped.join(' and ')}: ${last} may exist only there`;
+    ? `${causes}${service}: ${last} may have existed only on ${others.join(' and ')}, where the data is gone`
+    : `${causes}${service} is waiting for ${hoped.join(' and ')}: ${last} may exist only there`;
 }
 
 function describeDoubted(service: string, hosts: readonly string[]): string {
@@ -140,8 +140,8 @@ function describeDoubted(service: string, hosts: readonly string[]): string {
 }
 
 function describeSetBack(service: string, { host, data, reported }: SetBack): string {
-  const less = `has less on disk (${data}) than it has reported (${reported})`;
-  return `${service} on ${host} ${less}, as after a return to a snapshot`;
+  const less = `has less data on disk (${data}) than it reported earlier (${reported})`;
+  return `${service} on ${host} ${less}, perhaps because it was restored from a snapshot`;
 }
 
 /**
@@ -199,9 +199,9 @@ export function dataBlockingFailover(input: RuleInput): readonly string[] {
     const unfit = new Set([...missing, ...hostsIn(setBacks), ...unproven]);
     if (others.length - unfit.size >= sealsNeeded(set)) return [];
     if (setBacks.length > 0) return setBacks.map((one) => describeSetBack(set.service, one));
-    if (missing.length > 0) return `${set.service} would wait for ${missing.join(' and ')}`;
+    if (missing.length > 0) return `${set.service} would have to wait for ${missing.join(' and ')}`;
     if (unproven.length > 0)
-      return `${set.service} on ${unproven.join(' and ')} has not caught up since the maintenance`;
+      return `${set.service} on ${unproven.join(' and ')} has not caught up since maintenance ended`;
     return `${set.service}: no standby has all ${describeLosable(set)}`;
   });
 }
@@ -312,7 +312,7 @@ export function acceptedLoss(input: SealInput, blocked: Waiting | undefined) {
     risksOnlyAccepted(entry, input);
   const subject = roster.all().find(accepts)?.name;
   if (subject === undefined) return undefined;
-  const text = `the settings of ${subject} accept the loss of data`;
+  const text = `the settings of ${subject} allow the loss of data`;
   return { inSync: setsAfterLoss(subject, input), subject, rule: 'accept-loss', text } as const;
 }
 

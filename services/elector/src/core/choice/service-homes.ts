@@ -27,7 +27,9 @@ export function homeOrdersOf(charter: Charter): HomeOrders | undefined {
 /** Why the group must have no master for the moment: a service with data waits to join it. Undefined: none does. */
 export function describeArrival({ homes, seenBy = MAIN }: Charter): string | undefined {
   const home = homes?.find(({ stage, group }) => stage === 'arriving' && group === seenBy);
-  return home && `${home.service} moves here with its data, which needs an election`;
+  return (
+    home && `${home.service} is moving to this group with its data, which requires an election`
+  );
 }
 
 /** Names a group in a sentence, as in "web is in no group". */

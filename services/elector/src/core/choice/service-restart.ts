@@ -42,15 +42,15 @@ export function placeRestart({ service, runner }: ServiceRestart, scope: Scope):
     );
   }
   if (other !== undefined)
-    return refused(`${service} is in several groups: keep it in one place on all hosts`);
+    return refused(`${service} is in several groups: put it in the same group on all hosts`);
   const { charter, roster, now } = input;
   if (hasData(service, input)) {
-    const remedy = `${commandFor(charter, 'restart')} restarts one host after the other`;
-    return refused(`${service} has data, so it is not restarted in place: ${remedy}`);
+    const remedy = `run ${commandFor(charter, 'restart')} to restart the hosts one at a time`;
+    return refused(`${service} has data, so it cannot be restarted in place: ${remedy}`);
   }
   if (charter.maintenance)
     return refused(
-      'the cluster is in maintenance: a restart has to wait until it is off',
+      'the cluster is in maintenance: a restart is not possible until maintenance is turned off',
       'MAINTENANCE',
     );
   const name = runner ?? charter.master;
@@ -62,7 +62,7 @@ export function placeRestart({ service, runner }: ServiceRestart, scope: Scope):
     return refused(describeUnknownRunner(name, charter.runners), 'RUNNER_UNKNOWN');
   const host = roster.get(name);
   if (!roster.heard(host, now))
-    return refused(`${name} is not heard: check its koi-runner and the network`);
+    return refused(`${name} is not responding: check its koi-runner and the network`);
   const objection = objectionOn(host, service, input);
   return objection === undefined
     ? { kind: 'placed', group: charter.seenBy ?? '', host }
@@ -83,14 +83,17 @@ function objectionOn(
   { charter }: RuleInput,
 ): string | undefined {
   if (charter.stopped.includes(name))
-    return `${name} is stopped: ${commandFor(charter, `start ${name}`)} starts its services`;
+    return `${name} is stopped: run ${commandFor(charter, `start ${name}`)} to start its services`;
   if (report.state === 'failed')
-    return `${name} has ${describeState(report)}. ${commandFor(charter, `recover ${name}`)} starts its services again`;
+    return (
+      `${name} has ${describeState(report)}. ` +
+      `Run ${commandFor(charter, `recover ${name}`)} to start its services again`
+    );
   if (report.state === 'stopped' || report.state === 'disconnected')
-    return `${name} is starting or shutting down: try again when its services run`;
+    return `${name} is starting or shutting down: try again when its services are running`;
   const own = report.services.find((one) => one.name === service && !one.removed);
   if (own === undefined) return `${name} does not have ${service}: name another host with --host`;
   // In the other states, `failure` says why koi would not promote it, such as an error in its files.
   if (own.failure === '' || own.state === 'failing' || own.state === 'failed') return undefined;
-  return `${service} on ${name} would not come back, so correct this first: ${own.failure}`;
+  return `${service} on ${name} would not come back after a restart, so fix this first: ${own.failure}`;
 }

@@ -42,7 +42,7 @@ export function objectionTo(runner: string, input: RuleInput): Objection | undef
   const stay =
     describeFailedChecks(charter.master ?? '', checksAgainst('move', master)) ??
     listenerFailureOf(runner, input);
-  if (stay !== undefined) return { flaw: 'would not get the clients', text: stay };
+  if (stay !== undefined) return { flaw: 'would not be reached by the clients', text: stay };
   const slowness = slownessOf(runner, input);
   return slowness === undefined ? undefined : { flaw: 'is too slow', text: slowness };
 }

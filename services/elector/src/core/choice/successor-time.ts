@@ -117,11 +117,11 @@ function describeCause(parts: readonly ServiceTakeover[], wait: Duration, limit:
     Math.max(0, backlog - wait) + promotion;
   const [largest] = parts.toSorted((a, b) => added(b) - added(a));
   if (largest === undefined || wait > limit)
-    return `The wait for the master's lease alone takes ${describeDuration(wait)}, so raise the limit`;
+    return `Waiting for the master's lease to expire already takes ${describeDuration(wait)}, so raise the limit`;
   const { service, backlog, promotion, text } = largest;
   const plain =
     backlog - wait > promotion
-      ? `its backlog takes ${describeEstimate(backlog)}`
+      ? `working through its backlog takes ${describeEstimate(backlog)}`
       : `its promote script takes ${describeEstimate(promotion)}`;
   return `The cause is ${service.name}: ${text || plain}`;
 }

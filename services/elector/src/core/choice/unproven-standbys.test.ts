@@ -50,7 +50,7 @@ for (const [title, waits, members, hosts] of WAITS) {
   test(`D15: an election ${waits ? 'waits' : 'does not wait'} if ${title}`, (t) => {
     const text = awaitedSeals(situation(hosts, { inSync: [setOf(members, UNPROVEN)] }))?.text;
     if (waits)
-      t.regex(text ?? '', /^db on s was restarted .* waits for r: .*promote --accept-loss/);
+      t.regex(text ?? '', /^db on s was restarted .* is waiting for r: .*promote --accept-loss/);
     else t.is(text, undefined);
   });
 }
@@ -58,7 +58,7 @@ for (const [title, waits, members, hosts] of WAITS) {
 test('D15: an unproven standby does not count for READY', (t) => {
   const hosts = { r: PRIMARY, s: running({ incarnation: 's1' }) };
   const input = situation(hosts, { master: 'r', inSync: [setOf(['r', 's'], UNPROVEN)] });
-  t.deepEqual(dataBlockingFailover(input), ['db on s has not caught up since the maintenance']);
+  t.deepEqual(dataBlockingFailover(input), ['db on s has not caught up since maintenance ended']);
 });
 
 test('D15: an accepted loss chooses a standby that doubts its own data, and ends the doubt', (t) => {

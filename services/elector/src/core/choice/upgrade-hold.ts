@@ -22,9 +22,9 @@ export function adviceInUpgrade(
   const isAwaited = held.some(({ name }) => awaited.includes(name));
   if (held.length === 0 || (!isAwaited && held.length < hosts.length)) return undefined;
   const names = held.map(({ name }) => name).join(' and ');
-  const cause = `${service} waits for ${awaited.join(' and ')}, and a major upgrade holds ${names}`;
+  const cause = `${service} is waiting for ${awaited.join(' and ')}, and a major upgrade is holding back ${names}`;
   const command = `koi-setup upgrade-postgresql VERSION --service ${service}`;
   return isAwaited
-    ? `${cause}. If its command has ended, type it again: "koi-setup status" shows it`
-    : `${cause}. Wait, or lose all writes to the new version: "${command} --go-back"`;
+    ? `${cause}. If the upgrade command is no longer running, run it again: "koi-setup status" shows the command`
+    : `${cause}. Wait, or run "${command} --go-back", which loses all writes to the new version`;
 }

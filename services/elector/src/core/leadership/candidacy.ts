@@ -127,7 +127,7 @@ export class Candidacy {
     const names = [...this.#deferredTo].join(', ');
     this.#dependencies.outputs.log(
       'warn',
-      `${names} ranks higher and answered, but did not claim: asking again without waiting for it`,
+      `${names} ranks higher and responded, but did not try to become leader: asking again without waiting for it`,
     );
     this.#passedOver = this.#deferredTo;
     this.#deferredTo = new Set();

@@ -38,7 +38,7 @@ export function recordForSurvivors(
     epoch: charter.epoch,
     subject: '',
     rule: 'continue-without',
-    text: `an administrator gave up the electors ${lost.join(', ')}: what only they knew is lost`,
+    text: `an administrator gave up on the electors ${lost.join(', ')}: anything that only they knew is lost`,
     rejected: [],
   };
   const { restart: _, ...kept } = charter;

@@ -98,7 +98,7 @@ export class Preemption {
     const { name, ledTerm } = probe.leader;
     this.#dependencies.outputs.log(
       'info',
-      `asking ${name} to hand over: this elector ranks higher (preempt)`,
+      `asking ${name} to hand over the leadership: this elector ranks higher (preempt)`,
     );
     this.#dependencies.outputs.send(name, { kind: 'handover', term: ledTerm });
   }

@@ -97,7 +97,7 @@ test('D11: the host with the most data becomes master, and a repeated order chan
   run(SILENCE, hosts);
   t.is(master(), undefined);
   const text =
-    's continues with the data that it has: it has the most data of the hosts that are heard (database 4.10)';
+    's continues with the data that it has: it has the most data of the responding hosts (database 4.10)';
   t.like(order(), { held: false, choice: { runner: 's', text } });
   t.deepEqual(members(), ['s']);
   run(200, hosts);
@@ -131,7 +131,7 @@ test('D11: nothing is given up while a silent host may only be restarting', (t) 
 test('D11: a member that is still starting is awaited for any time, and then nothing is lost', (t) => {
   const { run, order, master } = cluster({ members: ['r', 's'] });
   run(3 * SILENCE, { s: { data: undefined }, t: { data: '4.8' } });
-  t.like(order(), { ...NOT_YET, text: 'database on s has not reported yet what is on disk' });
+  t.like(order(), { ...NOT_YET, text: 'database on s has not yet reported what it has on disk' });
   run(500, { s: { data: '4.9' }, t: { data: '4.8' } });
   t.is(master(), 's');
 });
@@ -161,7 +161,7 @@ test('D11: a host outside the set is awaited too, unless it works and stays with
 
 test('D11: a host that cannot tell its data is not left out, and the refusal says why', (t) => {
   const s = { data: '4.1' };
-  const silent = 'database on t has not reported yet what is on disk';
+  const silent = 'database on t has not yet reported what it has on disk';
   const checks = [{ name: 'answers', result: 'failed', text: 'it is starting up' }] as const;
   t.like(answerAmong({ s, t: { data: undefined, service: { checks } } }), {
     ...NOT_YET,
@@ -182,7 +182,7 @@ test('D11: a delayed replica counts only when it has sealed', (t) => {
   const restarted = { data: '4.1', readReplica: 'delayed', isUnsealed: true } as const;
   t.like(answerAmong({ s: { data: '4.5' }, t: restarted }), {
     ...NOT_YET,
-    text: 'database on t is delayed, and may have more than it has replayed',
+    text: 'database on t is a delayed replica, and may have more data than it has replayed',
   });
 });
 
@@ -205,7 +205,7 @@ test('D11: a host with less is not chosen in place of one that cannot be master'
   t.like(answerAmong({ s, t: { data: '4.9', readReplica: 'paused' } }), NOT_YET);
   t.like(answerAmong({ s, t: { data: '4.9', report: { mode: 'passive' } } }), {
     ...NEVER,
-    text: 't has the most data, but cannot be master: passive by configuration',
+    text: 't has the most data, but cannot be master: configured as passive',
   });
 });
 
@@ -229,7 +229,7 @@ test('D7: an order that meets the election of a declining host says that it has 
     const answer = order({ kind: 'promote', runner, acceptLoss: true });
     t.regex(
       JSON.stringify(answer),
-      /"refuse".*no loss is accepted: r has declined.*koi-admin demote/,
+      /"refuse".*cannot accept a loss now: r declined.*koi-admin demote/,
     );
   }
 });
@@ -269,7 +269,7 @@ test('D11: nobody is chosen if no host has any data', (t) => {
   run(SILENCE + SETTLED_AFTER, { s: { data: undefined } });
   t.like(order(), {
     ...NEVER,
-    text: 'no host that is heard reports any data',
+    text: 'none of the responding hosts reports any data',
   });
 });
 
@@ -302,7 +302,7 @@ test('D11: nothing is given up in the second in which the members are expected t
   order({ kind: 'maintenance', on: false });
   order({ kind: 'confirm-down', runner: 'r' });
   run(500, hosts);
-  t.like(order(), { ...NOT_YET, text: 'database waits until r reports what is on disk' });
+  t.like(order(), { ...NOT_YET, text: 'database is waiting until r reports what is on disk' });
   run(1_000, hosts);
   t.like(order(), chosen('s'));
 });

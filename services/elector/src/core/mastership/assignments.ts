@@ -203,7 +203,7 @@ export class Assignments {
     if (committed.manual) return 'an administrator demoted it';
     if (committed.stopped.includes(holder)) return 'an administrator stopped it';
     if (committed.target !== undefined && committed.target !== holder) {
-      return `an administrator wants ${committed.target} as master`;
+      return `an administrator requested ${committed.target} as master`;
     }
     // M8: during maintenance no report makes a master step down.
     const report = entry?.name === holder ? entry.report : undefined;
@@ -274,9 +274,9 @@ function awaitsSets({ report }: RosterEntry, sent: Charter, charter: Charter): b
 
 /** Returns why a master must step down according to its own report, or undefined if it may stay. */
 function reasonInReport(report: Report, epoch: number): string | undefined {
-  if (report.epoch === epoch && report.leaseEnded) return 'its lease ended';
+  if (report.epoch === epoch && report.leaseEnded) return 'its lease expired';
   if (report.declined !== undefined) return `it has declined: ${report.declined}`;
-  if (report.mode === 'passive') return 'it turned passive';
+  if (report.mode === 'passive') return 'it became passive';
   if (!LOST_STATES.includes(report.state)) return undefined;
   const failed = report.services.find((service) => service.failure !== '' && !service.contained);
   if (report.state === 'failed' && failed !== undefined)
@@ -290,6 +290,6 @@ function describeStay(name: string, charter: Charter, holds: boolean, stopped: b
   if (stopped) return 'an administrator stopped it';
   if (master === undefined) return 'nobody is master';
   if (master !== name) return `${master} is master`;
-  if (holds) return `master under epoch ${epoch}`;
-  return `epoch ${epoch} is leased to an earlier start of ${name}: waiting for that lease to end`;
+  if (holds) return `master in epoch ${epoch}`;
+  return `an earlier koi-runner process on ${name} holds the lease of epoch ${epoch}: waiting for that lease to expire`;
 }

@@ -187,7 +187,10 @@ test('a runner that failed recently is promoted only with `force`', (t) => {
   const before = driver.disk.charter;
   const refused = give(driver, { kind: 'promote', runner: 's' });
   t.is(refused.reason, 'RUNNER_HELD');
-  t.is(refused.text, 's failed 41.0 s ago and is held back for 60.0 s: --force promotes it anyway');
+  t.is(
+    refused.text,
+    's failed 41.0 s ago and is held back for 60.0 s: add --force to promote it anyway',
+  );
   t.is(driver.disk.charter, before, 'the charter is unchanged');
   t.is(give(driver, { kind: 'promote', runner: 's', force: true }).kind, 'answer');
   t.is(driver.disk.charter?.target, 's');

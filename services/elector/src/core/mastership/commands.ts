@@ -62,13 +62,17 @@ export class PendingOrders {
   /** Carries out an order, queues it until the leader's first commit, or refuses it. */
   take(order: Order, leaderState: LeaderState | undefined, now: Instant): void {
     if (leaderState === undefined) {
-      this.#refuse(order.id, 'NO_LEADER', 'this elector does not lead');
+      this.#refuse(order.id, 'NO_LEADER', 'this elector is not the leader');
     } else if (leaderState.ready) {
       this.#carryOut(order, leaderState, now);
     } else if (this.#waiting.length < ORDERS_MAX) {
       this.#waiting.push(order);
     } else {
-      this.#refuse(order.id, 'NO_LEADER', 'the leader is taking over and too many orders wait');
+      this.#refuse(
+        order.id,
+        'NO_LEADER',
+        'the leader is still taking over, and too many commands are waiting',
+      );
     }
   }
 
@@ -79,11 +83,13 @@ export class PendingOrders {
 
   /** Refuses all open orders at the end of the leadership. Those that were already proposed may still take effect. */
   close(reason: string): void {
-    const lost = `the leader lost its office before the order was committed: ${reason}; it may still take effect, once`;
+    const lost =
+      'the leader lost its leadership before the command was committed: ' +
+      `${reason}. The command may still take effect, but at most once`;
     for (const id of this.#uncommitted) this.#refuse(id, 'OUTCOME_UNKNOWN', lost);
     this.#uncommitted.clear();
     for (const { id } of this.#waiting.splice(0)) {
-      this.#refuse(id, 'NO_LEADER', `the leader lost its office: ${reason}`);
+      this.#refuse(id, 'NO_LEADER', `the leader lost its leadership: ${reason}`);
     }
   }
 
@@ -97,7 +103,7 @@ export class PendingOrders {
       return;
     }
     if (leaderState.replication.full) {
-      this.#refuse(id, 'NO_QUORUM', 'too many orders wait for a majority of the electors');
+      this.#refuse(id, 'NO_QUORUM', 'too many commands are waiting for a majority of the electors');
       return;
     }
     if (command.kind === 'restart-service') {
@@ -161,7 +167,7 @@ export class PendingOrders {
     const { group, host } = placement;
     const mastership = leaderState.of(group) ?? leaderState.main;
     const text = withAuthor(
-      `an administrator ordered a restart of ${command.service} on ${host.name}`,
+      `an administrator requested a restart of ${command.service} on ${host.name}`,
       orderedBy,
     );
     const note = { subject: host.name, rule: 'restart-service', text } as const;

@@ -31,7 +31,7 @@ test('F4: each restart is an event, and none is a failover', (t) => {
   t.deepEqual(eventsOf(cluster).slice(length), [
     'service-restarted: shop on r: status 1',
     'check-failed: shop on r fails the check keeps-running: it crashes',
-    'service-restarted: shop on r: the same failure again (restart 2)',
+    'service-restarted: shop on r: failed again in the same way (restart 2)',
   ]);
   t.deepEqual(failoversOf(cluster.view), []);
 });

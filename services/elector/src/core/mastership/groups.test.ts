@@ -77,7 +77,7 @@ test('fewest-roles: the decision has the reason', (t) => {
   const rules = driver.disk.charter?.decisions.map(({ rule }) => rule) ?? [];
   t.true(rules.includes('fewest-roles'), rules.join(', '));
   const found = driver.core.explain(undefined, 0, now, GROUP);
-  t.regex(found.text, /is master \(epoch \d\) for .*it is master of fewer other groups/);
+  t.regex(found.text, /is master \(epoch \d\) for .*it is the master of fewer other groups/);
 });
 
 test('an order is for one group, or for a host with all its groups', (t) => {

@@ -174,8 +174,8 @@ export class InSyncKeeper {
     const others = members.filter((name) => name !== master);
     const text =
       others.length === 0
-        ? `${service}: no standby keeps up with ${master}: the next writes exist only there`
-        : `${service}: ${others.join(' and ')} ${others.length === 1 ? 'keeps' : 'keep'} up with ${master}`;
+        ? `${service}: no standby is in sync with ${master}, so new writes will exist only there`
+        : `${service}: ${others.join(' and ')} ${others.length === 1 ? 'is' : 'are'} now in sync with ${master}`;
     this.#dependencies.timeline.note({ subject: '', rule: CHANGE.inSync, text, service }, now);
   }
 }

@@ -27,7 +27,7 @@ export function reviewRunners(dependencies: MastershipDependencies, now: Instant
   for (const name of forgotten) {
     roster.forget(name);
     const silence = describeDuration(options.forgetAfter);
-    const text = `${name} is forgotten: it has not been heard for ${silence}`;
+    const text = `${name} was removed from the list of runners: it has not responded for ${silence}`;
     timeline.note({ subject: name, rule: CHANGE.forgotten, text }, now);
   }
   const kept = (name: string) => !forgotten.includes(name);

@@ -47,7 +47,7 @@ test('M15: only a decline of the present switchover counts, and the view has its
   cluster.run(200, { r: declining(number - 1), s: QUICK });
   t.like(cluster.view, { target: 's', givenUp: undefined });
   cluster.run(200, { r: declining(number), s: QUICK });
-  const givenUp = 'the switchover to s is given up, and r stays master: s1: no';
+  const givenUp = 'the switchover to s was abandoned, and r stays master: s1: no';
   t.like(cluster.view, { master: 'r', epoch: 4, target: undefined, givenUp });
 });
 

@@ -42,6 +42,6 @@ export class LeaderSwitchover {
     if (!roster.heard(holder, now)) return undefined;
     const { declinedSwitchover: declined } = holder.report;
     if (declined?.number !== this.orders.number) return undefined;
-    return `the switchover to ${target} is given up, and ${master} stays master: ${declined.text}`;
+    return `the switchover to ${target} was abandoned, and ${master} stays master: ${declined.text}`;
   }
 }

@@ -88,7 +88,7 @@ export class MasterSelection {
     const { draft } = this.#replication;
     this.#startedAt = Math.min(this.#startedAt, now);
     if (draft.maintenance) {
-      const text = 'maintenance is on: nobody is elected, demoted or counted out';
+      const text = 'maintenance is on: koi does not elect, demote or fail over';
       return { rule: 'maintenance', text, until: NEVER };
     }
     this.#dropLostTarget(now);
@@ -141,7 +141,7 @@ export class MasterSelection {
     if (awaitedTarget(this.obstacleInput(now)) !== undefined) return;
     // While the old master is still stepping down, the target may recover.
     if (master !== undefined && !this.#isReleased(master) && now < this.#targetGivenUpAt) return;
-    const text = `${target} is no longer wanted as master: ${reason}`;
+    const text = `${target} is no longer the requested master: ${reason}`;
     this.#commit({ target: undefined }, { subject: target, rule: 'target-lost', text }, now);
   }
 
@@ -222,12 +222,12 @@ export class MasterSelection {
     const isOver = unleased || now >= this.#assumedLease.countedOutAt;
     if (isOver && !this.#assignments.renewable(entry, now)) {
       const why = unleased
-        ? `${holder} was elected but never got a lease`
+        ? `${holder} was elected but never received a lease`
         : describeLostHolder(holder, this.#assumedLease.lastLease, this.ruleInput(now));
       return this.#endEpoch(holder, 'counted-out', why, now);
     }
     if (this.#roster.heard(entry, now)) return undefined;
-    const text = `${holder} is not heard: its lease and grace must be over first`;
+    const text = `${holder} is not responding: koi must wait for its lease and grace period to expire`;
     return { rule: 'holder-silent', text, until: this.#assumedLease.countedOutAt };
   }
 
@@ -235,7 +235,7 @@ export class MasterSelection {
     const { target } = this.#replication.draft;
     // In a switchover, the choice has the reason.
     if (target !== undefined) return `${holder} has stepped down`;
-    return `${holder} has stepped down: ${this.#assignments.reasonToGo(entry) ?? 'it gave the role back'}`;
+    return `${holder} has stepped down: ${this.#assignments.reasonToGo(entry) ?? 'it gave up the role'}`;
   }
 
   /** Ends the epoch of a master that is down, and elects the next one if possible. */

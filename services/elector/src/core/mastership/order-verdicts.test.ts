@@ -85,7 +85,7 @@ test('the same rolling restart can be ordered twice, but no other one beside it'
   const driver = cluster(HEALTHY);
   for (const _ of [1, 2]) t.is(refusalOf(driver, { kind: 'restart', runners: ['s'] }), '');
   t.is(driver.disk.charter?.restart?.number, 1);
-  t.regex(refusalOf(driver, RESTART_ALL), /another rolling restart runs, with s left/);
+  t.regex(refusalOf(driver, RESTART_ALL), /another rolling restart is in progress, with s left/);
 });
 
 test('a rolling restart ends if the master is demoted, and starts the host that it has stopped', (t) => {
@@ -168,8 +168,11 @@ test('a removed runner comes back if it reports again', (t) => {
 
 test('neither a runner that is heard nor a silent master is forgotten', (t) => {
   const driver = cluster({ s: {} });
-  t.regex(refusalOf(driver, { kind: 'forget', runner: 's' }), /^RUNNER_IN_USE: s is heard/);
-  t.regex(refusalOf(driver, { kind: 'forget', runner: 'r' }), /^RUNNER_IN_USE: r is master/);
+  t.regex(
+    refusalOf(driver, { kind: 'forget', runner: 's' }),
+    /^RUNNER_IN_USE: s is still responding/,
+  );
+  t.regex(refusalOf(driver, { kind: 'forget', runner: 'r' }), /^RUNNER_IN_USE: r is the master/);
   t.deepEqual(driver.disk.charter?.runners, ['r', 's', 'u']);
 });
 
@@ -195,16 +198,16 @@ test('D12: a service that no host has is forgotten, and the others are not', (t)
 
 test('D12: a service is not forgotten while a host has it, or is not heard', (t) => {
   const having = cluster({ ...EMPTY, u: { services: [serviceReportOf('db')] } }, STORED);
-  t.regex(refusalOf(having, FORGET_DB), /^RUNNER_IN_USE: u has db/);
+  t.regex(refusalOf(having, FORGET_DB), /^RUNNER_IN_USE: u still has db/);
   const silent = cluster({ r: { ...HOLDING, services: [] }, s: { services: [] } }, STORED);
-  t.regex(refusalOf(silent, FORGET_DB), /^RUNNER_IN_USE: u is not heard/);
+  t.regex(refusalOf(silent, FORGET_DB), /^RUNNER_IN_USE: u is not responding/);
   t.is(silent.disk.charter?.values.length, 2);
 });
 
 for (const state of ['disconnected', 'live', 'stopped'] as const) {
   test(`D12: a runner that is ${state} without services may not have read them yet`, (t) => {
     const driver = cluster({ ...EMPTY, u: { services: [], state } }, STORED);
-    t.regex(refusalOf(driver, FORGET_DB), /^RUNNER_IN_USE: u has not shown its services/);
+    t.regex(refusalOf(driver, FORGET_DB), /^RUNNER_IN_USE: u has not reported its services/);
   });
 }
 
@@ -222,12 +225,15 @@ test('D12: a stopped runner whose service was removed has read its directory', (
 
 test('D12: a group that has stored nothing objects too, if a host has the service there', (t) => {
   const driver = cluster({ ...EMPTY, u: { services: [serviceReportOf('db')] } });
-  t.regex(refusalOf(driver, FORGET_DB), /^RUNNER_IN_USE: u has db/);
+  t.regex(refusalOf(driver, FORGET_DB), /^RUNNER_IN_USE: u still has db/);
 });
 
 test('D12: a host in sync that was forgotten for its silence counts until it is given up', (t) => {
   const driver = cluster(EMPTY, { inSync: [emptySet('db', ['r', 'gone'])] });
-  t.regex(refusalOf(driver, FORGET_DB), /^RUNNER_IN_USE: gone is not heard.*koi-admin forget gone/);
+  t.regex(
+    refusalOf(driver, FORGET_DB),
+    /^RUNNER_IN_USE: gone is not responding.*koi-admin forget gone/,
+  );
   t.is(refusalOf(driver, { kind: 'forget', runner: 'gone' }), '');
   t.is(refusalOf(driver, FORGET_DB), '');
   t.deepEqual(driver.disk.charter?.inSync, []);

@@ -66,7 +66,7 @@ export function judgeCommand(
       return judgeDemote(charter);
     case 'elect': {
       if (!charter.manual) return HOLDS;
-      const text = 'an administrator ended manual mode: a master is elected again';
+      const text = 'an administrator ended manual mode: koi will elect a master again';
       return change({ manual: false }, '', 'elect', text);
     }
     case 'maintenance':
@@ -76,7 +76,7 @@ export function judgeCommand(
       return judgeStop(command.runner, command.kind === 'stop', charter);
     case 'recover': {
       const recovery = incrementCounters(charter.recovery, command.runner, charter);
-      const text = `an administrator recovered ${command.runner ?? 'all runners'}: failures are forgotten`;
+      const text = `an administrator recovered ${command.runner ?? 'all runners'}: failures are cleared`;
       return change({ recovery }, command.runner ?? '', 'recover', text);
     }
     case 'forget-service':
@@ -85,7 +85,7 @@ export function judgeCommand(
       return judgeConfirmDown(command.runner, input);
     case 'reconfigure': {
       const reconfigure = incrementCounters(charter.reconfigure, command.runner, charter);
-      const text = `an administrator told ${command.runner ?? 'all runners'} to read the configuration again`;
+      const text = `an administrator told ${command.runner ?? 'all runners'} to reload the configuration`;
       return change({ reconfigure }, command.runner ?? '', 'reconfigure', text);
     }
     default:
@@ -109,7 +109,7 @@ function refused(reason: CommandRefusal, text: string): OrderVerdict {
 function inMaintenance(what: string): OrderVerdict {
   return refused(
     'MAINTENANCE',
-    `the cluster is in maintenance: ${what} has to wait until it is off`,
+    `the cluster is in maintenance: ${what} is not possible until maintenance is turned off`,
   );
 }
 
@@ -123,7 +123,7 @@ function judgePromote(
   if (obstacle !== undefined) return refused('RUNNER_NOT_ELECTABLE', obstacle);
   if (charter.master === runner) {
     if (charter.target === undefined && !charter.manual) return HOLDS;
-    const text = `an administrator wants ${runner} to stay master`;
+    const text = `an administrator requested that ${runner} stay master`;
     return change({ target: undefined, manual: false }, runner, 'promote', text);
   }
   const forced = force === true;
@@ -147,17 +147,17 @@ function judgePromote(
   const ago = recentFailureAge(roster.get(runner)?.report, promotionHold);
   if (ago !== undefined && !forced) {
     const held = `failed ${describeDuration(ago)} ago and is held back for ${describeDuration(promotionHold)}`;
-    return refused('RUNNER_HELD', `${runner} ${held}: --force promotes it anyway`);
+    return refused('RUNNER_HELD', `${runner} ${held}: add --force to promote it anyway`);
   }
   // M15: without a master that serves clients, any host is better than none.
   const isServed = heardReport(charter.master, input)?.state === 'master';
   const objection = isServed && !forced ? objectionTo(runner, input) : undefined;
   if (objection !== undefined) {
     const { flaw, text } = objection;
-    return refused('RUNNER_HELD', `${runner} ${flaw}: ${text}. --force promotes it anyway`);
+    return refused('RUNNER_HELD', `${runner} ${flaw}: ${text}. Add --force to promote it anyway`);
   }
-  const loss = isLossy ? ', without the data that it does not have' : '';
-  const text = `an administrator wants ${runner} as master${loss}`;
+  const loss = isLossy ? ', accepting the loss of any data that it does not have' : '';
+  const text = `an administrator requested ${runner} as master${loss}`;
   return change({ target: runner, forced, manual: false, inSync }, runner, 'promote', text);
 }
 
@@ -173,8 +173,8 @@ function obstacleToLoss(runner: string, input: RuleInput): string | undefined {
   const isAccepted = charter.master === runner && isOnlyMember(runner, charter);
   if (report.declined === undefined && (isAccepted || report.sinceDeclined === undefined))
     return undefined;
-  const cause = `${charter.master} has declined before, but is elected at this moment`;
-  return `no loss is accepted: ${cause}. Type ${commandFor(charter, 'demote')}, and then this command again`;
+  const cause = `${charter.master} declined earlier, but is currently elected`;
+  return `cannot accept a loss now: ${cause}. Run ${commandFor(charter, 'demote')}, and then run this command again`;
 }
 
 /**
@@ -203,7 +203,7 @@ function remedyForReplica(runner: string, charter: Charter): string {
   if (charter.master !== undefined)
     return '. Remove it from read-replicas and delayed-replicas on all hosts, and wait until it is in sync';
   const order = commandFor(charter, `promote ${runner} --accept-loss`);
-  return `, so it may lack confirmed commits. If the other hosts are lost, ${order} continues without them`;
+  return `, so it may lack confirmed commits. If the other hosts are lost, run ${order} to continue without them`;
 }
 
 /** Judges `demote`, which only turns on manual mode. The charter keeps the current master until it is released. */
@@ -211,14 +211,14 @@ function judgeDemote(charter: Charter): OrderVerdict {
   if (charter.maintenance) return inMaintenance('demoting the master');
   if (charter.manual) return HOLDS;
   const text =
-    'an administrator demoted the master: nobody is elected until an administrator orders it';
+    'an administrator demoted the master: no new master is elected until an administrator asks for one';
   return change({ manual: true, target: undefined }, charter.master ?? '', 'demote', text);
 }
 
 function judgeMaintenance(on: boolean, charter: Charter): OrderVerdict {
   if (charter.maintenance === on) return HOLDS;
   const text = on
-    ? 'maintenance is on: no script runs, nobody is elected, demoted or counted out'
+    ? 'maintenance is on: koi runs no scripts, and does not elect, demote or fail over'
     : 'maintenance is over';
   const maintenanceChange = charter.maintenanceChange + 1;
   return change({ maintenance: on, maintenanceChange }, '', 'maintenance', text);
@@ -269,7 +269,7 @@ function judgeConfirmDown(runner: string, { charter, roster, now }: RuleInput): 
   if (roster.heard(entry, now) && mayHold(entry, charter)) {
     return refused(
       'RUNNER_NOT_ELECTABLE',
-      `${runner} is heard, so it is not down: use "koi-admin promote" or "demote"`,
+      `${runner} is still responding, so it is not down: use "koi-admin promote" or "demote"`,
     );
   }
   return { kind: 'confirm-down', runner };
@@ -280,11 +280,11 @@ function judgeForget(runner: string, { charter, roster, now }: RuleInput): Order
   const isAwaited = forgottenMembers(charter.inSync, charter).includes(runner);
   if (!charter.runners.includes(runner) && !isAwaited) return HOLDS;
   if (roster.heard(roster.get(runner), now))
-    return refused('RUNNER_IN_USE', `${runner} is heard: stop koi-runner there first`);
+    return refused('RUNNER_IN_USE', `${runner} is still responding: stop koi-runner there first`);
   if (runner === charter.master || runner === charter.target) {
     return refused(
       'RUNNER_IN_USE',
-      `${runner} is master, or is wanted as master: wait until another host is`,
+      `${runner} is the master, or has been requested as master: wait until another host has taken over`,
     );
   }
   const without = (names: readonly string[]) => names.filter((name) => name !== runner);
@@ -326,14 +326,14 @@ export function judgeRestart(
       running.group === group &&
       (named.length === 0 ? running.reviews : named.every((name) => running.left.includes(name)));
     const left = running.left.join(', ') || 'no host';
-    const text = `another rolling restart runs, with ${left} left: wait for its end, or cancel it`;
+    const text = `another rolling restart is in progress, with ${left} left: wait for it to finish, or cancel it`;
     return isSame ? HOLDS : refused('RESTART_REFUSED', text);
   }
   const scope = restarts.scopeOf(group, now);
   const known = [...new Set(scope.flatMap(({ charter }) => charter.runners))];
   const unknown = named.find((name) => !known.includes(name));
   if (unknown !== undefined && serviceNames(scope).includes(unknown)) {
-    const remedy = `"koi-admin restart-service ${unknown}" restarts it in place`;
+    const remedy = `run "koi-admin restart-service ${unknown}" to restart it in place`;
     return refused('RUNNER_UNKNOWN', `${unknown} is a service, not a runner: ${remedy}`);
   }
   if (unknown !== undefined)
@@ -357,6 +357,6 @@ export function judgeRestart(
     { restart },
     '',
     'restart',
-    `an administrator ordered a rolling restart of ${left.join(', ')}`,
+    `an administrator requested a rolling restart of ${left.join(', ')}`,
   );
 }

@@ -165,10 +165,10 @@ function waitingInUpgrade(
 test('D4: while a major upgrade holds the hosts, the advice is its command and not a loss', (t) => {
   t.is(
     waitingInUpgrade(NAMES, ['t']),
-    'database waits for r and t, and a major upgrade holds t. ' +
-      'If its command has ended, type it again: "koi-setup status" shows it',
+    'database is waiting for r and t, and a major upgrade is holding back t. ' +
+      'If the upgrade command is no longer running, run it again: "koi-setup status" shows the command',
   );
-  t.regex(waitingInUpgrade(['r'], ['s', 't']), /holds s and t\. Wait, or .* --go-back"$/);
+  t.regex(waitingInUpgrade(['r'], ['s', 't']), /holding back s and t\. Wait, or .* --go-back", /);
   t.regex(waitingInUpgrade(['r'], ['t']), /--accept-loss"$/, 'only the way back is held');
   const namesake = { services: [{ ...SERVICE, checks: [{ ...HOLD, prevents: undefined }] }] };
   t.notRegex(waitingInUpgrade(NAMES, ['t'], namesake), /upgrade/);
@@ -179,7 +179,7 @@ test('D4: without enough members nobody is promoted, until somebody accepts the 
   attachAll(driver, NAMES);
   const now = afterDeath(driver, { s: '4.8' });
   t.is(master(driver, now), undefined);
-  t.regex(driver.core.cluster(now).waiting, /^database waits for r and t: .* --accept-loss"$/);
+  t.regex(driver.core.cluster(now).waiting, /^database is waiting for r and t: .* --accept-loss"$/);
   driver.order({ kind: 'promote', runner: 's', acceptLoss: true }, now);
   driver.storeAll(['b', 'c'], now);
   reporting(driver, now + 50, now + 500, { s: having('4.8') });
@@ -226,7 +226,7 @@ test('D3: a report that answers an earlier request to seal does not count', (t) 
   const until = LED_AT + 1_000 + (TIMES.masterLease + TIMES.demoteGrace) * DRIFT + 3_000;
   reporting(driver, LED_AT + 1_050, until, { s: early, t: early });
   t.is(master(driver, until), undefined);
-  t.regex(driver.core.cluster(until).waiting, /^database waits for r and s and t: /);
+  t.regex(driver.core.cluster(until).waiting, /^database is waiting for r and s and t: /);
 });
 
 test('D5: a shutdown in order in an earlier epoch does not count', (t) => {
@@ -289,7 +289,10 @@ test('without a guarantee a host that has restarted waits for all others, since 
   attachAll(driver, NAMES);
   const now = afterDeath(driver, { s: '0.8', t: '0.7' }, 'off');
   t.is(master(driver, now), undefined);
-  t.regex(driver.core.cluster(now).waiting, /^database waits for r: the last writes may exist/);
+  t.regex(
+    driver.core.cluster(now).waiting,
+    /^database is waiting for r: the last writes may exist/,
+  );
   driver.attach('r', now);
   sealing(driver, now + 50, now + 1_500, { r: '0.9', s: '0.8', t: '0' });
   t.is(master(driver, now + 1_450), 'r');
@@ -329,7 +332,7 @@ test('D8: nobody claims that lost data had the last commits', (t) => {
   sealing(driver, now + 50, now + 5_000, { r: '4.9', s: '0', t: '0' });
   t.regex(
     driver.core.cluster(now + 4_950).waiting,
-    / on s and t, where the data are gone\. To lose/,
+    / on s and t, where the data is gone\. To accept/,
   );
 });
 
@@ -364,9 +367,10 @@ test('D9: a host with less than it has reported has not sealed, until somebody a
   t.is(master(driver, now), undefined);
   t.is(
     driver.core.cluster(now).waiting,
-    'database on s has less on disk (4.2) than it has reported (4.9), as after a return to a snapshot. ' +
-      'database waits for r: the last confirmed commits may exist only there. ' +
-      'To lose them and continue: "koi-admin promote --accept-loss"',
+    'database on s has less data on disk (4.2) than it reported earlier (4.9), ' +
+      'perhaps because it was restored from a snapshot. ' +
+      'database is waiting for r: the last confirmed commits may exist only there. ' +
+      'To accept their loss and continue, run "koi-admin promote --accept-loss"',
   );
   driver.order({ kind: 'promote', runner: 's', acceptLoss: true }, now);
   driver.storeAll(['b', 'c'], now);
@@ -407,7 +411,7 @@ test('D9: a failover is not ready until a host that was set back has caught up',
   const blocked = ['4.9', '4.2', '4.9'].map((durable, index) => {
     const now = LED_AT + 50 + index * 50;
     reporting(driver, now, now, { r, s: having(durable, { durable, durableEpoch: 4 }) });
-    return driver.core.cluster(now).blocked.some((text) => text.includes('less on disk'));
+    return driver.core.cluster(now).blocked.some((text) => text.includes('less data on disk'));
   });
   t.deepEqual(blocked, [false, true, false]);
 });
@@ -428,7 +432,7 @@ test("D9: another elector's later news of a host are no alarm, unless its next r
   const r = having('4.9', { commits: 'available', replicas: ['s'] }, HOLDING);
   const s = having('4.2', { durable: '4.2', durableEpoch: 4 });
   const isAlarmed = (now: number) =>
-    driver.core.cluster(now).blocked.some((text) => text.includes('less on disk'));
+    driver.core.cluster(now).blocked.some((text) => text.includes('less data on disk'));
   reporting(driver, LED_AT + 50, LED_AT + 50, { r, s });
   const durable = [{ service: 'database', host: 's', epoch: 4, position: '4.9' }];
   const { charter } = driver.disk;

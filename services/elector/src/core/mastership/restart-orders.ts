@@ -50,7 +50,7 @@ export class RestartOrders {
       const isReported = report?.services.some(({ restartOrder }) => restartOrder === number);
       if (!isReported && session === order.session && now < order.until) continue;
       this.#open = this.#open.filter((one) => one !== order);
-      const text = `${runner} has not confirmed the restart of ${service}, so the order is dropped`;
+      const text = `${runner} did not confirm the restart of ${service}, so the request was dropped`;
       if (!isReported) timeline.note({ subject: runner, rule: CHANGE.restartDropped, text }, now);
     }
   }

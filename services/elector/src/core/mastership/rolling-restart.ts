@@ -65,7 +65,7 @@ export class RollingRestart {
     const own = whole.filter(({ charter }) => charter.runners.includes(host));
     const failure =
       own.length === 0
-        ? `${host} is not known any more`
+        ? `${host} is no longer a known runner`
         : own.map((one) => plan.failureOf(host, one)).find(Boolean);
     const isStopped = own.some(({ charter }) => charter.stopped.includes(host));
     const skipped = plan.reasonToSkip(host, own);
@@ -122,7 +122,7 @@ export class RollingRestart {
           ? plan.successorOf(selection.ruleInput(now), done)
           : undefined;
       if (target === undefined) continue;
-      const text = `the rolling restart wants ${target} as master`;
+      const text = `the rolling restart requested ${target} as master`;
       timeline.propose({ target, forced: false }, { subject: target, rule: 'promote', text }, now);
     }
   }
@@ -179,7 +179,7 @@ export class RollingRestart {
   #fail(restart: Restart, failure: string, now: Instant): void {
     this.#store(
       this.end(restart, failure, now),
-      `the rolling restart has ended early: ${failure}`,
+      `the rolling restart was aborted: ${failure}`,
       now,
     );
   }

@@ -44,13 +44,16 @@ function reasonWith(...others: readonly ServiceReport[]) {
 
 test('D12: koi is not READY while a database has no primary', (t) => {
   t.is(reasonWith(serviceReportOf('sql', { state: 'promoted' })), '');
-  t.regex(reasonWith(), /^sql is not among the services of r: .*"koi-admin forget-service sql"$/);
+  t.regex(
+    reasonWith(),
+    /^sql is missing from the services of r: .*"koi-admin forget-service sql"$/,
+  );
   t.is(reasonWith(serviceReportOf('sql', { onProbation: true })), 'r has not promoted sql yet');
 });
 
 test('D12: an election that waits for a removed service names forget-service, and no loss', (t) => {
   const { view } = afterDeath(setsOf(['r', 's'], ['r']), { s: { cache: {} } });
-  t.regex(view.blocked[0] ?? '', /^nobody is master: sql is not .*forget-service sql"$/);
+  t.regex(view.blocked[0] ?? '', /^nobody is master: sql is missing .*forget-service sql"$/);
 });
 
 test('D11: if no host is in both sets, koi names the order, which keeps the confirmed commits', (t) => {
@@ -82,5 +85,8 @@ test('D4: the verdict offers no loss while the awaited server is starting', (t) 
   const cluster = afterDeath(setsOf(['r', 's'], ['s']).slice(1), {});
   const s = { services: [serviceReportOf('sql', { state: 'starting' })] };
   cluster.runWithoutMaster(2_000, { s });
-  t.regex(cluster.view.blocked[0] ?? '', /sql waits for s: the server is starting there$/);
+  t.regex(
+    cluster.view.blocked[0] ?? '',
+    /sql is waiting for s, where the server is still starting$/,
+  );
 });

@@ -62,7 +62,7 @@ for (const [when, [charter, report]] of Object.entries(cases)) {
 
 test('the timeline says that the next writes exist only on the master', (t) => {
   const { charter } = afterReport(MAINTENANCE).disk;
-  t.regex(JSON.stringify(charter), /disk: no standby keeps up with r/);
+  t.regex(JSON.stringify(charter), /disk: no standby is in sync with r/);
 });
 
 test('a stall changes nothing with strict or off', (t) => {

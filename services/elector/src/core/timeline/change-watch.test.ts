@@ -60,7 +60,7 @@ const SEEN: readonly {
   {
     title: 'a runner that is silent',
     s: undefined,
-    tells: ['not-heard: s has not been heard for 1.4 s'],
+    tells: ['not-heard: s has not responded for 1.4 s'],
   },
   {
     title: 'a failure is recorded once, not again as a state',
@@ -151,8 +151,11 @@ test('recorded: the start and the end of a wait, once even if its text changes',
     'waited',
     'only-one',
   ]);
-  t.regex(changes(driver)[3] ?? '', /^waiting: r is not heard: its lease and grace/);
-  t.regex(changes(driver)[4] ?? '', /^waited: waited 2\.\d s: r is not heard/);
+  t.regex(
+    changes(driver)[3] ?? '',
+    /^waiting: r is not responding: koi must wait for its lease and grace/,
+  );
+  t.regex(changes(driver)[4] ?? '', /^waited: waited 2\.\d s: r is not responding/);
   t.like(lastOf(driver, 'counted-out'), {
     rejected: [
       { runner: 'r', rule: 'not-heard' },
@@ -173,7 +176,7 @@ test('recorded: an elector that is no longer heard, and one with a lasting probl
   }
   t.deepEqual(
     changes(driver).filter((change) => change.startsWith('elector')),
-    ['elector-not-heard: elector c is not heard any more'],
+    ['elector-not-heard: elector c is no longer responding'],
   );
 });
 
@@ -189,7 +192,7 @@ test('recorded: an elector that is heard, but cannot be reached', (t) => {
   driver.step({ kind: 'peer-connected', peer: 'c' }, SOON + 12_010);
   driver.hear('c', { kind: 'welcome', digest: 'same', charter: undefined }, SOON + 12_010);
   goOn(driver, SOON + 12_050, SOON + 18_000);
-  t.is(told().at(-1), 'elector-well: elector c takes part again');
+  t.is(told().at(-1), 'elector-well: elector c can vote again');
 });
 
 test('recorded: a lasting problem of an elector, and its end', (t) => {
@@ -208,8 +211,8 @@ test('recorded: a lasting problem of an elector, and its end', (t) => {
   introduce('same', SOON + 9_010);
   goOn(driver, SOON + 9_050, SOON + 15_000);
   t.deepEqual(told(), [
-    'elector-problem: elector c: its elector list or protocol times differ',
-    'elector-well: elector c takes part again',
+    'elector-problem: elector c: its elector list or timing settings differ',
+    'elector-well: elector c can vote again',
   ]);
 });
 
@@ -220,7 +223,10 @@ test('recorded: a runner that is forgotten', (t) => {
   reporting(driver, FROM, SOON, { s: {} });
   driver.step({ kind: 'runner-lost', runner: 's', session: 'session-s' }, SOON);
   reporting(driver, SOON + 50, SOON + 8_000, {});
-  t.is(lastOf(driver, 'forgotten')?.text, 's is forgotten: it has not been heard for 2.0 s');
+  t.is(
+    lastOf(driver, 'forgotten')?.text,
+    's was removed from the list of runners: it has not responded for 2.0 s',
+  );
 });
 
 test('recorded: the master has confirmed the end of maintenance', (t) => {

@@ -220,10 +220,10 @@ export class ChangeWatch {
     const report = entry?.report;
     if (stage === CHANGE.notHeard) {
       if (entry === undefined || report === undefined) {
-        return `${name} has not been heard since ${this.#dependencies.options.name} leads`;
+        return `${name} has not responded since ${this.#dependencies.options.name} became leader`;
       }
-      const stream = entry.connected ? '' : ': its stream is broken';
-      return `${name} has not been heard for ${describeDuration(now - entry.heardAt)}${stream}`;
+      const stream = entry.connected ? '' : ': its connection was lost';
+      return `${name} has not responded for ${describeDuration(now - entry.heardAt)}${stream}`;
     }
     if (stage === CHANGE.master) {
       return holds
@@ -248,7 +248,7 @@ export class ChangeWatch {
     if (heard !== told.heard && (heard || now >= this.#dependencies.startedAt + heardFor)) {
       told.heard = heard;
       const rule = heard ? CHANGE.electorHeard : CHANGE.electorNotHeard;
-      const text = `elector ${name} is ${heard ? 'heard again' : 'not heard any more'}`;
+      const text = `elector ${name} is ${heard ? 'responding again' : 'no longer responding'}`;
       timeline.note({ subject: name, rule, text }, now);
     }
     const text = problem === '' ? '' : `elector ${name}: ${problem}`;
@@ -261,7 +261,7 @@ export class ChangeWatch {
     told.problem = text;
     told.since = NEVER;
     const rule = text === '' ? CHANGE.electorWell : CHANGE.electorProblem;
-    const sentence = text === '' ? `elector ${name} takes part again` : text;
+    const sentence = text === '' ? `elector ${name} can vote again` : text;
     timeline.note({ subject: name, rule, text: sentence }, now);
   }
 

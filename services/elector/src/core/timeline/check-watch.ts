@@ -50,7 +50,7 @@ export class CheckWatch {
     if (now < this.#calmSince + CHECKS_CALM) return undefined;
     this.#isFailing = false;
     this.#recorded = new Set();
-    const text = `${this.#runner} has had no failed check for ${describeDuration(CHECKS_CALM)}`;
+    const text = `${this.#runner} has had no failed checks for ${describeDuration(CHECKS_CALM)}`;
     return { subject: this.#runner, rule: CHANGE.checksPassed, text };
   }
 

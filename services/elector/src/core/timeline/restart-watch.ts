@@ -27,7 +27,7 @@ export class RestartWatch {
     return services.flatMap(({ name, restarts }) => {
       if (restarts === undefined || fresh.some(({ service }) => service === name)) return [];
       if (restarts <= (before.find((one) => one.name === name)?.restarts ?? restarts)) return [];
-      const text = `${name} on ${this.#runner}: the same failure again (restart ${restarts})`;
+      const text = `${name} on ${this.#runner}: failed again in the same way (restart ${restarts})`;
       return { subject: this.#runner, rule: CHANGE.serviceRestarted, text };
     });
   }

@@ -72,7 +72,7 @@ test('L2, BLOCKED: a service may still be active on a host, although another sta
     .blocked;
   t.regex(
     reason ?? '',
-    /^database may still be active on s: repair the is-down\. Remove the cause on s/,
+    /^database may still be active on s: repair the is-down\. Fix the cause on s/,
   );
   t.deepEqual(others, []);
 });
@@ -93,7 +93,7 @@ test('READY, with a warning: the master cannot serve, which a takeover would cur
   const { driver, now } = new Led({ r: { services }, s: healthy, u: healthy });
   t.like(driver.core.cluster(now), {
     blocked: [],
-    warnings: [`the master may not serve its clients, since ${diskOn('r')}`],
+    warnings: [`the master might not be serving its clients, because ${diskOn('r')}`],
   });
 });
 
@@ -109,7 +109,7 @@ test('READY: one standby has a failed check, but the other could take over', (t)
 test('BLOCKED: each standby has a failed check or cannot be master', (t) => {
   t.deepEqual(new Led({ s: FAILING, u: { mode: 'passive' } }).blocked, [
     diskOn('s'),
-    'u cannot take over: passive by configuration',
+    'u cannot take over: configured as passive',
   ]);
 });
 
@@ -164,7 +164,7 @@ test('the timeline has a check that fails again and again once, and the end when
   t.deepEqual(cluster.events, [
     `check-failed: ${diskOn('s')}`,
     'check-failed: database on s fails the check login: repair the login',
-    'checks-passed: s has had no failed check for 30.0 s',
+    'checks-passed: s has had no failed checks for 30.0 s',
   ]);
 });
 

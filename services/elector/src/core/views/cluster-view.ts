@@ -88,7 +88,7 @@ function viewElector({ name, address, priority }: ListedElector, source: ViewSou
 /** Returns what prevents another elector from taking part, or '' if nothing is known to. */
 function peerProblem(peer: ReturnType<Peers['find']>, source: ViewSource): string {
   if (peer === undefined || peer.digest === undefined) return '';
-  if (!source.peers.agrees(peer)) return 'its elector list or protocol times differ';
+  if (!source.peers.agrees(peer)) return 'its elector list or timing settings differ';
   if (peer.isUnreachable)
     return `${source.options.name} cannot reach it at ${peer.listed?.address}`;
   if (!peer.hasCharter && source.voter.charter !== undefined) return 'it has no charter yet';
@@ -135,11 +135,11 @@ export function describeItself(source: ViewSource): OwnView {
 /** A sentence that says what prevents an elector from taking part. Empty if nothing does. */
 function problemOf({ voter, peers, now }: ViewSource): string {
   if (!voter.disk.works(now))
-    return `its disk does not keep up: ${voter.disk.problem || 'a write is overdue'}`;
+    return `its disk is failing or too slow: ${voter.disk.problem || 'a write is overdue'}`;
   if (voter.listDiffers())
     return "its elector list differs from the charter's by more than one elector";
   if (voter.charter === undefined && peers.hearsCharter(now))
-    return 'its disk is empty: it waits for the charter';
+    return 'it has no saved state, and is waiting to receive the charter';
   return peers.condition?.diskProblem ?? '';
 }
 
@@ -195,7 +195,7 @@ export function groupWarnings(view: ClusterView): readonly string[] {
   const { groups = [], groupsAwait = [] } = view;
   const isNew = groups.some(({ master, epoch }) => master === undefined && epoch === 0);
   const names = groupsAwait.join(', ');
-  const awaited = `no group gets a master until these electors run a version of koi that knows groups: ${names}`;
+  const awaited = `no group can have a master until these electors run a version of koi that supports groups: ${names}`;
   const own = groups.flatMap(({ name, warnings = [] }) =>
     warnings.map((text) => `group ${name}: ${text}`),
   );
@@ -222,6 +222,7 @@ function servicesInTwoPlaces({ runners, groups = [] }: ClusterView): readonly st
     .filter(([, found]) => found.length > 1)
     .map(
       ([service, found]) =>
-        `service ${service} is ${found.join(' and ')}: keep it in one place on all hosts, or two may be promoted`,
+        `service ${service} is ${found.join(' and ')}: ` +
+        'put it in the same group on all hosts, or it may be promoted twice',
     );
 }

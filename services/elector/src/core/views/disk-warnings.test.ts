@@ -18,7 +18,7 @@ test('a slow write is a warning with its host and duration, and does not block',
   const { warnings = [], blocked } = viewWith(800, 4_000);
   t.deepEqual(blocked, []);
   t.deepEqual(
-    warnings.map((text) => text.split(' to sync')[0]),
+    warnings.map((text) => text.split(' to save')[0]),
     ['the disk of a took 800 ms', 'the disk of b took 4.0 s'],
   );
 });

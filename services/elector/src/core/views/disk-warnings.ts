@@ -8,8 +8,8 @@ export function diskWarnings(source: ViewSource): readonly string[] {
   return writeTimes(source)
     .filter(({ took }) => took > 0)
     .map(({ name, took }) => {
-      const cause = `the disk of ${name} took ${describeDuration(took)} to sync the elector's record`;
-      const remedy = 'take load off that disk, or move elector.stateDirectory to a faster one';
+      const cause = `the disk of ${name} took ${describeDuration(took)} to save the elector's state`;
+      const remedy = 'reduce the load on that disk, or move elector.stateDirectory to a faster one';
       return `${cause}, which slows down elections: ${remedy}`;
     });
 }

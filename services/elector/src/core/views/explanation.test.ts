@@ -19,13 +19,13 @@ const CHOSEN: EventContext = { kind: 'decision', term: 1, epoch: 4, at: WALL };
 const REASON = 'it has the highest priority (3)';
 
 const HISTORY: readonly (readonly [string, EventRule, string, Partial<EventContext>])[] = [
-  ['q', 'only-one', 'q is promoted (epoch 3): it is the only electable runner', { epoch: 3 }],
+  ['q', 'only-one', 'q is promoted (epoch 3): it is the only eligible runner', { epoch: 3 }],
   ['q', 'promoted', 'q is master (epoch 3)', { epoch: 3, kind: 'change' }],
-  ['q', 'not-heard', 'q has not been heard for 600 ms', { epoch: 3, kind: 'change' }],
+  ['q', 'not-heard', 'q has not responded for 600 ms', { epoch: 3, kind: 'change' }],
   [
     'r',
     'highest-priority',
-    'q has not answered for 2.7 s; r is promoted (epoch 4): it has the highest priority (3)',
+    'q has not responded for 2.7 s; r is promoted (epoch 4): it has the highest priority (3)',
     {},
   ],
   ['r', 'promoted', 'r is master (epoch 4)', { kind: 'change' }],
@@ -83,7 +83,7 @@ test('the present: the master, then the possible next masters, then the other ru
       ['r', 1, 'highest-priority', 'it holds epoch 4'],
       ['s', 2, 'highest-priority', 'after r: its priority is 2'],
       ['p', 3, 'highest-priority', 'after s: its priority is 1'],
-      ['t', 4, 'recently-failed', 'failed 41.0 s ago, held for 60.0 s'],
+      ['t', 4, 'recently-failed', 'failed 41.0 s ago, and is held back for 60.0 s'],
       ['q', 0, 'not-heard', 'has not reported yet'],
     ],
   );
@@ -139,7 +139,7 @@ test('an earlier epoch: its decision, its events, and the event that ended it', 
     [2, 3, 4],
   );
   t.deepEqual(candidates, []);
-  t.regex(text, /^q is promoted \(epoch 3\).*; it ended: q has not answered/);
+  t.regex(text, /^q is promoted \(epoch 3\).*; it ended: q has not responded/);
 });
 
 test('an epoch whose decision is forgotten is explained by its other events', (t) => {

@@ -66,7 +66,7 @@ function explainPresent(source: ViewSource, runner: string | undefined): Explain
     asked === undefined ? describePresent(source, decision, waiting) : describeCandidate(asked);
   const isWitness = runner !== undefined && candidates.length === 0;
   const text = isWitness
-    ? `${runner} cannot be master: it votes, but is no known runner`
+    ? `${runner} cannot be master: it votes, but is not a known runner`
     : ofRunners;
   const present = {
     master,

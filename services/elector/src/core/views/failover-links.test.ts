@@ -174,5 +174,5 @@ test("a cut link to an elector is shown only when that one's return is some seco
   const cluster = new RunningCluster({ s });
   t.deepEqual(cluster.view.warnings, []);
   cluster.run(5_000, { s });
-  t.regex(`${cluster.view.warnings}`, /^the link from s to the elector of b is cut/);
+  t.regex(`${cluster.view.warnings}`, /^the link from s to the elector of b is down/);
 });

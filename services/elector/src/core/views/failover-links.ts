@@ -35,7 +35,7 @@ export function linkFindings(
   return distinct(neededAmong(links, left, source)).map((link) => {
     const { subject, predicate } = wordsFor(link);
     return {
-      text: `a failover needs a link that does not work: ${describe(link)}`,
+      text: `a failover needs a link that is not working: ${describe(link)}`,
       short: unplanned(`a failover needs ${subject}, which ${predicate}`),
       // Over a link that passes small messages, the election begins, and may end late or never.
       impact: link.kind === 'cut' ? 'no-failover' : 'risky-failover',
@@ -175,14 +175,16 @@ function wordsFor({ host, elector, kind }: BadLink) {
     case 'stalled':
       return {
         subject,
-        predicate: 'falls silent after connecting',
-        remedy: `Unless koi-elector hangs on ${elector}, the link drops large packets: check the MTU on the way`,
+        predicate: 'goes silent after connecting',
+        remedy:
+          `Unless koi-elector is hung on ${elector}, the link is dropping large packets: ` +
+          'check the MTU along the path',
       };
     case 'cut':
       return {
         subject,
-        predicate: 'is cut',
-        remedy: `Check the firewalls and routes between them. koi's log on ${host} has the error`,
+        predicate: 'is down',
+        remedy: `Check the firewalls and routes between them. koi's log on ${host} shows the error`,
       };
   }
 }

@@ -79,17 +79,17 @@ const BLOCKED: readonly {
   {
     title: 'a new database is promoted, and its standby has no data yet',
     runners: { r: FIRST_PRIMARY, s: WITHOUT_DATA },
-    says: /^s could take over only in part: it cannot promote the new service database yet$/,
+    says: /^s could take over only some of the services: it cannot promote the new service database yet$/,
   },
   {
     title: 'the first promotion of a new database is under way',
     runners: { r: { ...HOLDING, ...withNew({ state: 'promoting' }) }, s: WITHOUT_DATA },
-    says: /^s could take over only in part: it cannot promote the new service database yet$/,
+    says: /^s could take over only some of the services: it cannot promote the new service database yet$/,
   },
   {
     title: 'a new database is promoted before its standby has loaded the service',
     runners: { r: FIRST_PRIMARY, s: {} },
-    says: /^s could take over only in part: it cannot promote the new service database yet$/,
+    says: /^s could take over only some of the services: it cannot promote the new service database yet$/,
   },
   {
     title: 'the master has booted, and its lease is not over yet',
@@ -111,7 +111,7 @@ const BLOCKED: readonly {
   {
     title: 'the leader waits for the target of a promote',
     charter: { target: 'u', runners: ['r', 's', 'u'] },
-    says: /^u, which is wanted as master, is not heard yet$/,
+    says: /^u, the requested master, has not responded yet$/,
   },
   {
     title: 'another runner still has a promoted service',
@@ -144,7 +144,7 @@ test("BLOCKED: with the elector on the master's host too few would be left", (t)
     driver.report('s', reportOf(now), now);
   }
   t.deepEqual(blocked(driver, AT + 1_000), [
-    "only 1 of 3 electors would be left, but 2 are needed: b is on the master's host, and c is not heard",
+    "only 1 of 3 electors would be left, but 2 are needed: b is on the master's host, and c is not responding",
   ]);
 });
 

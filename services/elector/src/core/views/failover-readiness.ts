@@ -213,7 +213,7 @@ function doubtAbout(name: string, input: ReadinessInput): Finding | undefined {
   if (rejectionOf(name, input) !== undefined) return undefined;
   const text = listenerFailureOf(name, input);
   if (text === undefined) return undefined;
-  const remedy = `repair http.listen in koi.yaml on ${name}`;
+  const remedy = `fix http.listen in koi.yaml on ${name}`;
   return finding(
     'risky-failover',
     text,
@@ -241,15 +241,19 @@ function lackOfSync(input: RuleInput): MainReason {
   if (cause !== undefined) return cause;
   const [unproven] = inSync.flatMap(unprovenHosts);
   return unproven === undefined
-    ? unplanned('no standby is known to have all data')
-    : planned(`${unproven} has not caught up since the maintenance`);
+    ? unplanned('no standby is known to have all the data')
+    : planned(`${unproven} has not caught up since maintenance ended`);
 }
 
 function lackFinding(name: string, input: RuleInput): Finding | undefined {
   const text = lackOf(name, input);
   if (text === undefined) return undefined;
   const short = unplanned(`${name} cannot run all services of the master`);
-  return finding('risky-failover', `${name} could take over only in part: ${text}`, short);
+  return finding(
+    'risky-failover',
+    `${name} could take over only some of the services: ${text}`,
+    short,
+  );
 }
 
 /** Returns a clause about the master's services that a host could not run, or undefined if none is known. */
@@ -295,7 +299,7 @@ function electorFindings(
   if (left.length >= needed) return [];
   const reasons = electors.flatMap(({ name, heard, problem }) => {
     if (name === host) return [`${name} is on the master's host`];
-    if (!heard) return [`${name} is not heard`];
+    if (!heard) return [`${name} is not responding`];
     return problem === '' ? [] : [`${name}: ${problem}`];
   });
   const count = `only ${left.length} of ${options.electors.length} electors would be left`;
@@ -309,9 +313,9 @@ function electorFindings(
         `a failover needs the vote of ${name}, which was shut down`,
         `start koi-elector on ${name}`,
       );
-    if (heard) return unplanned(`a failover needs the vote of ${name}, which cannot vote`);
+    if (heard) return unplanned(`a failover needs the vote of ${name}, which is unable to vote`);
     const remedy = `start ${name}. If it is running, check its network and its koi-elector`;
-    return unplanned(`a failover needs the vote of ${name}, which does not answer`, remedy);
+    return unplanned(`a failover needs the vote of ${name}, which is not responding`, remedy);
   });
   const tooFew = unplanned(
     'a failover needs a third vote',

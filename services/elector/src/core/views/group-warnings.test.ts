@@ -23,7 +23,7 @@ test('a service in two places gets one warning that names both', (t) => {
     groups: [group('web', [runner('a', 'site'), runner('b', 'mail')]), group('post', [])],
   });
   t.deepEqual(warnings, [
-    'service site is in no group and in group web: keep it in one place on all hosts, or two may be promoted',
+    'service site is in no group and in group web: put it in the same group on all hosts, or it may be promoted twice',
   ]);
 });
 

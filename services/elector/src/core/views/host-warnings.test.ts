@@ -95,13 +95,13 @@ test('a master of an earlier release causes no warning about a newer standby', (
 test('a disabled service causes a warning only if it leaves no host', (t) => {
   const disabled = { ...having({ state: 'stopped', disabled: true }), state: 'failed' } as const;
   t.is(warningsOf(cluster({ s: disabled })), '');
-  t.regex(warningsOf(cluster({ s: disabled }, disabled)), /^the file "disabled" of web keeps all/);
+  t.regex(warningsOf(cluster({ s: disabled }, disabled)), /^the file "disabled" in web keeps all/);
 });
 
 test('BLOCKED: each standby lacks a service of the master, unless that service is new or leaves', (t) => {
   const blocked = (part: Partial<ServiceReport>) =>
     cluster({ s: {} }, having({ state: 'promoted', ...part })).core.cluster(AT).blocked;
-  t.deepEqual(blocked({}), ['s could take over only in part: it lacks web']);
+  t.deepEqual(blocked({}), ['s could take over only some of the services: it lacks web']);
   t.deepEqual(blocked({ onProbation: true }), []);
   t.deepEqual(blocked({ removed: true }), []);
 });
@@ -140,7 +140,10 @@ test('a host learns that a service on probation works on the master, and not bef
 test('strict gets a warning on the only runner', (t) => {
   const inSync = [{ ...emptySet('s1', ['r']), commits: 'strict' } as const];
   const r = needing({});
-  t.regex(`${new RunningCluster({ r }, { inSync }).view.warnings}`, /commits wait for nobody/);
+  t.regex(
+    `${new RunningCluster({ r }, { inSync }).view.warnings}`,
+    /commits do not wait for any standby/,
+  );
   t.deepEqual(new RunningCluster({ r, s: r }, { inSync }).view.warnings, []);
 });
 

@@ -22,7 +22,8 @@ import type { ViewSource } from './view-source.ts';
 const CLOCK_ERROR_MAX: Duration = 60_000;
 
 const REMEDY =
-  '`koi-setup copy-services` makes them the same, or runner.differs in koi.yaml says that this is meant';
+  'Run `koi-setup copy-services` to make them the same, ' +
+  'or list the difference in runner.differs in koi.yaml if it is intended';
 
 /**
  * Returns warnings about the services of one group, such as those that are down, differ from the master's, are
@@ -41,7 +42,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
     const values = differingValues(host, master).map(
       ({ service, key, meaning, found, wanted }) =>
         `${differs} in ${service}: ${meaning} is ${found} instead of ${wanted}. ` +
-        `Install the same on both, or list ${key} in runner.differs in koi.yaml`,
+        `Install the same version on both hosts, or list ${key} in runner.differs in koi.yaml`,
     );
     return settings.length === 0
       ? values
@@ -55,7 +56,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
         .filter((check) => check.name === PROBATION_CHECK)
         .map(
           ({ service }) =>
-            `${service} has never worked on ${name}: \`koi-admin why ${name}\` shows the cause`,
+            `${service} has never worked on ${name}: run \`koi-admin why ${name}\` to see the cause`,
         ),
     );
   return [
@@ -79,7 +80,7 @@ function outagesOn({ name, report }: ReportedEntry): readonly string[] {
     .flatMap(
       (one) => describeFailedChecks(name, checksAgainst('serving', { services: [one] })) ?? [],
     )
-    .map((outage) => `the master may not serve its clients, since ${outage}`);
+    .map((outage) => `the master might not be serving its clients, because ${outage}`);
 }
 
 /**
@@ -91,7 +92,10 @@ function strictPairs({ charter }: ViewSource): readonly string[] {
     .filter(({ commits, members }) => commits === 'strict' && members.length === 2)
     .map(({ service, members }) => {
       const cause = `${service} has "synchronous: strict", and only ${members.join(' and ')} are in sync`;
-      return `${cause}: if one fails, commits wait until another standby follows. Three hosts with data avoid that`;
+      return (
+        `${cause}: if one of them fails, commits will wait until another standby is replicating. ` +
+        'To avoid that, keep the data on three hosts'
+      );
     });
 }
 
@@ -102,7 +106,10 @@ function strictLoners({ charter }: ViewSource): readonly string[] {
     .filter(({ commits, members }) => commits === 'strict' && members.length === 1)
     .map(({ service }) => {
       const cause = `${service} has "synchronous: strict", but there is no other runner`;
-      return `${cause}: commits wait for nobody, and exist only once. Add a host with \`koi-setup add-host\``;
+      return (
+        `${cause}: commits do not wait for any standby, and exist on only one host. ` +
+        'Add a host with `koi-setup add-host`'
+      );
     });
 }
 
@@ -126,7 +133,7 @@ function failedProxies(source: ViewSource): readonly string[] {
       const failure = describeFailedChecks(name, failedChecks({ services }));
       return failure === undefined
         ? []
-        : `the clients of ${name} may not reach the master: ${failure}`;
+        : `the clients of ${name} might not reach the master: ${failure}`;
     });
 }
 
@@ -150,7 +157,7 @@ function differencesOf(host: Report, master: Report): readonly string[] {
   const parts = [
     ['it lacks', lackedServices(host, master)],
     ['the master lacks', lackedServices(master, host)],
-    ['it has other values for', differingSettings(host, master)],
+    ['it has different values for', differingSettings(host, master)],
   ] as const;
   return parts
     .filter(([, names]) => names.length > 0)
@@ -163,7 +170,7 @@ function disabledEverywhere(active: readonly ReportedEntry[]): readonly string[]
   );
   if (active.length === 0 || disabled.some((names) => names.length === 0)) return [];
   const services = [...new Set(disabled.flat())].join(', ');
-  const cause = `the file "disabled" of ${services} keeps all services down on every host`;
+  const cause = `the file "disabled" in ${services} keeps all services down on every host`;
   return [`${cause}: remove it. To retire one service, remove its directory instead`];
 }
 
@@ -175,6 +182,6 @@ export function clockWarnings(source: ViewSource): readonly string[] {
     if (Math.abs(ahead) < CLOCK_ERROR_MAX) return [];
     const amount = describeDuration(Math.round(Math.abs(ahead) / 1_000) * 1_000);
     const error = `${amount} ${ahead > 0 ? 'ahead of' : 'behind'} that of ${options.name}`;
-    return `the clock of ${name} is ${error}: logs and certificates need the right time, so start NTP`;
+    return `the clock of ${name} is ${error}: logs and certificates need the correct time, so enable NTP`;
   });
 }

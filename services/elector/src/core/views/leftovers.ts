@@ -28,5 +28,8 @@ function waysOutOf(master: string, charter: Charter): string {
   if (!isStopped && !charter.manual) return '';
   const back = commandFor(charter, isStopped ? `start ${master}` : 'elect');
   const force = commandFor(charter, 'promote --force HOST');
-  return `, and promotes no other host until then. ${back} lets ${master} serve again, and ${force} ends the wait`;
+  return (
+    ', and will not promote another host until then. ' +
+    `Run ${back} to let ${master} serve again, or ${force} to stop waiting`
+  );
 }

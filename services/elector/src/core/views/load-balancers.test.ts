@@ -37,8 +37,8 @@ test("BLOCKED: the master answers load balancers, and the successor's port is no
 });
 
 test('a host without a listener gets a warning, unless that is meant or it is passive', (t) => {
-  t.regex(viewWith(PUBLIC, {}).join('|'), /^\|a answers load balancers, and b does not: set http/);
-  t.regex(viewWith({}, PUBLIC).join('|'), /^\|b answers load balancers, and a does not/);
+  t.regex(viewWith(PUBLIC, {}).join('|'), /^\|a answers load balancers, but b does not: set http/);
+  t.regex(viewWith({}, PUBLIC).join('|'), /^\|b answers load balancers, but a does not/);
   t.regex(viewWith(PUBLIC, PUBLIC, 's').join('|'), /^\|.* s does not: .*\/hosts\/s\/primary/);
   t.deepEqual(viewWith(PUBLIC, {}, 'b', { differs: ['http'] }), ['', '']);
   t.is(viewWith(PUBLIC, {}, 'b', { mode: 'passive' })[1], '');
@@ -86,7 +86,10 @@ test('M15: a switchover needs --force if load balancers would miss the host, or 
   };
   const services = [serviceReportOf('address', { state: 'promoted' })];
   t.is(answer({}, {}), '');
-  t.regex(answer(UNBOUND, {}), /^b would not get the clients: load balancers get no answer/);
+  t.regex(
+    answer(UNBOUND, {}),
+    /^b would not be reached by the clients: load balancers get no answer/,
+  );
   t.regex(answer({}, { services }), /^b would not serve the clients: b lacks address/);
   t.is(answer({}, { services, differs: ['address'] }), '');
   t.is(answer(UNBOUND, { services }, true), '');

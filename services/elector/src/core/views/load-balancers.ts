@@ -49,7 +49,7 @@ function missingListeners({ roster, peers, options, now }: ViewSource): readonly
     if ([report, model.report].some(({ differs }) => differs?.includes(MEANT))) return [];
     const remedy = votes
       ? 'set http.listen in its koi.yaml and restart its koi-elector, or'
-      : `let them ask another host for /hosts/${name}/primary, and`;
-    return `${model.name} answers load balancers, and ${name} does not: ${remedy} add ${MEANT} to its runner.differs`;
+      : `point them at /hosts/${name}/primary on another host, and`;
+    return `${model.name} answers load balancers, but ${name} does not: ${remedy} add ${MEANT} to its runner.differs`;
   });
 }

@@ -14,7 +14,7 @@ const BROKEN: Partial<Report> = {
 };
 
 const CASES: readonly (readonly [string, Runners, Partial<Charter>, string, 'planned'?])[] = [
-  ['a dead standby', { p: PASSIVE }, { runners: ['p', 'r', 's'] }, 's does not answer'],
+  ['a dead standby', { p: PASSIVE }, { runners: ['p', 'r', 's'] }, 's is not responding'],
   ['a failed service', { p: PASSIVE, s: BROKEN }, {}, 'db has failed on s: start: it ended with 1'],
   [
     'a failed check',

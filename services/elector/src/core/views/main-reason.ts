@@ -23,10 +23,10 @@ export interface Finding {
 const BYSTANDERS: readonly Rejection['rule'][] = ['passive', 'read-replica'];
 
 const PREDICATES: Partial<Record<Rejection['rule'], string>> = {
-  'not-heard': 'does not answer',
+  'not-heard': 'is not responding',
   'not-connected': 'has no connection to the leader',
-  'late-reports': 'answers too slowly',
-  'other-times': 'has other time settings than the electors',
+  'late-reports': 'is responding too slowly',
+  'other-times': 'has different timing settings from the electors',
   'in-maintenance': 'is still in maintenance',
   declined: 'has declined to be master',
   'lacks-service': 'cannot run all services of the master',
@@ -37,7 +37,7 @@ const REMEDIES: Partial<Record<Rejection['rule'], (host: string) => string>> = {
   'not-heard': (host) => `start ${host}. If it is running, check its network and its koi-runner`,
   'not-connected': (host) => `check the network and the firewalls between ${host} and the leader`,
   'late-reports': (host) => `reduce the load on ${host}, or choose longer timeouts`,
-  'other-times': () => 'give all hosts the same timing in koi.yaml',
+  'other-times': () => 'use the same timing settings in koi.yaml on all hosts',
   'lacks-service': () => 'copy the services to it with "koi-setup copy-services"',
   'not-in-sync': (host) =>
     `wait until ${host} has caught up. "koi-admin get-cluster" shows its progress`,
@@ -77,7 +77,7 @@ export function unelectable(host: string, input: RuleInput): MainReason | undefi
   if (failed !== undefined)
     return unplanned(
       `${failed.name} has failed on ${host}: ${failed.failure}`,
-      `repair what "koi-admin failures ${host}" shows, and run "koi-admin recover ${host}"`,
+      `fix the problem that "koi-admin failures ${host}" shows, then run "koi-admin recover ${host}"`,
     );
   const check = report && explainingCheck(report);
   if (check !== undefined) return failedCheckOn(host, check);

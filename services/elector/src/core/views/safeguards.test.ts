@@ -32,7 +32,9 @@ function viewWith(check: string, r: Partial<Report>, s: Partial<Report>) {
 
 function unfencedHosts(r: Partial<Report>, s: Partial<Report>, check = OUTLASTS_KILL_CHECK) {
   const { warnings = [] } = viewWith(check, r, s);
-  return /storage of disk, .* watchdog on (.*?): .*koi-setup watchdog/.exec(warnings.join())?.[1];
+  return /killing disk cannot release its storage, .* watchdog on (.*?): .*koi-setup watchdog/.exec(
+    warnings.join(),
+  )?.[1];
 }
 
 test('storage that outlasts a kill gets a warning with each possible master that nothing would reset', (t) => {
@@ -90,7 +92,7 @@ test('a service that is too slow for demoteGrace is a warning on a host that wou
   const slowTakedown = { service: 'disk', demotion: 1_500, neededGrace: 3_000 };
   const viewOf = (s: Partial<Report>) => new RunningCluster({ s: { slowTakedown, ...s } }).view;
   const { warnings, blocked } = viewOf({ ...UNFENCED, watchdog: ARMED });
-  t.regex(`${warnings}`, /^a lost lease would reset s, .* disk .* 1\.5 s, .* demoteGrace to 3 s/);
+  t.regex(`${warnings}`, /^a lost lease would reset s, .* 1\.5 s .* disk, .* demoteGrace to 3 s/);
   t.deepEqual(blocked, []);
   t.deepEqual(viewOf({ fenceHook: true }).warnings, warnings);
   t.deepEqual(viewOf(UNFENCED).warnings, []);

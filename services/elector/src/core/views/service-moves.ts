@@ -55,14 +55,14 @@ function describeMove(service: string, all: readonly GroupView[], charter: Chart
   if (places.length > 1) {
     const found = places.map(({ group, hosts }) => `${placeOf(group)} on ${hosts.join(', ')}`);
     const runs = isPromotedIn(all, service);
-    const remedy = `${runs ? '' : 'it runs nowhere until you '}put it into the same group on all hosts`;
+    const remedy = `${runs ? '' : 'it will not run anywhere until you '}put it into the same group on all hosts`;
     return { groups, text: `${service} is ${found.join(' and ')}: ${remedy}` };
   }
   const { group = MAIN, hosts = [] } = places[0] ?? {};
   const { cause, source = group } = causeOfWait(service, group, hosts, charter);
   return {
     groups: [group, source],
-    text: `service ${service} starts ${placeOf(group)} when ${cause}`,
+    text: `service ${service} will start ${placeOf(group)} when ${cause}`,
   };
 }
 
@@ -78,7 +78,10 @@ function causeOfWait(service: string, group: string, hosts: readonly string[], c
   const members = inSync.find((set) => set.service === service)?.members ?? [];
   const missing = members.filter((host) => !hosts.includes(host)).join(', ');
   if (home.stage === 'leaving' || missing === '')
-    return { source, cause: `${master} has given it up ${placeOf(source)}, or is certainly down` };
-  const remedy = `move it on ${missing} too, or back on ${hosts.join(', ')}`;
-  return { source, cause: `the hosts in sync have it there: ${remedy}` };
+    return {
+      source,
+      cause: `${master} has released it ${placeOf(source)}, or is confirmed to be down`,
+    };
+  const remedy = `move it on ${missing} too, or move it back on ${hosts.join(', ')}`;
+  return { source, cause: `the hosts in sync also have it there: ${remedy}` };
 }

@@ -97,7 +97,7 @@ test('a limit that the user has set applies to everything', (t) => {
     blocked(measured(4_000), 5_000),
     /5.0 s. The cause is s1: its promote script takes about 4 s$/,
   );
-  t.regex(blocked({}, 1_000), /lease alone takes 2.7 s, so raise the limit$/);
+  t.regex(blocked({}, 1_000), /lease to expire already takes 2.7 s, so raise the limit$/);
 });
 
 test('the default limit grows with the lease', (t) => {
@@ -111,7 +111,7 @@ test('a quick host is preferred to a higher priority, but not to more data', (t)
   const slow = (data: string) => ({ ...needing({ backlog: 40_000, data }), priority: 9 });
   t.like(new RunningCluster({ s: slow('1'), u: quick }).view, { blocked: [], successor: 'u' });
   const [reason = ''] = new RunningCluster({ s: slow('2'), u: quick }).view.blocked;
-  t.regex(reason, /^on s, .* is s1: its backlog takes about 40 s$/);
+  t.regex(reason, /^on s, .* is s1: working through its backlog takes about 40 s$/);
 });
 
 test('BLOCKED: a slow host is in sync, and may seal with the most data', (t) => {
@@ -131,7 +131,7 @@ test('READY with a warning: with `strict`, a takeover leaves two hosts no standb
   t.deepEqual(viewWith(['r', 's']).blocked, []);
   t.regex(
     viewWith(['r', 's']).warnings?.join() ?? '',
-    /only r and s are in sync: if one fails, commits wait/,
+    /only r and s are in sync: if one of them fails, commits will wait/,
   );
   t.deepEqual(viewWith(['r', 's', 'u']).warnings, []);
 });

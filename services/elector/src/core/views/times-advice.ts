@@ -65,8 +65,8 @@ export function timesAdvice(source: AdviceSource): string {
 
 function remedyBy(preset: PresetName): string {
   const seconds = Math.round(failover(PRESETS[preset], 1).masterDies / 1_000);
-  const advice = `If hosts pause or are busy, \`timing: ${preset}\` suits them`;
-  return `${advice}: \`koi-setup set-times ${preset}\` sets it. A failover then takes about ${seconds} s`;
+  const advice = `If your hosts sometimes pause or are overloaded, use \`timing: ${preset}\``;
+  return `${advice}: run \`koi-setup set-times ${preset}\`. A failover will then take about ${seconds} s`;
 }
 
 /** When the youngest runner started. Its host may have been dead at any time before. */

@@ -85,7 +85,9 @@ function outagesOn({ name, state, report }: RunnerView, view: NamedView): readon
   const isReported =
     lastTopicEvent(TOPICS.outage, view.decisions, view.name || undefined)?.rule ===
     TOPICS.outage.bad;
-  return isReported ? [`the master ${name} does not run its services${awaitedAnswer(report)}`] : [];
+  return isReported
+    ? [`the master ${name} is not running its services${awaitedAnswer(report)}`]
+    : [];
 }
 
 /** Names the services that the master still has to promote. Until then its clients fare as without a master. */
@@ -101,12 +103,12 @@ function unfinishedPromotion({ name, report }: RunnerView): string | undefined {
 
 /** Describes the services that koi has stopped for a hand-back, and that systemd has not started. */
 function abandonedServices(view: ClusterView): readonly string[] {
-  const remedy = 'if `koi-setup hand-back` was interrupted, type it again';
+  const remedy = 'if `koi-setup hand-back` was interrupted, run it again';
   return view.runners.flatMap(({ name, state, report }) => {
     if (state === 'disconnected' || report?.handingBack === undefined) return [];
     const services = report.handingBack.filter((one) => !isPromoted(one, name, view)).join(', ');
     if (services === '') return [];
-    return `koi has given up ${services}, and systemd has not taken over on ${name}: ${remedy}`;
+    return `koi has released ${services}, but systemd has not taken over on ${name}: ${remedy}`;
   });
 }
 

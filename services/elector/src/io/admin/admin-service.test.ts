@@ -60,14 +60,17 @@ test('without a leader a command is refused with the electors that are heard, an
   const b = await serve(t, 'b', new Map());
   const error = await t.throwsAsync(b.client.stopRunner({ runner: 'x' }));
   t.is(koiReason(error)?.reason, 'NO_LEADER');
-  t.regex(error?.message ?? '', /b hears a, b of 3 electors/);
+  t.regex(error?.message ?? '', /b is in contact with a, b \(of 3 electors\)/);
   b.state.view = {
     ...emptyView,
     electors: electors.map((elector) => ({ ...elector, heard: elector.name === 'b' })),
   };
   const alone = await t.throwsAsync(b.client.stopRunner({ runner: 'x' }));
   t.is(koiReason(alone)?.reason, 'NO_QUORUM');
-  t.regex(alone?.message ?? '', /b hears b of 3 electors, and 2 are needed: start a or c/);
+  t.regex(
+    alone?.message ?? '',
+    /b is in contact with b \(of 3 electors\), but 2 are needed: start a or c/,
+  );
   const { cluster, elector } = await b.client.getCluster({});
   t.deepEqual([cluster?.leader, elector], ['', 'b']);
 });

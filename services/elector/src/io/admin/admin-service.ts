@@ -63,7 +63,7 @@ export function createAdminService(
     },
 
     getNode: read('getNode', ({ name }) => {
-      if (name === '') throw koiError('REQUEST_INVALID', 'the request names no node');
+      if (name === '') throw koiError('REQUEST_INVALID', 'the request does not name a node');
       nameFromWire(name, 'name');
       const { electors = [], runners = [] } = present().cluster ?? {};
       const elector = electors.find((one) => one.name === name);
@@ -167,11 +167,11 @@ export function createAdminService(
 /** Returns a runner's name from a request. Throws if it is empty or invalid. */
 function named(runner: string): string {
   if (runner !== '') return nameFromWire(runner, 'runner');
-  throw koiError('REQUEST_INVALID', 'the request names no runner');
+  throw koiError('REQUEST_INVALID', 'the request does not name a runner');
 }
 
 function namedService(service: string): string {
   const objection = objectionToServiceName(service);
   if (objection === '') return service;
-  throw koiError('REQUEST_INVALID', `the request names no service: ${objection}`);
+  throw koiError('REQUEST_INVALID', `the request does not name a valid service: ${objection}`);
 }

@@ -163,5 +163,5 @@ test('a watch that has missed events is ended with an error instead of a silent 
   lead(a, 'a', [5, 6]);
   await seen.ended;
   t.like(koiReason(seen.error), { reason: 'OVERLOADED' });
-  t.regex(String(seen.error), /2 events are lost to it: start it again after number 2/);
+  t.regex(String(seen.error), /missed 2 events: start it again after number 2/);
 });

@@ -31,9 +31,9 @@ export function callAuthorOf(
   if (reader !== undefined && !mayActAs(caller, 'elector')) return formatIdentity(reader);
   throw koiError(
     'PERMISSION_DENIED',
-    `the admin API needs an administrator's certificate, and this one is for ` +
-      `${caller.identities.map(formatIdentity).join(', ')}: create one with \`koi-setup pki issue NAME --admin\`, ` +
-      'or with --reader if it only reads',
+    "the admin API needs an administrator's certificate, " +
+      `but this one is for ${caller.identities.map(formatIdentity).join(', ')}: ` +
+      'create one with `koi-setup pki issue NAME --admin`, or with --reader for read-only access',
   );
 }
 
@@ -51,6 +51,6 @@ function relayedAuthor({ caller, metadata }: CallContext, electors: readonly str
   if (orderedBy !== undefined && believed) return formatIdentity(orderedBy);
   throw koiError(
     'PERMISSION_DENIED',
-    `elector ${relayedBy} relayed a call without its author: install the same version of koi on both hosts`,
+    `elector ${relayedBy} relayed a call without saying who made it: install the same version of koi on both hosts`,
   );
 }

@@ -40,9 +40,9 @@ export function createCertificateDates(
         .filter(([, end]) => end - now <= NOTICE)
         .sort(([, one], [, other]) => one - other)
         .map(([name, end]) => {
-          const fix = `renew it: koi-setup pki renew ${name}`;
+          const fix = `renew it with koi-setup pki renew ${name}`;
           const day = new Date(end).toISOString().slice(0, 10);
-          if (end <= now) return `the certificate of ${name} has expired on ${day}: ${fix}`;
+          if (end <= now) return `the certificate of ${name} expired on ${day}: ${fix}`;
           return `the certificate of ${name} expires in ${describeDays(end - now)}, on ${day}: ${fix}`;
         });
       return [...authorities, ...soon];

@@ -72,7 +72,7 @@ async function* withoutGap(after: number, updates: AsyncIterable<EventsAfter>) {
     // The timeline drops its oldest events, so a slow watch can miss some.
     const missing = newest - last - response.events.length;
     if (caughtUp && missing > 0) {
-      const text = `the watch was too slow, and ${missing} events are lost to it`;
+      const text = `the watch was too slow, and missed ${missing} events`;
       throw koiError('OVERLOADED', `${text}: start it again after number ${last}`);
     }
     caughtUp = true;

@@ -95,7 +95,7 @@ export function readHealthPath(path: string, self: string) {
 function objectionToLag({ lag }: HostStanding, limit: string): string | undefined {
   const [, number, unit = 'B'] = /^(\d+(?:\.\d+)?) ?(B|kB|MB|GB|TB)?$/.exec(limit) ?? [];
   if (number === undefined) return 'lag must be a number of bytes, or a size like 16MB';
-  if (lag === undefined) return 'the master has not reported the lag of this host lately';
+  if (lag === undefined) return 'the master has not reported the lag of this host recently';
   const most = Number(number) * 1024 ** UNITS.indexOf(unit);
   return lag > most ? `its lag is ${lag} bytes` : undefined;
 }

@@ -20,7 +20,7 @@ import { type HealthQuestion, type HostStanding, readHealthPath } from './health
 import { createMetrics, type MetricsSource } from './metrics.ts';
 
 const UNKNOWN_PATH =
-  'unknown path: there are /ui, /metrics, /cluster, /primary, /replica and more\n';
+  'unknown path: try /ui, /metrics, /cluster, /primary or /replica, among others\n';
 
 /** The status page. Its policy allows its own script and style, and nothing from elsewhere. */
 async function readPage(): Promise<Reply> {

@@ -77,7 +77,7 @@ test.serial('the proxy of the environment is used, unless no_proxy has the host'
   t.deepEqual(asked, [`http://${place}/hook`, '/hook']);
   process.env = { PATH: before['PATH'], all_proxy: `socks5://${place}` };
   const { failure = '' } = await deliver(noticeOf(1), { kind: 'webhook', url: `http://${place}/` });
-  t.regex(failure, /only an HTTP proxy works/);
+  t.regex(failure, /only HTTP proxies are supported/);
 });
 
 test.serial('the output of a program is kept, but is no part of the public failure', async (t) => {

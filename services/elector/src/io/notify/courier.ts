@@ -68,7 +68,7 @@ export class Courier {
   /** A sentence for each of these receivers whose last delivery has failed. */
   warnings(receivers: readonly Receiver[]): readonly string[] {
     const failures = receivers.flatMap((to) => this.#failures.get(keyOf(to)) ?? []);
-    return [...new Set(failures)].map((failure) => `notify does not work: ${failure}`);
+    return [...new Set(failures)].map((failure) => `notifications are failing: ${failure}`);
   }
 
   async #repeat(
@@ -88,7 +88,8 @@ export class Courier {
       if (wait === undefined) {
         this.failed += 1;
         this.#log.warn(
-          `notify failed for event ${notice.number} (${notice.text}): ${failure}${answer && `: ${answer}`}`,
+          `could not send the notification for event ${notice.number} (${notice.text}): ` +
+            `${failure}${answer && `: ${answer}`}`,
         );
         return 'given-up';
       }

@@ -60,13 +60,13 @@ async function post(notice: Notice, url: string): Promise<Delivery> {
   const [first = '', ...rest] = output.split('\n');
   if (end === 0) return { failure: undefined, answer: [first, ...rest].join(': ') };
   return {
-    failure: end === 1 ? first : `the call of the web server ${describeEnd(end)}`,
+    failure: end === 1 ? first : `the request to the web server ${describeEnd(end)}`,
     answer: rest.join(' '),
   };
 }
 
 function describeEnd(end: number | string): string {
-  return end === 'late' ? `did not end within ${RECEIVE_MAX / 1_000} s` : `ended with ${end}`;
+  return end === 'late' ? `did not finish within ${RECEIVE_MAX / 1_000} s` : `exited with ${end}`;
 }
 
 /**

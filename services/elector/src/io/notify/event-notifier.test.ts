@@ -236,8 +236,10 @@ test('a failed delivery is retried, then given up with a reason that contains no
   leader.happens(event(3));
   await until(() => leader.courier.failed === 1 && kept.notified === 3);
   const reason = 'the web server answered 500';
-  t.deepEqual(leader.warned, [`notify failed for event 3 (shop: event 3): ${reason}: thanks`]);
-  t.deepEqual(leader.courier.warnings([notify]), [`notify does not work: ${reason}`]);
+  t.deepEqual(leader.warned, [
+    `could not send the notification for event 3 (shop: event 3): ${reason}: thanks`,
+  ]);
+  t.deepEqual(leader.courier.warnings([notify]), [`notifications are failing: ${reason}`]);
   t.deepEqual(leader.courier.warnings([{ ...notify, url: `${notify.url}2` }]), []);
 });
 

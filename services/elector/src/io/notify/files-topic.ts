@@ -12,5 +12,5 @@ export function asideStateOf({ runners, maintenance }: ClusterView): TopicState 
   const [text] = seeing.flatMap(({ name, report }) => (report ? asideWarnings(name, report) : []));
   if (text !== undefined) return { state: 'bad', text };
   if (seeing.length < runners.length) return { state: 'unknown', text: '' };
-  return { state: 'good', text: 'no host reports files that are set aside any more' };
+  return { state: 'good', text: 'no host reports set-aside files any more' };
 }

@@ -66,16 +66,16 @@ export class LeaderlessNotifier {
     const { electors, decisions, leader } = view;
     if (this.#toldAfter === undefined) {
       if (!isLeaderless) return;
-      const heard = `hears ${electors.filter((one) => one.heard).length} of ${electors.length} electors`;
-      const seen = `${this.#options.self.name} finds no leader, and ${heard}`;
-      const sentence = `${seen}: without a leader no host can be master`;
+      const heard = `is in contact with ${electors.filter((one) => one.heard).length} of ${electors.length} electors`;
+      const seen = `${this.#options.self.name} cannot find a leader, and ${heard}`;
+      const sentence = `${seen}: without a leader, no host can be master`;
       // If the delivery fails, the next sample tries again.
       if ((await this.#send('no-leader', sentence, view)) !== 'delivered') return;
       this.#toldAfter = decisions.at(-1)?.number ?? 0;
       await writeFile(this.#file, `${this.#toldAfter}\n`, { mode: 0o600, flush: true });
     } else if (isCalm) {
       if (!leaderReportsReturn(view, this.#toldAfter)) {
-        const sentence = `protected again: ${leader} leads`;
+        const sentence = `protected again: ${leader} is the leader`;
         if ((await this.#send('protected', sentence, view)) === 'dropped') return;
       }
       this.#toldAfter = undefined;

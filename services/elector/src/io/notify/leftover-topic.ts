@@ -8,5 +8,5 @@ export function leftoverStateOf({ runners }: ClusterView): TopicState {
   const [text] = heard.flatMap(({ name, report }) => leftoversOn(name, report));
   if (text !== undefined) return { state: 'bad', text };
   if (heard.length < runners.length) return { state: 'unknown', text: '' };
-  return { state: 'good', text: 'no host reports a service that it could not stop any more' };
+  return { state: 'good', text: 'no host has a service left that it could not stop' };
 }

@@ -22,7 +22,7 @@ const EVENTS: readonly Decision[] = [
 test('a resumed primary is called an interruption', (t) => {
   for (const notice of [noticeOf, noticeForPeople]) {
     t.like(notice(PROMOTED, EVENTS, 'shop'), {
-      text: 'shop: interruption: a had lost its lease, and has continued with its suspended primary',
+      text: 'shop: interruption: a lost its lease, but has now resumed its suspended primary',
       resumed: true,
     });
   }

@@ -76,7 +76,7 @@ export function noticeForPeople(
   // The sentence has no time, since the gap leaves out how long nobody has led.
   const sentence =
     from === event.subject
-      ? `failover: ${from} had lost its role, and is master again`
+      ? `failover: ${from} lost its role, but is now master again`
       : `failover: ${event.subject} has taken over from ${from}`;
   return failoverNotice(change, sentence, event, cluster);
 }
@@ -107,7 +107,7 @@ function failoverNotice(
   cluster: string,
 ): Notice {
   const { from, planned, gap, resumed } = change;
-  const pause = `interruption: ${from} had lost its lease, and has continued with its suspended primary`;
+  const pause = `interruption: ${from} lost its lease, but has now resumed its suspended primary`;
   return {
     ...notice('failover', resumed ? pause : sentence, event, cluster),
     from,

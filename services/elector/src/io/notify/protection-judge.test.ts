@@ -105,7 +105,7 @@ const FIRST = 'protected: b can take over from a';
 const UNPROTECTED = 'no longer protected: no standby would take over if the master failed. Cause:';
 const LOSS = `${UNPROTECTED} b does not answer`;
 const AGAIN = 'protected again: b can take over from a';
-const UP = 'up again: a serves as master';
+const UP = 'up again: a is serving as master';
 
 const repeated = (times: number, history: History) =>
   Array.from({ length: times }, () => history).flat();
@@ -279,7 +279,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     ],
     [
       describeLeftover('db', 'a', 'it is busy'),
-      'no host reports a service that it could not stop any more',
+      'no host has a service left that it could not stop',
     ],
   ],
   [
@@ -288,7 +288,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       [60, ASIDE],
       [60, READY],
     ],
-    ['db on a: 2 files', 'no host reports files that are set aside any more'],
+    ['db on a: 2 files', 'no host reports set-aside files any more'],
   ],
   [
     'files that are set aside, while a host is silent',
@@ -338,7 +338,10 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       [60, STUCK],
       [60, READY],
     ],
-    ['backups lack data: db on a fails the check archives: no room', 'the archive works again'],
+    [
+      'backups are missing data: db on a fails the check archives: no room',
+      'the archive is working again',
+    ],
   ],
   [
     'a reboot',
@@ -354,7 +357,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
       [5, SHUT_DOWN],
       [70, { ...SHUT_DOWN, ...PROMOTING }],
     ],
-    ['down: the master a does not run its services'],
+    ['down: the master a is not running its services'],
   ],
   [
     'a loss long after a spare host was shut down',
@@ -438,7 +441,7 @@ const CASES: readonly (readonly [string, History, readonly string[]])[] = [
     [],
   ],
   ['a switchover that hangs', [[40, SWITCHING]], ['down: nobody is master']],
-  ['a promotion that hangs', [[70, PROMOTING]], ['down: the master a does not run its services']],
+  ['a promotion that hangs', [[70, PROMOTING]], ['down: the master a is not running its services']],
   ['a rolling restart', [[600, RESTART]], []],
   [
     'an election',

@@ -79,15 +79,15 @@ export function outageStateOf(view: ClusterView): TopicState {
   if (maintenance) return { state: 'unknown', text: '' };
   const holder = masterOf(view);
   if (holder?.report !== undefined && isComplete(holder.report.services))
-    return { state: 'good', text: `up again: ${holder.name} serves as master` };
+    return { state: 'good', text: `up again: ${holder.name} is serving as master` };
   const isMeant = manual || (runners.length > 0 && runners.every(({ stopped }) => stopped));
   const cause =
     master === undefined
       ? 'nobody is master'
-      : `the master ${master} does not run its services${awaitedAnswer(holder?.report)}`;
+      : `the master ${master} is not running its services${awaitedAnswer(holder?.report)}`;
   return {
     state: isMeant || (holder && restartsService(holder)) ? 'planned' : 'bad',
-    text: `down: ${cause}${waiting && `. koi waits: ${waiting}`}`,
+    text: `down: ${cause}${waiting && `. koi is waiting: ${waiting}`}`,
   };
 }
 
@@ -104,6 +104,6 @@ export function archiveStateOf(view: ClusterView): TopicState {
   );
   if (view.maintenance || (fault === undefined && masterOf(view) === undefined))
     return { state: 'unknown', text: '' };
-  if (fault === undefined) return { state: 'good', text: 'the archive works again' };
-  return { state: 'bad', text: `backups lack data: ${fault}` };
+  if (fault === undefined) return { state: 'good', text: 'the archive is working again' };
+  return { state: 'bad', text: `backups are missing data: ${fault}` };
 }

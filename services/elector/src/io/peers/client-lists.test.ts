@@ -50,5 +50,5 @@ test('an entry that is no TCP connection is refused', async (t) => {
     { serverPort: 0 },
     { ports: [65_536] },
   ])
-    await t.throwsAsync(keep(1n, [{ ...CLIENT, ...wrong }]), { message: /no TCP connection/ });
+    await t.throwsAsync(keep(1n, [{ ...CLIENT, ...wrong }]), { message: /not a TCP connection/ });
 });

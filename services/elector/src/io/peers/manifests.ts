@@ -14,7 +14,7 @@ const CONFIRMED_FOR: Duration = 30_000;
 const KEPT_MAX = 1_024;
 const KEPT_BYTES_MAX = 16 * 1_024 ** 2;
 
-const digestCodec = w.checked((text) => /^[\da-f]{64}$/.test(text), 'is no SHA-256');
+const digestCodec = w.checked((text) => /^[\da-f]{64}$/.test(text), 'is not a SHA-256 digest');
 
 interface KeptManifest {
   readonly digest: string;

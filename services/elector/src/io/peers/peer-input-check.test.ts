@@ -83,7 +83,7 @@ for (const field of ['highestTerm', 'epoch', 'released', 'maintenanceChange'] as
     for (const runner of ['r', 's']) {
       t.regex(
         refusal(() => inputCheck.report(runner, far)),
-        /no honest daemon is so far ahead/,
+        /a correctly working daemon cannot be that far ahead/,
       );
     }
   });
@@ -195,7 +195,7 @@ for (const [index, body] of IMPLAUSIBLE.entries()) {
     const message = { term: 7, hasCharter: true, body };
     t.regex(
       refusal(() => inputCheck.message(message)),
-      /no honest daemon is so far ahead|no cluster has counted so far/,
+      /a correctly working daemon cannot be that far ahead|no cluster has counted so far/,
     );
   });
 }

@@ -84,7 +84,10 @@ function refuseAbove(most: number, part: object, name: string, isCharter = false
     if (isCharter ? key === 'at' : !COUNTS.includes(key)) continue;
     const field = `${name}.${key.replaceAll(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`)}`;
     const known = Math.max(0, most - AHEAD_MAX);
-    const text = `${field} is ${value}, but this elector knows ${known}`;
-    throw koiError('REQUEST_INVALID', `${text}: no honest daemon is so far ahead`);
+    const text = `${field} is ${value}, but the highest that this elector knows is ${known}`;
+    throw koiError(
+      'REQUEST_INVALID',
+      `${text}: a correctly working daemon cannot be that far ahead`,
+    );
   }
 }

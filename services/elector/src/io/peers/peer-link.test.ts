@@ -165,7 +165,7 @@ test('an elector that does not know service groups is refused while there are so
     return undefined;
   };
   await t.throwsAsync(converse(), {
-    message: /has service groups, which the koi version of a does not know/,
+    message: /has service groups, which the version of koi on a does not support/,
   });
   t.deepEqual(b.inputs, []);
   hasGroups = false;
@@ -186,7 +186,10 @@ test('while an elector is connected, a second one with the same name is refused'
   await until(() => kinds(first.inputs).includes('welcome'));
   const second = call(t, { cluster: 'shop', name: 'a' }, b.address);
   await until(() => second.said.length > 0);
-  t.regex(second.said[0] ?? '', /an elector named a is already connected to b.*After an outage/);
+  t.regex(
+    second.said[0] ?? '',
+    /an elector named a is already connected to b.*After a network outage/,
+  );
   await first.link.stop(1_000);
   await until(() => kinds(second.inputs).includes('welcome'));
 });

@@ -47,7 +47,7 @@ export function createPeerLink(options: PeerLinkOptions) {
     },
     onLost: () => feed({ kind: 'peer-lost', peer }),
     onTrouble(text, refused) {
-      const sentence = `no stream to elector ${peer} (${address}): ${text}`;
+      const sentence = `no connection to elector ${peer} (${address}): ${text}`;
       log[refused ? 'warn' : 'info'](sentence);
     },
   });

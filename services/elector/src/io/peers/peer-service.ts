@@ -70,7 +70,7 @@ export function createPeerService(options: PeerServiceOptions) {
     if (!introduction.knowsGroups && options.hasGroups?.() === true) {
       throw koiError(
         'PROTOCOL_MISMATCH',
-        `this cluster has service groups, which the koi version of ${name} does not know: ` +
+        `this cluster has service groups, which the version of koi on ${name} does not support: ` +
           'install the same version of koi on both hosts',
       );
     }
@@ -79,9 +79,8 @@ export function createPeerService(options: PeerServiceOptions) {
     if (earlier !== undefined && clock.now() - earlier.lastHeard < options.nameHeldFor) {
       throw koiError(
         'NAME_TAKEN',
-        `an elector named ${name} is already connected to ${self.name}. ` +
-          'After an outage that is its own earlier connection, which ends by itself. ' +
-          'If this continues, give each elector a name of its own',
+        `an elector named ${name} is already connected to ${self.name}. After a network outage, this is just ` +
+          'its own earlier connection, which will close by itself. If this continues, give each elector a unique name',
       );
     }
     callers.set(name, stream);
@@ -172,14 +171,14 @@ export function checkOrigin(
   if (cluster !== self.cluster) {
     throw koiError(
       'CLUSTER_MISMATCH',
-      `elector ${self.name} belongs to cluster "${self.cluster}", ${who} to ${quoted(cluster)}: ` +
+      `elector ${self.name} belongs to cluster "${self.cluster}", but ${who} belongs to ${quoted(cluster)}: ` +
         'correct the cluster name in one configuration',
     );
   }
   if (protocol < PROTOCOL || protocol > newest) {
     throw koiError(
       'PROTOCOL_MISMATCH',
-      `elector ${self.name} speaks protocol ${PROTOCOL}, ${who} ${protocol}: ` +
+      `elector ${self.name} uses protocol ${PROTOCOL}, but ${who} uses ${protocol}: ` +
         'install the same version of koi on both hosts',
     );
   }

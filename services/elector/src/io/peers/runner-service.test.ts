@@ -101,7 +101,7 @@ test('a runner is welcomed, its reports reach the core, and the answers reach it
 test('M7: a session that the core refuses gets the reason, and the other session stays', async (t) => {
   const a = await serve(t, (input, service) => {
     if (input.kind === 'runner-connected' && input.session === 's2') {
-      service.refuse('r', 's2', 'another runner named r is connected');
+      service.refuse('r', 's2', 'another runner named r is already connected');
     }
   });
   const first = attach(t, a.address, 's1');
@@ -110,9 +110,9 @@ test('M7: a session that the core refuses gets the reason, and the other session
   await until(() => second.failure() !== undefined);
   t.deepEqual(koiReason(second.failure()), {
     reason: 'SESSION_TAKEN',
-    text: 'another runner named r is connected',
+    text: 'another runner named r is already connected',
   });
-  t.deepEqual(a.said, ['another runner named r is connected']);
+  t.deepEqual(a.said, ['another runner named r is already connected']);
   a.service.heard(heard('s1'));
   await until(() => first.heard.includes('heard'));
 });

@@ -123,7 +123,7 @@ test('lists are as long as they may be, and no longer', (t) => {
   t.is(report({ services: services(SERVICES_MAX) })().services.length, SERVICES_MAX);
   refused(t, report({ services: services(SERVICES_MAX + 1) }), 'report.services has 257 entries');
   const failures = Array.from({ length: FAILURES_MAX + 1 }, () => ({ action: 'lease' }));
-  refused(t, report({ failures }), 'report.failures has 65 entries: at most 64 are taken');
+  refused(t, report({ failures }), 'report.failures has 65 entries, but at most 64 are allowed');
   const names = Array.from({ length: NAMES_MAX + 1 }, (_, index) => `n${index}`);
   refused(t, charter({ runners: names }), 'charter.runners has 4097 entries');
   const recovery = names.map((runner) => ({ runner, count: 1n }));
@@ -137,7 +137,7 @@ test('a service is reported once', (t) => {
     { name: 'web', ...STARTED },
     { name: 'web', ...STARTED },
   ];
-  refused(t, report({ services }), 'report.services has "web" twice');
+  refused(t, report({ services }), 'report.services contains "web" twice');
 });
 
 test('what is no word is no action', (t) => {

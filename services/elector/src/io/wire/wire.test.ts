@@ -287,7 +287,10 @@ test('what cannot be true is refused with the field’s name', (t) => {
       instanceOf: KoiError,
     })?.message;
   t.is(refused({ message: { case: 'grant', value: { term: 1n } } }), 'grant.residue is missing');
-  t.is(refused({ term: 2n ** 53n }), 'term is 9007199254740992: more than this daemon can count');
+  t.is(
+    refused({ term: 2n ** 53n }),
+    'term is 9007199254740992, which is too large for this daemon',
+  );
   t.is(refused({ message: { case: 'store', value: {} } }), 'store.charter is missing');
   const residue = { seconds: -1n, nanos: 0 };
   t.is(refused({ message: { case: 'grant', value: { residue } } }), 'grant.residue is negative');

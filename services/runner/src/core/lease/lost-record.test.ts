@@ -101,7 +101,7 @@ test('M6: if stop fails too, the state stays unknown, and all steps are repeated
   trial.feed({ kind: 'killed', service: 'web' });
   t.is(trial.runner.state, 'failed');
   t.true(trial.report?.promoted);
-  t.regex(logged(trial.pass(10_000)), /failures are forgotten/);
+  t.regex(logged(trial.pass(10_000)), /failures were cleared/);
   t.deepEqual(trial.scripts, ['web status']);
 });
 

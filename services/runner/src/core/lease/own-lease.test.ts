@@ -65,7 +65,7 @@ test('M2: a lease of a released epoch is ignored', (t) => {
   const effects = trial.promote(1);
   t.deepEqual(begun(effects), []);
   t.is(trial.runner.leaseLeft, undefined);
-  t.regex(logged(effects), /ignored a lease of epoch 1: this runner has released/);
+  t.regex(logged(effects), /ignored a lease of epoch 1: this runner has already released/);
 });
 
 test('M2: after the lease of an epoch has ended, another lease of that epoch is ignored', (t) => {
@@ -75,7 +75,7 @@ test('M2: after the lease of an epoch has ended, another lease of that epoch is 
   trial.finish();
   const effects = trial.promote(1);
   t.deepEqual(begun(effects), []);
-  t.regex(logged(effects), /ignored a lease of epoch 1: its lease has ended here/);
+  t.regex(logged(effects), /ignored a lease of epoch 1: its lease has already expired here/);
   t.true(trial.report?.leaseEnded);
 });
 

@@ -162,7 +162,10 @@ export class OwnLease {
     const before = this.#record.maintenance.on;
     this.#record.maintenance = { on: maintenance.on, change: maintenance.change };
     if (maintenance.on && !before) {
-      this.#say('info', 'maintenance has started: no scripts start, and leases do not end');
+      this.#say(
+        'info',
+        'maintenance has started: no scripts will be run, and leases will not expire',
+      );
     }
     if (!maintenance.on && before) {
       this.#record.maintenanceEnd = now;
@@ -203,9 +206,10 @@ export class OwnLease {
   // Returns why a lease of this epoch is refused, or an empty string if it is acceptable. M2: a runner never accepts an
   // epoch again that it has released, or whose lease has ended.
   #obstacle(epoch: number): string {
-    if (epoch <= this.#record.released) return 'this runner has released that epoch';
+    if (epoch <= this.#record.released) return 'this runner has already released that epoch';
     if (epoch < this.#record.epoch) return `this runner holds epoch ${this.#record.epoch}`;
-    if (epoch === this.#record.epoch && this.#record.ended) return 'its lease has ended here';
+    if (epoch === this.#record.epoch && this.#record.ended)
+      return 'its lease has already expired here';
     return '';
   }
 

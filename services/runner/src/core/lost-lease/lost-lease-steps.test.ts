@@ -45,7 +45,7 @@ test('M4: a service that the deadman had to kill counts as failed', (t) => {
   t.is(trial.stateOf('web'), 'failed');
   t.false(trial.report?.promoted);
   t.is(trial.report?.state, 'failed');
-  t.regex(logged(trial.pass(20_000)), /failures are forgotten/);
+  t.regex(logged(trial.pass(20_000)), /failures were cleared/);
 });
 
 test('M4: if the deadman reports nothing for demoteGrace, koi-runner takes over', (t) => {
@@ -79,7 +79,7 @@ test('M4: a planned demote slower than demoteGrace causes a warning with the nam
   const trial = Trial.master(WEB);
   trial.assign({ target: 'standby', release: 1 });
   trial.pass(1_100);
-  t.regex(logged(trial.end('web')), /web: its demote took 1\.1 s, and demoteGrace is 1\.0 s/);
+  t.regex(logged(trial.end('web')), /web: its demote took 1\.1 s, but demoteGrace is 1\.0 s/);
 });
 
 test('M6: the lease is stored before the record, and both before the script starts', (t) => {
@@ -171,8 +171,8 @@ test('M4: a service whose stop has failed is killed even if the deadman has demo
   const services = [{ name: 'web', outcome: 'demoted' }] as const;
   const effects = trial.feed({ kind: 'deadman-acted', epoch: 1, after: 150, services });
   t.deepEqual(killed(effects), ['web'], 'it runs as long as its stop has not succeeded');
-  t.notRegex(logged(trial.pass(20_000)), /failures are forgotten/);
-  t.regex(logged(trial.feed({ kind: 'killed', service: 'web' })), /failures are forgotten/);
+  t.notRegex(logged(trial.pass(20_000)), /failures were cleared/);
+  t.regex(logged(trial.feed({ kind: 'killed', service: 'web' })), /failures were cleared/);
 });
 
 test('M4: a service that had failed before the deadman demoted it is still stopped', (t) => {

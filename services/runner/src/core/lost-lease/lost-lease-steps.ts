@@ -87,7 +87,7 @@ export class LostLeaseSteps {
       this.#claim(lease.epoch, false);
     }
     if (this.#owner === 'deadman' && now >= this.#takeoverAt) {
-      this.#say('error', 'the deadman has not reported in time: taking over from it');
+      this.#say('error', 'koi-deadman has not reported in time: koi-runner is taking over from it');
       this.#claim(this.#lockedEpoch, true);
       // Nobody knows what the deadman had done by then.
       this.#supervision.requireProof();
@@ -133,7 +133,7 @@ export class LostLeaseSteps {
     this.#owner = by;
     if (by === 'runner') return;
     this.#takeoverAt = now + this.#ownLease.record.demoteGrace;
-    const text = `the deadman demotes the services of epoch ${epoch}: koi-runner starts no scripts`;
+    const text = `koi-deadman is demoting the services of epoch ${epoch}, so koi-runner is not starting any scripts`;
     this.#say('warn', text);
   }
 
@@ -205,7 +205,7 @@ export class LostLeaseSteps {
     }
     const ago = describeDuration(now - leaseEnd);
     return this.#supervision.kills.killPromoted(
-      `it is still promoted ${ago} after the end of its lease`,
+      `it is still promoted ${ago} after its lease expired`,
     );
   }
 
@@ -226,7 +226,7 @@ export class LostLeaseSteps {
     this.#ownLease.schedule({ fenceAt: NEVER });
     if (!this.#needsFence) return;
     const late = describeDuration(now - demoteAt);
-    const reason = `something is still promoted ${late} after the lease of epoch ${epoch} ended`;
+    const reason = `a service is still promoted ${late} after the lease of epoch ${epoch} ended`;
     this.#say('error', reason);
     this.#emit({ kind: 'fence', epoch, reason });
   }

@@ -4,7 +4,7 @@ import { lostLeaseIn } from '@koi/lib/protocol/earlier-sentences';
 import test from 'ava';
 import { definition, logged, Trial } from '../runner-core.fixture.ts';
 
-const NOT_KNOWN = /; whether web is down is not known: it has no script that takes it down/;
+const NOT_KNOWN = /; it is not known whether web is down: it has no stop script/;
 
 test('M4: a demote script that succeeds proves that the service is down, even without a stop script', (t) => {
   const trial = Trial.master({ ...definition('web'), missing: ['stop'] });
@@ -35,7 +35,7 @@ test('M4: a master that hears of its successor while its lease seems to run clai
   trial.finish();
   const { lostLease, text = '' } =
     trial.report?.failures.find(({ action }) => action === 'lease') ?? {};
-  t.regex(text, /^epoch 1: down \d+ ms after it heard of its successor, which may have been/);
+  t.regex(text, /^epoch 1: down \d+ ms after it learned of its successor, which may have been/);
   t.like(lostLease, { epoch: 1, margin: undefined, late: true });
   t.like(lostLeaseIn(text), { epoch: 1, margin: undefined });
 });

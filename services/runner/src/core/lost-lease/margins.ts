@@ -79,7 +79,7 @@ function withMargin(down: Duration, demoteGrace: Duration) {
  * releases find no margin in this wording.
  */
 function withoutMargin(down: Duration) {
-  const took = `down ${describeDuration(down)} after it heard of its successor`;
+  const took = `down ${describeDuration(down)} after it learned of its successor`;
   const clause = `${took}, which may have been promoted long before`;
   return { margin: undefined, late: true, clause };
 }
@@ -97,5 +97,5 @@ function withLeftovers(names: readonly string[]) {
 function describeUnseen(names: readonly string[]): string {
   if (names.length === 0) return '';
   const [are, they] = names.length === 1 ? ['is', 'it has'] : ['are', 'they have'];
-  return `; whether ${names.join(', ')} ${are} down is not known: ${they} no script that takes it down`;
+  return `; it is not known whether ${names.join(', ')} ${are} down: ${they} no stop script`;
 }

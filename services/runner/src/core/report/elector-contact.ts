@@ -37,14 +37,14 @@ export class ElectorContact {
   /** Records a message from an elector. `fewer`: that elector needs only every fifth report. */
   hear(elector: string, fewer: boolean | undefined, now: Instant): void {
     this.#fewer.set(elector, fewer === true);
-    if (!this.open) this.#say('info', 'electors are heard');
+    if (!this.open) this.#say('info', 'in contact with the electors');
     this.open = true;
     this.#heardAt = now;
   }
 
   lose(elector: string): void {
     this.#fewer.delete(elector);
-    this.#say('warn', `the stream to elector ${elector} is lost`);
+    this.#say('warn', `lost the connection to elector ${elector}`);
   }
 
   /**
@@ -56,6 +56,6 @@ export class ElectorContact {
     if (now < this.deadline) return;
     this.open = false;
     const silence = describeDuration(now - this.#heardAt);
-    this.#say('warn', `no elector was heard for ${silence}: services stay as they are`);
+    this.#say('warn', `no elector has responded for ${silence}: services are left as they are`);
   }
 }

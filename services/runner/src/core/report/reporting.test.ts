@@ -137,7 +137,7 @@ test('P10: after a daemon has stood still, its reports mention that for a while,
   const trial = Trial.standby(WEB);
   t.is(trial.report?.standstill, undefined);
   const effects = trial.feed({ kind: 'late', away: 3_200 });
-  t.regex(logged(effects), /this daemon was away for 3\.2 s/);
+  t.regex(logged(effects), /this daemon was stalled for 3\.2 s/);
   trial.pass(12_000);
   t.is(trial.report?.standstill?.longest, 3_200);
   const since = trial.report?.standstill?.since ?? 0;

@@ -91,7 +91,7 @@ export class Admission {
     for (const name of names) {
       const reason = this.#reasonToWait(name);
       if (reason === undefined) continue;
-      if (!this.waiting.includes(name)) this.#say('info', `${name} waits: ${reason}`);
+      if (!this.waiting.includes(name)) this.#say('info', `${name} is waiting: ${reason}`);
       waiting.push(name);
       this.#list.withdraw(name);
     }
@@ -105,9 +105,9 @@ export class Admission {
     // A service without a home continues if it has run here, as before the first group or under an earlier release.
     const mayContinue = (isUsed || service?.proven) && !homes?.foreign.includes(name);
     if (homes !== undefined && !homes.own.includes(name) && !mayContinue)
-      return 'the leader has not given it to this group';
+      return 'the leader has not assigned it to this group';
     if (!isUsed && this.#usedElsewhere.includes(name))
-      return 'another group of this host has not stopped it yet';
+      return 'another group on this host has not stopped it yet';
     return undefined;
   }
 }

@@ -271,7 +271,7 @@ test('F4: the failure of a former master outlasts a boot like that of its check'
     booted.restart();
     booted.finish();
     const found = appOf(booted)?.checks?.find(({ name }) => name === 'keeps-running');
-    t.regex(found?.text ?? '', /^it has failed while this host was master: status exited/);
+    t.regex(found?.text ?? '', /^it failed while this host was master: status exited/);
     repair(booted);
     booted.finish();
     t.deepEqual(booted.runner.lastingFailures, []);

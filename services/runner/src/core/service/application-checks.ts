@@ -153,7 +153,7 @@ export class ApplicationChecks {
     else
       this.#say(
         'info',
-        `${service.name}: status.master: ${problem}: it is asked again before that counts`,
+        `${service.name}: status.master: ${problem}: checking again before this counts as a failure`,
       );
     if (hasPassed && check.failures < fall) return;
     const waited = now - (check.startingSince ?? LONG_AGO);
@@ -232,7 +232,10 @@ export class ApplicationChecks {
       const isOutageRepaired =
         hasLastingOutage(service) && hasChanged(restarts) && service.isPastFailure;
       if (!isCheckRepaired && !isOutageRepaired) continue;
-      this.#say('info', `${name} counts as repaired: this host's packages or paths have changed`);
+      this.#say(
+        'info',
+        `${name} is considered repaired, because this host's packages or paths have changed`,
+      );
       service.assumeRepaired();
     }
   }
@@ -245,7 +248,7 @@ export class ApplicationChecks {
     else if (problem !== '' && !check.problem)
       this.#say(
         isAwaited ? 'info' : 'warn',
-        `${subject} ${isAwaited ? 'is awaited' : 'fails'}: ${problem}`,
+        `${subject} ${isAwaited ? 'is pending' : 'fails'}: ${problem}`,
       );
     check.problem = problem;
     check.triedAt = now;
@@ -273,7 +276,10 @@ export class ApplicationChecks {
       service.state = 'failing';
       service.promotable = false;
       service.fail(text, ['failed', 'stop']);
-      this.#say('error', `${name} has failed: ${text}; its failed script runs, then stop`);
+      this.#say(
+        'error',
+        `${name} has failed: ${text}; running its failed script, then its stop script`,
+      );
       failures.push({ service: name, action: 'status', text });
     }
     return failures;
@@ -295,8 +301,8 @@ function hasLastingOutage({ restarts, isOptional }: Service): boolean {
 
 /** Returns what to do if the application only needed more time, in parentheses. Empty if nothing suggests that. */
 function adviceOn({ stage, isTemporary }: Service['check']): string {
-  if (stage === 'starting') return ' (a slower start needs promote.timeout)';
-  return isTemporary ? ' (a longer update needs promote.timeout, or maintenance)' : '';
+  if (stage === 'starting') return ' (if it needs longer to start, raise promote.timeout)';
+  return isTemporary ? ' (for a longer update, raise promote.timeout or turn on maintenance)' : '';
 }
 
 /** Returns the role whose check applies to a service now, if it has one. */

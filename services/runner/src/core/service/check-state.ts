@@ -111,7 +111,7 @@ export class CheckState {
       checks.push({ ...failed(role, problem ?? ''), ...(isAwaited && { untried: true }) });
     }
     if (isStandby && pastFailure !== '' && role !== 'master') {
-      const text = `it failed while this host was master: ${pastFailure}. Repair it, and type \`koi-admin recover\``;
+      const text = `it failed while this host was master: ${pastFailure}. Repair it, then run \`koi-admin recover\``;
       checks.push(failed('master', text));
     }
     return checks;

@@ -78,7 +78,7 @@ export class Containment {
       return this.#applyPolicy(service, text, now);
     // F6: the failure of the host would end the suspension.
     this.#restartAfter(service, 0, now);
-    this.#say('warn', `${service.name} is restarted, so that the primary can stay suspended`);
+    this.#say('warn', `restarting ${service.name}, so that the primary can stay suspended`);
     return 'contained';
   }
 
@@ -103,7 +103,7 @@ export class Containment {
       attempts === 0 ? 'when its files change, or on request' : `in ${describeDuration(delay)}`;
     this.#say(
       'warn',
-      `${name} has never worked here, so the other services continue: it is tried again ${when}`,
+      `${name} has never worked here, so the other services keep running: it will be tried again ${when}`,
     );
     return isRepeated ? 'repeated' : 'contained';
   }
@@ -121,7 +121,7 @@ export class Containment {
     if (restarts.count < allowed && service.complaint === '') {
       restarts.count += 1;
       this.#restartAfter(service, 0, now);
-      this.#say('warn', `${name} is restarted in place: ${restarts.count} of ${allowed} restarts`);
+      this.#say('warn', `restarting ${name} in place: ${restarts.count} of ${allowed} restarts`);
       return 'contained';
     }
     if (!service.isOptional) {
@@ -134,7 +134,7 @@ export class Containment {
     const when = describeDuration(pause);
     this.#say(
       'warn',
-      `${name} has "failover: false", so the other services continue: it is tried again in ${when}`,
+      `${name} has "failover: false", so the other services keep running: it will be tried again in ${when}`,
     );
     return isRepeated ? 'repeated' : 'contained';
   }
@@ -144,7 +144,7 @@ export class Containment {
     // Its status comes first: a start may fail for the same reason as its stop.
     service.requireProof();
     this.#restartAfter(service, 0, now);
-    this.#say('warn', `${service.name} is restarted in place, because this host stays master`);
+    this.#say('warn', `restarting ${service.name} in place, because this host stays master`);
   }
 
   #restartAfter({ restarts }: Service, pause: Duration, now: Instant): void {
@@ -169,7 +169,7 @@ export class Containment {
       // Somebody may have started it in the pause.
       if (state === 'stopped') service.requireProof();
       service.forget();
-      if (probation) this.#say('info', `${service.name} is tried again`);
+      if (probation) this.#say('info', `retrying ${service.name}`);
     } else if (state === 'promoted') {
       restarts.dueAt = NEVER;
     } else if (probation === undefined && state === 'failed') {
@@ -213,7 +213,7 @@ export class Containment {
       if (service === undefined || service.restarts.order === number) continue;
       service.restarts.order = number;
       if (service.hasData || service.failsHost || service.isFailureHeld) continue;
-      this.#say('info', `${name} is restarted on request`);
+      this.#say('info', `restarting ${name} on request`);
       service.retry();
       service.restarts.stage = service.up ? 'stopping' : 'starting';
     }

@@ -143,7 +143,7 @@ test('with 0 attempts, a failure stays until an administrator says recover', (t)
   const trial = new Trial({ recovery: { attempts: 0, delay: 10, factor: 1, reset: 1_000 } });
   trial.pass(0);
   trial.folder(WEB);
-  t.notRegex(logged(trial.assign({ recovery: 7 })), /told to forget/);
+  t.notRegex(logged(trial.assign({ recovery: 7 })), /clearing/);
   trial.finish();
   fail(trial);
   trial.pass(100_000);

@@ -64,7 +64,7 @@ export class Recovery {
       forgetAt === NEVER
         ? 'until an administrator tells it to recover'
         : `for ${describeDuration(forgetAt - now)}`;
-    return `this runner is failed ${until}: all services are taken down`;
+    return `this runner is failed ${until}: taking down all services`;
   }
 
   /** Decides when a failure is forgotten, if a previous process has not done so (M6). */
@@ -87,7 +87,7 @@ export class Recovery {
     const why = this.#ordered ? 'on request' : `automatically, attempt ${this.#kept.count}`;
     this.#ordered = false;
     this.#kept.forgetAt = NEVER;
-    return `failures are forgotten ${why}: services may start again`;
+    return `failures were cleared ${why}: services can start again`;
   }
 
   /**

@@ -41,7 +41,10 @@ export class HeldDeclines {
       if (!isRepeated) this.#handovers.clear();
       if (!isRepeated && standbysOf(role).length > 0) return false;
       this.#epoch = role.epoch;
-      this.#say('warn', `this host stays master without ${service.name}, for its other data`);
+      this.#say(
+        'warn',
+        `this host stays master without ${service.name}, so that a standby can catch up with its other databases`,
+      );
     }
     service.heldDecline = { reason, retryAt: now + RETRY_AFTER };
     return true;

@@ -49,7 +49,10 @@ export class HeldFailures {
     if (service === undefined || service.hasData || !this.#awaitsStandby(role, now)) return false;
     service.isFailureHeld = true;
     this.#held.push(failure);
-    this.#say('warn', `this host fails for ${service.name} as soon as a standby has all data`);
+    this.#say(
+      'warn',
+      `${service.name} has failed, so this host will step down as soon as a standby has all the data`,
+    );
     return true;
   }
 

@@ -17,7 +17,7 @@ const LIKE = {
  * Updates the state of a service that koi-deadman has demoted, suspended, stopped or killed in place of this process.
  */
 export function applyDeadmanOutcome(service: Service, outcome: TakenDown): void {
-  const failure = service.leftover?.failure ?? 'its stop has failed under koi-deadman';
+  const failure = service.leftover?.failure ?? 'its stop script failed when koi-deadman ran it';
   service.leftover = outcome === 'stop-failed' ? { stage: 'held', failure } : undefined;
   applyTakedown(service, LIKE[outcome]);
   // The scripts of a service that has failed meanwhile end the suspension.
@@ -40,7 +40,7 @@ function applyTakedown(service: Service, outcome: (typeof LIKE)[TakenDown]): voi
     service.state = 'failed';
     service.promotable = false;
     service.remaining = [];
-    service.failure = `${service.name} had to be killed by the deadman`;
+    service.failure = `${service.name} had to be killed by koi-deadman`;
   } else if (service.state === 'failing') {
     // The service had failed before, and still runs.
     const left = service.remaining.filter((action) =>

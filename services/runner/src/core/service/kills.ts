@@ -19,7 +19,7 @@ export class Kills {
     this.#say = (level, text) => emit({ kind: 'log', level, text });
     // The previous process may have ended before a kill had finished.
     for (const { name, killing } of list.all) {
-      if (killing) this.request(name, 'the previous process had not finished that');
+      if (killing) this.request(name, 'the previous koi-runner did not finish killing it');
     }
   }
 
@@ -31,7 +31,7 @@ export class Kills {
   /** Repeats the kills that have not finished: the processes may be gone now, or the kill may succeed now. */
   repeatUnfinished(): void {
     for (const service of this.#list.all) {
-      if (isKillUnfinished(service)) this.request(service.name, 'the last kill has not ended it');
+      if (isKillUnfinished(service)) this.request(service.name, 'it survived the last kill');
     }
   }
 
@@ -73,7 +73,7 @@ export class Kills {
     endKill(service, reach);
     if (!promoted) return;
     const isOpen = service.promoted || service.leftover !== undefined;
-    const left = isOpen ? 'its stop script must succeed too' : 'it is not promoted';
+    const left = isOpen ? 'but its stop script must also succeed' : 'so it is no longer promoted';
     this.#say('info', `${name}: no process of it is left, ${left}`);
   }
 

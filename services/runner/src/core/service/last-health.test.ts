@@ -84,7 +84,7 @@ test('a check that is only awaited is no warning, but its failure is', (t) => {
     tell(trial, { checks: [check] }).find(({ kind }) => kind === 'log');
   t.like(logOf({ ...FAILED, text: '', untried: true }), {
     level: 'info',
-    text: 'web: check disk is awaited',
+    text: 'web: check disk is pending',
   });
   t.like(logOf(FAILED), { level: 'warn', text: 'web: check disk has failed: it is full' });
 });

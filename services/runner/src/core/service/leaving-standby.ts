@@ -29,7 +29,7 @@ export class LeavingStandby {
     } else if (this.#since === undefined) {
       this.#since = now;
       this.deadline = now + LEAVES_WITHIN;
-      this.#say('info', 'this host leaves the hosts in sync before it stops');
+      this.#say('info', 'this host is leaving the set of hosts in sync before it stops');
     } else if (now >= this.deadline) {
       this.deadline = NEVER;
       const time = describeDuration(LEAVES_WITHIN);

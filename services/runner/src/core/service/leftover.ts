@@ -79,7 +79,7 @@ const FOUND_AGAIN: Transition = {
   next: 'started',
   promotable: true,
   begun: true,
-  reason: 'its status may show only what its stop has left',
+  reason: 'its status may only reflect what its stop script left behind',
 };
 
 /**
@@ -94,7 +94,7 @@ export function transitionOfLeftover(service: Service, outcome: Outcome): Transi
 
 /** Returns the text of the check of a service that may still be active. Nobody can repair a removed one's scripts. */
 export function describeFailedStop(failure: string, isRemoved: boolean): string {
-  const remedy = 'It has been removed: if nothing of it is left, run `koi-admin recover`';
+  const remedy = 'The service has been removed: if nothing is left of it, run `koi-admin recover`';
   return isRemoved ? `${failure.replace(/\.$/, '')}. ${remedy}` : failure;
 }
 
@@ -150,7 +150,7 @@ export function endCleanup(
   if (outcome === 'succeeded' || isBeyondReach) {
     service.leftover = undefined;
     service.begun &&= state === 'started';
-    const reason = isBeyondReach ? 'its scripts are gone' : 'nothing of it is active any more';
+    const reason = isBeyondReach ? 'its scripts are gone' : 'no part of it is active any more';
     return { ...result, moved: true, reason };
   }
   if (leftover !== undefined && end.kind === 'exited') service.leftover = { ...leftover, failure };

@@ -95,7 +95,7 @@ export class NewServices {
     service.probation = undefined;
     const then = service.isOptional
       ? 'its probation is over'
-      : 'from now on this host fails if it does';
+      : 'from now on, its failure counts as a failure of this host';
     this.#say('info', `${service.name}: ${why}: ${then}`);
   }
 }

@@ -189,7 +189,7 @@ export function reasonToInterrupt(
   switch (running.action) {
     case 'before-demote':
       if (service.aim === 'promoted') return 'this host stays master';
-      return isPlanned(orders) ? undefined : 'it has to go down at once';
+      return isPlanned(orders) ? undefined : 'it must be taken down immediately';
     case 'before-switchover':
     case 'master-promoted': {
       const step = permittedStep(service, others, orders, goingDown);
@@ -197,7 +197,7 @@ export function reasonToInterrupt(
     }
     case 'master-changed':
     case 'status': {
-      if (orders.leaving) return 'the daemon ends';
+      if (orders.leaving) return 'the daemon is shutting down';
       // A service that has not followed any master yet must report its state first.
       const follow =
         service.knownMaster === undefined ? undefined : masterChangedStep(service, orders);
@@ -207,10 +207,10 @@ export function reasonToInterrupt(
     case 'start':
       return service.aim === 'stopped' ? 'it should not run' : undefined;
     case 'promote':
-      if (uncovered) return 'no lease covers it any more';
+      if (uncovered) return 'this host no longer has a lease for it';
       return service.aim === 'stopped' ? 'it should not run' : undefined;
     case 'failed':
-      return uncovered ? 'no lease covers what is promoted' : undefined;
+      return uncovered ? 'a service is promoted without a lease' : undefined;
     case 'demote':
     case 'stop':
       return undefined;

@@ -31,7 +31,7 @@ export class Preparation {
     const text = `${name}: ${reason}`;
     const switchover = this.#switchover;
     if (switchover === undefined || switchover.forced) {
-      this.#say('warn', `the demotion continues, although it was declined: ${text}`);
+      this.#say('warn', `continuing with the demotion, although it was declined: ${text}`);
       return;
     }
     this.#declineWith(switchover, text);
@@ -68,7 +68,7 @@ export class Preparation {
   }
 
   #declineWith({ number, successor }: SwitchoverOrders, text: string): void {
-    this.#say('warn', `the switchover to ${successor} is declined: ${text}`);
+    this.#say('warn', `the switchover to ${successor} was declined: ${text}`);
     this.declined ??= { number, text };
   }
 }

@@ -48,12 +48,12 @@ export class Switchover {
       if (awaited)
         this.#say(
           'warn',
-          `not all proxies have prepared within ${describeDuration(ANNOUNCEMENT_MAX)}: the switchover continues`,
+          `not all proxies were ready within ${describeDuration(ANNOUNCEMENT_MAX)}: continuing with the switchover`,
         );
       this.#hasWaited = true;
       this.deadline = NEVER;
     } else if (!this.announces) {
-      this.#say('info', 'announces the switchover, and waits for the proxies');
+      this.#say('info', 'announcing the switchover, and waiting for the proxies');
       this.hasAnnounced = true;
       this.deadline = now + ANNOUNCEMENT_MAX;
     }
@@ -130,7 +130,7 @@ export function reasonToInterruptProxy(service: Service, orders: Orders): string
   if (running.action === 'before-switchover')
     return knownNews === notificationKeyOf(orders)
       ? undefined
-      : 'the master no longer waits for it';
+      : 'the master is no longer waiting for it';
   if (running.action === 'master-promoted')
     return orders.proxies.promoted.length > 0 ? undefined : 'the master is about to change';
   const step = running.action === 'status' ? proxyStep(service, orders) : undefined;

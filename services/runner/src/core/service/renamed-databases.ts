@@ -48,7 +48,10 @@ export class RenamedDatabases {
     const held = missing === undefined ? [] : this.#directory.filter(this.#isNewDatabase);
     for (const { name } of held) {
       if (this.#held.includes(name)) continue;
-      this.#say('info', `${name} waits: it may have the data of ${missing}, which koi still knows`);
+      this.#say(
+        'info',
+        `${name} is waiting: it may contain the data of ${missing}, a service that koi still has on record`,
+      );
       this.#list.withdraw(name);
     }
     this.#held = held.map(({ name }) => name);

@@ -108,11 +108,11 @@ export function describeEnd(action: Action, end: ScriptEnd): string {
     case 'exited':
       return `${action} exited with code ${end.code}`;
     case 'signalled':
-      return `${action} was ended by ${end.signal}`;
+      return `${action} was killed by ${end.signal}`;
     case 'timed-out':
-      return `${action} was ended because it ran longer than ${describeDuration(end.after)}`;
+      return `${action} exceeded its timeout of ${describeDuration(end.after)}`;
     case 'cut-short':
-      return `${action} was cut short`;
+      return `${action} was interrupted`;
     case 'unknown':
       return `the result of ${action} is unknown: ${end.reason}`;
     case 'gone':

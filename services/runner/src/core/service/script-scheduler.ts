@@ -174,7 +174,9 @@ export class ScriptScheduler {
       this.surplus = undefined;
       return;
     }
-    const cause = `this host can demote only ${count} of ${queue.length} services in time, and promotes no more`;
+    const cause =
+      `this host can demote only ${count} of ${queue.length} services in time, ` +
+      'so it will not promote any more';
     const text = `${cause}. Set timing.demoteGrace to ${this.capacity.graceFor(definitions)}ms on all hosts`;
     if (this.surplus === undefined) this.#say('warn', text);
     this.surplus = { services: new Set(queue.slice(count)), text };
@@ -271,7 +273,7 @@ export class ScriptScheduler {
     const { running } = service;
     if (running === undefined) return;
     running.cutting = true;
-    this.#say('info', `${service.name}: ${running.action} is cut short: ${reason}`);
+    this.#say('info', `${service.name}: interrupting ${running.action}: ${reason}`);
     this.#emit({ kind: 'cut-short', run: running.run });
   }
 }

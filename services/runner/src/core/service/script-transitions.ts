@@ -124,7 +124,7 @@ export function endScript(
     if (before === 'started' || !wasProven) service.promotable = false;
     // A result that does not count yet proves nothing either, so services that need this one do not start.
     service.proven = wasProven;
-    return { ...nothing, reason: 'it is asked again before that counts', doubtful: true };
+    return { ...nothing, reason: 'checking again before this counts as a failure', doubtful: true };
   }
   // F3: this was the demotion of a service that may have been started by hand.
   if (before === 'failing' && action === 'demote' && outcome === 'succeeded' && !service.killing)
@@ -177,6 +177,6 @@ function endOfRemoved(
   service.state = 'failing';
   service.remaining = [];
   service.killing = true;
-  const reason = 'it has left the services directory: its remaining processes are killed';
+  const reason = 'it was removed from the services directory: killing its remaining processes';
   return { text, reason, moved: true, failed: false, kill: true };
 }

@@ -294,7 +294,7 @@ test('what needs a restart is reported until a status no longer says so', (t) =>
 
 test('a value that a demote script stores is sent once, with the release of the epoch', (t) => {
   const trial = Trial.master(WEB);
-  trial.assign({ release: 1, master: 'a', reason: 'an administrator wants b as master' });
+  trial.assign({ release: 1, master: 'a', reason: 'an administrator requested b as master' });
   if (trial.scripts[0] === 'web before-demote') trial.end('web');
   const { run, action } = trial.script('web');
   t.is(action, 'demote');
@@ -312,7 +312,7 @@ test('other values that the cluster does not have yet are not sent with the rele
   const { run } = trial.script('web');
   const reported = { value: 'on its own' };
   trial.feed({ kind: 'script-ended', run, end: { kind: 'exited', code: 90 }, reported });
-  trial.assign({ release: 1, master: 'a', reason: 'an administrator wants b as master' });
+  trial.assign({ release: 1, master: 'a', reason: 'an administrator requested b as master' });
   t.deepEqual(reports(trial.end('web'))[0]?.values, []);
 });
 

@@ -61,7 +61,7 @@ export class ServiceList {
         const isNew = !this.#trusted.has(added.name) || definition.contest !== undefined;
         if (isNew) added.probation = new Probation();
         joined.push(added);
-        this.#say('info', `${definition.name} has joined: it is in the services directory`);
+        this.#say('info', `${definition.name} was added to the services directory`);
       } else {
         this.#change(service, definition, now);
       }
@@ -76,7 +76,7 @@ export class ServiceList {
   lose(service: Service): void {
     if (service.removed) return;
     service.removed = true;
-    this.#say('info', `${service.name} has left the services directory: it is taken down`);
+    this.#say('info', `${service.name} was removed from the services directory: taking it down`);
   }
 
   /** M16: takes down a service that has to wait for another group. One that has not begun is dropped at once. */
@@ -115,7 +115,7 @@ export class ServiceList {
       const old = before.get(name) ?? '';
       if (complaint === old) continue;
       if (complaint !== '') fresh.push(`${name}: ${complaint}`);
-      else this.#say('info', `${name}: its scripts are run again`);
+      else this.#say('info', `${name}: its scripts can be run again`);
     }
     for (const complaint of fresh) this.#say('error', complaint);
     return fresh;
@@ -131,7 +131,7 @@ export class ServiceList {
     service.redefine(definition);
     const waits = service.pendingSettings.join(', ');
     if (waits !== '' && waits !== waited)
-      this.#say('warn', `${service.name} needs a restart for ${waits}`);
+      this.#say('warn', `${service.name} needs a restart to apply ${waits}`);
     if (service.removed) {
       service.removed = false;
       this.#say('info', `${service.name} is back in the services directory`);
@@ -147,10 +147,10 @@ export class ServiceList {
       service.status.due = true;
     }
     if (before.priority !== definition.priority) {
-      this.#say('info', `${service.name}: its priority is ${definition.priority ?? 'none'} now`);
+      this.#say('info', `${service.name}: its priority is now ${definition.priority ?? 'none'}`);
     }
     if (definition.disabled && !before.disabled) {
-      this.#say('warn', `${service.name} is disabled: everything here is taken down`);
+      this.#say('warn', `${service.name} is disabled: taking down all services on this host`);
     }
     if (before.disabled && !definition.disabled) {
       this.#say('info', `${service.name} is enabled again`);

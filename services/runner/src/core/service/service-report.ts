@@ -18,7 +18,7 @@ import { hasFiles } from './user-services.ts';
 
 /** The reason of a service that is not promoted because enough others are. */
 const WAITS =
-  'it waits to be promoted: this host could not demote more services within demoteGrace';
+  'it is waiting to be promoted: this host could not demote any more services within demoteGrace';
 
 const KEYS_IGNORED =
   'failed.restarts and failed.failover do not apply, because it reports data: remove them from its koi-service.yaml';
@@ -101,7 +101,7 @@ function ownChecks(service: Service, lackOfRoom: string | undefined): readonly C
     });
   const cause = probation && !probation.hasStoodBy ? complaint || probation.failure : '';
   if (cause !== '') {
-    const text = `it has never worked on this host, whose other services continue: ${cause}`;
+    const text = `it has never worked on this host, so the other services keep running without it: ${cause}`;
     checks.push({ name: PROBATION_CHECK, result: 'failed', text });
   }
   const outage = probation ? undefined : outageOf(service);
@@ -129,11 +129,11 @@ function outageOf(service: Service): string | undefined {
   if (service.heldDecline !== undefined)
     return `it has declined to be promoted: ${service.heldDecline.reason}`;
   if (service.isFailureHeld)
-    return `${service.failure}. Another host takes over as soon as it has all data`;
+    return `${service.failure}. Another host will take over as soon as it has all the data`;
   if (failure !== '' && service.isPastFailure)
-    return `it has failed while this host was master: ${failure}. Repair it, and type \`koi-admin recover\``;
+    return `it failed while this host was master: ${failure}. Repair it, then run \`koi-admin recover\``;
   if (failure !== '')
-    return `it ${proofTime > 0 ? 'keeps failing' : 'has failed'}, and koi restarts it: ${failure}`;
+    return `it ${proofTime > 0 ? 'keeps failing' : 'has failed'}, and koi is restarting it: ${failure}`;
   if (!service.isOptional || service.state === 'promoted') return undefined;
   return service.isUnfit
     ? 'its status says that it cannot be promoted'
@@ -176,6 +176,6 @@ export function warnOfSlowDemote(
   grace: Duration,
 ): void {
   if (took <= grace || hasFiles(service)) return;
-  const text = `its demote took ${describeDuration(took)}, and demoteGrace is ${describeDuration(grace)}`;
+  const text = `its demote took ${describeDuration(took)}, but demoteGrace is ${describeDuration(grace)}`;
   say('warn', `${service.name}: ${text}: after a lost lease, it would be killed`);
 }

@@ -295,7 +295,7 @@ export class Supervision {
     if (outcome === 'demoted') explainKill(this.#say, service);
     applyDeadmanOutcome(service, outcome);
     const deed = outcome === 'stop-failed' ? 'failed to stop' : outcome;
-    this.#say('warn', `${name}: the deadman has ${deed} it, it is ${service.state}`);
+    this.#say('warn', `${name}: koi-deadman has ${deed} it, and it is now ${service.state}`);
     if (outcome !== 'killed' && outcome !== 'stop-failed') return undefined;
     return { service: name, action: 'demote', text: service.failure };
   }

@@ -74,13 +74,13 @@ function obstacle(service: Service, orders: Orders): string | undefined {
 /** S1, F6: why no lost lease would suspend this SQL database, as long as the services stay the same. */
 function lastingObstacle({ definition }: Service, all: readonly Service[]): string | undefined {
   if (definition.inSuspension === 'replaced')
-    return "a script of its own replaces the agent's promote, demote or stop";
+    return "one of its own scripts replaces the agent's promote, demote or stop";
   if (definition.inSuspension !== 'frozen') return undefined;
   const below = all.find((other) => mayNeed(definition, other));
   if (below !== undefined) return `it may need ${below.name}, which has a lower priority`;
   // Another service's data are lost or old after its demotion, so the leader has to compare the hosts.
   const keeper = all.filter(hasUserScripts).find(({ data }) => data !== '');
-  return keeper && `${keeper.name} has data, too`;
+  return keeper && `${keeper.name} also has data`;
 }
 
 /**
@@ -91,7 +91,7 @@ function lossOfNeighbour(all: readonly Service[]): string | undefined {
   const lost = all.find(
     ({ definition, hasData, up }) => definition.inSuspension === 'demoted' && hasData && !up,
   );
-  return lost && `the server of ${lost.name} has ended, so another host may have more data`;
+  return lost && `the server of ${lost.name} has stopped, so another host may have more data`;
 }
 
 /** S3, S4: returns why the service would not be resumed, or undefined if it would. */

@@ -51,7 +51,9 @@ for (const [title, host, promoted] of HOSTS) {
   test(`M4: ${title}`, (t) => {
     const trial = standbyOf(host);
     t.is(promote(trial, host.cost), promoted);
-    const waiting = trial.runner.services.filter(({ failure }) => failure.includes('it waits'));
+    const waiting = trial.runner.services.filter(({ failure }) =>
+      failure.includes('it is waiting'),
+    );
     t.is(waiting.length, host.count - promoted);
     t.is(checksOf(trial).length, promoted < host.count ? 1 : 0);
   });

@@ -53,7 +53,7 @@ const FOUND: Row = {
     promoted: true,
     promotable: true,
     begun: true,
-    reason: 'its status says that it runs as master',
+    reason: 'its status says that it is running as master',
   },
   'found-standby': {
     next: 'started',
@@ -61,7 +61,7 @@ const FOUND: Row = {
     promotable: true,
     begun: true,
     ceiling: 'promoted',
-    reason: 'its status says that it runs as a standby',
+    reason: 'its status says that it is running as a standby',
   },
   'found-live': {
     next: 'started',
@@ -69,7 +69,7 @@ const FOUND: Row = {
     promotable: false,
     begun: true,
     ceiling: 'promoted',
-    reason: 'its status says that it runs and is not promotable',
+    reason: 'its status says that it is running but is not promotable',
   },
   'found-stopped': {
     next: 'stopped',
@@ -85,7 +85,7 @@ const FAILS = {
   next: 'failing',
   promotable: false,
   remaining: ['failed', 'stop'],
-  reason: 'its failed script runs, then stop',
+  reason: 'running its failed script, then its stop script',
 } as const satisfies Transition;
 
 /** The transitions by state and outcome. An outcome without an entry changes nothing. */
@@ -95,8 +95,8 @@ export const TRANSITIONS: Readonly<Record<ServiceState, Row>> = {
     succeeded: { next: 'stopped', reason: 'a good status says nothing about a stopped service' },
     // Many status scripts fail if the service does not run, which is expected here.
     failed: { next: 'stopped', reason: 'a bad status says nothing about a stopped service' },
-    'cut-short': { next: 'stopped', statusDue: true, reason: 'its status is asked for again' },
-    unknown: { next: 'stopped', statusDue: true, reason: 'its status is asked for again' },
+    'cut-short': { next: 'stopped', statusDue: true, reason: 'checking its status again' },
+    unknown: { next: 'stopped', statusDue: true, reason: 'checking its status again' },
   },
   starting: {
     succeeded: {
@@ -110,22 +110,22 @@ export const TRANSITIONS: Readonly<Record<ServiceState, Row>> = {
       next: 'started',
       promotable: false,
       ceiling: 'stopped',
-      reason: 'its start was cut short: it is stopped first',
+      reason: 'its start script was interrupted: stopping it first',
     },
     // M6: the script ended while koi-runner was not running. The status shows whether it has succeeded.
     unknown: {
       next: 'started',
       promotable: false,
       statusDue: true,
-      reason: 'the result of its start is unknown: its status decides',
+      reason: 'the result of its start script is unknown: checking its status',
     },
   },
   started: {
     ...FOUND,
     succeeded: { next: 'started', promotable: true, reason: 'its status is good' },
     failed: FAILS,
-    'cut-short': { next: 'started', statusDue: true, reason: 'its status is asked for again' },
-    unknown: { next: 'started', statusDue: true, reason: 'its status is asked for again' },
+    'cut-short': { next: 'started', statusDue: true, reason: 'checking its status again' },
+    unknown: { next: 'started', statusDue: true, reason: 'checking its status again' },
   },
   promoting: {
     succeeded: { next: 'promoted', reason: 'its promote script succeeded' },
@@ -139,21 +139,21 @@ export const TRANSITIONS: Readonly<Record<ServiceState, Row>> = {
     'cut-short': {
       next: 'promoted',
       ceiling: 'started',
-      reason: 'its promote was cut short: it is demoted first',
+      reason: 'its promote script was interrupted: demoting it first',
     },
     unknown: {
       next: 'promoted',
       statusDue: true,
       doubt: 'promote',
-      reason: 'the result of its promote is unknown: its status decides',
+      reason: 'the result of its promote script is unknown: checking its status',
     },
   },
   promoted: {
     ...FOUND,
     succeeded: { next: 'promoted', promotable: true, reason: 'its status is good' },
     failed: FAILS,
-    'cut-short': { next: 'promoted', statusDue: true, reason: 'its status is asked for again' },
-    unknown: { next: 'promoted', statusDue: true, reason: 'its status is asked for again' },
+    'cut-short': { next: 'promoted', statusDue: true, reason: 'checking its status again' },
+    unknown: { next: 'promoted', statusDue: true, reason: 'checking its status again' },
   },
   demoting: {
     succeeded: {
@@ -167,7 +167,7 @@ export const TRANSITIONS: Readonly<Record<ServiceState, Row>> = {
     unknown: {
       next: 'promoted',
       ceiling: 'started',
-      reason: 'the result of its demote is unknown: it is demoted again',
+      reason: 'the result of its demote script is unknown: demoting it again',
     },
   },
   stopping: {
@@ -184,14 +184,14 @@ export const TRANSITIONS: Readonly<Record<ServiceState, Row>> = {
       ...FAILS,
       kill: true,
       remaining: ['failed'],
-      reason: 'its remaining processes are killed',
+      reason: 'killing its remaining processes',
     },
-    'cut-short': { ...FAILS, kill: true, remaining: ['failed'], reason: 'it is killed' },
+    'cut-short': { ...FAILS, kill: true, remaining: ['failed'], reason: 'killing it' },
     unknown: {
       next: 'started',
       promotable: false,
       ceiling: 'stopped',
-      reason: 'the result of its stop is unknown: it is stopped again',
+      reason: 'the result of its stop script is unknown: stopping it again',
     },
   },
   // These apply to the last of the remaining scripts. Until then the service stays failing.
@@ -204,12 +204,16 @@ export const TRANSITIONS: Readonly<Record<ServiceState, Row>> = {
       ceiling: 'promoted',
       reason: 'its stop script succeeded',
     },
-    failed: { next: 'failed', kill: true, reason: 'its stop failed too: it is killed' },
-    'cut-short': { next: 'failed', kill: true, reason: 'its stop was cut short: it is killed' },
+    failed: { next: 'failed', kill: true, reason: 'its stop script failed too: killing it' },
+    'cut-short': {
+      next: 'failed',
+      kill: true,
+      reason: 'its stop script was interrupted: killing it',
+    },
     unknown: {
       next: 'failed',
       kill: true,
-      reason: 'the result of its stop is unknown: it is killed',
+      reason: 'the result of its stop script is unknown: killing it',
     },
   },
   failed: {},

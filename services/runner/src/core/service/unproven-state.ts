@@ -48,20 +48,20 @@ export function stepInDoubt(
 const INCONCLUSIVE_STATUS: Transition = {
   next: 'stopped',
   doubt: 'demote',
-  reason: 'its status does not tell whether it is master: it is demoted to be safe',
+  reason: 'its status does not show whether it is master: demoting it to be safe',
 };
 
 const UNSEEN_PROMOTE: Transition = {
   next: 'promoted',
   ceiling: 'started',
   doubt: 'none',
-  reason: 'its status does not tell whether its promote had started: it is promoted again',
+  reason: 'its status does not show whether its promote script had started: promoting it again',
 };
 
 const STOPPED_INSTEAD: Transition = {
   next: 'stopped',
   doubt: 'stop',
-  reason: 'nobody knows whether it is master: it is stopped',
+  reason: 'it is not known whether it is master: stopping it',
 };
 
 const IN_DOUBT: Readonly<Partial<Record<ServiceState, Row>>> = {
@@ -74,11 +74,15 @@ const IN_DOUBT: Readonly<Partial<Record<ServiceState, Row>>> = {
       next: 'stopped',
       promoted: false,
       doubt: 'start',
-      reason: 'its demote script succeeded: it is not master, and may or may not run',
+      reason: 'its demote script succeeded: it is not master, but may still be running',
     },
     failed: STOPPED_INSTEAD,
     'cut-short': STOPPED_INSTEAD,
-    unknown: { next: 'stopped', doubt: 'demote', reason: 'the result of its demote is unknown' },
+    unknown: {
+      next: 'stopped',
+      doubt: 'demote',
+      reason: 'the result of its demote script is unknown',
+    },
   },
 };
 

@@ -102,7 +102,10 @@ export class ClientWaker {
       });
       this.#readsAt = Math.min(this.#readsAt, began + sockets * PAUSE_PER_SOCKET_MAX);
       this.#listed = listed;
-      if (isCut) this.#log.warn('there are so many clients that the next master will not wake all');
+      if (isCut)
+        this.#log.warn(
+          'there are too many clients: the next master will not be able to wake them all',
+        );
       if (!deepEqual({ epoch, clients }, this.#listing)) this.#listing = { epoch, clients };
     }
     const listing = this.#listing;
@@ -125,7 +128,7 @@ export class ClientWaker {
       const fresh = lines.filter((line) => !woken.has(line));
       if (fresh.length === 0) return;
       for (const line of fresh) woken.add(line);
-      if (epoch > this.#wokenIn) this.#log.info(`wakes ${fresh.length} connections of clients`);
+      if (epoch > this.#wokenIn) this.#log.info(`waking ${fresh.length} client connections`);
       this.#wokenIn = epoch;
       await sendPackets(agent, fresh);
     };

@@ -39,10 +39,10 @@ export function runSurveys(
     const child = execFile(program, words, options, (error, output, errors) => {
       if (error === null) return resolve(deserialize(output));
       const cause = error.killed
-        ? `it has not ended within ${describeDuration(ROUND_MAX)}`
+        ? `it did not finish within ${describeDuration(ROUND_MAX)}`
         : (errors.toString().match(/.*Error.*/)?.[0] ??
-          `it has ended with ${error.signal ?? error.code}`);
-      resolve(orders.map(() => ({ kind: 'failed', problem: `koi-compare has failed: ${cause}` })));
+          `it exited with ${error.signal ?? error.code}`);
+      resolve(orders.map(() => ({ kind: 'failed', problem: `koi-compare failed: ${cause}` })));
     });
     // If the program does not read its input, the callback gets the reason.
     child.stdin?.on('error', () => {}).end(serialize(orders));

@@ -29,7 +29,7 @@ const CASES: readonly (readonly [string, ManifestSketch, RegExp, ManifestSketch?
   [
     'a package is half-configured',
     { installed: ['shop 1 half-configured'] },
-    /^same-packages failed!: the package shop is half-configured: `dpkg --configure/,
+    /^same-packages failed!: the package shop is half-configured: run `dpkg --configure/,
   ],
   [
     'dpkg is at work',
@@ -59,7 +59,7 @@ const CASES: readonly (readonly [string, ManifestSketch, RegExp, ManifestSketch?
   [
     'a link leads nowhere',
     { files: { [SITE]: { kind: 'link', dangles: true } } },
-    /^same-files failed!: the link \S+shop.conf leads nowhere(?!.*copy-config)/,
+    /^same-files failed!: the link \S+shop.conf is broken(?!.*copy-config)/,
     { files: { [SITE]: { kind: 'link' } } },
   ],
   [

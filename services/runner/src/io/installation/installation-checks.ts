@@ -58,8 +58,8 @@ function unfinishedFindings({ packages }: Manifest): readonly Finding[] {
       unfinished.map(({ name, state }) => `${name} is ${state}`),
       true,
       (list) =>
-        `the package ${list}: \`${command}\` finishes its installation. ` +
-        'If that fails at the database, see guides/application-upgrades.md in the manual',
+        `the package ${list}: run \`${command}\` to finish its installation. ` +
+        'If that fails because of the database, see guides/application-upgrades.md in the manual',
     ),
     ...about(
       changing.map(({ name }) => name),
@@ -116,7 +116,7 @@ function remedyForFiles(
     return "Create the link's target or install its package, or list the link in runner.differs if this is intended";
   const files = all.filter(({ entry }) => entry.kind !== 'directory');
   if (files.length > 0 && files.every(({ isOfOtherVersion }) => isOfOtherVersion))
-    return 'The hosts have different versions of the application: install the same on both';
+    return 'The hosts have different versions of the application: install the same version on both';
   const copy = `\`koi-setup copy-config ${service}\``;
   if (!unlikeHost)
     return `Run ${copy} to copy the master's files, or list intended differences in runner.differs`;
@@ -141,7 +141,7 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
     ...about(
       danglingLinks(own, manifest).map(shownPath),
       true,
-      (list) => `the link ${list} leads nowhere, although its target exists on the master ${host}`,
+      (list) => `the link ${list} is broken, although its target exists on the master ${host}`,
     ),
     ...about(
       paths(ofKind('content')),
@@ -195,7 +195,7 @@ export function ownChecks(own: Manifest): readonly Check[] {
     checkOf(
       SAME_CHECKS.files,
       about(nowhere.map(shownPath), true, (list) => `it lacks ${list}`),
-      'Create that, or remove it from same.paths',
+      'Create it, or remove it from same.paths',
     ),
   ];
   return checks.filter((check) => isNamed(own, check));

@@ -30,7 +30,7 @@ export class ManifestExchange {
         })
         .catch((error) =>
           this.#onError(
-            `an elector has not taken the list of ${service}'s files: ${messageOf(error)}`,
+            `could not send the list of ${service}'s files to an elector: ${messageOf(error)}`,
           ),
         ),
     );
@@ -49,7 +49,7 @@ export class ManifestExchange {
         .call(CALL_MAX, (client, signal) => client.getManifest(request, { signal }))
         .catch((error) =>
           this.#onError(
-            `an elector has not sent the list of ${service}'s files: ${messageOf(error)}`,
+            `could not fetch the list of ${service}'s files from an elector: ${messageOf(error)}`,
           ),
         );
       if (!answer?.digest) continue;

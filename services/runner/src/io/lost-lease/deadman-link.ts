@@ -155,7 +155,7 @@ export class DeadmanLink {
     const took: Duration = done - leaseEnd;
     const names = services.map(({ name, outcome }) => `${name} ${outcome}`).join(', ');
     log.warn(
-      `koi-deadman has taken services down for epoch ${epoch}, until ${took} ms after its lease: ${names}`,
+      `koi-deadman took down the services of epoch ${epoch}, finishing ${took} ms after the lease expired: ${names}`,
     );
     feed({
       kind: 'deadman-acted',

@@ -36,6 +36,6 @@ test('a deadman that ends at once is started again and again', async (t) => {
       { what: `${count} starts` },
     );
   await started(3);
-  t.deepEqual([...new Set(errors)], ['koi-deadman is not running: it ended with 3']);
+  t.deepEqual([...new Set(errors)], ['koi-deadman is not running: it exited with 3']);
   t.false(deadman.armed);
 });

@@ -51,7 +51,7 @@ export class DeadmanProcess {
     child.once('error', (error) => {
       if (child.pid === undefined) this.#end(`it cannot be started: ${error.message}`);
     });
-    child.once('exit', (code, signal) => this.#end(`it ended with ${code ?? signal}`));
+    child.once('exit', (code, signal) => this.#end(`it exited with ${code ?? signal}`));
     // The exit event reports a broken pipe.
     child.stdin?.on('error', () => {});
     child.stdout?.on('error', () => {});

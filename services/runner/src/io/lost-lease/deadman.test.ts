@@ -173,7 +173,7 @@ test('started by hand it explains that koi-runner starts it', (t) => {
   const program = findDeadmanProgram();
   const bare = spawnSync(program, [], { encoding: 'utf8' });
   t.is(bare.status, 2);
-  t.regex(bare.stdout, /koi-runner starts it, watches it and replaces it by itself/);
+  t.regex(bare.stdout, /koi-runner starts, monitors and replaces it automatically/);
   const help = spawnSync(program, ['--help'], { encoding: 'utf8' });
   t.is(help.status, 0);
   t.is(help.stdout, bare.stdout);

@@ -228,7 +228,7 @@ export class Deadman {
     const { heartbeat, log } = this.#options;
     this.#scheduleCheck(process.armed && !this.#isNeeded ? REST_BEATS * heartbeat : heartbeat);
     if (process.beat()) return;
-    log.error('koi-deadman does not answer: replacing it');
+    log.error('koi-deadman is not responding: replacing it');
     process.kill();
   }
 
@@ -263,7 +263,7 @@ const IN_MEMORY: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
 export function stateDiskWarning(stateDirectory: string): string {
   if (IN_MEMORY.has(statfsSync(stateDirectory).type)) return '';
   return (
-    `runner.stateDirectory: ${stateDirectory} is on a disk: if that disk hangs, services are ` +
-    'not demoted at the end of a lease. Use a directory on a tmpfs, such as /run/koi'
+    `runner.stateDirectory: ${stateDirectory} is on a disk: if that disk hangs, ` +
+    'services will not be demoted when a lease expires. Use a directory on a tmpfs, such as /run/koi'
   );
 }

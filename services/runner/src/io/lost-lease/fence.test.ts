@@ -30,14 +30,14 @@ test('the hook gets the reason, and its end is logged', async (t) => {
   const { hook, told, lines, log } = open(t, 'echo "$KOI_EPOCH $KOI_REASON" >"$TOLD"');
   await callFence(hook, { reason: "db: it's late", epoch: 7 }, log);
   t.is(readFileSync(told, 'utf8'), "7 db: it's late\n");
-  t.regex(lines[0] ?? '', /is called: db: it's late/);
-  t.regex(lines[1] ?? '', /ended with 0/);
+  t.regex(lines[0] ?? '', /^running the self-fence hook .*: db: it's late/);
+  t.regex(lines[1] ?? '', /exited with 0/);
 });
 
 test('a failure of the hook is logged', async (t) => {
   const { hook, lines, log } = open(t, 'exit 3');
   await callFence(hook, { reason: 'x', epoch: 7 }, log);
-  t.regex(lines[1] ?? '', /ended with 3/);
+  t.regex(lines[1] ?? '', /exited with 3/);
 });
 
 test('a hanging hook is killed with everything that it has started', async (t) => {

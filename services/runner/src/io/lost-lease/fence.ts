@@ -29,7 +29,7 @@ export async function callFence(
     return;
   }
   const { file, environment } = hook;
-  log.error(`the self-fence hook ${file} is called: ${reason}`);
+  log.error(`running the self-fence hook ${file}: ${reason}`);
   const child = spawn(file, [], {
     cwd: '/',
     env: { ...environment, KOI_REASON: reason, KOI_EPOCH: String(epoch) },
@@ -44,7 +44,7 @@ export async function callFence(
   }, timeout);
   try {
     const [code, signal] = await once(child, 'exit');
-    const how = late ? `was killed after ${timeout} ms` : `ended with ${code ?? signal}`;
+    const how = late ? `was killed after ${timeout} ms` : `exited with ${code ?? signal}`;
     log[code === 0 ? 'warn' : 'error'](`the self-fence hook ${file} ${how}`);
   } catch (error) {
     log.error(`the self-fence hook ${file} cannot be run: ${messageOf(error)}`);

@@ -157,7 +157,7 @@ test('W1: a device is found by its identity under any number, and no other one t
   const gone = new WatchdogStage(t, { devices: { 7: 'another' } });
   t.regex(probe(gone, DEVICE).problem, /^this host has no watchdog called "a "model"": load/);
   const twins = new WatchdogStage(t, { devices: { 0: 'a "model"', 7: 'a "model"' } });
-  t.regex(probe(twins, DEVICE).problem, /^watchdog0 and watchdog7 are each called /);
+  t.regex(probe(twins, DEVICE).problem, /^watchdog0 and watchdog7 are all called /);
   t.deepEqual([...gone.expiries, ...twins.expiries], [], 'none was opened');
   t.like(probe(twins), { device: '/dev/watchdog7', lastingName: '' });
 });
@@ -212,7 +212,7 @@ for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {
     t.deepEqual(watchdog.state, { device: DEVICE, state: 'armed', problem: '', shortest: 1_000 });
     const search = ['--parent', String(process.pid), '--full', program];
     process.kill(Number(execFileSync('pgrep', search, { encoding: 'utf8' })), signal);
-    await until(() => errors.some((text) => text.includes('has ended with SIGKILL')));
+    await until(() => errors.some((text) => text.includes('exited with SIGKILL')));
     const deadline = stage.lease(25_000);
     await until(() => watchdog.state.state === 'armed' && (stage.expiry ?? 0) > deadline - 1_100);
   });

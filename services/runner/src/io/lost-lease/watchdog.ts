@@ -95,7 +95,7 @@ export class Watchdog {
     createInterface(child.stdout).on('line', (line) => this.#onReport(line));
     child.once('error', (error) => this.#onEnd(child, `cannot be started: ${error.message}`));
     child.once('exit', (code, signal) => {
-      this.#onEnd(child, `has ended with ${code ?? signal}${complaint}`);
+      this.#onEnd(child, `exited with ${code ?? signal}${complaint}`);
     });
   }
 
@@ -113,7 +113,7 @@ export class Watchdog {
   #onEnd(child: ChildProcess, how: string): void {
     if (child !== this.#child) return;
     this.#child = undefined;
-    const problem = `koi-watchdog ${how}. If that goes on, install koi again`;
+    const problem = `koi-watchdog ${how}. If this keeps happening, reinstall koi`;
     this.#note({ ...this.#state, state: 'failed', problem, lastingName: undefined });
     // One that has never worked is started by the next check, so that this does not spin.
     if (this.#hasReported) this.#start();
@@ -124,7 +124,7 @@ export class Watchdog {
     if (this.#child === undefined) {
       if (this.#silentChecks > SILENT_CHECKS_MAX) this.#start();
     } else if (this.#silentChecks > (this.#hasReported ? SILENT_CHECKS_MAX : FIRST_CHECKS_MAX)) {
-      this.#options.log.error('koi-watchdog does not report: replacing it');
+      this.#options.log.error('koi-watchdog has stopped reporting: replacing it');
       this.#child.kill('SIGKILL');
     }
   }
@@ -134,13 +134,15 @@ export class Watchdog {
     this.#state = next;
     this.#firstReport.resolve();
     if (next.lastingName && next.lastingName !== lastingName && isNumbered(next.device)) {
-      const remedy = 'run `koi-setup watchdog`, which names it by its identity';
+      const remedy = 'run `koi-setup watchdog` to select the device by its identity instead';
       this.#options.log.warn(
-        `${next.device} is ${next.lastingName} now, but a boot may give that number to another device: ${remedy}`,
+        `${next.device} is currently ${next.lastingName}, ` +
+          `but that number may belong to another device after a reboot: ${remedy}`,
       );
     }
     if (next.state === state && next.problem === problem) return;
-    if (next.state === 'failed') this.#options.log.error(`the watchdog fails: ${next.problem}`);
+    if (next.state === 'failed')
+      this.#options.log.error(`the watchdog has failed: ${next.problem}`);
     else this.#options.log.info(`the watchdog ${next.device} is ${next.state}`);
   }
 }

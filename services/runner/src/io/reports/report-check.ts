@@ -95,8 +95,8 @@ export function checkReport(entries: readonly ReportEntry[], result: CheckResult
     if (invalid.length >= INVALID_MAX) break;
   }
   if (invalid.length === 0) return { report: reportOf(parts) };
-  const more = invalid.length > 1 ? ', and further invalid reports' : '';
-  const problem = `koi leaves out ${invalid[0]}${more}: correct the service's script or agent, see koi-service(7)`;
+  const more = invalid.length > 1 ? ', and other invalid reports' : '';
+  const problem = `koi is ignoring ${invalid[0]}${more}: correct the service's script or agent, see koi-service(7)`;
   const check = { name: 'valid-reports', result, age: 0, text: lineOf(problem, CAUSE_MAX) };
   return { report: reportOf([...parts, { check }]), problem };
 }
@@ -222,7 +222,7 @@ function lagOf({ host, bytes, replayBytes, delay }: Lag): Lag {
 
 function progressOf({ text, doneBytes, totalBytes }: Progress): Progress {
   const line = lineOf(text, WORK_MAX);
-  if (line === '') throw new InvalidEntry('a progress without a text');
+  if (line === '') throw new InvalidEntry('a progress report without any text');
   return {
     text: line,
     doneBytes: knownCountOf(doneBytes, 'a progress'),
@@ -254,13 +254,13 @@ function nameOf(name: string, pattern: RegExp, what: string): string {
 function oneOf<Word extends string>(words: readonly Word[], text: string, what: string): Word {
   const word = words.find((one) => one === text);
   if (word !== undefined) return word;
-  throw new InvalidEntry(`${what}, which is none of ${words.join(', ')}`);
+  throw new InvalidEntry(`${what}, which is not one of ${words.join(', ')}`);
 }
 
 /** Rounds a number and limits it to `COUNT_MAX`. Throws if it is negative or NaN. */
 function countOf(number: number, what: string): number {
   if (number >= 0) return Math.min(Math.round(number), COUNT_MAX);
-  throw new InvalidEntry(`${what}, which needs a whole number that is not negative`);
+  throw new InvalidEntry(`${what}, which needs a non-negative whole number`);
 }
 
 function knownCountOf(number: number | undefined, what: string): number | undefined {

@@ -183,7 +183,7 @@ class AgentCall {
       case 'rootStep':
         return await this.#takeRootStep(question.value);
       default:
-        throw new Error('it has sent a message that koi does not know');
+        throw new Error('it sent a message that koi does not recognise');
     }
   }
 
@@ -206,13 +206,15 @@ class AgentCall {
       words.length <= ROOT_ARGUMENTS_MAX &&
       words.every((word) => ROOT_ARGUMENT.test(word));
     if (isValid) return await runAsRoot(`${variables['KOI_AGENT']}/root-step`, [name, ...words]);
-    say(`koi refuses the agent's step ${quoted(name)}: its name or an argument is invalid`);
+    say(`koi refused the agent's step ${quoted(name)}: its name or an argument is invalid`);
     return false;
   }
 
   #ping(): void {
     if (this.#silence.add(PING_EVERY) >= SILENCE_MAX) {
-      this.#options.say(`the agent has been silent for ${SILENCE_MAX / 1_000} s: koi replaces it`);
+      this.#options.say(
+        `the agent has not responded for ${SILENCE_MAX / 1_000} s: koi is replacing it`,
+      );
       this.#ending.abort();
       return;
     }

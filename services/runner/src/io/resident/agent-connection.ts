@@ -97,7 +97,7 @@ export class AgentConnection {
   giveUp(error: unknown, say: (text: string) => void): boolean {
     if (!this.isCurrent) return false;
     if (!this.directory.isDismissed)
-      say(`the connection to the agent has broken, so koi replaces it: ${causeOf(error)}`);
+      say(`the connection to the agent was lost, so koi is replacing the agent: ${causeOf(error)}`);
     this.kill();
     return true;
   }

@@ -8,8 +8,8 @@ const ENDS_MAX = 3;
 const ENDS_COUNT_FOR: Duration = 60_000;
 
 const TEXT =
-  `the agent's program has ended or hung ${ENDS_MAX} times within a minute, and koi has replaced it each time: ` +
-  'see its output in the log of koi-runner';
+  `the agent's program has exited or hung ${ENDS_MAX} times within a minute, ` +
+  'and koi has replaced it each time: see its output in the log of koi-runner';
 
 /**
  * Returns the report of a status with the failed check `agent` added if the agent has crashed or hung three times

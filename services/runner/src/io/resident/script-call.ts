@@ -32,7 +32,7 @@ export async function awaitAgent(
     if (connection !== undefined || directory.livingProcess === undefined) return connection;
     pause = Math.max(POLL_INTERVAL_MIN, POLL_SHARE * (performance.now() - since));
   }
-  say(`the agent does not listen after ${START_MAX / 1_000} s: koi replaces it`);
+  say(`the agent is still not listening after ${START_MAX / 1_000} s: koi is replacing it`);
   return undefined;
 }
 

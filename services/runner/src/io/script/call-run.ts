@@ -67,7 +67,7 @@ export class CallRun {
     try {
       const end = await this.#call();
       if (end.kind === 'answered' || end.kind === 'no-lease') return end;
-      if (end.kind === 'fault') this.#say(`the agent cannot take this action: ${end.cause}`);
+      if (end.kind === 'fault') this.#say(`the agent cannot perform this action: ${end.cause}`);
       const reason = this.#reason ?? (end.kind === 'lost' ? this.#endByDeadman() : undefined);
       return reason === undefined ? { kind: 'unanswered' } : { kind: 'ended', end: reason };
     } finally {
@@ -123,7 +123,8 @@ export class CallRun {
     const { signal } = this.#cancelling;
     const directory = state.runs.create({ ...this.order, run: 0, action: 'status' }, plan);
     const { promise, resolve } = Promise.withResolvers<ScriptEnd | undefined>();
-    const onOutlived = () => this.#say('processes of a step of root have outlived SIGKILL');
+    const onOutlived = () =>
+      this.#say('some processes of a step that ran as root have survived SIGKILL');
     const script = new ScriptRun({
       directory,
       state,
@@ -153,7 +154,7 @@ export class CallRun {
     const { leaseDirectory, plan } = this.#options;
     const isLost = !hasLease(leaseDirectory, Number(plan.environment['KOI_EPOCH']));
     if (!this.#isPromoted || !isLost) return undefined;
-    return { kind: 'unknown', reason: 'its agent has not answered, and the lease is over' };
+    return { kind: 'unknown', reason: 'its agent did not respond, and the lease has expired' };
   }
 
   #say(text: string): void {

@@ -68,7 +68,7 @@ for (const [path, expected, options] of [
   ['/json', /answers 503: \{ "db": "down" \}$/],
   ['/binary', /answers 500$/],
   ['/huge', /^.{200,320}…$/],
-  ['/reset', /gives no answer: .*ECONNRESET/],
+  ['/reset', /did not respond: .*ECONNRESET/],
   ['/login', /answers 401 .*add "code: 401"/],
   ['/login', /^$/, { code: 401 }],
   ['/to?/html', /answers 500/],
@@ -76,7 +76,7 @@ for (const [path, expected, options] of [
   ['/public?/html', /answers 500/],
   ['/public?/login', /^$/],
   ['/public?/limit', /answers 429$/],
-  ['/loop', /redirects without end/],
+  ['/loop', /redirects too many times/],
 ] as const) {
   test(`K1: the answer of ${path} with ${JSON.stringify(options ?? {})}`, async (t) => {
     const port = await listen(t, createServer(site));
@@ -93,8 +93,8 @@ test("K1: a request goes to this host under the site's name, with any certificat
     await run({ url: `http://${plain}/to?https://${host}/`, contains: `${host} site.invalid` }),
     '',
   );
-  t.regex(await run({ url: `https://${plain}/` }), /the TLS handshake has failed$/);
-  t.regex(await run({ url: `https://${host}/hang` }, 300), /no answer within 300 ms/);
+  t.regex(await run({ url: `https://${plain}/` }), /the TLS handshake failed$/);
+  t.regex(await run({ url: `https://${host}/hang` }, 300), /did not respond within 300 ms/);
   t.is(await run({ url: `https://${host}/endless` }), '');
 });
 
@@ -147,7 +147,7 @@ test('K1: tcp passes while the port is open on the chosen address', async (t) =>
   };
   t.is(await run(check), '');
   server.close();
-  t.regex(await run(check), /nothing listens on port \d+ of this host$/);
+  t.regex(await run(check), /nothing is listening on port \d+ of this host$/);
 });
 
 test('K1: a command fails with its cause', async (t) => {
@@ -158,7 +158,7 @@ test('K1: a command fails with its cause', async (t) => {
   );
   t.regex(await run({ command: ['no-such-program'] }), /127: no-such-program: not found$/);
   t.regex(await run({ command: ['id'], user: 'no-such-user' }), /this host has no user/);
-  t.regex(await shell('yes', 300), /no answer within/);
+  t.regex(await shell('yes', 300), /did not respond within/);
   const lost = { ...PLACE, directory: '/no-such-directory' };
   t.regex((await runCheck({ command: ['id'] }, lost, 30_000)).problem, /could not be started/);
 });
@@ -196,7 +196,7 @@ test('K1: a daemon ends with a check that is cancelled', async (t) => {
   const result = runCheck({ command: ['sh', '-c', `${line}; sleep 100`] }, PLACE, 100_000, stop);
   await started();
   stop.abort();
-  t.regex((await result).problem, /no answer/);
+  t.regex((await result).problem, /did not respond/);
   await ended();
 });
 
@@ -210,7 +210,7 @@ test('K1: a daemon ends with the process that has started the check', async (t) 
 });
 
 test('K1: a command that is killed says so', async (t) => {
-  t.is(await shell('kill -s KILL 0'), 'sh was ended by SIGKILL');
+  t.is(await shell('kill -s KILL 0'), 'sh was killed by SIGKILL');
 });
 
 test('K1: a command with a user never runs as another one', async (t) => {

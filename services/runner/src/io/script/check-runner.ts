@@ -27,7 +27,7 @@ export async function runCheck(
       : checkCommand(check, place, timeout, signal, hide).then((problem) => ({ problem }));
   const result: CheckResult = await running.catch((error) => ({
     problem: signal.aborted
-      ? `gives no answer within ${describeDuration(timeout)} (status.timeout)`
+      ? `did not respond within ${describeDuration(timeout)} (status.timeout)`
       : `could not be started: ${oneLine(hide(messageOf(error)))}`,
   }));
   clearTimeout(timer);

@@ -74,7 +74,7 @@ export async function checkCommand(
     const cause = oneLine(
       hide(causeInOutput(output)).replace(/koi-check: line \d+: (exec: )?/g, ''),
     );
-    return `${killer ? `was ended by ${killer}` : `exited with code ${code}`}${cause && `: ${cause}`}`;
+    return `${killer ? `was killed by ${killer}` : `exited with code ${code}`}${cause && `: ${cause}`}`;
   } finally {
     child.kill('SIGTERM');
     for (const stream of streams) stream?.destroy();

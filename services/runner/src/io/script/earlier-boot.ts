@@ -74,12 +74,12 @@ export function removeEarlierBoot(stateDirectory: string, log: Pick<SentenceLog,
   const pathOf = (name: string) => join(stateDirectory, name);
   const boot = readBootId();
   if (readText(pathOf('boot')).trim() === boot) return;
-  const remedy = 'move it away, or give runner.stateDirectory a directory of its own';
+  const remedy = 'move it elsewhere, or give runner.stateDirectory a directory of its own';
   for (const [name, form] of Object.entries(FILES)) {
     const status = lstatSync(pathOf(name), { throwIfNoEntry: false });
     if (status !== undefined && !hasText(pathOf(name), status, form))
       throw new Error(
-        `${pathOf(name)} is not as koi leaves it, and koi needs that name: ${remedy}`,
+        `${pathOf(name)} does not look like one of koi's files, but koi needs that name: ${remedy}`,
       );
   }
   rmSync(pathOf('cgroup'), { force: true });
@@ -89,7 +89,9 @@ export function removeEarlierBoot(stateDirectory: string, log: Pick<SentenceLog,
   if (staying.length > 0) {
     const more = staying.length > 20 ? ` and ${staying.length - 20} more` : '';
     const names = `${staying.slice(0, 20).join(', ')}${more}`;
-    log.warn(`the state directory has files that koi does not recognise, and they stay: ${names}`);
+    log.warn(
+      `the state directory contains files that koi does not recognise, and has left in place: ${names}`,
+    );
   }
   writeText(pathOf('boot'), `${boot}\n`);
 }

@@ -66,7 +66,7 @@ test('the second process learns which one uses the folder, even by another path,
   t.is(await first.take(), '');
   const why = await second.take();
   t.true(
-    why.startsWith(`another koi-runner, process ${first.child.pid}, uses ${folder}.link`),
+    why.startsWith(`another koi-runner, process ${first.child.pid}, is using ${folder}.link`),
     why,
   );
   first.child.kill('SIGKILL');

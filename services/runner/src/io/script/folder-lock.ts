@@ -46,7 +46,7 @@ export class FolderLock {
       // This process does not end soon, so later attempts do not wait for it.
       this.#timeoutSeconds = 0;
       return (
-        `another koi-runner, process ${holder}, uses ${this.#directory}, and would promote the same services: ` +
+        `another koi-runner, process ${holder}, is using ${this.#directory}, and would promote the same services: ` +
         'stop it, or give each of them a runner.servicesDirectory of its own'
       );
     }

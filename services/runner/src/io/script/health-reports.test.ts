@@ -154,7 +154,7 @@ test('a report that an elector would refuse is left out, and a check warns of it
     { value: 'x'.repeat(1_025) },
   ]) {
     const { report, problem } = parseReportTexts(texts);
-    t.regex(problem ?? '', /^koi leaves out /, JSON.stringify(texts));
+    t.regex(problem ?? '', /^koi is ignoring /, JSON.stringify(texts));
     const checks = [{ name: 'valid-reports', result: 'warning', age: 0, text: problem }];
     t.deepEqual(report, { health: { checks, lags: [], progress: undefined } });
   }

@@ -59,7 +59,7 @@ for (const [what, damage] of Object.entries(DAMAGES)) {
     async (t) => {
       const stage = await promoted(t);
       damage(stage);
-      await stage.line(/^web: it is not promoted, because /);
+      await stage.line(/^web: it will not be promoted, because /);
       const statuses = () => stage.lines.filter(({ text }) => text === 'status of a').length;
       const before = statuses();
       await stage.holds('two more statuses', () => statuses() >= before + 2);
@@ -89,7 +89,9 @@ test.serial(
       addProxied(opened);
       chmodSync(join(opened.services, HOME, 'lib/say'), 0o666);
     });
-    await stage.line(/^web: its scripts are not run, because others could change them: .*lib\/say/);
+    await stage.line(
+      /^web: its scripts will not be run, because other users could change them: .*lib\/say/,
+    );
     await stage.rounds(3);
     t.false(stage.lines.some(({ text }) => text.endsWith(' of a')));
   },
@@ -123,7 +125,7 @@ test.serial('a file that others could have changed never gets into the copy', as
   const stage = await promoted(t);
   chmodSync(join(stage.services, HOME, 'demote'), 0o777);
   stage.write(`${HOME}/demote`, '#!/bin/sh\necho theirs\n');
-  await stage.line(/^web: its scripts are not run, because others could change them: /);
+  await stage.line(/^web: its scripts will not be run, because other users could change them: /);
   await stage.rounds(5);
   t.is(readFileSync(join(stage.services, COPY, 'demote'), 'utf8'), SCRIPT);
 });

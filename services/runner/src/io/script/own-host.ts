@@ -34,7 +34,7 @@ export async function connectHere(
   }
   if (reason === '') throw new NoListener(`${host} is not an address of this host`);
   if (reason === 'ECONNREFUSED')
-    throw new NoListener(`nothing listens on port ${port} of this host`);
+    throw new NoListener(`nothing is listening on port ${port} of this host`);
   throw new NoListener(`port ${port} of this host cannot be reached (${reason})`);
 }
 

@@ -73,7 +73,7 @@ export class ResidentAgents {
     if (connection === undefined) return;
     const tolerated = action === 'status' ? 1 : 0;
     if ((this.#overruns.get(connection) ?? 0) <= tolerated || !connection.isCurrent) return;
-    this.#listener.say(service, 'the agent has exceeded a time limit, so koi replaces it');
+    this.#listener.say(service, 'the agent exceeded a timeout, so koi is replacing it');
     connection.kill();
   }
 

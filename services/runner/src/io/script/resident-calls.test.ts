@@ -22,7 +22,7 @@ const ACTION = fileURLToPath(new URL('../../../../../agents/resident/action', im
 const SERVICE = 'a-service-with-a-long-name-that-takes-much-room-in-a-path-of-koi';
 
 const OK = { kind: 'exited', code: 0 };
-const REPLACED = /^the connection to the agent has broken, so koi replaces it: ./;
+const REPLACED = /^the connection to the agent was lost, so koi is replacing the agent: ./;
 
 const FILES = {
   resident: `exec '${process.execPath}' '${FAKE}'`,
@@ -158,7 +158,7 @@ test.serial('an invalid report fails a check, and the valid ones count', async (
     [OK, '3.7', undefined, undefined],
   );
   t.like(reported?.health?.checks, [{ name: 'valid-reports', result: 'failed' }]);
-  t.is(said(/^koi leaves out a check with the invalid name "No name", and further/).length, 1);
+  t.is(said(/^koi is ignoring a check with the invalid name "No name", and other/).length, 1);
   t.like((await run('status', 'huge')).reported?.health?.checks, [
     { name: 'agent', result: 'failed' },
   ]);

@@ -177,7 +177,7 @@ test('a script that is not in the record is ended, which is logged but not repor
   // The same run number, but another script.
   stage.succeed([{ run: 1, service: 'slow', action: 'start' }]);
   await stage.until('its end', () => (isRunning(id) ? undefined : true));
-  await stage.line(/^this script is not in the record: it is ended$/);
+  await stage.line(/^koi-runner has no record of this script: stopping it$/);
   await sleep(50);
   t.deepEqual(
     stage.news.slice(before).map(({ kind }) => kind),

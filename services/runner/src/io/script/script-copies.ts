@@ -125,7 +125,8 @@ export class ScriptCopies {
     if (version === (this.#copied.get(target) ?? 'unknown')) return;
     const next = `${target}.new`;
     const foreign = [target, next].find((path) => existsSync(path) && !isCopyDirectory(path));
-    if (foreign !== undefined) throw new Error(`${foreign} is not as koi leaves it: move it away`);
+    if (foreign !== undefined)
+      throw new Error(`${foreign} does not look like one of koi's directories: move it elsewhere`);
     await rm(next, { recursive: true, force: true });
     await mkdir(next, { recursive: true, mode: STATE_DIRECTORY_MODE });
     await writeFile(join(next, MARK), '', { mode: STATE_FILE_MODE });

@@ -44,6 +44,9 @@ test('a file beyond the limit is not read, and that is reported', (t) => {
   t.teardown(() => rmSync(directory, { recursive: true }));
   const reportFiles = new ScriptReportFiles(directory);
   writeFileSync(join(reportFiles.directoryOf('web'), 'health'), 'x'.repeat(REPORT_BYTES_MAX + 1));
-  t.is(reportFiles.take('web').problem, 'its report is ignored, being above 64 KiB: health');
+  t.is(
+    reportFiles.take('web').problem,
+    'its report is ignored, because it is larger than 64 KiB: health',
+  );
   t.falsy(reportFiles.take('web').problem);
 });

@@ -159,7 +159,10 @@ export class ScriptReportFiles {
       health,
     });
     if (large.length === 0) return told;
-    return { ...told, problem: `its report is ignored, being above 64 KiB: ${large.join(', ')}` };
+    return {
+      ...told,
+      problem: `its report is ignored, because it is larger than 64 KiB: ${large.join(', ')}`,
+    };
   }
 
   /** Calls `onAsk` with each service that asks for its status script. */

@@ -102,7 +102,9 @@ export class ScriptRun {
   adopt(): boolean {
     // A wrapper that has not started the script must not do so now.
     const isGivenUp = this.directory.giveUp();
-    const reason = this.order.call ? 'its call has ended with koi-runner' : 'it had not started';
+    const reason = this.order.call
+      ? 'its call was interrupted when koi-runner exited'
+      : 'it had not started';
     if (isGivenUp) this.#reason = { kind: 'unknown', reason };
     const runs = !isGivenUp && !this.#hasEnded;
     if (!runs) this.#cancelLimit();
@@ -205,6 +207,6 @@ function wrapperFailureOf(code: number | null | undefined): ScriptEnd {
   const reason =
     code === EXIT_UNPLACED
       ? 'its wrapper could not enter its cgroup, or another koi-runner has cancelled the script'
-      : `its wrapper has failed with ${code}`;
+      : `its wrapper failed with ${code}`;
   return { kind: 'not-started', reason };
 }

@@ -60,9 +60,8 @@ function openTrees(options: ScriptStateOptions, groups: string): ProcessTrees {
     );
   } catch (error) {
     log.warn(
-      `services have no cgroups of their own: ${messageOf(error)}. A kill ends only the process ` +
-        'groups of their scripts, and a process that leaves its group (timeout, su, setsid, a double ' +
-        'fork) survives the kill',
+      `services have no cgroups of their own: ${messageOf(error)}. koi can kill only the process groups of ` +
+        'their scripts, so a process that leaves its group (timeout, su, setsid, a double fork) survives the kill',
     );
     return new GroupTrees(groups);
   }

@@ -321,7 +321,7 @@ test('a promote script does not start if the lease is over, and its service has 
   t.deepEqual(await stage.ended(run), { kind: 'cut-short' });
   const { text, service, action } = serviceLines(stage)[0] ?? {};
   t.deepEqual([service, action], ['ok', 'promote']);
-  t.regex(text ?? '', /did not start: its lease was already over/);
+  t.regex(text ?? '', /the script was not started, because the lease had already expired/);
   t.is(serviceLines(stage).length, 1);
 });
 

@@ -142,7 +142,7 @@ export class ScriptRunner {
     const isTreeGone = trees.kill(service);
     const isGone = () => scripts.every((one) => one.isGone) && isNamedGone() && isTreeGone();
     const fields = { service };
-    this.#options.log.warn(`all processes of this service get SIGKILL: ${reason}`, fields);
+    this.#options.log.warn(`sending SIGKILL to all processes of this service: ${reason}`, fields);
     // This kill also waits for all processes of an earlier one.
     this.#kills.get(service)?.();
     const cancel = whenGone({
@@ -151,7 +151,7 @@ export class ScriptRunner {
         this.#kills.delete(service);
         this.#options.tell({ kind: 'killed', service, ...(reach && { reach }) });
       },
-      onLate: () => this.#options.log.error('processes have outlived SIGKILL', fields),
+      onLate: () => this.#options.log.error('some processes have survived SIGKILL', fields),
     });
     this.#kills.set(service, cancel);
   }
@@ -170,7 +170,7 @@ export class ScriptRunner {
       }
       const script = this.#follow(directory, isKnown);
       if (!script.adopt() || isKnown) continue;
-      const text = 'this script is not in the record: it is ended';
+      const text = 'koi-runner has no record of this script: stopping it';
       // The record never has status scripts, because they run again.
       if (action !== 'status') this.#options.log.warn(text, { service, action });
       script.end({ kind: 'cut-short' });
@@ -326,7 +326,7 @@ export class ScriptRunner {
         this.#scripts.delete(script);
         void this.#report(directory, isKnown, end);
       },
-      onOutlived: () => log.error('processes have outlived SIGKILL', { service, action }),
+      onOutlived: () => log.error('some processes have survived SIGKILL', { service, action }),
     });
     this.#scripts.add(script);
     return script;
@@ -379,7 +379,10 @@ export class ScriptRunner {
 
   /** M4: warns that a promotion was ordered too late. */
   #warnOfNoLease({ service, action }: RunOrder): void {
-    this.#options.log.warn('it did not start: its lease was already over', { service, action });
+    this.#options.log.warn('the script was not started, because the lease had already expired', {
+      service,
+      action,
+    });
   }
 
   #emitEndLater(run: number, end: ScriptEnd): void {

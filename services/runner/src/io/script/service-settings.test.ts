@@ -68,7 +68,7 @@ test.serial('a setting that needs a restart reaches the scripts only after one',
   });
   await stage.state('standby');
   stage.write('web/koi-service.yaml', 'agent: proxy\nunit: c\n');
-  await stage.line(/^web needs a restart for unit$/);
+  await stage.line(/^web needs a restart to apply unit$/);
   stage.order('stopped');
   await stage.line(/^stop by .* for a b in /);
   await stage.stateOf('web', 'stopped');
@@ -104,7 +104,7 @@ test.serial('a new service with a wrong file waits until the file is correct', a
     addProxied(opened, 'agent: proxy\nunti: a\n');
   });
   await stage.stateOf('mail', 'started');
-  await stage.line(/^web: its scripts are not run, because its koi-service.yaml is wrong: /);
+  await stage.line(/^web: its scripts will not be run, because its koi-service.yaml is invalid: /);
   const file = join(stage.services, 'web/koi-service.yaml');
   const failure = stage.service('web')?.failure ?? '';
   t.true(failure.includes(`${file}:2:1: unti: is not a known key: did you mean "unit"?`), failure);
@@ -123,7 +123,7 @@ test.serial('a promoted service keeps its earlier settings if its file is wrong'
   await stage.stateOf('web', 'promoted');
   stage.write('web/koi-service.yaml', 'agent: prxy\nunit: c\n');
   await stage.line(
-    /^web: it is not promoted, because its koi-service.yaml is wrong, and the previous /,
+    /^web: it will not be promoted, because its koi-service.yaml is invalid, and the previous /,
   );
   const asked = () => stage.lines.filter(({ text }) => text === 'asked for a b').length;
   const before = asked();
@@ -146,7 +146,7 @@ for (const [what, path] of [
       chmodSync(join(opened.services, path), 0o777);
     });
     const file = join(stage.services, path);
-    await stage.line(/^web: its scripts are not run, because others could change them: /);
+    await stage.line(/^web: its scripts will not be run, because other users could change them: /);
     t.true(stage.service('web')?.failure.endsWith(`chmod go-w ${file}`));
     await stage.rounds(3);
     t.false(stage.lines.some(({ text }) => text.startsWith('start by')));
@@ -165,7 +165,7 @@ test('settings that others could have written are never used, not even after a l
   t.is((await look())?.objection, undefined);
   chmodSync(file, 0o666);
   writeFileSync(file, 'agent: proxy\nunit: theirs\n');
-  t.regex((await look())?.objection ?? '', /others could change them/);
+  t.regex((await look())?.objection ?? '', /other users could change them/);
   writeFileSync(file, 'agent: proxy\n');
   chmodSync(file, 0o644);
   const found = await look();

@@ -51,7 +51,7 @@ test.serial('a service that could not be taken down is started, and not promoted
   t.like(stage.service('web'), { promotable: false });
   t.regex(
     stage.service('web')?.failure ?? '',
-    /^it is not promoted, because it could not be taken down again: .*demote has Windows line endings/,
+    /^it will not be promoted, because koi could not take it down again: .*demote has Windows line endings/,
   );
   // Not even if the leader wants that.
   stage.order('master');
@@ -60,7 +60,7 @@ test.serial('a service that could not be taken down is started, and not promoted
   t.is(stage.lines.filter(({ text }) => text.includes(file)).length, 1);
   rmSync(file);
   await stage.stateOf('web', 'promoted');
-  await stage.line(/^web: its scripts are run again$/);
+  await stage.line(/^web: its scripts can be run again$/);
 });
 
 test.serial('another script that could not be run is warned about, and fails', async (t) => {

@@ -56,7 +56,7 @@ for (const [what, unsafe, path, fix] of [
     chmodSync(join(stage.services, unsafe), 0o755);
     await stage.state('standby');
     t.is(stage.service('web')?.failure, '');
-    await stage.line(/^web: its scripts are run again$/);
+    await stage.line(/^web: its scripts can be run again$/);
   });
 }
 
@@ -77,7 +77,7 @@ test.serial('a promoted service stays up, and is demoted by its unchanged script
   stage.order('master');
   await stage.stateOf('web', 'promoted');
   chmodSync(join(stage.services, 'web', 'demote'), 0o777);
-  await stage.line(/^web: its scripts are not run, because others could change them: /);
+  await stage.line(/^web: its scripts will not be run, because other users could change them: /);
   await stage.rounds(3);
   t.is(stage.core.state, 'master');
   stage.order('standby');
@@ -100,7 +100,7 @@ test.serial(
     writeFileSync(`${demote}.new`, `${readFileSync(demote, 'utf8')}echo somebody else\n`);
     chmodSync(`${demote}.new`, 0o777);
     renameSync(`${demote}.new`, demote);
-    await stage.line(/^web: its scripts are not run, because others could change them: /);
+    await stage.line(/^web: its scripts will not be run, because other users could change them: /);
     const before = traceOf(stage, 'web').length;
     await stage.rounds(3);
     t.is(stage.core.state, 'master');
@@ -136,7 +136,7 @@ test.serial('a service that is a single file is checked too', async (t) => {
     opened.addFile('mail');
     chmodSync(join(opened.services, 'mail'), 0o757);
   });
-  await stage.line(/^mail: its scripts are not run, .*: chmod o-w /);
+  await stage.line(/^mail: its scripts will not be run, .*: chmod o-w /);
   await stage.rounds(3);
   t.deepEqual(stage.trace, []);
 });
@@ -216,7 +216,7 @@ test('a script that was changed after the last check is not run either', async (
   t.is(await look(), '');
   renameSync(demote, `${demote}.own`);
   writeFileSync(demote, '#!/bin/sh\n', { mode: 0o755 });
-  t.regex(plans.objectionTo('web', 'demote'), /others could change them/);
+  t.regex(plans.objectionTo('web', 'demote'), /other users could change them/);
   // Restoring the file before the next check gains an attacker nothing.
   renameSync(`${demote}.own`, demote);
   t.is(await look(), '');
@@ -230,5 +230,5 @@ asRoot('a script that another user has created is recognised by its owner', asyn
   // A new file often gets the inode number of a removed one, and its owner can set any date.
   chownSync(demote, STRANGER, 0);
   utimesSync(demote, 1, 1);
-  t.regex(await look(), /others could change them/);
+  t.regex(await look(), /other users could change them/);
 });

@@ -58,8 +58,8 @@ export async function checkUrl(
   } catch (error) {
     signal.throwIfAborted();
     const isTls = /SSL routines/.test(messageOf(error));
-    const cause = isTls ? 'the TLS handshake has failed' : oneLine(messageOf(error));
-    return { problem: `gives no answer: ${cause}` };
+    const cause = isTls ? 'the TLS handshake failed' : oneLine(messageOf(error));
+    return { problem: `did not respond: ${cause}` };
   }
 }
 
@@ -127,8 +127,8 @@ function judge(check: UrlCheck, { code, next, body }: Answer, hide: Hide): strin
   const said = text && `: ${text}`;
   if (isExpected) return `answers without the text in "contains"${said}`;
   if (check.code !== undefined) return `answers ${code} instead of ${check.code}${said}`;
-  const remedy = `if that is right, add "code: ${code}" to the check`;
-  if (next !== undefined) return `redirects without end (${remedy})`;
+  const remedy = `if that is expected, add "code: ${code}" to the check`;
+  if (next !== undefined) return `redirects too many times (${remedy})`;
   return `answers ${code}${code === 401 || code === 403 ? ` (${remedy})` : ''}${said}`;
 }
 

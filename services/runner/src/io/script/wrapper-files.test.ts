@@ -28,5 +28,5 @@ test('a missing wrapper is reported with its path and the remedy', (t) => {
   rmSync(join(home, 'koi-script'));
   const { status, stderr } = run();
   t.is(status, 1);
-  t.true(stderr.includes(`${join(home, 'koi-script')}'. Install koi again`), stderr);
+  t.true(stderr.includes(`${join(home, 'koi-script')}'. Reinstall koi`), stderr);
 });

@@ -34,7 +34,7 @@ function read(name: string): string {
     return readFileSync(join(findWrapperDirectory(), name), 'utf8');
   } catch (error) {
     throw new Error(
-      `a file of koi-runner cannot be read, so no script can run: ${messageOf(error)}. Install koi again`,
+      `one of koi-runner's files cannot be read, so no script can run: ${messageOf(error)}. Reinstall koi`,
       { cause: error },
     );
   }
