@@ -308,7 +308,10 @@ here(
     t.is((await broken('start')).code, 0);
     const { code, said } = await broken('promote', ON_MASTER);
     t.is(code, 1);
-    t.regex(said, /broken\.service is failed after being started: see journalctl --unit=broken\.service/);
+    t.regex(
+      said,
+      /broken\.service is failed after being started: see journalctl --unit=broken\.service/,
+    );
     t.is((await broken('stop')).code, 0);
     const moved = unitService('moved.service');
     t.is((await moved('start')).code, 0);
@@ -317,7 +320,8 @@ here(
     t.regex((await moved('promote', ON_MASTER)).said, session);
     t.is((await moved('stop')).code, 0);
     await guest.type('systemctl enable web.service');
-    const warning = 'systemd starts web.service at boot, independently of koi: run systemctl disable web.service';
+    const warning =
+      'systemd starts web.service at boot, independently of koi: run systemctl disable web.service';
     t.deepEqual(await unitService('web.service')('start'), { code: 0, said: warning });
     await guest.type('systemctl disable web.service; systemctl start puller.service');
     const pulled =

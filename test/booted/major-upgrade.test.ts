@@ -116,7 +116,10 @@ here('it names what would fail on any host, and a dry run leaves nothing', async
   t.is(code, 1);
   t.regex(err, /on a: the new version needs \S+main: move the existing .* pg_dropcluster/);
   t.regex(err, /on b: PostgreSQL \d+ rejects part of the schema: .*checkpoints_timed/);
-  t.regex(err, /on c: PostgreSQL is not installed in .* apt install postgresql-\d+, or .*--programs/);
+  t.regex(
+    err,
+    /on c: PostgreSQL is not installed in .* apt install postgresql-\d+, or .*--programs/,
+  );
   await on('c', `mv ${link}.away ${link}`);
   await on('a', `rm ${newData()}/theirs`);
   await cluster.sql('b', "drop view old; select pg_create_physical_replication_slot('barman')");

@@ -75,10 +75,7 @@ here('its lines add a read replica and a delayed one', async (t) => {
   await untilAsPlanned();
   t.regex((await desk.attempt('koi-setup status')).out, / e +running +read replica, delayed$/m);
   const { err } = await cluster.guest('a').attempt('koi-admin promote d');
-  t.regex(
-    err,
-    /d cannot be master: a read replica by configuration\. Remove it from read-replicas/,
-  );
+  t.regex(err, /d cannot be master: configured as a read replica\. Remove it from read-replicas/);
   await sql('a', 'insert into orders values (2)');
   await untilOrders('d', '1 2');
   t.is(await ordersOn('e'), '1');

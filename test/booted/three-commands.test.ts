@@ -254,7 +254,10 @@ here('the times change on all hosts, and neither the master nor a server notices
   const before = [await desk.guests.membership(), await starts()];
   t.regex(await desk.type('koi-setup set-times patient masterLease=12s'), /^after: .* 13\.4 s$/m);
   const [said = ''] = await desk.typeLines(new MarkedPage('operation/routine.md').lines('times'));
-  t.regex(said, /^note: these settings are removed from koi\.yaml on c.acme.test, because .*timing.masterLease: 12s$/m);
+  t.regex(
+    said,
+    /^note: these settings are removed from koi\.yaml on c.acme.test, because .*timing.masterLease: 12s$/m,
+  );
   await desk.untilReady();
   await assertNoLoss(t);
   t.deepEqual([await desk.guests.membership(), await starts()], before);

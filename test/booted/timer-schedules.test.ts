@@ -171,7 +171,10 @@ here('a standby stops an active timer, and warns of an enabled one', async (t) =
 });
 
 here('a missing timer fails a check of the standby, and only warns on the master', async (t) => {
-  t.regex((await run('status')).said, /timer-can-start failed .*job\d+.timer does not exist on this host/);
+  t.regex(
+    (await run('status')).said,
+    /timer-can-start failed .*job\d+.timer does not exist on this host/,
+  );
   t.is((await run('promote', ON_MASTER)).code, 0);
   const { code, said } = await run('status', ON_MASTER);
   t.is(code, 90);

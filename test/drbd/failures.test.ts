@@ -93,7 +93,7 @@ trial('V3: a standby whose disk has failed does not take over', async (t, scene)
   await standby.type('sync');
   await cutPower(master, standby);
   await standby.boot();
-  t.truthy(await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}`)));
+  t.truthy(await volume.untilVerdict(new RegExp(`drbd is waiting for ${master.name}`)));
   await master.boot();
 });
 
@@ -110,7 +110,7 @@ trial('V10: the standby waits for it, until a loss is accepted', async (t, scene
   await cutPower(master, standby);
   await standby.boot();
   const accepting = `koi-admin promote ${standby.name} --accept-loss`;
-  const said = await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}:`));
+  const said = await volume.untilVerdict(new RegExp(`drbd is waiting for ${master.name}:`));
   t.regex(said, new RegExp(`crashed while it was the standby.*${accepting}`));
   await volume.untilVerdict(new RegExp(`${standby.name}  standby`));
   await volume.cluster.c.type('koi-admin promote --accept-loss --yes --wait');

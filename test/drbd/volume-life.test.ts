@@ -46,7 +46,7 @@ trial('D16: writes go on if the standby dies in maintenance', async (t, scene) =
   try {
     await volume.untilAlone(master);
     await volume.untilWrites(master);
-    t.regex(await c.type('koi-admin events'), /drbd: no standby keeps up/);
+    t.regex(await c.type('koi-admin events'), /drbd: no standby is in sync/);
   } finally {
     network.plug(standby.name);
     await c.type('koi-admin maintenance off');
@@ -135,13 +135,16 @@ trial(
     await volume.untilWrites(master);
     await master.cutPower();
     await standby.boot();
-    await volume.untilVerdict(new RegExp(`drbd waits for ${master.name}`));
+    await volume.untilVerdict(new RegExp(`drbd is waiting for ${master.name}`));
     await volume.untilVerdict(new RegExp(`${standby.name}  standby`));
     await volume.cluster.c.type(`koi-admin promote ${standby.name} --accept-loss --yes --wait`);
     volume.giveUp(volume.confirmedBy(master).slice(before));
     await volume.untilWrites(standby);
     await master.boot();
     await volume.check();
-    t.regex(master.log, /it has writes that the master does not have, and these are now being discarded/);
+    t.regex(
+      master.log,
+      /it has writes that the master does not have, and these are now being discarded/,
+    );
   },
 );

@@ -73,7 +73,7 @@ test.after.always(async () => {
 
 // The agent may be replaced once, since it computes twenty times slower here, and may not answer meanwhile.
 withKernel('a primary does not fail because it shares the only CPU with its agent', (t) => {
-  t.true((cluster.a.journal.match(/koi replaces it/g) ?? []).length <= 1);
+  t.true((cluster.a.journal.match(/koi is replacing (it|the agent)/g) ?? []).length <= 1);
   t.notRegex(cluster.a.journal, /postgresql has failed/);
 });
 

@@ -156,7 +156,7 @@ function spread(values: readonly number[], unit: string): string {
 
 function compare(managed: Side, bare: Side, load: Load): readonly Result[] {
   const title = `${managed.name}: ${describeLoad(load)}`;
-  const valuesOf = ({ samples }: Side, key: keyof Sample) =>
+  const valuesOf = ({ samples }: Side, key: keyof Speed | 'cpu') =>
     samples.filter((one) => one.load === load).map((one) => one[key]);
   const cost = (key: keyof Speed, what: string, unit: string, bound: number): Result => {
     const [ours, theirs] = [valuesOf(managed, key), valuesOf(bare, key)];

@@ -107,7 +107,7 @@ here('chrt gives both daemons and koi-deadman their real-time priorities', async
 // daemon/memory-protection.ts
 here('koi-pin runs under both units, and why names its refused locks', async (t) => {
   const pinOf = (unit: string) => `/proc/$(pgrep -x -P ${mainProcess(unit)} koi-pin)/status`;
-  await cluster.guest('a').untilSucceeds("koi-admin why a | grep 'dropped from memory: mlock'");
+  await cluster.guest('a').untilSucceeds("koi-admin why a | grep 'evicted from memory: mlock'");
   for (const unit of ['koi-runner', 'koi-elector'])
     t.regex(await type('a', `cat ${pinOf(unit)}`), /^Name:\s+koi-pin$/m);
 });
@@ -155,9 +155,9 @@ here('a stand-in keeps the lease while koi-runner restarts', async (t) => {
   await cluster.changeServices([], 2);
   t.is((await cluster.untilSettled()).epoch, epoch);
   const journal = await cluster.guest(master).journal('koi-runner', since);
-  const [, standIn] = /process (\d+) keeps the lease/.exec(journal) ?? [];
+  const [, standIn] = /process (\d+) will keep the lease/.exec(journal) ?? [];
   t.regex(journal, new RegExp(`"pid":${standIn},`));
-  t.notRegex(journal, /no stand-in keeps the lease/);
+  t.notRegex(journal, /no stand-in to keep the lease/);
 });
 
 // script/wrapper-pool.ts, process/cgroup-place.ts, script/script-output.ts, script/folder-lock.ts

@@ -84,7 +84,7 @@ test("a runner's certificate is not enough, and the message says what to do", as
   t.is(code, 1, err);
   t.regex(
     err,
-    /^koi-admin: error: the admin API needs an administrator's certificate, and this one is for/,
+    /^koi-admin: error: the admin API needs an administrator's certificate, but this one is for/,
   );
   t.regex(err, /koi-setup pki issue NAME --admin/);
 });
@@ -117,7 +117,7 @@ for (const [flaw, said] of [
 test('without a certificate the message says that one is needed', async (t) => {
   const { code, err } = await run('--config', configurationOf('plain', 'insecure'), 'get-cluster');
   t.is(code, 1);
-  t.regex(err, /it speaks plain text, and TLS is required here/);
+  t.regex(err, /it connected without TLS, but TLS is required here/);
 });
 
 test('an elector with the wrong name is not asked', async (t) => {

@@ -60,7 +60,7 @@ async function checkOnlyReads(t: ExecutionContext, options: readonly string[]): 
   for (const command of ['maintenance on', 'recover b', 'test-notify']) {
     const { exit, err } = await koiAdmin(words(command));
     t.is(exit, 1, command);
-    t.regex(err, /reader\/monitor may not call .* can only read.*--admin/);
+    t.regex(err, /reader\/monitor does not have permission to call .* is read-only.*--admin/);
   }
   t.regex((await koiAdmin(words('reconfigure'))).err, /is a read-only client's configuration/);
 }

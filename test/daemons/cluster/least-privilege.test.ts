@@ -192,7 +192,7 @@ test.serial(
     chmodSync(file, 0o666);
     child.kill('SIGHUP');
     await says(
-      /the previous one stays in force:\\n.*koi\.yaml is writable by everybody .*: chmod go-w/,
+      /the previous one stays in effect:\\n.*koi\.yaml is writable by everybody .*: chmod go-w/,
     );
     t.is(child.exitCode, null);
   },
@@ -258,7 +258,7 @@ test.serial('a daemon reads settings from the credentials of its unit', async (t
   const env = { CREDENTIALS_DIRECTORY: credentials };
   const { says, err } = start(t, 'elector', file, { env });
   await says(/listening on/);
-  t.regex(err(), /one of 1 electors of books/);
+  t.regex(err(), /one of the 1 electors of books/);
 });
 
 /** Lists permissions as `d0700 path` for directories and `-0600 path` for others. */

@@ -21,7 +21,7 @@ import type { TestCluster } from './test-cluster.ts';
 /** dpkg restarts the daemons only after it has unpacked all packages. Long enough for a status to run meanwhile. */
 const UNPACKED_FOR: Duration = 1_500;
 
-const IS_BACK = { elector: /listening on/, runner: /electors are heard/ };
+const IS_BACK = { elector: /listening on/, runner: /in contact with the electors/ };
 
 export class ReleasedHosts {
   #place = '';

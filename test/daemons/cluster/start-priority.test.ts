@@ -63,7 +63,7 @@ withRealTime('koi-runner and its stand-in start with the lowest priority', async
   t.is(priorityOf(host.processId('runner')), 2);
   host.signal('runner', 'SIGUSR2');
   const standIn = await until(
-    () => /process (\d+) keeps the lease/.exec(host.lines('runner').join('\n'))?.[1],
+    () => /process (\d+) will keep the lease/.exec(host.lines('runner').join('\n'))?.[1],
     { every: 1 },
   );
   const untilHas = (id: number, priority: number) =>

@@ -43,9 +43,9 @@ test('K2, K3: a broken standby is BLOCKED, a bad deployment is DOWN, and the mas
   rmSync(join(cluster.servicesOf(standby), '30-shop/settings'));
   await shows(/^BLOCKED: .*status-standby: cat exited with code 1: cat: \.\/settings: No such/);
   t.regex(await admin('promote', standby), /--force/);
-  t.notRegex(await admin('why', '-o', 'wide'), /awaits the check/);
+  t.notRegex(await admin('why', '-o', 'wide'), /is waiting for the check/);
   code = 500;
-  await shows(/^DOWN: .*koi restarts it: .*answers 500: no table/);
+  await shows(/^DOWN: .*koi is restarting it: .*answers 500: no table/);
   code = 200;
   await shows(/^BLOCKED/);
   t.is((await cluster.untilSettled()).master, master);

@@ -89,7 +89,7 @@ test.serial(
     await demo.says(new RegExp(`answers: ${next}`));
     const start = command.replace('kill-host', 'start-host');
     execFileSync('sh', ['-c', `${start}${master}`], { cwd: root, timeout: WAIT_MAX });
-    await demo.says(new RegExp(`${master} is heard again`));
+    await demo.says(new RegExp(`${master} is responding again`));
     demo.end('SIGINT');
     t.is(await demo.ended(), 0);
     t.deepEqual(hostProcesses(basename(directory)), []);

@@ -60,7 +60,7 @@ test.serial('after a second signal to end, koi-deadman takes the services down',
   for (const signal of ['SIGSTOP', 'SIGTERM', 'SIGINT', 'SIGCONT'] as const)
     host.signal('runner', signal);
   await cluster.until('another host is master', (seen) => ![master, ''].includes(seen.master));
-  t.regex(host.tail(), /told twice to end/);
+  t.regex(host.tail(), /received a second request to shut down/);
   host.startDaemon('runner');
   await cluster.untilSettled();
 });

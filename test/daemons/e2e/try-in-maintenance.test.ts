@@ -92,7 +92,7 @@ test.serial('on the master the service is tried as master, and promoted again', 
   const epoch = memoryOf(master, 'role');
   const { exit, out, err } = await koiAdmin(words(master));
   t.is(exit, 0, out + err);
-  t.regex(out, /^shop is promoted: it is taken down now, and will be promoted again at the end$/m);
+  t.regex(out, /^shop is promoted: it will be taken down now, and promoted again at the end$/m);
   t.regex(out, /^ {2}kill, as after a lost lease$/m);
   t.is(memoryOf(master, 'role'), epoch);
   await isAtHome(t, master);
@@ -119,7 +119,7 @@ test.serial(
     await cluster.admin.of(master).setMaintenance({ on: false });
     const { exit, out, err } = await running.result;
     t.is(exit, 1, out + err);
-    t.regex(out, /^the trial ends early: maintenance has ended, .*$/m);
+    t.regex(out, /^the trial was aborted: maintenance has ended, .*$/m);
     // Scripts that koi-runner starts at that moment may fail; then another host becomes master.
     await isAtHome(t, (await cluster.untilSettled()).master);
   },
@@ -147,5 +147,5 @@ test.serial('no other host is promoted before the trial has ended', async (t) =>
   // The trial has run its last script when it gives up its lock. The command returns a moment later.
   t.deepEqual(locks(), []);
   t.is(memoryOf(holder, 'role'), '');
-  t.regex((await running.result).out, /^the trial ends early: maintenance has ended/m);
+  t.regex((await running.result).out, /^the trial was aborted: maintenance has ended/m);
 });

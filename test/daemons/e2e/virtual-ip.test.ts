@@ -181,7 +181,7 @@ test('the host loses its power: the next one wakes the clients', async (t) => {
   await until(areWoken, { what: 'the clients have their error', every: lookEvery, explain });
   t.regex(
     others.flatMap((host) => cluster.host(host).lines('runner')).join(),
-    /wakes 8 connections/,
+    /waking 8 client connections/,
   );
   network.boot(master);
   cluster.host(master).start();

@@ -58,5 +58,8 @@ program('a Python client made by the documented commands does what the page says
   const other = await t.throwsAsync(client(cluster.address('a'), uri('b'), ...files));
   t.regex(other?.message ?? '', /Peer name \[spiffe:.*elector\/b\] is not in peer certificate/);
   const plain = await t.throwsAsync(client(cluster.address('a')));
-  t.regex(plain?.message ?? '', /UNAUTHENTICATED[\s\S]*it speaks plain text, and TLS is required/);
+  t.regex(
+    plain?.message ?? '',
+    /UNAUTHENTICATED[\s\S]*it connected without TLS, but TLS is required/,
+  );
 });

@@ -42,7 +42,7 @@ withNetwork(
     network.passAll();
     await untilReady();
     network.dropBetween(one, other);
-    await untilBlockedBy(new RegExp(`from ${one} to the elector of ${other}, which is cut`));
+    await untilBlockedBy(new RegExp(`from ${one} to the elector of ${other}, which is down`));
     network.passAll();
     t.like(await untilReady(), { leader, epoch: before.epoch });
   },

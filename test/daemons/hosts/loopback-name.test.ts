@@ -36,6 +36,6 @@ test('check-config warns of an elector whose name is a loopback address here', (
   t.is(status, 0, stderr);
   t.regex(
     stderr,
-    /warning: db1 is 127\.0\.1\.1 on this host, an address that no other host can reach: give db1/,
+    /warning: db1 resolves to 127\.0\.1\.1 on this host, an address that no other host can reach: give db1/,
   );
 });

@@ -67,7 +67,7 @@ for (const place of ['leader', 'follower']) {
       watches.push(...(await Promise.all(callers.map((one) => watch(one, method)))));
       const refused = await call(await connectAs(t, 'p0', elector), ADMIN + method, EMPTY);
       t.is(refused.status, Status.RESOURCE_EXHAUSTED);
-      t.regex(refused.message, /^all callers together /);
+      t.regex(refused.message, / which all callers share, /);
       await watch(await connectAs(t, TESTER, elector), method);
     }
     await switchOver(t, elector);

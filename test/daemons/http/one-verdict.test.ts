@@ -96,7 +96,7 @@ test('all places show the same verdict in each state', async (t) => {
   noteHandBack('mail', 'noted', 'another-host');
   await allShow('READY');
   noteHandBack('shop', 'noted');
-  await allShow('DOWN', `koi has given up shop, and systemd has not taken over on ${master}`);
+  await allShow('DOWN', `koi has released shop, but systemd has not taken over on ${master}`);
   noteHandBack('shop', 'released');
   await allShow('READY');
 

@@ -94,7 +94,10 @@ export function testActs(kind: ServerKind): void {
       `set global ${start}_timeout = 1000, global sync_binlog = 0, global ${start}_enabled = 0`,
     );
     trial.sql(standby, `set global ${replica}_exec_mode = IDEMPOTENT; stop ${replica}`);
-    t.regex(trial.run(primary, 'status').said, /setting sync_binlog to 1, because koi controls this setting/);
+    t.regex(
+      trial.run(primary, 'status').said,
+      /setting sync_binlog to 1, because koi controls this setting/,
+    );
     t.is(
       trial.sql(primary, `select @@${start}_timeout > 1000, @@sync_binlog, @@${start}_enabled`),
       '1\t1\t1',

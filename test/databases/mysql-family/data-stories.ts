@@ -229,10 +229,7 @@ export function testData(kind: ServerKind): void {
     const saved = readdirSync(data).find((name) => name.includes('saved'));
     t.true(existsSync(join(data, `${saved}/deed.ibd`)));
     t.false(existsSync(join(outside, 'bin.000002')));
-    t.regex(
-      trial.said(c),
-      /they may still be needed: .*backups, .*dump\.sql, .*shop\/export\.csv/,
-    );
+    t.regex(trial.said(c), /they may still be needed: .*backups, .*dump\.sql, .*shop\/export\.csv/);
     for (const name of ['shop/export.csv', `${saved}`])
       rmSync(join(data, name), { recursive: true });
   });

@@ -207,7 +207,10 @@ test('no error shows a password, and one that is too long is refused', async (t)
   // A server that runs already gets as far as the statement.
   trial.sql(b, 'stop slave; reset slave all');
   trial.run(b, 'status', { ...settings, KOI_SEAL: '1' });
-  t.regex(trial.run(b, 'status', settings).said, /cannot make .* its replication source: error 1470/);
+  t.regex(
+    trial.run(b, 'status', settings).said,
+    /cannot make .* its replication source: error 1470/,
+  );
 
   await trial.untilSettled();
   trial.sql(a, 'set sql_log_bin = 0; create user lonely');

@@ -53,7 +53,7 @@ test('replicates-everything: a standby with a filter lacks a confirmed row, and 
   trial.write('a', 'filtered');
   const position = trial.sql('a', 'select @@gtid_binlog_pos');
   await trial.untilAnswer('b', `select master_gtid_wait('${position}', 0)`, '0');
-  mustNotTakeOver(t, trial, /waits for a and b: the last confirmed commits/);
+  mustNotTakeOver(t, trial, /is waiting for a and b: the last confirmed commits/);
   t.is(trial.rows('b'), '');
 });
 
@@ -132,7 +132,7 @@ test('confirms: a standby whose account is refused cannot take over', async (t) 
   trial.sql('a', `set sql_log_bin = 0; create user ${rival}; kill ${id}`);
   await trial.until('b has left', () => trial.leader.set?.members.join() === 'a', ['a', 'b']);
   await trial.untilCheck('b', 'confirms', 'failed', ['a', 'b']);
-  mustNotTakeOver(t, trial, /waits for a: the last confirmed commits may exist only there/);
+  mustNotTakeOver(t, trial, /is waiting for a: the last confirmed commits may exist only there/);
 });
 
 test('prepares-accounts: a standby that cannot drop an account cannot take over', async (t) => {

@@ -166,7 +166,10 @@ test('a standby keeps a relay log that it cannot execute, until a primary has ev
   t.is(alone.code, 0, alone.said);
   t.true(hasRest());
   await trial.untilHas(b, a);
-  t.regex(trial.said(b), new RegExp(`cannot execute the relay log, so it will be fetched from ${a}`));
+  t.regex(
+    trial.said(b),
+    new RegExp(`cannot execute the relay log, so it will be fetched from ${a}`),
+  );
   t.is(trial.rows(b), 'first second');
 });
 
@@ -213,7 +216,10 @@ test('replication made by hand continues without a copy, in spite of persisted s
   t.is(trial.sql('b', 'select @@super_read_only, @@sync_binlog, @@max_connections'), '1\t1\t77');
   t.throws(() => trial.write('b', 'by root'), { message: /super-read-only/ });
 
-  t.regex(trial.run('c', 'start').said, /contains databases that a copy would replace: shop\. Move/);
+  t.regex(
+    trial.run('c', 'start').said,
+    /contains databases that a copy would replace: shop\. Move/,
+  );
   rmSync(join(trial.files.folder, 'c', 'data/shop'), { recursive: true });
   await trial.untilHas('c', 'a');
   t.is(trial.rows('c'), 'before later');

@@ -31,5 +31,8 @@ test('logs-everything: the standbys lack an imported row, and cannot take over',
   await trial.until('a is alone', () => trial.leader.set?.members.join() === 'a', ['a']);
   trial.kill('a');
   for (const host of ['b', 'c'] as const) t.is(trial.rows(host), '');
-  t.regex(trial.promote('b').said, /waits for a: the last confirmed commits may exist only there/);
+  t.regex(
+    trial.promote('b').said,
+    /is waiting for a: the last confirmed commits may exist only there/,
+  );
 });

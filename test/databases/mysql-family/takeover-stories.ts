@@ -150,7 +150,9 @@ export function testMariadbTakeovers(): void {
     await trial.untilCheck(c, 'survives-a-restart', 'warning');
     const before = trial.filesOf(c);
     trial.kill(c);
-    await trial.until('the copy waits', () => /temporary table that connection/.test(trial.said(c)));
+    await trial.until('the copy waits', () =>
+      /temporary table that connection/.test(trial.said(c)),
+    );
     t.is(trial.filesOf(c), before);
     client.kill();
     await trial.untilSettled();

@@ -278,7 +278,10 @@ test('a broken user list or certificate is refused, and a skipped rule is named'
 test('clients that wait for a pause by hand are reported', async (t) => {
   process.kill(cluster.poolerOf('app'), 'SIGUSR1');
   const held = psql('app', '-c', 'select 1');
-  t.regex(await untilCheck('app', 'serves-clients', CheckResult.WARNING), /app in database postgres/);
+  t.regex(
+    await untilCheck('app', 'serves-clients', CheckResult.WARNING),
+    /app in database postgres/,
+  );
   process.kill(cluster.poolerOf('app'), 'SIGUSR2');
   t.is(await held.ended, 0);
 });

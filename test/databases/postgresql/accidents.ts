@@ -35,7 +35,7 @@ test('a copy that was away is not promoted, until somebody accepts the loss', as
   await trial.untilStatus(c, 91);
   const { code, said } = trial.promote(c);
   t.is(code, 94);
-  const [, first, second] = /waits for (\w) and (\w): .* --accept-loss"$/m.exec(said) ?? [];
+  const [, first, second] = /is waiting for (\w) and (\w): .* --accept-loss"$/m.exec(said) ?? [];
   t.deepEqual([first, second].toSorted(), [a, b].toSorted(), said);
   const [, number = ''] = trial.value.split(' ');
   t.is(trial.promote(c, { KOI_SET_ACCEPT_LOSS: `${number}9` }).code, 94);

@@ -94,7 +94,9 @@ test('T5: a server that koi cannot describe does not pass, and its last descript
     const warns = () => {
       // The agent writes a file again that somebody else has touched.
       utimesSync(file, new Date(), new Date());
-      return checks().some(({ text }) => /cannot summarize this server's configuration: .*koi\.tmp/.test(text));
+      return checks().some(({ text }) =>
+        /cannot summarize this server's configuration: .*koi\.tmp/.test(text),
+      );
     };
     await trial.until('no draft is being written', () => blocks(fileOf(host, 'tmp')), [host]);
     await trial.until(`${host} warns`, warns, [host]);

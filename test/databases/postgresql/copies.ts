@@ -104,7 +104,11 @@ test('nothing is copied into the parent of the data', async (t) => {
   const { trial, b } = await settledTrial(t);
   trial.run(b, 'stop');
   trial.enter(b, [], { data: trial.fileOf(b, '') });
-  await untilSays(trial, b, /is not a data directory, but contains a cluster in .* the "data" setting/);
+  await untilSays(
+    trial,
+    b,
+    /is not a data directory, but contains a cluster in .* the "data" setting/,
+  );
   trial.cutPower(b);
   t.true(existsSync(trial.fileOf(b, 'data')));
 });

@@ -191,10 +191,7 @@ test('wrong settings are refused with an explanation', async (t) => {
   const passfile = join(trial.files.folder, 'other');
   trial.files.write(passfile, '*:*:*:koi:one:two\n', 0o600);
   const other = { KOI_SET_PASSFILE: passfile };
-  t.regex(
-    trial.run('a', 'start', other).said,
-    /is cut short by a colon: write \\: instead$/,
-  );
+  t.regex(trial.run('a', 'start', other).said, /is cut short by a colon: write \\: instead$/);
   trial.files.write(passfile, '*:*:*:koi:one\r\n', 0o644);
   t.regex(trial.run('a', 'start', other).said, /PostgreSQL ignores it: run chmod 600 /);
   trial.run('a', 'start');

@@ -23,7 +23,7 @@ test('a primary without standbys continues alone, and then no other host is prom
     await trial.untilStatus(host, 91);
     const { code, said } = trial.promote(host);
     t.is(code, 94);
-    t.regex(said, new RegExp(`waits for ${a}: `));
+    t.regex(said, new RegExp(`is waiting for ${a}: `));
   }
   await trial.untilStatus(a, 91);
   trial.mustPromote(a);

@@ -92,7 +92,10 @@ test('a host without PostgreSQL, or with several versions, is told what to do', 
   await move(t, trial, 'a', '');
   const refusal = (changes = {}) => trial.run('a', 'start', changes).said;
   t.is(refusal(), 'PostgreSQL is not installed in /usr/bin: dnf install postgresql-server');
-  t.regex(refusal({ KOI_SET_PROGRAMS: '/opt/bin' }), /^PostgreSQL is not installed in \/opt\/bin: /);
+  t.regex(
+    refusal({ KOI_SET_PROGRAMS: '/opt/bin' }),
+    /^PostgreSQL is not installed in \/opt\/bin: /,
+  );
   await move(t, trial, 'b', `${pgdg('16')}${pgdg('17')}`);
   t.is(
     trial.run('b', 'start').said,

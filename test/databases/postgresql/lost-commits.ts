@@ -16,7 +16,7 @@ test('after a power cut a host without the last row gets it before it is promote
   await trial.untilStatus(c, 91);
   const { code, said } = trial.promote(c);
   t.is(code, 94);
-  t.regex(said, new RegExp(`waits for .*${b}`));
+  t.regex(said, new RegExp(`is waiting for .*${b}`));
   await trial.untilStatus(b, 91);
   trial.mustPromote(c);
   t.is(trial.rows(c), 'confirmed');

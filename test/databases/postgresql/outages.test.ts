@@ -23,7 +23,7 @@ test('after a total outage koi waits for enough hosts, and then continues by its
   const last = await cutAllPower();
   for (const host of HOSTS) cluster.koi.host(host).start(host === last);
   await cluster.koi.until('koi waits for the other hosts', (now) => {
-    return /postgresql waits for . and .: the last confirmed commits/.test(now.waiting);
+    return /postgresql is waiting for . and .: the last confirmed commits/.test(now.waiting);
   });
   for (const host of HOSTS) cluster.koi.host(host).start();
   const { master } = await cluster.untilSettled();

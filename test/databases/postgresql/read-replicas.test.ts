@@ -104,7 +104,7 @@ test('a standby in sync becomes a read replica while the files differ, and retur
     `${host} has left`,
     ({ replicated }) => replicated[0]?.inSync.length === 2,
   );
-  t.regex(await admin('a', 'promote', host), /a read replica by configuration/);
+  t.regex(await admin('a', 'promote', host), /configured as a read replica/);
   const undoOnMaster = await cluster.change(master, { 'read-replicas': ['d', host] });
   const hasSlot = () => slotsOn(master).includes(`koi_${host}`);
   await cluster.koi.until(`${host} has no slot`, () => !hasSlot());
@@ -203,9 +203,9 @@ test('after an accepted loss, a delayed replica replays all that it has and stay
   const said = await cluster.koi.untilTrue('the leader decides', async () => {
     await sleep(1_000);
     const answer = await admin('d', 'promote', '--accept-loss', '--yes');
-    return /^0: |is delayed/.test(answer) && answer;
+    return /^0: |is a delayed replica/.test(answer) && answer;
   });
-  t.regex(said, /^75: .*on e is delayed, and may have more/s);
+  t.regex(said, /^75: .*on e is a delayed replica, and may have more/s);
   t.regex(await admin('d', 'promote', 'e', '--accept-loss', '--yes', '--wait'), /^0: /);
   t.deepEqual(cluster.missingOn('e'), []);
   sql('e', 'insert into shop.request values (-1)');

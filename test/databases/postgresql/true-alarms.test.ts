@@ -85,7 +85,7 @@ test('commits-wait and configuration-loads: a standby that ignores reloads decli
   // Without c, commits on b would have to wait for other hosts than before.
   trial.kill(c);
   await trial.untilCheck(b, 'commits-wait', 'failed', [a, b]);
-  t.regex(declinedTakeover(t, hosts), /waits for .* may exist only there/);
+  t.regex(declinedTakeover(t, hosts), /is waiting for .* may exist only there/);
   t.regex(trial.said(b), /cannot stop replicating from the old primary: koi is stopping it/);
   // The file is corrected, but no server is there for the reload.
   t.throws(undo, { message: /pg_reload_conf/ });
@@ -155,7 +155,7 @@ test('answers: a standby whose server hangs is not promoted', async (t) => {
   const server = [main, ...parts.trim().split('\n').map(Number)];
   for (const id of server) signalProcess(id, 'SIGSTOP');
   await trial.untilCheck(b, 'answers', 'failed');
-  t.regex(declinedTakeover(t, hosts), /waits for .* may exist only there/);
+  t.regex(declinedTakeover(t, hosts), /is waiting for .* may exist only there/);
   for (const id of server) signalProcess(id, 'SIGCONT');
   await trial.until('c is promoted', () => trial.promote(c).code === 0, []);
 });
@@ -168,7 +168,7 @@ test('stays-up: a standby whose server keeps ending is not promoted', async (t) 
   trial.run(b, 'stop');
   trial.files.write(rules, `${before}hots all all all trust\n`);
   await trial.untilCheck(b, 'stays-up', 'failed');
-  t.regex(declinedTakeover(t, hosts), /waits for .* may exist only there/);
+  t.regex(declinedTakeover(t, hosts), /is waiting for .* may exist only there/);
   trial.files.write(rules, before);
   await trial.until('c is promoted', () => trial.promote(c).code === 0, [b]);
 });

@@ -35,5 +35,8 @@ test("the server's answer to the statement with koi's password is not passed on"
   const text = await trial.untilCheck(a, 'role-koi', 'failed');
   trial.enter(a);
   undo();
-  t.regex(text, /^the server rejected the password for the role koi with error code 22023: see \S+ for the reason$/);
+  t.regex(
+    text,
+    /^the server rejected the password for the role koi with error code 22023: see \S+ for the reason$/,
+  );
 });

@@ -33,7 +33,7 @@ test('the hosts that kept up count if the master dies before the cluster knows t
   trial.value = '1 + a -b';
   t.is(trial.run('b', 'promote').code, 94, 'that leader does not know who keeps up');
   trial.leader.isEarlier = false;
-  t.regex(trial.promote('b').said, /^trial waits for a: /);
+  t.regex(trial.promote('b').said, /^trial is waiting for a: /);
   trial.value = '1 + a b';
   t.deepEqual(trial.promote('b'), { code: 0, said: '' });
   t.is(ask(network, 'b', 'get', 'deed'), '1');

@@ -107,7 +107,10 @@ test('a replica that is told to follow nobody, or is promoted, follows the maste
   trial.run('b', 'status');
   await trial.untilSeen("b has the master's data", () => ask(network, 'b', 'get', 'deed') === '1');
   ask(network, 'b', 'replicaof', network.addressOf('a'), '1');
-  t.regex(trial.run('b', 'status').said, /^the server is replicating from \S+ port 1, which koi does not manage/);
+  t.regex(
+    trial.run('b', 'status').said,
+    /^the server is replicating from \S+ port 1, which koi does not manage/,
+  );
   t.is(infoOf(network, 'b', 'master_port'), '6379');
 });
 

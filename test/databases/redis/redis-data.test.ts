@@ -133,7 +133,7 @@ test('after an outage of all hosts the first one waits, and a log is preferred t
   }
   trial.seek();
   t.is(trial.run('b', 'start').code, 0);
-  t.regex(trial.promote('b').said, /^trial waits for a: the last writes may exist only there/);
+  t.regex(trial.promote('b').said, /^trial is waiting for a: the last writes may exist only there/);
   t.is(trial.run('a', 'start').code, 0);
   for (const host of hosts) t.is(trial.run(host, 'status').code, 91);
   t.not(infoOf(network, 'b', 'slave_repl_offset'), '0');
@@ -151,7 +151,7 @@ test('a server that has lost its data is not promoted unless an administrator ac
   trial.files.wipe('a');
   trial.seek();
   t.is(trial.run('a', 'start').code, 0);
-  t.regex(trial.promote('a').said, /only on a, where the data are gone\. .* --accept-loss/);
+  t.regex(trial.promote('a').said, /only on a, where the data is gone\. .* --accept-loss/);
   const lost = { KOI_DATA_NEEDED: '0', KOI_DATA_HOST: 'a' };
   t.is(trial.run('a', 'promote').code, 94);
   t.is(trial.run('a', 'promote', lost).code, 0);
@@ -236,7 +236,7 @@ for (const appendonly of ['no', 'yes']) {
     trial.run('a', 'status');
     setBack();
     t.regex(await trial.untilCheck('a', 'newest-data', 'failed'), /older data than b has/);
-    t.regex(trial.promote('a').said, /where the data are gone.* --accept-loss/);
+    t.regex(trial.promote('a').said, /where the data is gone.* --accept-loss/);
     t.is(trial.run('a', 'promote', { KOI_EPOCH: '3' }).code, 94);
     t.is(ask(network, 'b', 'get', 'deed'), '2');
     trial.cut('b');
@@ -287,7 +287,8 @@ test('a replica with a damaged dump names its remedy, and a drill by hand is not
   ask(network, 'a', 'set', 'deed', '1');
   writeFileSync(join(trial.files.folder, 'b', 'dump.rdb'), 'REDIS0009 is all that is left');
   const { said } = trial.run('b', 'start');
-  const [, commands = 'false'] = /make it copy the data from a: (.*); koi-admin recover b/.exec(said) ?? [];
+  const [, commands = 'false'] =
+    /make it copy the data from a: (.*); koi-admin recover b/.exec(said) ?? [];
   t.is(spawnSync('sh', ['-c', commands]).status, 0, said);
   t.is(trial.run('b', 'start').code, 0);
   trial.run('b', 'status');

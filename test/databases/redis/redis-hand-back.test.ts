@@ -86,7 +86,8 @@ afterRelease('a hand-back of a00140ec continues, and the password stays', async 
   for (const host of leaving) host.withdrawBy(t, released);
   trial.run('a', 'demote');
   for (const host of hosts) trial.run(host, 'stop');
-  for (const host of leaving) t.regex(host.take('release').notes.join(), /clients still need the password/);
+  for (const host of leaving)
+    t.regex(host.take('release').notes.join(), /clients still need the password/);
   await leaving[1]?.untilFollows();
   t.is(askHost(network, 'a', 'incr', 'deed'), '2');
   await until(() => askHost(network, 'b', 'get', 'deed') === '2');

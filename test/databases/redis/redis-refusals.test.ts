@@ -13,7 +13,10 @@ test('wrong settings are refused at the start', (t) => {
   const closed = join(trial.files.folder, 'closed.conf');
   writeFileSync(closed, `include "${trial.files.folder}/a.conf"\nuser default off\n`);
   const refusals: readonly (readonly [Settings, RegExp])[] = [
-    [{ program: 'valkey-server' }, /^valkey-server is not installed on this host: run apt install valkey-server$/],
+    [
+      { program: 'valkey-server' },
+      /^valkey-server is not installed on this host: run apt install valkey-server$/,
+    ],
     [{ 'password-file': empty }, /^\S+ has no password in its first line$/],
     [{ configuration: '/none' }, /^redis cannot read \/none$/],
     [{ configuration: closed }, /^the server failed to start: its ACLs .*: user: NAME$/m],
@@ -99,6 +102,6 @@ test('a host that is behind waits for the others, until its settings accept the 
   t.is(trial.run('b', 'start').code, 0);
   trial.cut('a');
   trial.leader.lose('a');
-  t.regex(trial.promote('b').said, /^trial waits for a: /);
+  t.regex(trial.promote('b').said, /^trial is waiting for a: /);
   t.is(trial.promote('b', { KOI_SET_ACCEPT_LOSS: '1' }).code, 0);
 });

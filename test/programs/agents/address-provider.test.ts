@@ -409,7 +409,10 @@ test("the program's output is data, and shows no secret", async (t) => {
   host.change({ 'environment-file': host.path('secrets') });
   const lines = String.raw`$(touch run) %s in %s\ncheck forged passed 0\033`;
   host.write('before', `seq 99999 >&2; printf '${lines}' "$API_TOKEN" "$ZONE" >&2; exit 1`);
-  const { health } = await host.untilReport(/^check serves-same-clients failed .*failed with exit code/m, {});
+  const { health } = await host.untilReport(
+    /^check serves-same-clients failed .*failed with exit code/m,
+    {},
+  );
   t.regex(health, /99999 \$\(touch run\) \[API_TOKEN\] in north check forged passed 0\?$/m);
   t.true(health.length < 1_000);
   host.write('secrets', 'ZONE=north\ns3cret');

@@ -226,7 +226,10 @@ asRoot("the program's user gets nothing of root's by a link", async (t) => {
 test('settings that cannot work are refused before the program is needed', (t) => {
   const refusals: readonly (readonly [Settings, RegExp])[] = [
     [{ user: 'nobody-here' }, /^the user nobody-here does not exist on this host$/],
-    [{ command: ['/usr/bin/gatewey', '-x'] }, /^the program \/usr\/bin\/gatewey was not found on this host$/],
+    [
+      { command: ['/usr/bin/gatewey', '-x'] },
+      /^the program \/usr\/bin\/gatewey was not found on this host$/,
+    ],
     [{ 'environment-file': '/none' }, /^\/none cannot be read$/],
     [{ directory: '/none' }, /can't cd to \/none$/],
   ];

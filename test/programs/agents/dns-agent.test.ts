@@ -100,7 +100,10 @@ for (const product of PRODUCTS) {
       t.is(await b.verdict(), '90 passed');
       const serial = server.ask('example.com', 'SOA');
       release();
-      t.regex(await a.verdict(), /^90 failed a master with the later epoch 10+ owns db.example.com/);
+      t.regex(
+        await a.verdict(),
+        /^90 failed a master with the later epoch 10+ owns db.example.com/,
+      );
       t.is(server.ask('example.com', 'SOA'), serial);
       t.is(server.addresses(), '192.0.2.2');
       t.is(server.ask(MARKER, 'TXT'), `"owner=${OWNER} epoch=${epoch + 1}"`);

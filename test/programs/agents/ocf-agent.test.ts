@@ -183,7 +183,10 @@ test('parameters may be in a file, and an invalid line is refused without printi
 test('an agent that is not installed is refused', (t) => {
   const { service, run } = open(t, 'no', { 'resource-agent': 'heartbeat/IPadr' });
   const file = `${service.folder}/resource.d/heartbeat/IPadr`;
-  t.is(run('start'), `${file} is not installed on this host: run apt-get install resource-agents 1`);
+  t.is(
+    run('start'),
+    `${file} is not installed on this host: run apt-get install resource-agents 1`,
+  );
 });
 
 const withCgroups = skipIfMissing(test, missingRoot() ?? missingCgroups());

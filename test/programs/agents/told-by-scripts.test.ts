@@ -28,7 +28,10 @@ for (const shell of ['dash', 'bash']) {
     }
     for (const data of ['', '-1', '1..2', '.1', '1.', 'a', '1 2', '1\n2', '1.2.3.4.5.6.7.8.9']) {
       const { code, said } = say(service, shell, 'koi_tell_data "$1"', data);
-      t.deepEqual([code, said.startsWith('koi_tell_data expects up to 8 whole numbers')], [1, true]);
+      t.deepEqual(
+        [code, said.startsWith('koi_tell_data expects up to 8 whole numbers')],
+        [1, true],
+      );
     }
     t.is(told(service, 'data'), '9223372036854775807');
     t.deepEqual(readdirSync(service.tell), ['data'], 'nothing is left of how it was written');

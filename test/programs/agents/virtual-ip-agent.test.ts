@@ -260,7 +260,10 @@ test('T5: a standby names an interface that could not take the addresses', (t) =
   const service = open(t, 'b', { interface: 'plain' });
   t.deepEqual(checked(service, {}), { code: 0, checks: '' });
   set('b', 'ipv6/conf/plain/disable_ipv6', 1);
-  t.regex(checked(service, {}).checks, /^check interface failed \d+ IPv6 is not enabled on plain: /);
+  t.regex(
+    checked(service, {}).checks,
+    /^check interface failed \d+ IPv6 is not enabled on plain: /,
+  );
 });
 
 test('addresses are removed even if the configuration has changed meanwhile', (t) => {

@@ -55,7 +55,10 @@ test('-o json has the same, with every key of each setting', async (t) => {
 test('the error for an unknown agent lists the known ones', async (t) => {
   const { exit, err } = await koiAdmin(['agents', 'apache']);
   t.is(exit, 1);
-  t.regex(err, /there is no agent named "apache"; the available agents are: command, .*virtual-ip$/m);
+  t.regex(
+    err,
+    /there is no agent named "apache"; the available agents are: command, .*virtual-ip$/m,
+  );
 });
 
 /** Writes a configuration and a services directory with these files. */
@@ -102,7 +105,7 @@ test('check-config refuses an invalid koi-service.yaml, and shows the warnings o
   t.is(exit, 1);
   const file = join(folder, '20-web/koi-service.yaml');
   t.true(err.includes(`\n${file}:2:1: unti: is not a known key: did you mean "unit"?\n`), err);
-  t.regex(err, /^koi-admin: warning: mail: it is not promoted, .*demote is empty: delete it/m);
+  t.regex(err, /^koi-admin: warning: mail: it will not be promoted, .*demote is empty: delete it/m);
   t.true(err.endsWith(`koi-admin: error: ${config} is valid, but a koi-service.yaml has errors\n`));
   const json = JSON.parse((await koiAdmin(['check-config', config, '-o', 'json'])).out);
   t.like(json.problems[1], { file, line: 2, column: 1, key: 'unti' });

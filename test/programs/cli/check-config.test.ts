@@ -111,7 +111,10 @@ koi-admin: error: ${config} has 2 errors
   );
   const { exit, err } = await koiAdmin(['check-config', files]);
   t.is(exit, 1);
-  t.regex(err, /: tls: \/ca cannot be read: there is no such file: `koi-setup pki` makes it\n/);
+  t.regex(
+    err,
+    /: tls: \/ca cannot be read: there is no such file: create it with `koi-setup pki`\n/,
+  );
 });
 
 test('check-config refuses a file that other users could change, as the daemons do', async (t) => {

@@ -19,7 +19,8 @@ test('if no elector listens, it exits with 3 and lists the addresses', async (t)
   t.is(
     err,
     `koi-admin: error: no elector answers
-koi-admin: hint: tried 127.0.0.1:${port} (the connection was refused: nothing listens there, or a firewall rejects it)
+koi-admin: hint: tried 127.0.0.1:${port} (the connection was refused: nothing is listening there, \
+or a firewall is rejecting connections)
 koi-admin: hint: start koi-elector there, or correct the addresses in the configuration
 `,
   );

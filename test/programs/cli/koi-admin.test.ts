@@ -125,9 +125,7 @@ test('get-cluster shows delayed event loops, and the time left after a lost leas
   const { out } = await koiAdmin(['--elector', address, 'get-cluster']);
   const lines = out.split('\n');
   t.true(
-    lines.some((line) =>
-      line.endsWith('priority 2  no charter  stalled for 3.2 s, 12.0 s ago'),
-    ),
+    lines.some((line) => line.endsWith('priority 2  no charter  stalled for 3.2 s, 12.0 s ago')),
     out,
   );
   t.true(lines.includes('│  stalled for 3.2 s, 12.0 s ago'), out);

@@ -97,7 +97,7 @@ test('try finds a program that koi has to replace', async (t) => {
   const fake = join(ROOT, 'services/runner/src/io/script/fake-agent.fixture.ts');
   const { exit, out } = await tryResident(t, `CALLS_MAX=1 '${process.execPath}' '${fake}'; exit`);
   t.is(exit, 1);
-  t.regex(out, /^- the agent's program has ended or hung, and koi had to replace it/m);
+  t.regex(out, /^- the agent's program exited or hung, and koi had to replace it/m);
   t.notRegex(out, /survive/, 'the child of a wrapper is a part of the agent');
 });
 

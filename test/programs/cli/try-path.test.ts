@@ -35,5 +35,5 @@ test('it refuses the name of a live service, and a path without a service', asyn
   t.regex(twin.err, /a trial would interfere with the service web in /);
   const nothing = await tried(host, 'next/40-nothing');
   t.is(nothing.exit, 1);
-  t.regex(nothing.err, /40-nothing is no service/);
+  t.regex(nothing.err, /40-nothing is not a service/);
 });

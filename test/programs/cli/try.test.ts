@@ -104,7 +104,7 @@ test.serial('a demote that is too slow for a lost lease', async (t) => {
   t.is(exit, 1);
   t.regex(
     out,
-    /^- demote is too slow for a lost lease: it took .* of 2\.1 s\. .*demoteGrace to .* s or more$/m,
+    /^- demote is too slow for a lost lease: it took .*, but only 2\.1 s\. .*demoteGrace to .* s or more$/m,
   );
 });
 
@@ -127,7 +127,7 @@ test.serial('a script that fails the second time', async (t) => {
     'start) if runs; then echo "it runs"; exit 1; fi\n',
   ]);
   t.is(exit, 1);
-  t.regex(out, /^- run again, start exited with code 1: it runs\. /m);
+  t.regex(out, /^- when run a second time, start exited with code 1: it runs\. /m);
 });
 
 test.serial('processes that survive a stop are found and killed', async (t) => {
@@ -136,7 +136,7 @@ test.serial('processes that survive a stop are found and killed', async (t) => {
     'if false; then while',
   ]);
   t.is(exit, 1);
-  t.regex(out, /^- processes survive stop: \d+ \(sleep\)\. /m);
+  t.regex(out, /^- some processes survived the stop script: \d+ \(sleep\)\. /m);
 });
 
 test.serial('a promote may decline', async (t) => {
@@ -164,7 +164,7 @@ test.serial('a service that cannot be tried is refused with the reason', async (
   host.write('disk/start', '#!/bin/sh\n', 0o777);
   t.regex(
     (await tried(t, host, 'disk')).err,
-    /disk: its scripts are not run, because others could change/,
+    /disk: its scripts will not be run, because other users could change/,
   );
 });
 
@@ -186,7 +186,10 @@ test.serial(
     host.write('20-disk/dry-run', '#!/bin/sh\necho nothing\n');
     t.deepEqual(await dry(), { exit: 0, out: 'nothing\n', err: '' });
     host.write('20-disk/dry-run', '#!/bin/sh\n', 0o777);
-    t.regex((await dry()).err, /dry-run is not run, because others could change it: .*chmod/);
+    t.regex(
+      (await dry()).err,
+      /dry-run will not be run, because other users could change it: .*chmod/,
+    );
     t.is((await tried(t, host, 'disk', '--dry-run', '-o', 'json')).exit, 2);
     host.write('20-disk/dry-run', '#!/bin/sh\necho begun\nsleep 600\n', 0o755);
     const running = startKoiAdmin(['--config', host.config, 'try', 'disk', '--dry-run']);
@@ -202,7 +205,7 @@ test.serial('a service that runs without koi-runner is left alone', async (t) =>
   host.serve('20-web', ['runs || exit 92\n', 'exit 90\n']);
   const { exit, err } = await tried(t, host, 'web');
   t.is(exit, 1);
-  t.regex(err, /web is promoted, although koi-runner does not run\n.*hint: stop it first$/m);
+  t.regex(err, /web is promoted, although koi-runner is not running\n.*hint: stop it first$/m);
 });
 
 test.serial('Ctrl-C ends the started processes', async (t) => {
@@ -214,7 +217,7 @@ test.serial('Ctrl-C ends the started processes', async (t) => {
   running.interrupt();
   const { exit, out } = await running.result;
   t.is(exit, 130);
-  t.regex(out, /^the trial ends early: it was interrupted\n {2}demote .*\n {2}stop +succeeded/m);
+  t.regex(out, /^the trial was aborted: it was interrupted\n {2}demote .*\n {2}stop +succeeded/m);
   t.deepEqual(host.processes, []);
 });
 
@@ -236,7 +239,7 @@ test.serial('a starting koi-runner ends the trial, and waits for its end', async
   t.is(exit, 1);
   t.regex(
     out,
-    /^the trial ends early: koi-runner is being started\n {2}demote .*\n {2}stop +succeeded/m,
+    /^the trial was aborted: koi-runner is being started\n {2}demote .*\n {2}stop +succeeded/m,
   );
   await until(() => log.includes('reports to 1 electors') || runner.exitCode !== null);
   // A dry run does not disturb it.
@@ -318,7 +321,10 @@ test.serial(
     }
     const code = await new Promise((resolve) => child.once('close', resolve));
     t.is(code, 1, said);
-    t.regex(said, /^- processes survive a kill: \d+ \(sleep\)\. They have left the process group/m);
+    t.regex(
+      said,
+      /^- some processes survived a kill: \d+ \(sleep\)\. They have left the process group/m,
+    );
     t.deepEqual(host.processes, []);
     t.false(existsSync(join(host.folder, 'pid')));
   },

@@ -54,7 +54,7 @@ for (const { bundle, program, args } of PROGRAMS) {
         `^${program}: internal fault: TypeError: .* is not a function \\(.*:\\d+:\\d+\\)$`,
       ),
     );
-    t.regex(hint, new RegExp(`^${program}: hint: this is a bug in koi .*: report it with`));
+    t.regex(hint, new RegExp(`^${program}: hint: this is a bug in koi .*: please report it, with`));
     t.deepEqual(rest, ['']);
   });
 }

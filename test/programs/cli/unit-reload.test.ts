@@ -68,6 +68,6 @@ runner: { servicesDirectory: services, stateDirectory: run, socket: runner.sock 
     // As with a drop-in that names another file: the daemon does not use the socket in this one.
     writeFileSync(file, text.replaceAll('.sock', '.other'));
     t.is(reload().status, 0);
-    await until(() => log.includes('SIGHUP: read'));
+    await until(() => log.includes('SIGHUP: reloaded'));
   });
 }

@@ -38,7 +38,10 @@ test('an invalid command line exits with 2, an error and a hint', async (t) => {
     [['elect', '-o', 'xml'], '--output xml: Allowed choices are text, wide, json'],
     [['events', '--after', '-3'], '--after -3: must be a whole number'],
     [['why', '--epoch', 'now'], '--epoch now: must be a whole number'],
-    [['events', '--since', 'noon'], '--since noon: must be a time like 10m, 12:03 or "2026-11-23 12:03"'],
+    [
+      ['events', '--since', 'noon'],
+      '--since noon: must be a time like 10m, 12:03 or "2026-11-23 12:03"',
+    ],
     [['status', 'b', '--check'], '--check applies to the whole cluster: leave out the node'],
     [['reconfigure', 'b', '--all'], 'use either a runner or --all, not both'],
     [['pki', 'isue'], "unknown command 'isue'"],

@@ -246,7 +246,10 @@ test('when its elector dies, it continues with another one', async (t) => {
     'stopping a (revision 12)\n' +
       'a is stopped, b is master\nthere was no master for at least 310 ms\n',
   );
-  t.is(err, 'a is demoting web\na: the connection broke; trying another elector\na is responding now\n');
+  t.is(
+    err,
+    'a is demoting web\na: the connection broke; trying another elector\na is responding now\n',
+  );
 });
 
 const ENDS: readonly (readonly [args: string, view: ClusterInit, out: string])[] = [

@@ -191,7 +191,10 @@ test('it leaves an elector without a leader for one that has a leader', async (t
   await run.until('b is responding now');
   run.interrupt();
   const { out } = await run.result;
-  t.true(out.includes('12:03:11 a: the elector does not know of a leader; trying another elector\n'), out);
+  t.true(
+    out.includes('12:03:11 a: the elector does not know of a leader; trying another elector\n'),
+    out,
+  );
 });
 
 test('it stays with the elector of --elector when that loses its leader', async (t) => {

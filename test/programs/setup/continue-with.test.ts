@@ -56,7 +56,7 @@ test('wrong names and a running elector leave the record alone', async (t) => {
   for (const names of [[], ['b'], ['a', 'z']]) {
     const { status, stderr } = continueWith(...names);
     t.is(status, 1);
-    t.regex(stderr, /^koi-elector: name the electors of .* that are left, a among them\n$/);
+    t.regex(stderr, /^koi-elector: list the remaining electors from .*, including a\n$/);
   }
   const lock = await lockDirectory(state);
   const { status, stderr } = continueWith('a');

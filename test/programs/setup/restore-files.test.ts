@@ -170,7 +170,10 @@ test('what is not from a failed master is only added with --all', async (t) => {
     t,
     'put "$B/last" 1 5; put "b/aside/T2$D/joined" 2 5; put "b/aside/T2$D/settings" package 9; put "$D/settings" live 1',
   );
-  t.regex(await site.restore(REPLACE), /cannot tell that they are the last.*2 files.*files --all`/s);
+  t.regex(
+    await site.restore(REPLACE),
+    /cannot tell that they are the last.*2 files.*files --all`/s,
+  );
   t.is(site.sh('ls "$D" b/aside/ | grep -v :'), 'last settings  T2');
   t.regex(await site.restore({ all: true }), /files --all --replace`/);
   t.is(site.sh('cat "$D"/*; grep -rh . b'), '2 1 live package');
@@ -378,7 +381,10 @@ test('a failed command says so if it could not remove its copies on the master',
     if (steps.includes('receive')) throw new Error(`no answer to ${step}`);
   };
   await t.throwsAsync(site.restore(), { message: /no answer to receive/ });
-  t.regex(site.lines.join('\n'), /copies may remain on a until you run .* again: no answer to tidy/);
+  t.regex(
+    site.lines.join('\n'),
+    /copies may remain on a until you run .* again: no answer to tidy/,
+  );
 });
 
 test('R7: links are not followed, and no file replaces one of another kind', async (t) => {

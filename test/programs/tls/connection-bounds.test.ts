@@ -53,7 +53,7 @@ test('a caller that sends nothing is disconnected', async (t) => {
   t.false(socket.destroyed);
   clock.pass(1);
   await gone(socket);
-  t.deepEqual(server.lines, ['refused 127.0.0.1: it connected and sent nothing']);
+  t.deepEqual(server.lines, ['refused 127.0.0.1: it connected but sent nothing']);
 });
 
 test('a caller that does not finish its handshake is disconnected', async (t) => {
@@ -68,7 +68,7 @@ test('a caller that uses neither TLS nor HTTP/2 is disconnected at once', async 
     await gone(await knock(t, server, Buffer.from(said)));
   }
   t.is(server.lines.length, 1);
-  t.regex(server.lines[0] ?? '', /it speaks plain text/);
+  t.regex(server.lines[0] ?? '', /it connected without TLS/);
   t.is(server.refusals.counts()[0]?.count, 3);
 });
 
@@ -84,7 +84,7 @@ test('a flood from one address is refused; open connections and other addresses 
   t.true(sockets.filter((one) => !one.destroyed).length <= HANDSHAKES_PER_ADDRESS.burst);
   t.regex(
     server.lines.join('\n'),
-    /refused 127\.0\.0\.66: too many connections are opened within a second/,
+    /refused 127\.0\.0\.66: too many connections were opened within a second/,
   );
   t.is((await call(standing, CHECK, EMPTY)).status, Status.OK);
   t.is((await call(await server.session('r'), CHECK, EMPTY)).status, Status.OK);
@@ -100,7 +100,7 @@ test('too many handshakes from one address are refused', async (t) => {
     socket?.on('error', () => {}).destroy();
   }
   t.true(refused >= 20);
-  t.regex(server.lines.join('\n'), /too many connections are opened within a second/);
+  t.regex(server.lines.join('\n'), /too many connections were opened within a second/);
   t.is((await call(await server.session('b'), CHECK, EMPTY)).status, Status.OK);
 });
 
@@ -135,6 +135,9 @@ test.serial("a program's connections leave room for a daemon at the same address
     clock.pass(1_000);
   }
   await gone((await server.connect('alice')).resume());
-  t.regex(server.lines.join('\n'), /128 connections of one address are open with one certificate/);
+  t.regex(
+    server.lines.join('\n'),
+    /128 connections from this address are already open with the same certificate/,
+  );
   t.is((await call(await server.session('r'), CHECK, EMPTY)).status, Status.OK);
 });

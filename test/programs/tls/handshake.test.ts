@@ -62,7 +62,10 @@ test('a caller without a certificate gets the reason', async (t) => {
     ...tls,
     material: () => ({ ...tls.material(), context: bare }),
   });
-  t.regex(outcome, /^PEER_UNAUTHENTICATED: it shows no certificate: give it one of cluster "shop"/);
+  t.regex(
+    outcome,
+    /^PEER_UNAUTHENTICATED: it presented no certificate: give it a certificate for cluster "shop"/,
+  );
   t.regex(lines.join('\n'), /no certificate/);
 });
 
@@ -71,9 +74,9 @@ test('a caller without TLS gets the reason', async (t) => {
   const { address, lines } = await serveHealth(t, pki.tlsOf('a'));
   t.regex(
     await callHealth(address, undefined),
-    /^PEER_UNAUTHENTICATED: it speaks plain text, and TLS is/,
+    /^PEER_UNAUTHENTICATED: it connected without TLS, but TLS is/,
   );
-  t.regex(lines.join('\n'), /plain text/);
+  t.regex(lines.join('\n'), /connected without TLS/);
 });
 
 test('the error names an elector without TLS', async (t) => {
@@ -81,7 +84,7 @@ test('the error names an elector without TLS', async (t) => {
   const listener = await listen(createServer(), '127.0.0.1:0');
   t.teardown(() => listener.stop(0));
   const outcome = await callHealth(listener.address, dialWith(pki.tlsOf('a'), ELECTOR_A));
-  t.regex(outcome, /it does not speak TLS|closed the connection during the handshake/);
+  t.regex(outcome, /it does not use TLS|closed the connection during the handshake/);
 });
 
 test('if nobody listens, the error does not blame the handshake', async (t) => {
@@ -91,7 +94,7 @@ test('if nobody listens, the error does not blame the handshake', async (t) => {
   const outcome = await callHealth(listener.address, dialWith(pki.tlsOf('a'), ELECTOR_A));
   t.regex(
     outcome,
-    /^(the connection was refused: nothing listens there, or a firewall rejects it|the connection failed)$/,
+    /^(the connection was refused: nothing is listening there, or a firewall .*|the connection failed)$/,
   );
 });
 
@@ -113,7 +116,7 @@ test('the error distinguishes an expired CA from other problems', async (t) => {
     const socket = { getPeerCertificate: () => ({ raw }), authorized: false, authorizationError };
     return judgePeer(socket as unknown as TLSSocket, 'shop');
   };
-  t.regex(String(said('CERT_HAS_EXPIRED')), /^the CA of its certificate, .*, has expired/);
+  t.regex(String(said('CERT_HAS_EXPIRED')), /^the CA that signed its certificate, .*, has expired/);
   t.regex(String(said('INVALID_PURPOSE')), /is not accepted \(INVALID_PURPOSE\)/);
 });
 
@@ -126,5 +129,5 @@ test('TLS 1.2 is refused with a reason', async (t) => {
     socket.once('error', resolve);
   });
   t.regex(error.message, /protocol version/);
-  t.regex(lines.join('\n'), /refused 127\.0\.0\.1: it does not speak TLS 1\.3/);
+  t.regex(lines.join('\n'), /refused 127\.0\.0\.1: it does not support TLS 1\.3/);
 });

@@ -151,15 +151,18 @@ test('runners and electors cannot use the admin API', async (t) => {
   for (const { address } of [leader, follower]) {
     t.regex(
       await refusalOf(t, adminOf('c', address).getCluster({})),
-      /^PERMISSION_DENIED: runner\/c may not call koi\.admin\.v1\.AdminService\/GetCluster: it needs the role elec/,
+      /^PERMISSION_DENIED: runner\/c does not .* call koi\.admin\.v1\.AdminService\/GetCluster: it needs the role elec/,
     );
     t.regex(
       await refusalOf(t, adminOf('b', address).electMaster({})),
-      /^PERMISSION_DENIED: the admin API needs .* certificate, and this one is for elector\/b, runner\/b/,
+      /^PERMISSION_DENIED: the admin API needs .* certificate, but this one is for elector\/b, runner\/b/,
     );
   }
   t.deepEqual(leader.inputs, []);
-  t.regex(leader.lines.join('\n'), /refused runner\/c at 127\.0\.0\.1: runner\/c may not call/);
+  t.regex(
+    leader.lines.join('\n'),
+    /refused runner\/c at 127\.0\.0\.1: runner\/c does not have permission to call/,
+  );
   t.true(leader.refusals.counts().length >= 2);
 });
 
@@ -168,7 +171,7 @@ test('only electors relay calls: under their own name, for administrators or the
   const elect = (file: string, entries: Record<string, string>) =>
     adminOf(file, leader.address).electMaster({}, { metadata: Metadata(entries) });
   const own = /only an elector in the elector list may relay calls, and only under its own name/;
-  const nobody = /elector b relayed a call without its author/;
+  const nobody = /elector b relayed a call without saying who made it/;
   const relay = (by: string, orderedBy: string) => ({ [RELAYED_KEY]: by, [AUTHOR_KEY]: orderedBy });
 
   t.regex(await refusalOf(t, elect('alice', relay('b', 'root/b'))), own);
@@ -199,7 +202,10 @@ test('a caller cannot forge its identity with metadata', async (t) => {
   ]) {
     const metadata = Metadata({ 'koi-caller': text });
     const call = adminOf('c', leader.address).electMaster({}, { metadata });
-    t.regex(await refusalOf(t, call), /^PERMISSION_DENIED: runner\/c may not call/);
+    t.regex(
+      await refusalOf(t, call),
+      /^PERMISSION_DENIED: runner\/c does not have permission to call/,
+    );
   }
   t.deepEqual(leader.inputs, []);
 });
@@ -231,13 +237,13 @@ test('an elector can vote only under its own name', async (t) => {
     );
   t.regex(
     await refusalOf(t, converse('b', 'c')),
-    /^PERMISSION_DENIED: it calls itself elector c, and its certificate is for elector\/b, runner\/b/,
+    /^PERMISSION_DENIED: it claims to be elector c, but its certificate is for elector\/b, runner\/b/,
   );
   t.regex(
     await refusalOf(t, converse('c', 'c')),
-    /^PERMISSION_DENIED: runner\/c may not call koi\.election\.v1\.ElectionService\/Converse: it needs the role/,
+    /^PERMISSION_DENIED: runner\/c does not .* call koi\.election\.v1\.ElectionService\/Converse: it needs the role/,
   );
-  t.regex(await refusalOf(t, converse('alice', 'b')), /^PERMISSION_DENIED: admin\/alice may not/);
+  t.regex(await refusalOf(t, converse('alice', 'b')), /^PERMISSION_DENIED: admin\/alice does not/);
   t.deepEqual(leader.inputs, []);
 });
 
@@ -257,11 +263,11 @@ test('a runner can report only under its own name', async (t) => {
     );
   t.regex(
     await refusalOf(t, attach('c', 'b')),
-    /^PERMISSION_DENIED: it calls itself runner b, and its certificate is for runner\/c/,
+    /^PERMISSION_DENIED: it claims to be runner b, but its certificate is for runner\/c/,
   );
   t.regex(
     await refusalOf(t, attach('alice', 'c')),
-    /^PERMISSION_DENIED: admin\/alice may not call/,
+    /^PERMISSION_DENIED: admin\/alice does not have permission to call/,
   );
   t.deepEqual(leader.inputs, []);
   t.is((await attach('c', 'c'))?.message.case, 'welcome');

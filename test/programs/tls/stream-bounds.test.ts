@@ -127,7 +127,7 @@ test('after a flood of cancelled calls a connection takes no new ones, and its w
     stream.close(constants.NGHTTP2_CANCEL);
   }
   await until(() => one.closed);
-  t.regex(lines.join('\n'), /runner\/r at 127\.0\.0\.1: it floods this daemon with calls/);
+  t.regex(lines.join('\n'), /runner\/r at 127\.0\.0\.1: it is flooding this daemon with calls/);
   const changed = once(lasting, 'data');
   setServing(false);
   await changed;

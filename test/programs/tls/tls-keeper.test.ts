@@ -94,7 +94,7 @@ test('an incomplete change is not loaded, and logged once', async (t) => {
   await until(() => lines.length > 0);
   t.regex(
     lines[0] ?? '',
-    /the certificates are wrong, and the previous ones stay in force: .*a\.pem holds no/,
+    /the new certificates are invalid, so the previous ones stay in effect: .*a\.pem contains no/,
   );
   t.is(keeper.current, before);
   t.deepEqual(changes, []);
@@ -127,10 +127,10 @@ test('files that other users could change are refused, even if they are valid', 
 for (const [what, said, spoil] of [
   ['a missing file', /cannot be read: there is no such file/, (files) => rmSync(files.ca)],
   ['a key of another', /is not the key of/, (files, pki) => renameSync(pki('b').key, files.key)],
-  ['garbage for a key', /holds no private key/, (files) => writeFileSync(files.key, 'secret')],
+  ['garbage for a key', /contains no private key/, (files) => writeFileSync(files.key, 'secret')],
   [
     'another host’s bundle',
-    /carries spiffe:\/\/shop\/elector\/b, and spiffe:\/\/shop\/elector\/a is needed here/,
+    /is for spiffe:\/\/shop\/elector\/b, but spiffe:\/\/shop\/elector\/a is needed here/,
     (files, pki) => {
       renameSync(pki('b').key, files.key);
       renameSync(pki('b').certificate, files.certificate);

@@ -50,7 +50,7 @@ export function checkTwoDatabases(cluster: Cluster): void {
   let troubledAt = cluster.sim.now;
   const hasLastingMaster = () => {
     const [leader] = cluster.leaders;
-    if (leader?.view()?.waiting.includes('where the data are gone')) {
+    if (leader?.view()?.waiting.includes('where the data is gone')) {
       cluster.redis?.writes.acceptLoss();
       leader.order({ kind: 'accept-loss' }, () => {});
     }

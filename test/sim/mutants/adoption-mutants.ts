@@ -133,10 +133,10 @@ export const ADOPTION_MUTANTS: readonly Mutant[] = [
       transition(
         `      next: 'promoted',
       ceiling: 'started',
-      reason: 'the result of its demote is unknown: it is demoted again',`,
+      reason: 'the result of its demote script is unknown: demoting it again',`,
         `      next: 'started',
       promoted: false,
-      reason: 'the result of its demote is unknown',`,
+      reason: 'the result of its demote script is unknown',`,
       ),
     ],
     story: 'killed-before-its-demote',

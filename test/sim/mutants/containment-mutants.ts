@@ -75,9 +75,7 @@ export const CONTAINMENT_MUTANTS: readonly Mutant[] = [
   {
     name: 'a repeated kill counts as ended',
     rule: 'F3',
-    edits: [
-      kills("this.request(service.name, 'the last kill has not ended it')", 'endKill(service)'),
-    ],
+    edits: [kills("this.request(service.name, 'it survived the last kill')", 'endKill(service)')],
     story: 'a-restart-waits-for-a-repeated-kill',
     promise: 'no restart next to old processes',
   },

@@ -40,7 +40,7 @@ const DECLINING_MUTANTS: readonly Mutant[] = [
     rule: 'M10',
     edits: [
       assignments('if (report.declined !== undefined) return', 'if (report.epoch < 0) return'),
-      assignments("  if (report.mode === 'passive') return 'it turned passive';\n", ''),
+      assignments("  if (report.mode === 'passive') return 'it became passive';\n", ''),
     ],
     story: 'a-promote-that-declines',
     promise: { mustHold: 'r-b is master at the end' },
@@ -285,7 +285,7 @@ const SCRIPT_MUTANTS: readonly Mutant[] = [
     rule: 'M4',
     edits: [
       permission(
-        "return isPlanned(orders) ? undefined : 'it has to go down at once';",
+        "return isPlanned(orders) ? undefined : 'it must be taken down immediately';",
         'return undefined;',
       ),
     ],

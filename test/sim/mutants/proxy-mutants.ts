@@ -32,7 +32,7 @@ export const PROXY_MUTANTS: readonly Mutant[] = [
     name: 'a promotion waits for before-switchover',
     rule: 'M14',
     edits: [
-      switchover("'the master no longer waits for it'", 'undefined'),
+      switchover("'the master is no longer waiting for it'", 'undefined'),
       permission("case 'before-switchover':", "case 'before-switchover': return undefined;"),
     ],
     story: 'the-master-dies-while-proxies-prepare',

@@ -36,7 +36,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       ownLease(
-        "if (epoch <= this.#record.released) return 'this runner has released that epoch';",
+        "if (epoch <= this.#record.released) return 'this runner has already released that epoch';",
         '',
       ),
       ownLease(
@@ -61,7 +61,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       ownLease(
-        "if (epoch === this.#record.epoch && this.#record.ended) return 'its lease has ended here';",
+        "if (epoch === this.#record.epoch && this.#record.ended) return 'its lease has already expired here';",
         '',
       ),
       ownLease(

@@ -82,14 +82,14 @@ test('a story passes if only its times shift, also those within a sentence', (t)
   const before = pauseStory();
   const after = reviewText(before.text.replace('run 800 ms', 'run 1200 ms'), false);
   t.deepEqual(after.complaints, []);
-  t.regex(before.timed.join('\n'), /\+\d+ r-a: no elector was heard for \d+ ms/);
-  t.regex(after.timed.join('\n'), /\+\d+ r-a: no elector was heard for 1\.\d s/);
+  t.regex(before.timed.join('\n'), /\+\d+ r-a: no elector has responded for \d+ ms/);
+  t.regex(after.timed.join('\n'), /\+\d+ r-a: no elector has responded for 1\.\d s/);
 });
 
 for (const [promise, pause] of [
-  ['"was away" comes 750 ms to 850 ms after "pause r-a"', 700],
-  ['"was away" comes 750 ms to 850 ms after "pause r-a"', 900],
-  ['"was away" comes within 850 ms of "run until r-a is master"', 900],
+  ['"was stalled" comes 750 ms to 850 ms after "pause r-a"', 700],
+  ['"was stalled" comes 750 ms to 850 ms after "pause r-a"', 900],
+  ['"was stalled" comes within 850 ms of "run until r-a is master"', 900],
 ] as const) {
   test(`a pause of ${pause} ms keeps the order, but breaks the promise that ${promise}`, (t) => {
     const kept = pauseStory(promise);
@@ -104,7 +104,7 @@ for (const [promise, pause] of [
 test('a promise of time fails if an event is missing or comes first', (t) => {
   for (const promise of [
     '"demotes s1" comes within 1 min of "pause r-a"',
-    '"was away" comes within 1 min of "crash r-a"',
+    '"was stalled" comes within 1 min of "crash r-a"',
     '"promotes s1" comes within 1 min of "pause r-a"',
   ]) {
     t.regex(pauseStory(promise).complaints[0] ?? '', /does not have both in this order/);

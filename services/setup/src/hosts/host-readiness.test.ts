@@ -68,5 +68,7 @@ test('a check that has begun to prevent a restart stops the reboot of its host',
       0,
     );
   t.is(before('b'), undefined);
-  t.throws(() => before('c'), { message: 'a service on c must not restart now: it costs a copy' });
+  t.throws(() => before('c'), {
+    message: 'a service on c must not be restarted now: it costs a copy',
+  });
 });

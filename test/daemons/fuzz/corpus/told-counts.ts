@@ -24,7 +24,9 @@ export const TOLD_COUNTS: readonly CorpusStory[] = [
       speakers: outsider('evil'),
       harmless: true,
       steps: toAll(0, bytes),
-      refused: new RegExp(`report.${field} is 1099511627776, but this elector knows \\d+`),
+      refused: new RegExp(
+        `report.${field} is 1099511627776, but the highest that this elector knows is \\d+`,
+      ),
     }),
   ),
   {
@@ -38,7 +40,7 @@ export const TOLD_COUNTS: readonly CorpusStory[] = [
     speakers: outsider('evil'),
     harmless: false,
     steps: [...toAll(0, report({ highestTerm: MAX })), kill('leader'), wait(3_000)],
-    refused: /report\.highest_term is 9007199254740991: more than this daemon can count/,
+    refused: /report\.highest_term is 9007199254740991, which is too large for this daemon/,
   },
   {
     name: 'a runner holds the last epoch there is: the next master still gets one',
@@ -78,6 +80,6 @@ export const TOLD_COUNTS: readonly CorpusStory[] = [
       kill('leader'),
       wait(3_000),
     ],
-    refused: /^term is 9007199254740991: more than this daemon can count/,
+    refused: /^term is 9007199254740991, which is too large for this daemon/,
   },
 ];

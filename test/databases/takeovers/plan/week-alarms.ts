@@ -16,12 +16,12 @@ const SLOW_REPLAY = '.*(is executing a long statement| s to replay ).*';
 
 /** While the daemons of these hosts are away, a failover lacks their votes and reports. */
 function absenceOf(host: string): readonly string[] {
-  const vote = `(${ANY} is on the master's host|${host} is not heard|${host}: ${ANY} cannot reach it at [^,]+)`;
+  const vote = `(${ANY} is on the master's host|${host} is not responding|${host}: ${ANY} cannot reach it at [^,]+)`;
   return [
     'nobody leads',
     `only \\d of \\d electors would be left, but \\d are needed: ${vote}(, and ${vote})*`,
-    `${host} cannot take over: (not heard for .*|its stream to the leader is broken|disconnected, not standby)`,
-    `${ANY} would wait for ${host}( and ${host})?`,
+    `${host} cannot take over: (no response for .*|it has lost its connection to the leader|disconnected, not standby)`,
+    `${ANY} would have to wait for ${host}( and ${host})?`,
     // An elector that has just started knows no runner.
     `(the master ${ANY}|${ANY} cannot take over: it) has not reported yet`,
   ];
@@ -30,7 +30,7 @@ function absenceOf(host: string): readonly string[] {
 /** The servers of these hosts start, or turn to their primary, and catch up. */
 function returnOf(host: string): readonly string[] {
   const states = `stopped, not standby|its services are not ready yet|${ANY} is not promotable|${ANY} may lack .*`;
-  return [`${host} cannot take over: (${states})`, `${ANY} on ${host} awaits the check .*`];
+  return [`${host} cannot take over: (${states})`, `${ANY} on ${host} is waiting for the check .*`];
 }
 
 const NO_STANDBY = `${ANY}: no standby has all .*`;
@@ -52,8 +52,8 @@ function alarmsOf({ database, name, primary, standby }: Work): readonly string[]
     case 'upgrade-without-names':
       return absenceOf(ANY);
     case 'switch-away': {
-      const late = `${ANY} cannot take over: (it has had no reply for .*|its reports arrive .* late)`;
-      const asked = `${ANY} has not reported yet how much data it has`;
+      const late = `${ANY} cannot take over: (it has received no reply for .*|its reports arrive .* late)`;
+      const asked = `${ANY} has not yet reported how much data it has`;
       return [NO_MASTER, NO_STANDBY, late, asked, ...absenceOf(ANY), ...returnOf(ANY)];
     }
     case 'standbys-stop':

@@ -73,7 +73,7 @@ test('a switchover explains only one election', (t) => {
 test('an upgrade explains only the alarms about an absent daemon', (t) => {
   const vote: Incident = {
     kind: 'alarm',
-    text: 'only 1 of 3 electors would be left, but 2 are needed: b is not heard',
+    text: 'only 1 of 3 electors would be left, but 2 are needed: b is not responding',
   };
   t.deepEqual(judgeWork({ ...WORK, name: 'upgrade' }, [vote, ...ALL]).harm, ALL);
 });
@@ -83,8 +83,8 @@ test('planned work explains only its own alarms, on its own hosts', (t) => {
     (['reboot', 'switchover', 'switch-away', 'standbys-stop'] as const)
       .filter((name) => judgeWork({ ...WORK, name }, [{ kind: 'alarm', text }]).harm.length === 0)
       .join(' ');
-  t.is(piecesFor('b cannot take over: not heard for 2.0 s'), 'reboot switch-away standbys-stop');
-  t.is(piecesFor('c cannot take over: not heard for 2.0 s'), 'switch-away standbys-stop');
+  t.is(piecesFor('b cannot take over: no response for 2.0 s'), 'reboot switch-away standbys-stop');
+  t.is(piecesFor('c cannot take over: no response for 2.0 s'), 'switch-away standbys-stop');
   t.is(piecesFor('nobody is master'), 'switchover switch-away');
   t.is(piecesFor('b cannot take over: it has failed: db: start exited with code 1'), '');
   t.is(piecesFor('db on b fails the check serves-same-clients: it lacks a user'), '');

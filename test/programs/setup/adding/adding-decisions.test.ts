@@ -628,7 +628,11 @@ const REFUSALS: readonly Row[] = [
   { title: 'a setting that is given twice', line: 'postgresql port=1 port=2', says: /given twice/ },
   { title: 'a relative path', line: 'postgresql passfile=pass', says: /absolute path/ },
   { title: 'a cluster without a name', line: 'postgresql cluster=17', says: /like 17\/main/ },
-  { title: 'a missing setting', line: 'systemd-unit', says: /needs the setting unit.*add unit=nginx.service/s },
+  {
+    title: 'a missing setting',
+    line: 'systemd-unit',
+    says: /needs the setting unit.*add unit=nginx.service/s,
+  },
   { title: 'a pooler without PostgreSQL', line: 'pgbouncer', says: /add-service postgresql/ },
   {
     title: 'a missing interface',

@@ -162,7 +162,10 @@ test('apt must offer the version of the other hosts', (t) => {
   const policy = 'mariadb-server:\n  Installed: (none)\n  Candidate: 1:10.11.6-0+deb12u1\n';
   t.is(whyNotOffered('mariadb-server', '10.11', policy), undefined);
   t.regex(whyNotOffered('mariadb-server', '10.1', policy) ?? '', /offers mariadb-server 10.11.6/);
-  t.is(whyNotOffered('mysql-server', '', '  Candidate: (none)'), 'apt cannot find the package mysql-server');
+  t.is(
+    whyNotOffered('mysql-server', '', '  Candidate: (none)'),
+    'apt cannot find the package mysql-server',
+  );
 });
 
 test('a service arrives with its group, and leaves the others and no stage behind', (t) => {

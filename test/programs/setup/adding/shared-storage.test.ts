@@ -20,7 +20,7 @@ test('add-service warns of a mount on the hosts with neither a fence hook nor a 
   const mount = `${MOUNT}/dev/sdb`;
   t.regex(
     `${await warningsOf(mount, {}, {}, true)}`,
-    /a kill cannot .* on a, b: .*`koi-setup watchdog`, with a demoteGrace/,
+    /killing .* cannot release .* on a, b: .*`koi-setup watchdog`, and make sure that demoteGrace/,
   );
   t.regex(
     `${await warningsOf(mount, HOOK, { watchdog: WatchdogState.FAILED })}`,

@@ -110,7 +110,9 @@ test('copy-config changes nothing unasked, in a dry run, or if any server refuse
     hosts.type({}, () => 'no'),
     { message: /not confirmed/ },
   );
-  await t.throwsAsync(hosts.type({}, undefined, 'web'), { message: /there is no service named web/ });
+  await t.throwsAsync(hosts.type({}, undefined, 'web'), {
+    message: /there is no service named web/,
+  });
   await hosts.type({ dryRun: true });
   for (const name of 'ac') {
     hosts.refusing = name;

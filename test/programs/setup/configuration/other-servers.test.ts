@@ -85,7 +85,9 @@ withMysql('the default files are found in a help as long as that of MariaDB 11.8
 
 withMysql('a program that names no default files is refused', (t) => {
   const files = withDefaultFile(t, '/^Default options are read/d');
-  t.throws(() => files.pack(), { message: /lists no configuration files.*`configuration` setting/ });
+  t.throws(() => files.pack(), {
+    message: /lists no configuration files.*`configuration` setting/,
+  });
 });
 
 withMysql('a primary without files is no copy, and the standby keeps its own', (t) => {

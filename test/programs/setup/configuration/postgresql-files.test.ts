@@ -71,7 +71,10 @@ withPostgres("a standby takes all of the primary's files, and keeps what is its 
     'data/postgresql.auto.conf': ['+ statement_timeout = 9s'],
     'main/staff': ['(a new file)', '+ alice'],
     'main/pg_hba.conf': ['+ host shop @staff 10.0.0.0/8 scram-sha-256'],
-    'main/conf.d/old.conf': ['(the primary has no such file, so it will be removed)', '- jit = off'],
+    'main/conf.d/old.conf': [
+      '(the primary has no such file, so it will be removed)',
+      '- jit = off',
+    ],
   });
   t.regex(files.take('--expect', 'other').err, /changed since koi showed/);
   t.is(files.textOf('main/postgresql.conf'), before);
@@ -138,11 +141,7 @@ withPostgres('a new standby keeps files that somebody has changed or manages', (
     .lay({ ...fresh, [name]: 'max_connections = 200\nssl = on\n', 'main/pg_hba.conf': rules })
     .pack();
   const cases = [
-    [
-      `${fresh[name]}jit = off\n`,
-      [],
-      /since HERE\/etc\/main\/postgresql.conf has been edited/,
-    ],
+    [`${fresh[name]}jit = off\n`, [], /since HERE\/etc\/main\/postgresql.conf has been edited/],
     [`# Ansible managed\n${fresh[name]}`, [], /since \S+ is managed by/],
     [fresh[name], ['--keep'], /since you asked/],
   ] as const;

@@ -185,6 +185,9 @@ test('the jobs that still ask koi-admin are named, and so is a host that cannot 
   };
   const lines: string[] = [];
   await handBack(quietSession(lines), { ...executor, request }, [], OPTIONS);
-  t.regex(lines.join('\n'), /on a: \/etc\/cron.d\/shop\n.*not run on any host.*check the jobs on b/s);
+  t.regex(
+    lines.join('\n'),
+    /on a: \/etc\/cron.d\/shop\n.*not run on any host.*check the jobs on b/s,
+  );
   t.regex(lines.at(-1) ?? '', /has finished/);
 });

@@ -122,7 +122,10 @@ test('watchdog: a device is stored by its identity, also one that was set up by 
   t.regex(await outputOf(world, ON), /^b will use identity:i6300ESB timer, which is free/m);
   t.is(watchdogsOf(world), `${DEVICE} ${lastingName} -`);
   upgrade('a');
-  t.regex(await outputOf(world, ON), /^a keeps \/dev\/watchdog0, .* now refers to it as identity:/m);
+  t.regex(
+    await outputOf(world, ON),
+    /^a keeps \/dev\/watchdog0, .* now refers to it as identity:/m,
+  );
   t.is(watchdogsOf(world), `${lastingName} ${lastingName} -`);
 });
 

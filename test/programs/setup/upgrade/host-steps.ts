@@ -288,7 +288,9 @@ export function* takeStep(
   if ('upgrade' in request) {
     const before = numberAndStageOf(host.stored);
     if (before !== request.expected)
-      throw new StepError('another koi-setup command has continued or ended this upgrade in the meantime');
+      throw new StepError(
+        'another koi-setup command has continued or ended this upgrade in the meantime',
+      );
     host.stored = request.upgrade;
     if (request.step !== 'note' && before !== numberAndStageOf(request.upgrade))
       yield 'has stored the stage, and works';

@@ -395,7 +395,7 @@ export const LagSchema: GenMessage<Lag> = /*@__PURE__*/
  */
 export type Progress = Message<"koi.cluster.v1.Progress"> & {
   /**
-   * The work, for people: "copies the data of a".
+   * The work, for people: "is copying the data from a".
    *
    * @generated from field: string text = 1;
    */

@@ -170,8 +170,11 @@ const STANDBY: readonly Row[] = [
     'names the setting for a log that is removed',
     standby({ isReceiving: false }),
     FOLLOWS,
-    { say: 'this server needs a binary log that a has already removed. ' +
-        'To prevent this in future, raise binlog_expire_logs_seconds' },
+    {
+      say:
+        'this server needs a binary log that a has already removed. ' +
+        'To prevent this in future, raise binlog_expire_logs_seconds',
+    },
     { before: [0], now: 5_000, outcomes: [{ finding: 'removed' }] },
   ],
   [
