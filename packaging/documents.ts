@@ -60,12 +60,14 @@ function metricsPage(): string {
   });
   return `# Metrics
 ${origin('lib/src/protocol/metric-list.ts')}
-Each host serves these metrics [to Prometheus](../operation/monitoring.md#monitor-koi-with-prometheus). A host that does not
-vote serves only the metrics about itself and its services. Every metric has the labels \`cluster\` and \`host\`. Metrics
-about a group of services also have the label \`group\`.
+Each host serves these metrics [to Prometheus](../operation/monitoring.md#monitor-koi-with-prometheus).
+A host that does not vote serves only the metrics about itself and its services.
+Every metric has the labels \`cluster\` and \`host\`.
+Metrics about a group of services also have the label \`group\`.
 
-If a description starts with "Whether", the value is 1 for yes and 0 for no. When koi does not know a value, it omits the
-sample. For example, it stops reporting passed checks, replication lags and progress 90 s after the service's last status.
+If a description starts with "Whether", the value is 1 for yes and 0 for no.
+When koi does not know a value, it omits the sample.
+For example, it stops reporting passed checks, replication lags and progress 90 s after the service's last status.
 
 | metric | type | labels | meaning |
 |---|---|---|---|
@@ -102,16 +104,16 @@ async function agentsPage(): Promise<string> {
   const agents = await Promise.all(places.map(({ folder }) => readAgent(folder)));
   return `# Agents
 ${origin('agents/NAME/agent.yaml')}
-An agent manages one kind of service, so that you do not have to write scripts for it. This page describes the agents that
-come with koi. To use one, put a single file, \`koi-service.yaml\`, in the service's directory. The file must be the same on
-every host:
+An agent manages one kind of service, so that you do not have to write scripts for it.
+This page describes the agents that come with koi.
+To use one, put a single file, \`koi-service.yaml\`, in the service's directory. The file must be the same on every host:
 \`\`\`yaml
 # /etc/koi/services/20-web/koi-service.yaml
 agent: systemd-unit
 unit: nginx.service
 \`\`\`
-To test the service, run \`koi-admin try web\`. It starts, promotes, demotes and stops the service as koi would, and reports
-any problems.
+To test the service, run \`koi-admin try web\`. It starts, promotes, demotes and stops the service as koi would,
+and reports any problems.
 
 If you put a script in the service's directory, it replaces the agent's script of the same name.
 [koi-service(7)](koi-service.md) describes \`koi-service.yaml\` in full. To write your own agent, see guides/agents.md.
@@ -130,7 +132,7 @@ function agentSection(agent: Agent, earlier: readonly Agent[]): string {
   const rows = settings.map(settingRow).filter((row) => !sharedRows.includes(row));
   const reference =
     base &&
-    `It works like [${base.name}](#${base.name}), and accepts all of its settings. The following settings are different or new:`;
+    `It works like [${base.name}](#${base.name}), and accepts all of its settings. These are different or new:`;
   return `## ${name}
 This agent manages ${summary}.
 

@@ -17,7 +17,12 @@ const withKernel = skipIfMissing(test.serial, missingForKernel(), missingRelease
 
 /** Writes the files 1, 2, 3 and so on, each with its number. */
 const WRITER = `my $number = () = glob('/srv/uploads/[0-9]*');
-while (1) { $number++; open(my $file, '>', "/srv/uploads/$number") or die; print $file "$number\\n"; close $file; sleep 2 }`;
+while (++$number) {
+  open(my $file, '>', "/srv/uploads/$number") or die;
+  print $file "$number\\n";
+  close $file;
+  sleep 2;
+}`;
 
 const SERVICES = `set -e
   mkdir /srv/uploads

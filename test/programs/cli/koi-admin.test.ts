@@ -9,7 +9,8 @@ import { SHOP } from './shop.ts';
 const test = anyTest.serial;
 
 const LOST_FOR_GOOD =
-  'koi-admin: hint: if a majority of the voting hosts is gone for good, run `koi-setup continue-without HOST...` to continue with the rest\n';
+  'koi-admin: hint: if a majority of the voting hosts is gone for good, ' +
+  'run `koi-setup continue-without HOST...` to continue with the rest\n';
 
 const TREE = `cluster shop, as a sees it
 leader: b (term 3)
@@ -164,8 +165,10 @@ test('get-cluster without a leader shows the known state and exits with 3', asyn
   t.is(
     err,
     `koi-admin: error: nobody leads
-koi-admin: hint: a is in contact with a majority of the electors, so an election may be in progress: wait a few seconds, and try again
-koi-admin: hint: if there is still no leader, fix the problems shown above, and check the network and the load on the hosts
+koi-admin: hint: a is in contact with a majority of the electors, so an election may be in progress: \
+wait a few seconds, and try again
+koi-admin: hint: if there is still no leader, fix the problems shown above, \
+and check the network and the load on the hosts
 `,
   );
 });

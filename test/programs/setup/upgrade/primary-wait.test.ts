@@ -32,6 +32,7 @@ test("a wait without one does not repeat the leader's advice to accept a loss", 
   t.deepEqual(await outcomeWith({ waiting: 'type koi-admin promote b --accept-data-loss' }), {
     kind: 'waiting',
     missing:
-      'there is no primary yet: run `koi-admin why` to see the cause. Do not accept data loss because of a host that the upgrade is holding back',
+      'there is no primary yet: run `koi-admin why` to see the cause. ' +
+      'Do not accept data loss because of a host that the upgrade is holding back',
   });
 });
