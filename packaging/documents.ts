@@ -106,7 +106,8 @@ async function agentsPage(): Promise<string> {
 ${origin('agents/NAME/agent.yaml')}
 An agent manages one kind of service, so that you do not have to write scripts for it.
 This page describes the agents that come with koi.
-To use one, put a single file, \`koi-service.yaml\`, in the service's directory. The file must be the same on every host:
+To use one, put a single file, \`koi-service.yaml\`, in the service's directory.
+The file must be the same on every host:
 \`\`\`yaml
 # /etc/koi/services/20-web/koi-service.yaml
 agent: systemd-unit
