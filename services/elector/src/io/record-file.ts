@@ -38,8 +38,8 @@ export class DamagedRecordError extends StartRefusal {
     super(
       `${file} is damaged: ${what}. This elector will not start, because it may have forgotten a vote. ` +
         'If the other electors have a leader, move the file away, and this elector will get the ' +
-        'charter from that leader. Only if a majority of the electors have lost their state: ' +
-        'stop all electors, and copy the state directory from one that still has its charter to the others',
+        "cluster's state from that leader. If a majority of the electors have lost their state, and only then, " +
+        'stop all electors, and copy the state directory from an intact one to the others',
       cause === undefined ? undefined : { cause },
     );
     this.name = 'DamagedRecordError';

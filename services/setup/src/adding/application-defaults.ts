@@ -86,8 +86,8 @@ function orderAdvice(application: GroupMember, needed: readonly GroupMember[]): 
   const { name } = application;
   const late = namesOf(needed.filter((one) => !startsAfter(application, one)));
   if (late === '') return [];
-  const remedy = `number their directories so that ${name} has the highest priority`;
-  return [`${name} does not wait for ${late}. If it needs that connection at startup, ${remedy}`];
+  const remedy = `renumber the service directories so that ${name} has the highest number, and starts last`;
+  return [`${name} does not wait for ${late} to start. If it needs ${late} at startup, ${remedy}`];
 }
 
 /**

@@ -15,7 +15,7 @@ type Rule = AgentFacts['settings'][number];
 /** The text that scripts get for a value, or what is wrong with it. */
 function read(rule: Rule, value: unknown): { text: string } | { fault: string } {
   const result = valueSchema(rule, '/')['~standard'].validate(value);
-  if (result instanceof Promise) throw new Error('the schema of a setting does not wait');
+  if (result instanceof Promise) throw new Error("a setting's schema must validate synchronously");
   return result.issues ? { fault: result.issues[0]?.message ?? '' } : { text: result.value };
 }
 

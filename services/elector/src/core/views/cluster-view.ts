@@ -139,7 +139,7 @@ function problemOf({ voter, peers, now }: ViewSource): string {
   if (voter.listDiffers())
     return "its elector list differs from the charter's by more than one elector";
   if (voter.charter === undefined && peers.hearsCharter(now))
-    return 'it has no saved state, and is waiting to receive the charter';
+    return 'it has no saved state, and is waiting to receive it from the leader';
   return peers.condition?.diskProblem ?? '';
 }
 

@@ -206,7 +206,7 @@ export class ScriptRun {
 function wrapperFailureOf(code: number | null | undefined): ScriptEnd {
   const reason =
     code === EXIT_UNPLACED
-      ? 'its wrapper could not enter its cgroup, or another koi-runner has cancelled the script'
+      ? 'koi could not put the script into its cgroup, or another koi-runner has cancelled it'
       : `its wrapper failed with ${code}`;
   return { kind: 'not-started', reason };
 }
