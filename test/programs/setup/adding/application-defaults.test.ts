@@ -75,7 +75,7 @@ test('an address that is added later starts between the database and its applica
 test('the plan names an address for which the application cannot wait', async (t) => {
   for (const path of ['99-address', 'address']) {
     const { said } = await add({ ...DATABASE, [path]: 'agent: virtual-ip' }, UNIT);
-    t.regex(said, /shop starts after db\n.*shop does not wait for address\..*READY: /s);
+    t.regex(said, /shop starts after db\n.*shop does not wait for address to start\..*READY: /s);
   }
 });
 
@@ -112,7 +112,7 @@ test('a database that joins applications names the keys for those that lack them
   const b = { ...withServers(server()), services };
   const { said } = await tryAdding({ hosts: { a, b } }, 'postgresql');
   t.true(said.includes(`add \`${KEYS}\` to the koi-service.yaml of shop\n`), said);
-  t.regex(said, /shop does not wait for postgresql\..*READY: /s);
+  t.regex(said, /shop does not wait for postgresql to start\..*READY: /s);
 });
 
 test('a service that an earlier release has begun or finished stays as it is', async (t) => {
