@@ -13,17 +13,18 @@ description: |
   needs to start up, because koi does not wait for it.
 
   To stop the program, koi sends it `stop-signal`. If it is still running after half of the action's timeout, koi
-  kills it, along with every process that it has started. When the host has lost its lease, that happens after about
-  0.35 s by default. If the program needs a minute to shut down, set `demote: { timeout: 2m }` in koi-service.yaml.
+  kills it, along with every process that it has started. If the host has lost its lease, koi kills the program much
+  sooner, after about 0.35 s by default. To give the program a minute to shut down in a planned demotion, set
+  `demote: { timeout: 2m }` in koi-service.yaml.
 
   As soon as the program exits, koi kills any processes that it has left behind, including those started through
   `timeout`, `su`, `sudo` or `setsid`. So if the program is a script whose workers need time to shut down, it must
   forward the signal to them and wait. koi does not stop work that the program has handed to another daemon, for
   example with `systemctl start`, `at` or `ssh`.
 
-  A watcher process keeps track of the program's processes. If the watcher is killed, koi finds them by their cgroup,
-  their sessions and their parent processes. It can then miss a process that has detached itself, as a daemon or
-  `setsid --fork` does, but only in two cases:
+  koi runs a small watcher process that keeps track of the program's processes. If the watcher is killed, koi finds
+  them by their cgroup, their sessions and their parent processes instead. koi can then miss a process that has
+  detached itself, as a daemon or `setsid --fork` does, but only in two cases:
   - koi-runner has warned that services have no cgroups.
   - The process was started through `su` or `runuser -l`, so systemd has moved it to a login session. To avoid this,
     use the `user` setting or `runuser -u`.

@@ -3,14 +3,15 @@ description: |
   The master publishes its addresses under the name, by sending dynamic updates (RFC 2136) to the zone's primary name
   server. The updates are signed with a TSIG key.
 
-  A TXT record, `_koi.NAME`, stores the owner of the name and the master's epoch, a number that goes up with each new
-  master. Each update is conditional on this record being unchanged since it was read, so the server rejects a late
-  update from a former master. koi never changes a name that it does not own.
+  A TXT record, `_koi.NAME`, says who owns the name, and stores the master's epoch, a number that goes up with each
+  new master. Each update is conditional on this record being unchanged since it was read, so the server rejects a
+  late update from a former master. koi never changes a name that it does not own.
 
   The master looks up the name at regular intervals, and corrects it if it is wrong. The standbys regularly test that
-  their key is allowed to change it. If either step fails, or the name server does not respond, a check fails:
-  `dns-name` on the master, or `serves-same-clients` on a standby. The host itself does not fail, and promotions and
-  demotions never wait for the name server. While there is no master, the name keeps pointing to the last one.
+  their key is allowed to change it. If either of these fails, or the name server does not respond, koi reports a
+  failed check: `dns-name` on the master, or `serves-same-clients` on a standby. The host itself does not fail, and
+  promotions and demotions never wait for the name server. While there is no master, the name keeps pointing to the
+  last one.
 
   The agent needs `dig` and `nsupdate`, from the package bind9-dnsutils. guides/dns.md shows how to configure BIND and
   Knot.
@@ -50,13 +51,13 @@ settings:
     type: duration
     default: 5s
   interval:
-    summary: how often the master looks up the name; the standbys test their key at six times this interval
+    summary: how often the master looks up the name; the standbys wait six times as long between tests of their key
     type: duration
     default: 10s
   take-over:
     summary: |
-      lets koi take over a name that is already in use; set it to the current address, CNAME target or owner, which
-      the failed check shows
+      lets koi take over a name that is already in use; set it to the name's current address, CNAME target or owner,
+      as shown by the check that fails while the name is in use
     type: text
     example: 192.0.2.7
 example: |

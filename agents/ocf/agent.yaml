@@ -16,7 +16,7 @@ description: |
   cannot promote them.
 
   With a promotable agent, a host cannot become master if its promotion score is negative, or if the agent has deleted
-  it. A score that was never set counts as 0. Between two hosts, koi chooses the one with the higher score.
+  the score. A score that was never set counts as 0. Between two hosts, koi chooses the one with the higher score.
 
   After stopping an agent that runs only on the master, koi kills any processes that remain from its start action,
   such as the workers of `anything`. With a promotable agent, koi trusts the result of the demote action, as Pacemaker
@@ -26,8 +26,8 @@ description: |
   `LVM-activate` or a similar agent, koi warns about each host that has neither a fence hook nor a working watchdog.
   To set up a watchdog, run `koi-setup watchdog`.
 
-  koi does not protect the data of a DRBD resource that is managed through an OCF agent, and warns about that too. A
-  secondary with outdated data still reports UpToDate, so koi might promote it. Use koi's own `drbd` agent instead.
+  koi also warns if you manage a DRBD resource through an OCF agent, because it does not protect that resource's data.
+  A secondary with outdated data still reports UpToDate, so koi might promote it. Use koi's own `drbd` agent instead.
 
   For IP addresses, koi's `virtual-ip` agent is faster than IPaddr2. For systemd units, its `systemd-unit` agent is
   faster than any OCF agent.

@@ -5,7 +5,7 @@ description: |
   guarantees and limits.
 
   The server is started by koi instead of the distribution's service, and uses its existing configuration. koi adds
-  rules to pg_hba.conf that let the role koi connect only from the cluster's hosts.
+  rules to pg_hba.conf that allow its database role, `koi`, to connect only from the cluster's hosts.
 settings:
   first-host:
     summary: the host that starts out as the primary; all other hosts copy its data
@@ -43,8 +43,8 @@ settings:
     default: 1h
   accept-loss:
     summary: |
-      the number of a timeline whose confirmed commits you accept losing; `koi-admin promote HOST --accept-loss` has
-      the same effect
+      the number of a PostgreSQL timeline whose confirmed commits you accept losing;
+      `koi-admin promote HOST --accept-loss` has the same effect
     type: number
     example: 7
   differs:
@@ -77,7 +77,7 @@ settings:
     default: 5432
   peer-networks:
     summary: |
-      additional networks from which the role koi may connect; set this if a host's connections come from an address
+      additional networks from which the role `koi` may connect; set this if a host's connections come from an address
       other than the one that koi knows
     type: address
     prefix: true

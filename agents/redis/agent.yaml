@@ -37,7 +37,7 @@ settings:
     many: true
     example: d
   accept-loss:
-    summary: the number of an epoch whose data you accept losing, as shown in koi's log
+    summary: the epoch of a former master whose data you accept losing; koi's log shows which number to use
     type: number
     example: 7
   differs:

@@ -13,11 +13,12 @@ description: |
   If a timer has `OnBootSec=` or a similar setting, systemd would run the job as soon as the timer is started. To
   avoid that, a new master waits to start such a timer until the next run is due according to `OnUnitActiveSec=`,
   `OnUnitInactiveSec=` or `OnCalendar=`. Until then, the timer does not appear in `systemctl list-timers`, but
-  koi-runner logs when it will start. If the timer has `OnActiveSec=`, that delays the first run further.
+  koi-runner logs when it will start. If the timer also has `OnActiveSec=`, the first run is delayed further by that
+  time.
 
   If the job is running when the master has to step down, what happens depends on the reason:
   - A switchover waits 7 seconds for the job, and is refused if the job is still running. To wait longer, set a
-    timeout such as `before-demote: { timeout: 10m }`. koi waits for 70% of that time.
+    timeout such as `before-demote: { timeout: 10m }`. koi then waits for 70% of that timeout.
   - A shutdown or `koi-admin demote` waits for a minute, and then stops the job.
   - In a forced switchover, or after a failure, koi stops the job.
   - If the master has lost its lease, koi kills the job within `timing.demoteGrace`.

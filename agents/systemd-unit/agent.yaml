@@ -23,8 +23,9 @@ description: |
 
   koi checks that each standby could start the unit. The `unit-can-start` check fails within 10 s if the unit is
   missing or masked, or if its executable, user, group or a required `EnvironmentFile=` does not exist. The check
-  ignores files that might appear only once the host is master. These are files in /run and /tmp, and files outside
-  the system directories that could be provided by `ExecStartPre=`, a mount or a service with a lower priority.
+  ignores files that might appear only once the host is master. These are files in /run and /tmp, and any files
+  outside the system directories if they could be provided by `ExecStartPre=`, a mount or a service with a lower
+  priority.
 
   koi also warns if a standby's unit files or package version differ from the master's. If the difference is
   intentional, add `SERVICE.unit-file` or `SERVICE.unit-package` to `runner.differs`.
@@ -35,22 +36,22 @@ description: |
   A helper unit, `koi-notice-UNIT`, notifies koi immediately when the unit crashes or when a manual start completes.
   In contrast, koi notices `systemctl stop`, or a clean exit that calls for no restart, only at the next status check.
 
-  If the unit is already running when koi takes it over, koi adds the drop-in without restarting the unit. It cannot
-  do this if the status timeout is below 10 s. The `unit-under-control` check warns if the unit is enabled, if the
-  drop-in is missing, or if a later drop-in sets `Restart=`. A standby with such a later drop-in cannot take over, and
-  fails the `unit-can-start` check.
+  If the unit is already running when koi takes it over, koi adds the drop-in without restarting the unit. To add the
+  drop-in in this way, koi needs a status timeout of at least 10 s. The `unit-under-control` check warns if the unit
+  is enabled, if the drop-in is missing, or if another drop-in overrides koi's by setting `Restart=`. A standby with
+  such an overriding drop-in cannot take over, and fails the `unit-can-start` check.
 
   If `base-unit` fails on the master, the `base-unit-active` check only warns. If you want a failover in that case,
-  add a `BindsTo=` dependency on it to `unit`.
+  make `unit` depend on `base-unit` with `BindsTo=`.
 
   A start or a planned demotion may take as long as the unit's TimeoutStartSec or TimeoutStopSec allows, or up to 6
   minutes if that is set to infinity. To use a different limit, set a timeout such as `promote: { timeout: 20s }` in
   koi-service.yaml.
 
-  If the master loses its lease, the unit has only half of the remaining time to stop, which is about 0.35 s by
-  default. koi then kills it, along with any slow `ExecStop=` or `ExecStopPost=` commands. The application must
-  therefore be able to recover from a SIGKILL, as databases do. If a database in the same group fails, koi kills the
-  unit in the same way after 0.75 s.
+  If the master loses its lease, the unit must stop within half of the time that is left for its demotion, which by
+  default gives it about 0.35 s. After that, koi kills it, along with any slow `ExecStop=` or `ExecStopPost=`
+  commands. The application must therefore be able to recover from a SIGKILL, as databases do. If a database in the
+  same group fails, koi kills the unit in the same way after 0.75 s.
 
   The unit must be a service that does all its work in its own processes. Units that are generated from init scripts
   qualify, but if such a daemon has several processes and no pid file, koi notices a failure only when all of them
@@ -66,13 +67,13 @@ description: |
   Keep the default status timeout, because systemd does not respond during a `daemon-reload`.
 
   If one of the unit's scripts starts a worker with `su` or `runuser -l`, systemd moves that worker out of the unit
-  and into a login session. As long as the script waits for the worker, a demotion kills that session too. The worker
-  would still keep running if the unit crashed or was killed, so the `unit-under-control` check warns about it. If
-  `su` leaves the worker in the background, koi does not see it at all. Use `runuser -u` instead.
+  and into a login session. As long as the script waits for the worker, a demotion kills that session too. However,
+  the worker would keep running if the unit crashed or was killed, so the `unit-under-control` check warns about it.
+  If `su` leaves the worker in the background, koi does not see it at all. Use `runuser -u` instead.
 
-  A container must stay inside its unit, as it does with podman's Quadlet, or the `container-under-control` check
-  warns. The `image-present` check fails on a standby that does not have the image. See guides/containers.md in the
-  manual.
+  If the unit runs a container, the container's processes must stay inside the unit, as they do with podman's Quadlet.
+  Otherwise, the `container-under-control` check warns. The `image-present` check fails on a standby that does not
+  have the image. See guides/containers.md in the manual.
 settings:
   unit:
     summary: the service that is active only on the master

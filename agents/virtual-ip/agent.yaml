@@ -5,30 +5,31 @@ description: |
   with gratuitous ARP and unsolicited neighbour advertisements, and repeats these a few times over the next four
   seconds.
 
-  Clients of the old master have to reconnect. To make them notice, the new master sends a packet on each of their TCP
-  connections, which causes the connection to be reset. It keeps trying for 30 s. A master that is stopped or shut
-  down resets its own connections, because there may be no other host to take over.
+  Clients of the old master have to reconnect. So that they notice this quickly, koi keeps a list of the master's TCP
+  connections, and the new master sends a packet on each of them. When the client replies, its connection is reset.
+  The new master keeps trying for 30 s. A master that is stopped or shut down resets its own connections, because
+  there may be no other host to take over.
 
   If a connection is not reset in this way, the client hangs until it sends its next packet or keepalive, or until it
   times out. This can happen in the following cases:
-  - The connection is half-closed, goes to a container's published port, or was made to the master before the last
-    one.
-  - The connection is less than a second old. Add another second for every 2,000 TCP sockets on the master, counting
-    those that were closed in the last minute.
+  - The connection is half-closed, goes to a container's published port, or was made to an earlier master than the one
+    that has just been replaced.
+  - The connection is too new to be on koi's list. It takes up to a second to get there, plus another second for every
+    2,000 TCP sockets on the master, counting those that were closed in the last minute.
   - koi's list of connections is full. It holds at most 8,192 connections from 1,024 client addresses, and an address
     counts once for each server port that it uses.
   - All electors (the hosts that vote) have restarted, so the list is lost.
   - A host becomes master again within minutes, and the client has reused the port of an earlier connection that is
     still closing on that host.
-  - A master is shutting down, and the client's reply does not reach it within a second. With BGP, the reply does not
-    reach it.
+  - A master is shutting down, and the client's reply does not reach it within a second. If you route the address with
+    BGP, the reply never reaches that host.
   - A firewall drops the packet. Linux's firewall and Docker's NAT on the client's host both let it through.
 
   If another program removes one of the addresses from the master, koi adds it again at the next status check.
 
   A former master that resumes after a pause still has the addresses until koi removes them, and can attract traffic
-  from its neighbours in the meantime. To correct this, the master announces an address again within a second if
-  another host uses it or a neighbour asks for it, and every 10 s in any case. On a switch with MLD snooping, the
+  from its neighbours in the meantime. To correct this, the current master announces an address again within a second
+  if another host uses it or a neighbour asks for it, and every 10 s in any case. On a switch with MLD snooping, the
   correction can take the full 10 s for IPv6.
 
   To make sure that only the latest master announces the addresses, the hosts compare their epochs (a number that goes
@@ -52,7 +53,8 @@ description: |
   `promote_secondaries` is set.
 
   A host cannot become master if its interface is missing, has no carrier, or lacks IPv6 when one of the addresses
-  needs it. Its `interface` check then fails. A master fails if it loses its carrier for the length of a lease.
+  needs it. Its `interface` check then fails. The master fails if its interface has no carrier for as long as a lease
+  lasts.
 
   Before a host takes an address, it probes the network for 0.1 s to see whether the address is in use. If a machine
   outside the cluster is using it, the host declines to become master, and reports which machine that is.
@@ -101,7 +103,7 @@ settings:
   provider-interval:
     summary: |
       how often the master asks the provider which host has the addresses; every host also runs the program's `check`
-      action at four times this interval
+      action, once in every four of these intervals
     type: duration
     default: 30s
   provider-timeout:
