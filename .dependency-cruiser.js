@@ -147,6 +147,7 @@ const PURE_FILES = [
   'protocol/service-health',
   'protocol/service-view',
   'protocol/shared-storage',
+  'protocol/verdict-impact',
   'protocol/slow-takedown',
   'services/drbd-volume',
   'services/file-directories',

@@ -74,7 +74,8 @@ function describeUsage(text: string, program: string): string {
     .replace(/^error: /, '')
     .replace(/^option '.*?(--[\w-]+) .*?' argument '(.*)' is invalid\. /s, '$1 $2: ')
     .split('\n');
-  const hint = suggestion.replace(/^\((.*)\)$/, '$1') || `\`${program} --help\` lists the commands`;
+  const hint =
+    suggestion.replace(/^\((.*)\)$/, '$1') || `run \`${program} --help\` to list the commands`;
   return describeFailure(misused(complaint, hint), program);
 }
 

@@ -154,5 +154,5 @@ asRoot("an agent does not get root's file as its password, and says why", (t) =>
   t.teardown(() => service.remove());
   const { code, said } = service.run('start');
   t.is(code, 1);
-  t.regex(said, /last is reached through a link that a non-root user .*, and mysql/);
+  t.regex(said, /last contains a symbolic link that a user other than root .*, and mysql/);
 });

@@ -163,7 +163,7 @@ test("a host's own address stays where it is", (t) => {
     ['192.0.2.1/24', {}, /^eth0 already has 192\.0\.2\.1\/24, and koi did not add it: /],
     ['192.0.2.1/32', { KOI_ELECTORS: 'a=192.0.2.1' }, /^192\.0\.2\.1 is host a's own address: /],
     ['192.0.2.2/24', { KOI_ELECTORS: 'b=192.0.2.2' }, /^192\.0\.2\.2 is host b's own address: /],
-    ['2001:db8::1/64', {}, /^eth0 has 2001:db8::1\/64 already/],
+    ['2001:db8::1/64', {}, /^eth0 already has 2001:db8::1\/64/],
   ] as const) {
     const service = open(t, 'a', { addresses: [address] });
     const before = network.run('a', 'ip', '-br', 'address', 'show', 'dev', 'eth0');
@@ -315,7 +315,7 @@ test('new settings that cannot be applied take no address away', (t) => {
   for (const [settings, cause] of [
     [{ interface: 'eth9' }, /: this host has no interface eth9$/m],
     [{ addresses: ['192.0.2.30/32', '192.0.2.2/32'] }, /192\.0\.2\.2\/32 is already in use/],
-    [{ addresses: ['192.0.2.1/24'] }, /eth0 has 192\.0\.2\.1\/24 already/],
+    [{ addresses: ['192.0.2.1/24'] }, /eth0 already has 192\.0\.2\.1\/24/],
   ] as const) {
     const { code, checks } = checked(before.with(settings), ON_MASTER);
     t.is(code, 90);

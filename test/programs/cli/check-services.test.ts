@@ -68,7 +68,7 @@ test('a number that is no priority is named', async (t) => {
     '389ds': script,
   });
   const { err } = await check(host);
-  t.deepEqual(err.match(/\S+(?= has no place in the order)/g), ['100-web', '20_mail']);
+  t.deepEqual(err.match(/\S+(?= has no valid priority)/g), ['100-web', '20_mail']);
 });
 
 test('--services checks another directory instead of the live one', async (t) => {

@@ -61,7 +61,7 @@ test("a later release's key in traits.yaml is only a warning", async (t) => {
   host.write('agents/redis', { 'traits.yaml': 'restart: []\nsuspension: { part: frozen }\n' });
   const { exit, err } = await admin('check-config');
   t.is(exit, 0);
-  t.regex(err, /warning: .*traits\.yaml:2:1: suspension: is skipped/);
+  t.regex(err, /warning: .*traits\.yaml:2:1: suspension: is ignored/);
 });
 
 test('agents names scripts that cannot start, and files that others can change', async (t) => {

@@ -44,7 +44,7 @@ test('check-config and try refuse a short first-host, even without a daemon', as
       err,
       /yaml:2:13: first-host: there is no host named pg-1 \(the hosts are pg-1\.acme\.test\): did you mean/,
     );
-    t.notRegex(out, /lose/);
+    t.notRegex(out, /\blose\b/);
   }
 });
 
@@ -54,7 +54,7 @@ test('check-config knows the hosts without a vote, and only warns of a host that
   t.is(exit, 0, err);
   t.regex(
     err,
-    /warning: .*:3:25: copies\[1\]: there is no host named new\.acme\.test \(the hosts are app\.acme\)/,
+    /warning: .*:3:25: copies\[1\]: there is no host named new\.acme\.test \(the hosts are app\.acme/,
   );
 });
 
@@ -63,7 +63,7 @@ test('check-config refuses an unknown first host only until the service has run'
   t.is(fresh.exit, 1);
   t.regex(
     fresh.err,
-    /:2:7: seed: there is no host named gone \(the hosts are app\.acme\.test\), pg-1\.acme\.test/,
+    /:2:7: seed: there is no host named gone \(the hosts are app\.acme\.test, pg-1\.acme\.test\)/,
   );
   const replicated = [{ service: 'store' }];
   const running = await checked(t, 'seed: gone', { cluster: { ...CLUSTER, replicated } });

@@ -85,6 +85,9 @@ test('a closed standard output is not a fault', (t) => {
     encoding: 'utf8',
     timeout: 60_000,
   });
-  t.is(stderr, 'koi-admin: error: cannot write: ENOSPC: no space left on device, write\n');
+  t.is(
+    stderr,
+    'koi-admin: error: cannot write the output: ENOSPC: no space left on device, write\n',
+  );
   t.is(status, 1);
 });

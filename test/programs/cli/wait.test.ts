@@ -161,7 +161,7 @@ test('Ctrl-C ends it at once with 130, and it reports that the change continues'
     out: 'promoting b (revision 12)\n',
     err:
       'a is demoting web\n\nkoi-admin: error: interrupted: promoting b (revision 12) ' +
-      'continues in the background: run `koi-admin watch`\n',
+      'continues in the background: run `koi-admin watch` to follow it\n',
   });
 });
 
@@ -275,7 +275,7 @@ const ENDS: readonly (readonly [args: string, view: ClusterInit, out: string])[]
     },
     'maintenance is on: 1 of 1 runners have confirmed it',
   ],
-  ['start b', { ...BEFORE, revision: 12n }, 'b runs'],
+  ['start b', { ...BEFORE, revision: 12n }, 'b is running'],
   [
     'stop b',
     {

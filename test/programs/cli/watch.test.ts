@@ -25,7 +25,7 @@ electors
    its list has 2 electors
 runners
 ├─ a  master                             epoch 2
-│  ├─ 01  database  promoted   status is running  needs a restart to apply max_connections
+│  ├─ 01  database  promoted   status is running  needs a restart to apply max_…
 │  └─     web       promoting
 ├─ b  failed        passive  priority 7
 │  cannot become master: it is passive

@@ -66,7 +66,7 @@ test('fit-watchdog takes the first device that suits, or removes the key and war
       watchdog3: early,
     }),
     'softdog; a will use softdog, because it has no usable device (watchdog7: it is missing; ' +
-      'watchdog1: its shortest timeout is 3 s, and timing.demoteGrace is only 1 s)',
+      'watchdog1: its shortest timeout is 3 s, but timing.demoteGrace is only 1 s)',
   );
   t.regex(
     await fit({ watchdog10: quick, watchdog2: quick }),

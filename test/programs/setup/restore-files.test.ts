@@ -156,7 +156,7 @@ test('R5: by default, missing files are added, and those that differ stay aside'
   t.is(site.sh('find b "$D" -ls'), before);
   t.regex(
     await site.restore(),
-    /added: 1 file\n.*another version: 3 files\n.*stay in `aside`.*files --replace`.*files --dismiss`/s,
+    /added: 1 file\n.*different version: 3 files\n.*stay in `aside`.*files --replace`.*files --dismiss`/s,
   );
   t.is(
     site.sh('cd "$D"; ls -A; cat ?; echo */*'),

@@ -142,7 +142,7 @@ test("a password file is neither read nor written through another user's link", 
   chmodSync(join(host.folder, 'home'), 0o777);
   symlinkSync('../private', join(host.folder, 'home/keys'));
   const refusal =
-    /error: cannot copy .*home\/keys is a link that another user .*\n.*hint: move the file/;
+    /error: cannot copy .*home\/keys is a link that a user other .*\n.*hint: move the file/;
   const read = host.setup(['pack-passwords', join(host.folder, 'home/keys/key')]);
   t.like(read, { exit: 1, out: '' });
   t.regex(read.err, refusal);

@@ -83,7 +83,7 @@ test('a replaced directory is loaded, and its later changes too', async (t) => {
 test('an error names the new file, not the current one', async (t) => {
   const pki = await pkiWith(t, { name: 'b', roles: ['elector'] });
   const { keeper } = keep(t, pki.tlsOf('a'));
-  await t.throwsAsync(keeper.reload(pki.tlsOf('b')), { message: /^\S*\/b\.pem carries/ });
+  await t.throwsAsync(keeper.reload(pki.tlsOf('b')), { message: /^\S*\/b\.pem is for/ });
 });
 
 test('an incomplete change is not loaded, and logged once', async (t) => {

@@ -61,7 +61,7 @@ export const RUNNER_MUTANTS: readonly Mutant[] = [
     rule: 'M2',
     edits: [
       ownLease(
-        "if (epoch === this.#record.epoch && this.#record.ended) return 'its lease has already expired here';",
+        "if (epoch === this.#record.epoch && this.#record.ended)\n      return 'its lease has already expired here';",
         '',
       ),
       ownLease(

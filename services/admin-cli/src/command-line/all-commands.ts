@@ -208,7 +208,7 @@ function addChanges(program: AdminCommand): void {
     .option(...GROUP)
     .details(`
 With --force, the switchover also continues if the master cannot stop a service.
-Without a watchdog or a fence hook, that service may then be active on two hosts.
+Without a watchdog or a fence hook, it may then be active on two hosts.
 If you name no runner, --accept-loss discards data only if there is no other
 way to elect a master. Exit code 75 means that the leader cannot decide yet, so
 try again.`)

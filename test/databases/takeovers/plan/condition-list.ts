@@ -24,7 +24,8 @@ export const NOTICED_WITHIN: Duration = 3_000;
 /** Disks are tried every 5 s. */
 const FULL = {
   on: 'either',
-  words: /space|room|full|takes no write|ENOSPC|persist to disk|cannot (save|write)/i,
+  words:
+    /space|room|full|not completed a write|not accept|ENOSPC|persist to disk|cannot (save|write)/i,
   noticedWithin: 8_000,
 } as const;
 
@@ -38,7 +39,7 @@ const SILENCING = {
   noticedWithin: 6_000,
 } as const;
 
-const HELD_UP = /replay|behind|backlog|holds up|\block/i;
+const HELD_UP = /replay|behind|backlog|holding up|\block/i;
 
 /** koi needs several looks to measure the speed. */
 const SLOW_REPLAY = { on: 'standby', words: HELD_UP, noticedWithin: 6_000 } as const;

@@ -114,7 +114,7 @@ const PLANS: readonly Row[] = [
     a: listening(1, '0.0.0.0'),
     b: { ...listening(2, '192.0.2.2'), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /READY.*\nOn b, PostgreSQL listens only.*\nThen run `koi-admin restart`/,
+    says: /READY.*\non b, PostgreSQL listens only.*\nThen run `koi-admin restart`/,
   },
   {
     title: 'so is an address for a foreign listener',
@@ -393,7 +393,7 @@ const REFUSALS: readonly Row[] = [
     b: { ...withServers(server({ freeBytes: MIB, isRunning: false })), ports: [5432] },
     c: { ...FILLED, extensions: ['cron'], passwords: { [PASSFILE]: 'two' } },
     line: 'postgresql first-host=a',
-    says: /b another program.*MiB free.*free up.*c has the database.*differs between.*a mistake.*c lacks cron/s,
+    says: /b, another program.*MiB free.*free up.*c has the database.*differs between.*a mistake.*c lacks cron/s,
   },
   {
     title: 'with each host that lacks a unit',
@@ -440,14 +440,14 @@ const REFUSALS: readonly Row[] = [
     a: listening(1, 'localhost', '192.0.2.1'),
     b: listening(2, 'localhost', '::'),
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /On a, PostgreSQL.*`listen_addresses = '\*'` in postgresql.conf:60.*On b, PostgreSQL.*koi-admin restart/s,
+    says: /on a, PostgreSQL.*`listen_addresses = '\*'` in postgresql.conf:60.*on b, PostgreSQL.*koi-admin restart/s,
   },
   {
     title: 'a database that would not listen on the address',
     a: { ...mariadb({ ...SHOP, bind: ['192.0.2.1'] }), services: ADDRESS },
     b: { ...mariadb(), services: ADDRESS },
     line: 'mariadb',
-    says: /refused at 192.0.2.10\n.*On a, MariaDB .*`bind-address = \*`.*\n.*which restarts the servers/,
+    says: /refused at 192.0.2.10\n.*on a, MariaDB .*`bind-address = \*`.*\n.*which restarts the servers/,
   },
   {
     title: 'two hosts with data, even if one is stopped',

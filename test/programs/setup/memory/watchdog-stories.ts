@@ -145,7 +145,7 @@ test('watchdog: it warns of a slow service before it asks, with times that are e
   });
   t.regex(
     output,
-    /needs --yes\n.*would reset a, .* disk .*koi-setup set-times \w+ demoteGrace=3s/s,
+    /needs --yes\n.*would reset a, .* disk, .*koi-setup set-times \w+ demoteGrace=3s/s,
   );
 });
 

@@ -136,7 +136,7 @@ const WRONG: readonly (readonly [string, Use, Mistake, RegExp])[] = [
     'removes the old data of the way back first',
     'finish',
     swapping('bring-along', 'clean'),
-    /koi keeps the old data/,
+    /koi does not use the new data yet/,
   ],
 ];
 

@@ -89,7 +89,11 @@ const REFUSALS: Readonly<Record<string, readonly [Sketch, string, RegExp]>> = {
     LINE,
     /koi-admin promote HOST/,
   ],
-  'a port in use': [pair({}, { ports: [7790] }), `${LINE} port=7790`, /port 7790 is in use/],
+  'a port in use': [
+    pair({}, { ports: [7790] }),
+    `${LINE} port=7790`,
+    /port 7790 is already in use/,
+  ],
   'an application that does not wait': [
     pair({}, {}, { app: APP['50-app'] }),
     LINE,

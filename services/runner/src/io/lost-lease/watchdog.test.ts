@@ -195,7 +195,7 @@ test('W1: koi-runner says which device a path has led to, and warns that a boot 
   t.teardown(() => watchdog.leave());
   await watchdog.known;
   t.like(watchdog.state, { state: 'idle', problem: '', lastingName: DEVICE });
-  t.regex(`${warnings}`, /^\/dev\/watchdog7 is identity:a "model" now, .*koi-setup watchdog/);
+  t.regex(`${warnings}`, /^\/dev\/watchdog7 is currently identity:a "model", .*koi-setup watchdog/);
 });
 
 for (const signal of ['SIGKILL', 'SIGSTOP'] as const) {

@@ -111,7 +111,10 @@ test('K1: no value of the query is shown, however the application spells it', as
 });
 
 test('K1: a token in the path and the arguments of a command are not shown', async (t) => {
-  t.regex(await run({ url: 'http://localhost:1/ping/9f3a7c21e4b8d6' }), /:1\/ping\/\*\*\* gives/);
+  t.regex(
+    await run({ url: 'http://localhost:1/ping/9f3a7c21e4b8d6' }),
+    /:1\/ping\/\*\*\* did not respond/,
+  );
   const command = ['sh', '-c', 'echo denied: "$@"; exit 1', 'sh', 'hunter', '--key=sesame', '/etc'];
   t.is(await run({ command }), 'sh exited with code 1: denied: *** --key=*** /etc');
 });

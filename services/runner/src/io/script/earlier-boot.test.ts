@@ -84,7 +84,7 @@ test("the copy of a service's scripts does not replace somebody's directory", as
   const entry = { name: 'db', place: { kind: 'directory', directory: join(state, 'db') } };
   await new ScriptCopies(join(state, 'copies'), log).refresh([entry as FolderEntry]);
   t.deepEqual(readdirSync(join(state, 'copies/db')), ['dump']);
-  t.regex(warnings.join(), /copies\/db does not look like one of koi's files/);
+  t.regex(warnings.join(), /copies\/db does not look like one of koi's directories/);
 });
 
 test("a request for a status does not remove somebody's file next to it", async (t) => {

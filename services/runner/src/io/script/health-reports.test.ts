@@ -108,7 +108,7 @@ for (const shell of ['/bin/dash', '/bin/bash']) {
     ];
     for (const call of calls) {
       const { status, stderr } = run('"$@"', ...call);
-      t.deepEqual([status, stderr.startsWith(`${call[0]} wants `)], [1, true], call.join(' '));
+      t.deepEqual([status, stderr.startsWith(`${call[0]} expects `)], [1, true], call.join(' '));
     }
     t.deepEqual(take(), {});
   });
