@@ -74,7 +74,7 @@ const REFUSED: Readonly<Record<string, readonly [string | Uint8Array, string]>> 
   ],
   'with typographic quotation marks': [
     'cluster: \u201cshop\u201d\n',
-    'koi.yaml:1:10: contains a misleading character (U+201C): type "',
+    'koi.yaml:1:10: contains a misleading character (U+201C): replace it with a plain "',
   ],
   'with tabs as indentation': [
     'cluster: shop\nelectors:\n\t- name: a\n\t  address: b:1\n',

@@ -104,7 +104,7 @@ test.serial('a demote that is too slow for a lost lease', async (t) => {
   t.is(exit, 1);
   t.regex(
     out,
-    /^- demote is too slow for a lost lease: it took .*, but only 2\.1 s is available\. .*demoteGrace to .* s or more$/m,
+    /^- demote is too slow for a lost lease: .*, but only 2\.1 s is available\. .*demoteGrace to .* s or more$/m,
   );
 });
 

@@ -70,6 +70,6 @@ test('fit-watchdog takes the first device that suits, or removes the key and war
   );
   t.regex(
     await fit({ watchdog10: quick, watchdog2: quick }),
-    /^watchdog2; a gets watchdog2 \(i6300ESB/,
+    /^watchdog2; a will use watchdog2 \(i6300ESB/,
   );
 });

@@ -87,7 +87,7 @@ function orderAdvice(application: GroupMember, needed: readonly GroupMember[]): 
   const late = namesOf(needed.filter((one) => !startsAfter(application, one)));
   if (late === '') return [];
   const remedy = `renumber the service directories so that ${name} has the highest number, and starts last`;
-  return [`${name} does not wait for ${late} to start. If it needs ${late} at startup, ${remedy}`];
+  return [`${name} does not wait for ${late} to start. If that matters, ${remedy}`];
 }
 
 /**

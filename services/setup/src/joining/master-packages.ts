@@ -80,6 +80,6 @@ export async function installMasterPackages(
     const wanted = named.find((one) => one.name === name)?.version;
     return wanted === version
       ? []
-      : `warning: the master's version ${wanted} of ${name} cannot be installed here, so this host has ${version}`;
+      : `warning: the master has ${name} ${wanted}, which cannot be installed here, so this host has ${version}`;
   });
 }

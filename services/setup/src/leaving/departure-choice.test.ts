@@ -171,7 +171,7 @@ const REFUSED: readonly (readonly [Case, RegExp])[] = [
     /could lose data/,
   ],
   [failing('virtual-ip', 'provider-routes'), /the provider might not be routing db to a/],
-  [failing('dns', 'dns-name'), /the name of db may not point to a/],
+  [failing('dns', 'dns-name'), /the DNS name of db might not point to a/],
 ];
 
 for (const [given, message] of REFUSED) {

@@ -328,7 +328,7 @@ function requireSoundPrimary({ service, primary }: Handover, cluster: Cluster): 
       throw refused(`${primary} may be missing files of ${service}: ${text}`);
     // A warning of this check is only about the key's file.
     if (name === 'dns-name' && result === CheckResult.FAILED)
-      throw refused(`the name of ${service} may not point to ${primary}: ${text}`, wait);
+      throw refused(`the DNS name of ${service} might not point to ${primary}: ${text}`, wait);
   }
 }
 

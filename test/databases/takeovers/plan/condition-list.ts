@@ -24,8 +24,7 @@ export const NOTICED_WITHIN: Duration = 3_000;
 /** Disks are tried every 5 s. */
 const FULL = {
   on: 'either',
-  words:
-    /space|room|full|not completed a write|not accept|ENOSPC|persist to disk|cannot (save|write)/i,
+  words: /space|room|full|ENOSPC|persist to disk|cannot (save|write)/i,
   noticedWithin: 8_000,
 } as const;
 

@@ -114,7 +114,7 @@ const PLANS: readonly Row[] = [
     a: listening(1, '0.0.0.0'),
     b: { ...listening(2, '192.0.2.2'), services: { ...POSTGRESQL, '50-web': 'agent: command' } },
     line: 'virtual-ip address=192.0.2.9/32',
-    says: /READY.*\non b, PostgreSQL listens only.*\nThen run `koi-admin restart`/,
+    says: /READY.*\nOn b, PostgreSQL listens only.*\nThen run `koi-admin restart`/,
   },
   {
     title: 'so is an address for a foreign listener',

@@ -42,5 +42,5 @@ export function whyIncomplete(directories: readonly Directory[], value: string) 
   if (first !== undefined) return `${first.path} ${LACKS[first.lack ?? 'never-copied']}`;
   const isNamed = (key: string) => directories.some((one) => one.key === key);
   if ([...tokensIn(value).keys()].every(isNamed)) return undefined;
-  return 'a directory that the master has is missing from its settings: run koi-setup copy-services to update them';
+  return "this host's settings lack one of the master's directories: run koi-setup copy-services to update them";
 }

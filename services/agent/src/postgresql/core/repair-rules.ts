@@ -50,7 +50,7 @@ export const REPAIR_RULES: readonly NamedRule<RepairFacts, RepairMove>[] = [
   },
   {
     name: 'copy-a-reused-timeline',
-    about: 'pg_rewind takes two timelines with one number for the same, so koi copies.',
+    about: 'pg_rewind confuses two timelines with the same number, so koi makes a full copy.',
     move: ({ isTimelineReused }) => (isTimelineReused ? { kind: 'copy' } : undefined),
   },
   {

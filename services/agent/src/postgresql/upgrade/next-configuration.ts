@@ -86,7 +86,11 @@ async function copyEntries(
       await symlink(bytesOf(leaves ? absolute : written), bytesOf(to));
     } else if (!permits(from)) {
       await symlink(bytesOf(from), bytesOf(to));
-      notes.push(decodePath(`postgres cannot read ${from}, so ${to} is a link to it`));
+      notes.push(
+        decodePath(
+          `postgres cannot read ${from}, so koi has not copied it: ${to} is a link to it instead`,
+        ),
+      );
     } else if (status.isDirectory()) {
       await mkdir(bytesOf(to), 0o700);
       for (const path of pathsBelow(from)) await copy(path, join(to, basename(path)));

@@ -86,7 +86,7 @@ test.serial('the output of a program is kept, but is no part of the public failu
   const file = join(folder, 'notify');
   writeFileSync(file, '#!/bin/sh\necho no mail server >&2; exit 7\n', { mode: 0o755 });
   t.deepEqual(await deliver(noticeOf(1), { kind: 'program', file }), {
-    failure: `${file} ended with 7`,
+    failure: `${file} exited with 7`,
     answer: 'no mail server',
   });
 });
