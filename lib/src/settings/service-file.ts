@@ -220,8 +220,7 @@ function checkPolicy(
   if (!REPLICATING_AGENTS.includes(agent)) return;
   const text =
     `cannot be used with the agent ${agent}, ` +
-    "because koi must compare the hosts' data after a failure: remove " +
-    'this key';
+    "because koi must compare the hosts' data after a failure: remove this key";
   const problems = Object.keys(policy).map((key) => source.atKey(['failed', key], text));
   const misplaced = `cannot be used with the agent ${agent}: move this key to the application's service`;
   for (const role of CHECKED_ROLES)

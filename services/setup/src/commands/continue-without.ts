@@ -186,7 +186,7 @@ function requireLost({ via, cluster }: Survey, lost: readonly string[]): void {
 
 function risksOf(lost: readonly string[], cluster: Cluster | undefined): readonly string[] {
   const files = filesServicesIn(cluster);
-  const hosts = [lost.slice(0, -1).join(', '), lost.at(-1)].filter(Boolean).join(' and ');
+  const hosts = new Intl.ListFormat('en-GB').format(lost);
   const are = lost.length === 1 ? 'is' : 'are';
   const sets = (cluster === undefined ? [] : groupsIn(cluster)).flatMap(
     ({ replicated }) => replicated,
