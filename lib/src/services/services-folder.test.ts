@@ -83,6 +83,15 @@ test('M17: a copy with the same name and a lower priority does not replace the s
   t.regex(warnings.join(), /10-proxy is ignored: there is another service named proxy/);
 });
 
+test('warnings come in the order of the names, whichever entry was read first', async (t) => {
+  const { read, script, warnings } = await openFolder(t);
+  await script('100-web');
+  // This one is refused by its name alone, without a wait for the disk.
+  await script('web.old');
+  await read();
+  t.regex(warnings.join('\n'), /100-web has no valid priority.*\n.*web\.old is ignored/);
+});
+
 test('directories and executables are services', async (t) => {
   const { directory, read, script, warnings } = await openFolder(t);
   await mkdir(join(directory, '10-web'));
@@ -226,7 +235,7 @@ test('a script that is made non-executable has changed, an executable has gone',
     [['mail', 'web'], ['web']],
   );
   t.not(after[0]?.fingerprint, before[1]?.fingerprint);
-  t.regex(warnings[0] ?? '', /mail is ignored: it is neither a directory nor executable/);
+  t.regex(warnings.join(), /mail is ignored: it is neither a directory nor executable/);
 });
 
 test('each reading finds the new flaws of scripts, also of those that it has read before', async (t) => {

@@ -86,7 +86,8 @@ export function createFolderReader(
     lastPaths = found.map(pathOf);
     const checked = await Promise.all(found.map((entry) => withScriptFlaws(entry, reading)));
     const services = withinLimit(checked);
-    for (const problem of problems) {
+    // The entries are read concurrently, so their problems arrive in no fixed order.
+    for (const problem of problems.toSorted()) {
       if (!warned.has(problem)) log.warn(`services directory ${directory}: ${problem}`);
     }
     // A mistake that is gone is forgotten, so that it is reported again if it returns.
