@@ -12,20 +12,30 @@ import { type Figure, median, type Result, worst } from './figure.ts';
 import { memoryOf } from './host-cost.ts';
 import { inMemory } from './in-memory.ts';
 
-const COUNTS = [10, 30, 100] as const;
+interface Size {
+  readonly count: number;
+  /** After this time, another host may be promoted. */
+  readonly grace: Duration;
+}
+
+/** Numbers of services, each with the `demoteGrace` that the check `demotes-in-time` asks for. */
+const SIZES: readonly Size[] = [
+  { count: 10, grace: 1_000 },
+  { count: 50, grace: 1_000 },
+  { count: 100, grace: 2_000 },
+];
 const PRIORITIES = 10;
 
-/** demoteGrace at default times: after that another host may be promoted. */
-const GRACE: Duration = 1_000;
+function partsOf({ grace }: Size) {
+  return {
+    switchover: { what: 'a switchover', bound: 3_000, unit: 'ms' },
+    byRunner: { what: 'down by koi-runner', bound: grace, unit: 'ms' },
+    byDeadman: { what: 'down by koi-deadman', bound: grace, unit: 'ms' },
+    killed: { what: 'killed instead of demoted', bound: 0, unit: '' },
+  } as const;
+}
 
-const PARTS = {
-  switchover: { what: 'a switchover', bound: 3_000, unit: 'ms' },
-  byRunner: { what: 'down by koi-runner', bound: GRACE, unit: 'ms' },
-  byDeadman: { what: 'down by koi-deadman', bound: GRACE, unit: 'ms' },
-  killed: { what: 'killed instead of demoted', bound: 0, unit: '' },
-} as const;
-
-type Part = keyof typeof PARTS;
+type Part = keyof ReturnType<typeof partsOf>;
 
 /** `memory`: of the master's daemons and of the processes that wait for scripts, in megabytes. */
 type Round = Readonly<Record<Part | 'memory', number>>;
@@ -33,19 +43,20 @@ type Round = Readonly<Record<Part | 'memory', number>>;
 export const manyServicesFigure: Figure = {
   name: 'many-services',
   rounds: 3,
-  places: COUNTS.length,
+  places: SIZES.length,
   async measure(rounds, note) {
     const results: Result[] = [];
-    for (const count of COUNTS) {
+    for (const size of SIZES) {
+      const { count } = size;
       const measured: Round[] = [];
       for (let round = 0; round < rounds; round += 1) {
-        const one = await measureRound(count);
+        const one = await measureRound(size);
         measured.push(one);
         note(
           `${count} services down in ${one.byRunner.toFixed(0)} ms, ${one.memory.toFixed(0)} MB`,
         );
       }
-      for (const [part, { what, ...limit }] of Object.entries(PARTS)) {
+      for (const [part, { what, ...limit }] of Object.entries(partsOf(size))) {
         const values = measured.map((one) => one[part as Part]);
         const remark = `median ${median(values).toFixed(0)}`;
         results.push({
@@ -60,14 +71,14 @@ export const manyServicesFigure: Figure = {
   },
 };
 
-async function measureRound(count: number): Promise<Round> {
+async function measureRound({ count, grace }: Size): Promise<Round> {
   const notes = new Map<string, string>();
   const cluster = await inMemory(() =>
     TestCluster.start({
       passive: ['c'],
       web: false,
       wires: true,
-      times: { status: 10_000 },
+      times: { status: 10_000, demoteGrace: grace },
       lookEvery: 500,
       addServices: (host, directory, { memory }) => {
         notes.set(host, join(memory, `small-${host}`));

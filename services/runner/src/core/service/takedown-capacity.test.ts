@@ -40,10 +40,11 @@ function checksOf(trial: Trial): readonly string[] {
 }
 
 const HOSTS: readonly (readonly [string, Host, number])[] = [
-  ['100 services in ten priorities fit', { count: 100, priorities: 10, cost: 3 }, 100],
-  ['each priority takes its time', { count: 100, priorities: 100, cost: 3 }, 65],
-  ['a quick host leaves time for koi-deadman', { count: 140, priorities: 1, cost: 0 }, 129],
-  ['a slow host promotes fewer', { count: 60, priorities: 1, cost: 10 }, 42],
+  ['70 services in ten priorities fit', { count: 70, priorities: 10, cost: 3 }, 70],
+  ['100 services do not, because of koi-reaper', { count: 100, priorities: 10, cost: 3 }, 73],
+  ['each priority takes its time', { count: 100, priorities: 100, cost: 3 }, 40],
+  ['a quick host leaves time for koi-deadman', { count: 140, priorities: 1, cost: 0 }, 80],
+  ['a slow host promotes fewer', { count: 60, priorities: 1, cost: 10 }, 26],
   ['the slowest host promotes 24', { count: 60, priorities: 1, cost: 90 }, 24],
 ];
 
@@ -64,7 +65,7 @@ test('M4: even a standby names a demoteGrace, and that is enough', (t) => {
   const [check = ''] = checksOf(standbyOf(host));
   const [, grace] =
     /^demotes-in-time failed: .* of 60 .* timing.demoteGrace to (\d+)ms/.exec(check) ?? [];
-  t.true(Number(grace) <= 2_500, check);
+  t.true(Number(grace) <= 4_000, check);
   t.is(promote(standbyOf({ ...host, demoteGrace: Number(grace) }), host.cost), 60);
 });
 
@@ -74,18 +75,18 @@ test('M4: a host that was slow only for a while promotes all services', (t) => {
   t.deepEqual(checksOf(trial), []);
 });
 
-test("M4: an agent's service counts like four empty ones", (t) => {
+test("M4: an agent's service counts like three empty ones", (t) => {
   const settings = { agent: '/usr/share/koi/agents/command', shared: [], variables: {} };
   const place = { kind: 'directory', directory: '/etc/koi/services/s', settings } as const;
   const services = Array.from({ length: 40 }, (_, n) => ({ ...definition(`s${n}`), place }));
-  t.is(promote(Trial.standby(...services), 1), 32);
+  t.is(promote(Trial.standby(...services), 1), 26);
 });
 
 test('M4: a group promotes fewer services next to other groups, but keeps an equal share', (t) => {
   const nextTo = (...loads: number[]) => {
-    const trial = standbyOf({ count: 70, priorities: 1, cost: 0 });
+    const trial = standbyOf({ count: 45, priorities: 1, cost: 0 });
     trial.feed({ kind: 'other-groups', loads });
     return promote(trial, 0);
   };
-  t.deepEqual([nextTo(10), nextTo(40, 40), nextTo(500)], [70, 49, 64]);
+  t.deepEqual([nextTo(10), nextTo(25, 25), nextTo(500)], [45, 30, 39]);
 });

@@ -24,6 +24,9 @@ const SAMPLES_MAX = 16;
  */
 const SAFETY = 1.5;
 
+/** A script of a takedown runs under koi-reaper, so it costs this many times as much as the measured ones. */
+const REAPER_FACTOR = 1.6;
+
 /** A recommended demoteGrace has this reserve, and is a multiple of this time. */
 const RESERVE = 1.2;
 const GRACE_STEP: Duration = 500;
@@ -31,7 +34,7 @@ const GRACE_STEP: Duration = 500;
 type Ranked = Pick<ServiceDefinition, 'priority' | 'place'>;
 
 /** The script of an agent starts several programs, so it counts like so many empty ones. */
-const AGENT_WEIGHT = 4;
+const AGENT_WEIGHT = 3;
 
 function weightOf({ place }: Ranked): number {
   return place?.kind === 'directory' && place.settings?.agent ? AGENT_WEIGHT : 1;
@@ -91,10 +94,10 @@ export class TakedownCapacity {
     return GRACE_STEP * Math.ceil((work + DEMOTE_START_MAX) / KILL_SHARE / GRACE_STEP);
   }
 
-  /** The estimated time that koi needs to start one script. */
+  /** The estimated time that koi needs to start one script of a takedown. */
   get #cost(): Duration {
-    if (this.#samples.length < SAMPLES_MIN) return COST_MIN;
-    return Math.max(COST_MIN, SAFETY * Math.min(...this.#samples));
+    const measured = this.#samples.length < SAMPLES_MIN ? 0 : SAFETY * Math.min(...this.#samples);
+    return REAPER_FACTOR * Math.max(COST_MIN, measured);
   }
 
   get #otherLoad(): number {
