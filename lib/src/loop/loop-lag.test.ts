@@ -34,12 +34,12 @@ test('a quarter of the time that the lease can spare causes a warning, with figu
   t.deepEqual(said, []);
   watch(150, 1_200);
   t.deepEqual(said, [
-    'its loop was 150 ms late, and timing.leaderLease (800 ms) allows for a delay of 600 ms, ' +
+    'this daemon was delayed by 150 ms, and timing.leaderLease (800 ms) allows for a delay of 600 ms, ' +
       'so a longer delay could cause a lease to expire: ' +
       'check for CPU overload, swapping, a slow disk or a paused virtual machine, or raise both lease timeouts',
   ]);
   watch(600, 2_000);
-  t.regex(said[1] ?? '', /^its loop was 600 ms late, .* so a lease may have expired: /);
+  t.regex(said[1] ?? '', /^this daemon was delayed by 600 ms, .* so a lease may have expired: /);
 });
 
 test('a delay that could cost a lease always causes a warning, despite the heartbeat that it hides', (t) => {

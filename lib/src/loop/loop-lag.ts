@@ -50,7 +50,7 @@ export function createLagWatch({ lease, heartbeat, log }: LagWatchOptions): LagW
     const effect =
       lag < spare ? 'a longer delay could cause a lease to expire' : 'a lease may have expired';
     log.warn(
-      `its loop was ${describeDuration(lag)} late, and ${what} allows for a delay ` +
+      `this daemon was delayed by ${describeDuration(lag)}, and ${what} allows for a delay ` +
         `of ${describeDuration(spare)}, so ${effect}: check for CPU overload, ` +
         'swapping, a slow disk or a paused virtual machine, or raise both lease timeouts',
     );

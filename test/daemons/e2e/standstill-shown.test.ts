@@ -59,7 +59,7 @@ test.serial('an elector that was paused for 3 s reports 2 s at least, even a lea
     t.regex(part ?? '', / stalled for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m);
     t.is(after.master, before.master);
     // The log names the lease that the pause could have cost.
-    t.regex(cluster.host(host).tail(), /loop was \d\.\d s late.* timing\.leaderLease \(800 ms\)/);
+    t.regex(cluster.host(host).tail(), /delayed by \d\.\d s,.* timing\.leaderLease \(800 ms\)/);
   }
   t.not((await cluster.untilSettled()).leader, '');
 });
@@ -79,7 +79,7 @@ test.serial(
       / stalled for (1\.[789]|[2-9]\.\d) s, \d+(\.\d s| ms) ago$/m,
     );
     t.is(after.master, before.master);
-    t.regex(cluster.host(host).tail(), /loop was \d\.\d s late.* timing\.masterLease \(1\.6 s\)/);
+    t.regex(cluster.host(host).tail(), /delayed by \d\.\d s,.* timing\.masterLease \(1\.6 s\)/);
     await cluster.untilSettled(before.master);
   },
 );

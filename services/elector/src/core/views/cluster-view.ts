@@ -91,7 +91,8 @@ function peerProblem(peer: ReturnType<Peers['find']>, source: ViewSource): strin
   if (!source.peers.agrees(peer)) return 'its elector list or timing settings differ';
   if (peer.isUnreachable)
     return `${source.options.name} cannot reach it at ${peer.listed?.address}`;
-  if (!peer.hasCharter && source.voter.charter !== undefined) return 'it has no charter yet';
+  if (!peer.hasCharter && source.voter.charter !== undefined)
+    return "it has not received the cluster's state yet";
   return peer.condition?.diskProblem ?? '';
 }
 

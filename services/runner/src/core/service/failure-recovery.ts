@@ -64,7 +64,7 @@ export class Recovery {
       forgetAt === NEVER
         ? 'until an administrator tells it to recover'
         : `for ${describeDuration(forgetAt - now)}`;
-    return `this runner is failed ${until}: taking down all services`;
+    return `this runner counts as failed ${until}: taking down all services`;
   }
 
   /** Decides when a failure is forgotten, if a previous process has not done so (M6). */
