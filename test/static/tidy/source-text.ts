@@ -28,7 +28,7 @@ export function describeFinding(finding: Finding): string {
 }
 
 /** What tools make or install. A source archive has no git that could tell. */
-const GENERATED = /(^|\/)(\.git|node_modules|dist)$|\.log$|^gen\/src$|^package-lock\.json$/;
+const GENERATED = /(^|\/)(\.git|node_modules|dist)$|\.(log|png)$|^gen\/src$|^package-lock\.json$/;
 
 /** Reads all files of the project that people have written. */
 export function readProject(directory = ''): readonly SourceFile[] {
