@@ -106,6 +106,21 @@ test('READY: one standby has a failed check, but the other could take over', (t)
   t.deepEqual(new Led({ s: FAILING, u: {} }).blocked, []);
 });
 
+for (const [kind, inSync] of Object.entries({ with: [IN_SYNC], without: [] }))
+  test(`BLOCKED begins with the check that keeps a service ${kind} data from being promotable`, (t) => {
+    const services = FAILING.services?.map((one) => ({ ...one, promotable: false })) ?? [];
+    const runners = {
+      r: SOUND,
+      s: { services, state: 'live' },
+      u: { ...SOUND, mode: 'passive' },
+    } as const;
+    t.deepEqual(new Led(runners, { inSync }).blocked, [
+      diskOn('s'),
+      's cannot take over: database is not promotable',
+      'u cannot take over: configured as passive',
+    ]);
+  });
+
 test('BLOCKED: each standby has a failed check or cannot be master', (t) => {
   t.deepEqual(new Led({ s: FAILING, u: { mode: 'passive' } }).blocked, [
     diskOn('s'),

@@ -5,7 +5,12 @@ import { DOWN_CHECK } from '@koi/lib/protocol/leftover';
 import { PROBATION_CHECK } from '@koi/lib/protocol/report';
 import { type Impact, worstFirst } from '@koi/lib/protocol/verdict-impact';
 import { rejectionOf } from '../choice/eligibility.ts';
-import { describeFailedChecks, type FailedCheck, failedChecks } from '../choice/failed-checks.ts';
+import {
+  describeFailedChecks,
+  explainingCheck,
+  type FailedCheck,
+  failedChecks,
+} from '../choice/failed-checks.ts';
 import { describeRemoved, hasRemoved } from '../choice/forgotten-service.ts';
 import { describeHeldDecline } from '../choice/held-decline.ts';
 import { listenerFailureOf } from '../choice/listener-failure.ts';
@@ -156,22 +161,36 @@ function successorFindings(input: ReadinessInput): readonly Finding[] {
   const { charter } = input;
   const others = charter.runners.filter((name) => name !== charter.master);
   if (others.length === 0) return [finding('no-failover', 'there is no other runner', NO_STANDBY)];
-  const reasons = others.flatMap((name) => {
+  const reasons = others.map((name) => {
     const rejection = rejectionOf(name, input);
-    if (rejection === undefined)
-      return (
-        checkFailureOf(name, input) ?? lackFinding(name, input) ?? doubtAbout(name, input) ?? []
-      );
-    const text = `${name} cannot take over: ${clauseOf(rejection, input)}`;
-    return finding('no-failover', text, unelectable(name, input) ?? NO_STANDBY);
+    if (rejection !== undefined) return rejectionFindings(rejection, input);
+    const doubt =
+      checkFailureOf(name, input) ?? lackFinding(name, input) ?? doubtAbout(name, input);
+    return doubt === undefined ? [] : [doubt];
   });
-  if (reasons.length < others.length) return [];
+  if (reasons.some((found) => found.length === 0)) return [];
   // koi would promote a host that is only in doubt, so that one comes first, and decides the impact. Then come faults,
   // planned work, and the hosts that are not meant to take over.
   const rank = ({ impact, short }: Finding) =>
     impact === 'risky-failover' ? 0 : 1 + Number(short.planned) + 2 * Number(short === NO_STANDBY);
-  const sorted = reasons.toSorted((one, other) => rank(one) - rank(other));
+  const sorted = reasons.flat().toSorted((one, other) => rank(one) - rank(other));
   return sorted.map((one) => ({ ...one, impact: sorted[0]?.impact ?? one.impact }));
+}
+
+/**
+ * Returns why a runner cannot be master. If a failed check keeps a service from being promotable, that check comes
+ * first, because it has the cause and the remedy.
+ */
+function rejectionFindings(rejection: Rejection, input: RuleInput): readonly Finding[] {
+  const { runner, rule, reason } = rejection;
+  const short = unelectable(runner, input) ?? NO_STANDBY;
+  const text = `${runner} cannot take over: ${clauseOf(rejection, input)}`;
+  const report = input.roster.get(runner)?.report;
+  const isWaiting = rule === 'not-standby' && report?.state === 'live';
+  const check = isWaiting ? explainingCheck(report) : undefined;
+  const isUntold = check !== undefined && !reason.includes(check.text);
+  const cause = isUntold ? checkFailureOf(runner, input, isPastProbation) : undefined;
+  return [...(cause ? [cause.text] : []), text].map((one) => finding('no-failover', one, short));
 }
 
 /**
@@ -196,9 +215,13 @@ function checkFindings(input: RuleInput, areSuccessorsNamed: boolean): readonly 
       return checkFailureOf(name, input, ({ prevents }) => prevents !== 'serving') ?? [];
     if (areSuccessorsNamed && rejectionOf(name, input) === undefined) return [];
     if (!inSync.some(({ members, next }) => [...members, ...next].includes(name))) return [];
-    // A service that has never worked on a standby has no data that a takeover could need.
-    return checkFailureOf(name, input, (check) => check.name !== PROBATION_CHECK) ?? [];
+    return checkFailureOf(name, input, isPastProbation) ?? [];
   });
+}
+
+/** A service that has never worked on a standby has no data that a takeover could need. */
+function isPastProbation({ name }: FailedCheck): boolean {
+  return name !== PROBATION_CHECK;
 }
 
 /** Why clients would wait too long for this host, or not find it. */
