@@ -98,7 +98,7 @@ for (const [flaw, said] of [
     const { code, err } = await run('--config', file, 'get-cluster');
     t.is(code, 1);
     t.regex(err, said);
-    t.regex(err, /^koi-admin: hint: `koi-setup pki show`/m);
+    t.regex(err, /^koi-admin: hint: run `koi-setup pki show`/m);
   });
 }
 
