@@ -238,7 +238,7 @@ test('the cluster warns if the pooler of a passive host cannot reach the primary
   const impatient = 'client_login_timeout = 1\nquery_wait_timeout = 1\nserver_login_retry = 1\n';
   cluster.configure('app', (text) => `${text.replace('* =', '* = port=5433')}${impatient}`);
   const { warnings } = await cluster.koi.until('it warns', (view) =>
-    /clients of user app/.test(view.warnings.join()),
+    /clients of app/.test(view.warnings.join()),
   );
   t.regex(warnings.join(), /reaches-primary.*ECONNREFUSED.*5433/);
   t.regex(await answerOn('app'), /_timeout|cannot connect|login has been failing/);
