@@ -293,6 +293,19 @@ here('a clean end just before the takeover from systemd is no failure', async (t
   t.is(await run('status', LEASED), 90);
 });
 
+here("a clean end while systemd is reading koi's drop-in is no failure", async (t) => {
+  await edit(t, 'RestartSec=1h', 'own');
+  await promote();
+  const dropIn = `'/run/systemd/system/${UNIT}.d/zz-koi.conf'`;
+  await guest.type(`mv ${dropIn} /run/unread.conf && systemctl daemon-reload`);
+  await guest.untilSucceeds(`kill $(pgrep -xf 'sleep 1000')`);
+  await guest.untilSucceeds(`systemctl show -P SubState '${UNIT}' | grep -x auto-restart`);
+  await guest.type(`mv /run/unread.conf ${dropIn} && systemctl daemon-reload`);
+  t.is(await run('status', LEASED), 91);
+  await promote();
+  t.is(await run('status', LEASED), 90);
+});
+
 const exits = (code: number) => `ExecStart=\nExecStart=sh -c "echo bye; sleep 0.2; exit ${code}"`;
 
 for (const [what, lines, line] of [
