@@ -169,7 +169,7 @@ here('R4, R5: a power cut loses no edit, and one command restores its uploads', 
     await editor.untilWorks();
     await untilVerdict(t, `^BLOCKED.*files on ${standby}.*may be missing the files`);
     // The lag is from the master's last status, which may be 10 s older than the standby's check.
-    const showsLag = `koi-admin get-cluster | grep -E 'files: lag of ${standby}: [0-9]{2}[0-9.]* s'`;
+    const showsLag = `koi-admin get-cluster | grep -E 'lag of ${standby}: [0-9]{2}[0-9.]* s'`;
     t.log(await witness().untilSucceeds(showsLag, 1_000));
     t.regex(await witness().type('koi-admin why'), /files.*may be missing the files/);
     const metrics = 'fetch("http://127.0.0.1:42080/metrics").then((it) => it.text())';

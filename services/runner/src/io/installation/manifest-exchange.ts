@@ -30,7 +30,7 @@ export class ManifestExchange {
         })
         .catch((error) =>
           this.#onError(
-            `could not send the list of ${service}'s files to an elector: ${messageOf(error)}`,
+            `could not send the file list of the service ${service} to an elector: ${messageOf(error)}`,
           ),
         ),
     );
