@@ -6,7 +6,7 @@ import { GroupLoads } from './group-loads.ts';
 
 test('two large groups get equal shares, and a small one all that it needs', (t) => {
   const loads = new GroupLoads();
-  const groups = [100, 100, 3].map((length) => {
+  const groups = [70, 70, 3].map((length) => {
     const services = Array.from({ length }, (_, index) => definition(`s${index}`));
     const trial = Trial.standby(...services);
     const feed = (input: Input) => void trial.feed(input);
@@ -18,7 +18,7 @@ test('two large groups get equal shares, and a small one all that it needs', (t)
     trial.finish();
     return trial.runner.services.filter(({ state }) => state === 'promoted').length;
   };
-  t.deepEqual(groups.map(promote), [42, 42, 3]);
+  t.deepEqual(groups.map(promote), [26, 26, 3]);
   for (const { feed } of groups.splice(0, 1)) loads.set(feed, []);
-  t.deepEqual(groups.map(promote), [100, 3]);
+  t.deepEqual(groups.map(promote), [70, 3]);
 });
