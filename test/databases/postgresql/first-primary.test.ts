@@ -180,7 +180,7 @@ test('wrong settings are refused with an explanation', async (t) => {
       { KOI_SET_CLUSTER: '99/main', KOI_SET_PROGRAMS: '' },
       /^PostgreSQL is not installed in \S+\/99\/bin: apt install postgresql-99/,
     ],
-    [{ KOI_SET_PASSFILE: '/none' }, /^postgres cannot read \/none: /],
+    [{ KOI_SET_PASSFILE: '/none' }, /^postgres cannot read \/none\. That file must /],
     [{ KOI_SET_DATA: "/it's" }, /^a path may contain only letters, /],
   ];
   for (const [changes, sentence] of refusals) {
