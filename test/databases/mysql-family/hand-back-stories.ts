@@ -14,8 +14,25 @@ import type { ServerKind } from './server-kind.ts';
 const PAIR = ['a', 'b'] as const;
 const ACCOUNTS = "select user, host from mysql.user where user like 'koi%'";
 
+/** Longer than koi waits for an ordinary answer. */
+const LOCK_SECONDS = 18;
+
+/** Returns a line of shell that locks a grant table in the background once the server is up, as mariadb-upgrade does. */
+function lockGrants(client: string): string {
+  const until = (query: string) =>
+    `for try in $(seq 300); do ${client} -e "${query}" 2>/dev/null | grep -q 1 && break; sleep 0.1; done`;
+  const lock = `${client} -e 'lock tables mysql.db write; do sleep(${LOCK_SECONDS})' >/dev/null 2>&1`;
+  const locked = "select 1 from information_schema.processlist where state = 'User sleep'";
+  return `${until('select 1')}; ${lock} & ${until(locked)}`;
+}
+
 /** The configuration of a belongs to root, as on Debian. That of b is in a directory of mysql. */
-async function openPair(t: ExecutionContext, kind: ServerKind, keepsStandbys: boolean) {
+async function openPair(
+  t: ExecutionContext,
+  kind: ServerKind,
+  keepsStandbys: boolean,
+  afterStart: (client: string) => string = () => ':',
+) {
   t.timeout(600_000);
   const files = new MysqlFiles(kind, PAIR);
   const trial = new MysqlTrial(kind.agent, await TestNetwork.open(PAIR), files, PAIR);
@@ -31,7 +48,8 @@ async function openPair(t: ExecutionContext, kind: ServerKind, keepsStandbys: bo
     trial.run(host, 'start');
     const settings = files.settingsOf(host, { agent: kind.agent, configuration });
     const start = `${kind.server} --defaults-file=${configuration} --user=mysql`;
-    return new LeavingHost(t, { of: [trial, host], keepsStandbys, settings, start });
+    const unit = { start, afterStart: afterStart(files.sessionOf(host).join(' ')) };
+    return new LeavingHost(t, { of: [trial, host], keepsStandbys, settings, ...unit });
   };
   const [a, b] = [leaving('a', `${folder}/my.cnf`), leaving('b', `${folder}/b/my.cnf`)];
   trial.mustPromote('a');
@@ -93,4 +111,13 @@ export function testHandBack(kind: ServerKind): void {
     t.throws(() => trial.write('b', 'astray'), { message: /read-only/ });
     await stopParked();
   });
+
+  if (kind.agent === 'mariadb')
+    test("the hand-back waits while Debian's unit upgrades the grant tables", async (t) => {
+      const { trial, a, b, stop } = await openPair(t, kind, false, lockGrants);
+      for (const host of [b, a]) host.withdraw();
+      stop();
+      a.take('release');
+      t.is(trial.sql('a', ACCOUNTS), '');
+    });
 }

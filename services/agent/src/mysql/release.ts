@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { hasCode } from '@koi/lib/base/caught-error';
+import type { Duration } from '@koi/lib/base/time';
 import type { ReleaseRequest } from '@koi/lib/services/server-release';
 import { refused } from '@koi/lib/terminal/command-failure';
 import * as v from 'valibot';
@@ -52,6 +53,12 @@ const DENIALS: readonly unknown[] = [
  * a right that it was not meant to have.
  */
 const ADMINISTRATORS = "super_priv = 'Y' and update_priv = 'Y' and user <> 'koi' and host <> ''";
+
+/**
+ * How long a change of accounts may take. When Debian's unit first starts a server on data that koi has copied, it runs
+ * mariadb-upgrade in the background, which locks the grant tables again and again. That took 30 s on a busy host.
+ */
+const ACCOUNTS_MAX: Duration = 300_000;
 
 /** The server's id and bind address, strictly validated because root may write them into its own files. */
 const Identity = v.object({
@@ -203,13 +210,15 @@ export class MysqlRelease implements ReleasedServer {
     // On a standby that right would let root and its events write.
     const returnsRight = role === 'primary' && this.#dialect === MARIADB;
     for (const account of returnsRight ? await accountsOf(session, ADMINISTRATORS) : [])
-      await this.#execute(`grant read_only admin on *.* to ${accountName(account)}`);
+      await this.#changeAccounts(`grant read_only admin on *.* to ${accountName(account)}`);
     const synchronousStandbys = standbyAccountCondition(
       this.#dialect,
       hosts.map(synchronousStandbyUser),
     );
-    await this.#execute(...(await accountsOf(session, synchronousStandbys)).map(dropStatement));
-    if (!keepsStandbys) await this.#execute("drop user if exists koi@'%'");
+    await this.#changeAccounts(
+      ...(await accountsOf(session, synchronousStandbys)).map(dropStatement),
+    );
+    if (!keepsStandbys) await this.#changeAccounts("drop user if exists koi@'%'");
     if (role === 'primary')
       await this.#execute(
         'set sql_log_bin = 1',
@@ -217,7 +226,7 @@ export class MysqlRelease implements ReleasedServer {
         'set sql_log_bin = 0',
       );
     await this.#files.remove(this.#mark);
-    await this.#execute('drop user koi@localhost');
+    await this.#changeAccounts('drop user koi@localhost');
   }
 
   /**
@@ -234,6 +243,11 @@ export class MysqlRelease implements ReleasedServer {
   async #execute(...statements: readonly Statement[]): Promise<void> {
     const session = await this.#kept.get();
     for (const statement of statements) await session.run(statement, ANSWER_MAX);
+  }
+
+  async #changeAccounts(...statements: readonly Statement[]): Promise<void> {
+    const session = await this.#kept.get();
+    for (const statement of statements) await session.run(statement, ACCOUNTS_MAX);
   }
 
   #open(user: string, pinned: readonly string[] = []): Promise<MysqlSession> {

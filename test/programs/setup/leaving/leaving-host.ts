@@ -29,6 +29,8 @@ interface Layout {
   readonly settings: Settings;
   /** The command line of the unit, which stays in the foreground. */
   readonly start?: string;
+  /** A line of shell that the unit runs after that command has begun, as with `ExecStartPost`. */
+  readonly afterStart?: string;
   /** A line of shell that runs before each step. */
   readonly mounts?: string;
   readonly service?: string;
@@ -37,13 +39,13 @@ interface Layout {
   readonly of?: readonly [ReplicatedTrial<ServerFiles>, Host];
 }
 
-const systemctl = (start: string) => `#!/bin/sh
+const systemctl = (start: string, afterStart: string) => `#!/bin/sh
 case $* in
   *=LoadState*) echo loaded ;;
   *=Id*) echo "$5" ;;
   *=ExecStart*) echo ${start} ;;
   *=ActiveState*) if [ -e HERE/pid ]; then echo active; fi ;;
-  start*) [ -e HERE/pid ] || { setsid ${start} </dev/null >HERE/log 2>&1 & echo $! >HERE/pid; } ;;
+  start*) [ -e HERE/pid ] || { setsid ${start} </dev/null >HERE/log 2>&1 & echo $! >HERE/pid; ${afterStart}; } ;;
   enable*) echo "$3" >HERE/enabled ;;
 esac
 `;
@@ -73,6 +75,7 @@ export class LeavingHost extends HostDirectory {
     const {
       settings,
       start = 'sleep 600',
+      afterStart = ':',
       service = 'trial',
       of: [trial, host = 'a'] = [],
     } = layout;
@@ -86,7 +89,7 @@ export class LeavingHost extends HostDirectory {
         .replace('shop', cluster)
         .replace('name: a', `name: ${host}`),
       [`services/${service}/koi-service.yaml`]: JSON.stringify(Object.fromEntries(given)),
-      'bin/systemctl': systemctl(start),
+      'bin/systemctl': systemctl(start, afterStart),
       'bin/koi-admin': '#!/bin/sh\n',
       // The real one would wait for the files of all other tests.
       'bin/sync': '#!/bin/sh\n',
