@@ -56,29 +56,32 @@ export function isReplicating({ charter, roster }: RuleInput): boolean {
  * report their position. Undefined if enough have sealed.
  */
 export function awaitedSeals(input: SealInput): Waiting | undefined {
-  const { seal, charter, now } = input;
-  for (const { set, seals } of wantedSeals(input)) {
-    const points = sealedOf(set, input);
-    if (set.end !== undefined || (points.length >= seals && !lacksRecentCopy(set, points)))
-      continue;
-    const sealed = points.map(({ host }) => host);
-    const silent = set.members.filter((name) => !sealed.includes(name));
-    const awaited = silent.length > 0 ? silent : set.members;
-    const until = seal.answersDueAt;
-    if (seal.number === undefined || now < until) {
-      const verb = awaited.length === 1 ? 'reports' : 'report';
-      const text = `${set.service} is waiting until ${awaited.join(' and ')} ${verb} what is on disk`;
-      return { rule: 'data-awaited', text, until };
-    }
-    const order = commandFor(charter, 'promote --accept-loss');
-    const text =
-      adviceInUpgrade(set.service, awaited, input) ??
-      adviceAfterRemoval(set.service, awaited, input) ??
-      describeStart(set.service, awaited, input) ??
-      `${describeMissing(set, awaited, input)}. To accept their loss and continue, run ${order}`;
-    return { rule: 'data-missing', text, until: NEVER };
+  const { seal, now } = input;
+  const open = wantedSeals(input).filter((quorum) => !isReached(quorum, input));
+  if (open[0] === undefined) return awaitedCommonMember(input);
+  const { set } = open[0];
+  const sealed = hostsIn(sealedOf(set, input));
+  const silent = set.members.filter((name) => !sealed.includes(name));
+  const awaited = silent.length > 0 ? silent : set.members;
+  const until = seal.answersDueAt;
+  if (seal.number === undefined || now < until) {
+    const verb = awaited.length === 1 ? 'reports' : 'report';
+    const text = `${set.service} is waiting until ${awaited.join(' and ')} ${verb} what is on disk`;
+    return { rule: 'data-awaited', text, until };
   }
-  return awaitedCommonMember(input);
+  const atRisk = open.map((quorum) => quorum.set.service);
+  const text =
+    adviceInUpgrade(set.service, awaited, input) ??
+    adviceAfterRemoval(set.service, awaited, input) ??
+    describeStart(set.service, awaited, input) ??
+    describeMissing(set, awaited, atRisk, input);
+  return { rule: 'data-missing', text, until: NEVER };
+}
+
+/** Whether it is known which member of a set has every confirmed commit. */
+function isReached({ set, seals }: SealQuorum, input: SealInput): boolean {
+  const points = sealedOf(set, input);
+  return set.end !== undefined || (points.length >= seals && !lacksRecentCopy(set, points));
 }
 
 /** D12: returns the remedy if awaited hosts cannot seal for lack of the service, or all heard hosts lack it. */
@@ -115,8 +118,16 @@ function awaitedCommonMember(input: SealInput): Waiting | undefined {
   return { rule: 'data-missing', text, until: NEVER };
 }
 
-/** Why the last commits may be missing on the hosts that have sealed. */
-function describeMissing(set: InSyncSet, awaited: readonly string[], input: SealInput): string {
+/**
+ * Says why the last commits may be missing on the hosts that have sealed, and what to do. The remedy that loses nothing
+ * comes first. `atRisk`: all services that are waiting, since an accepted loss applies to each of them.
+ */
+function describeMissing(
+  set: InSyncSet,
+  awaited: readonly string[],
+  atRisk: readonly string[],
+  input: SealInput,
+): string {
   const { service } = set;
   const answers = answersOf(set, input);
   const setBacks = answers.flatMap((point) => setBackOf(set, point, input) ?? []);
@@ -127,11 +138,22 @@ function describeMissing(set: InSyncSet, awaited: readonly string[], input: Seal
   const causes = sentences.map((sentence) => `${sentence}. `).join('');
   const others = awaited.filter((name) => !isSetBack(name) && !doubted.includes(name));
   const last = `the last ${describeLosable(set)}`;
-  if (others.length === 0) return `${causes}None of the hosts in sync has ${last}`;
+  const order = commandFor(input.charter, 'promote --accept-loss');
+  const accept = `accept the loss of data in ${atRisk.join(' and ')}: run ${order}`;
+  if (others.length === 0)
+    return `${causes}None of the hosts in sync has ${last}. If you cannot get them back, ${accept}`;
   const hoped = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
-  return hoped.length === 0
-    ? `${causes}${service}: ${last} may have existed only on ${others.join(' and ')}, where the data is gone`
-    : `${causes}${service} is waiting for ${hoped.join(' and ')}: ${last} may exist only there`;
+  if (hoped.length === 0) {
+    const gone = `${last} may have existed only on ${others.join(' and ')}, where the data is gone`;
+    return `${causes}${service}: ${gone}. If you cannot get it back, ${accept}`;
+  }
+  const absent = hoped.filter((name) => !isHeard(name, input));
+  const cure =
+    absent.length > 0
+      ? `bring ${absent.join(' and ')} back with koi-runner running`
+      : `get ${service} running there again`;
+  const wait = `${service} is waiting for ${hoped.join(' and ')}: ${last} may exist only there`;
+  return `${causes}${wait}. To keep them, ${cure}. If that is impossible, ${accept}`;
 }
 
 function describeDoubted(service: string, hosts: readonly string[]): string {

@@ -332,7 +332,7 @@ test('D8: nobody claims that lost data had the last commits', (t) => {
   sealing(driver, now + 50, now + 5_000, { r: '4.9', s: '0', t: '0' });
   t.regex(
     driver.core.cluster(now + 4_950).waiting,
-    / on s and t, where the data is gone\. To accept/,
+    / on s and t, where the data is gone\. If you cannot get it back, accept /,
   );
 });
 
@@ -362,6 +362,16 @@ function afterReports(set: Partial<InSyncSet>, seals: Record<string, string>, du
   return { driver, now: afterDeath(driver, seals, set.commits) };
 }
 
+test('D7: the advice names each service that an accepted loss would affect', (t) => {
+  const inSync = ['database', 'uploads'].map((service) => ({ ...SET, service, members: ['r'] }));
+  const driver = led({ runners: NAMES, inSync });
+  attachAll(driver, NAMES);
+  const now = afterDeath(driver, { s: '4.2', t: '4.2' });
+  const { waiting, replicated } = driver.core.cluster(now);
+  t.regex(waiting, /accept the loss of data in database and uploads: run /);
+  t.is(replicated[0]?.text, 'database: the last confirmed commits exist only on r');
+});
+
 test('D9: a host with less than it has reported has not sealed, until somebody accepts the loss', (t) => {
   const { driver, now } = afterReports({}, { s: '4.2', t: '4.9' });
   t.is(master(driver, now), undefined);
@@ -370,7 +380,8 @@ test('D9: a host with less than it has reported has not sealed, until somebody a
     'database on s has less data on disk (4.2) than it reported earlier (4.9), ' +
       'perhaps because it was restored from a snapshot. ' +
       'database is waiting for r: the last confirmed commits may exist only there. ' +
-      'To accept their loss and continue, run "koi-admin promote --accept-loss"',
+      'To keep them, bring r back with koi-runner running. ' +
+      'If that is impossible, accept the loss of data in database: run "koi-admin promote --accept-loss"',
   );
   driver.order({ kind: 'promote', runner: 's', acceptLoss: true }, now);
   driver.storeAll(['b', 'c'], now);

@@ -179,10 +179,10 @@ export function replicatedServices(
 function describeSet(set: InSyncSet, master: string | undefined): string {
   const { service, members, commits } = set;
   const others = members.filter((name) => name !== master);
+  if (master === undefined ? members.length === 1 : others.length === 0)
+    return `${service}: the last ${describeLosable(set)} exist only on ${master ?? members[0]}`;
   if (master === undefined)
     return `${service}: in sync with the last master: ${members.join(', ')}`;
-  if (others.length === 0)
-    return `${service}: the last ${describeLosable(set)} exist only on ${master}`;
   const are = others.length === 1 ? 'is' : 'are';
   const late = commits === 'off' ? '; writes do not wait for them' : '';
   return `${service}: ${others.join(' and ')} ${are} in sync with ${master}${late}`;
