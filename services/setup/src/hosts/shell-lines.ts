@@ -91,7 +91,8 @@ const LINES: Lines = {
   'show-cluster'({ host }) {
     const getCluster = 'koi-admin get-cluster';
     // Exit code 3: there is no leader yet. 1: BLOCKED, as a new leader is until it has chosen a master.
-    const isEarly = 'code=$?; [ $code = 3 ] || [ $code = 1 -a $((blocked += 1)) -le 6 ]';
+    // The first one waits for `initialPromotion` before that, by default for 10 s.
+    const isEarly = 'code=$?; [ $code = 3 ] || [ $code = 1 -a $((blocked += 1)) -le 24 ]';
     const wait = `for try in $(seq 60); do ${getCluster} --check >/dev/null 2>&1; ${isEarly} || break; sleep 0.5; done`;
     return on(host, `blocked=0; ${wait}; ${getCluster}`);
   },
