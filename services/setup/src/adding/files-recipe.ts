@@ -115,7 +115,7 @@ export function filesRecipe(situation: Situation): Recipe {
         ? []
         : [
             `Run \`koi-setup restore-files ${draft.name} --all --dry-run\` ` +
-              `to see what was set aside on ${namesOf(filled)}.`,
+              `to see whether koi has set any files aside on ${namesOf(filled)}.`,
           ],
   };
 }
