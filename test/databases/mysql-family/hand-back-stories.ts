@@ -91,7 +91,7 @@ export function testHandBack(kind: ServerKind): void {
     for (const host of PAIR) t.is(trial.sql(host, ACCOUNTS), 'koi\t%');
     t.true(existsSync(join(folder, 'conf.d/zz-after-koi.cnf')));
     trial.sql('b', `stop ${kind.replica} sql_thread`);
-    t.regex(b.take('follows').missing ?? '', /does not follow a/);
+    t.regex(b.take('follows').missing ?? '', /is not replicating from a/);
     a.signal('STOP');
     t.throws(() => a.take('release'), { message: /no answer within/ });
   });
