@@ -16,9 +16,7 @@ function compareEnds(
   const differing = standbys.filter((name) => answers.get(name)?.end !== end);
   const differences = differing.map(
     (name) =>
-      `${name} stopped ` +
-      `${answers.get(name)?.end === undefined ? 'without a clean shutdown' : `at ${answers.get(name)?.end}`}, ` +
-      `and ${primary} at ${end}`,
+      `${name} stopped at ${answers.get(name)?.end ?? 'an unknown position'}, and ${primary} at ${end}`,
   );
   const identical = standbys.filter((name) => name !== wayBack && !differing.includes(name));
   if (differing.includes(wayBack) || (needsStandby && identical.length === 0))
