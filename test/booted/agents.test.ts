@@ -316,7 +316,7 @@ here(
     const moved = unitService('moved.service');
     t.is((await moved('start')).code, 0);
     const session =
-      /^moved\.service runs in \/system\.slice\/login\.scope: its child processes may/m;
+      /^moved\.service is running in \/system\.slice\/login\.scope, so its child processes may/m;
     t.regex((await moved('promote', ON_MASTER)).said, session);
     t.is((await moved('stop')).code, 0);
     await guest.type('systemctl enable web.service');
