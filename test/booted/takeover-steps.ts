@@ -41,7 +41,7 @@ export async function takeOver(t: ExecutionContext, cluster: GuestCluster, takeo
   if (section !== 'No manager') {
     const { code, out } = await cluster.guest('b').attempt(`koi-admin try ${service} --dry-run`);
     t.is(code, 1);
-    t.regex(out, /^kept: [\s\S]*^refused: not yet: (patroni|repmgrd) manages /m);
+    t.regex(out, /^kept: [\s\S]*^refused: not yet: (patroni|repmgrd) is managing /m);
     await typeBlock(cluster, takeover, `stop-${section.toLowerCase()}`);
   }
   const answers = await typeBlock(cluster, takeover, 'dry-run');

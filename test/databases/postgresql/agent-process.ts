@@ -168,6 +168,7 @@ test('a removed service is stopped, unless its server was given to another manag
   const mark = trial.fileOf(b, 'data.koi');
   renameSync(mark, `${mark}.away`);
   t.regex(trial.run(b, 'stop', removed).said, /a server that koi did not start is left running/);
+  t.is(trial.run(b, 'stop', removed).code, 0, 'koi-runner has killed what koi had started');
   t.true(runs(server));
   renameSync(`${mark}.away`, mark);
   t.is(trial.run(b, 'stop', removed).code, 0);
