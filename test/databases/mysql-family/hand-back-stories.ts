@@ -17,7 +17,7 @@ const ACCOUNTS = "select user, host from mysql.user where user like 'koi%'";
 /** Longer than koi waits for an ordinary answer. */
 const LOCK_SECONDS = 18;
 
-/** Returns a line of shell that locks a grant table in the background once the server is up, as mariadb-upgrade does. */
+/** Returns a line of shell that locks a grant table once the server is up, as mariadb-upgrade does. */
 function lockGrants(client: string): string {
   const until = (query: string) =>
     `for try in $(seq 300); do ${client} -e "${query}" 2>/dev/null | grep -q 1 && break; sleep 0.1; done`;
