@@ -55,10 +55,10 @@ const DENIALS: readonly unknown[] = [
 const ADMINISTRATORS = "super_priv = 'Y' and update_priv = 'Y' and user <> 'koi' and host <> ''";
 
 /**
- * How long a change of accounts may take. When Debian's unit first starts a server on data that koi has copied, it runs
+ * How long a statement may take. When Debian's unit first starts a server on data that koi has copied, it runs
  * mariadb-upgrade in the background, which locks the grant tables again and again. That took 30 s on a busy host.
  */
-const ACCOUNTS_MAX: Duration = 300_000;
+const STATEMENT_MAX: Duration = 300_000;
 
 /** The server's id and bind address, strictly validated because root may write them into its own files. */
 const Identity = v.object({
@@ -210,15 +210,13 @@ export class MysqlRelease implements ReleasedServer {
     // On a standby that right would let root and its events write.
     const returnsRight = role === 'primary' && this.#dialect === MARIADB;
     for (const account of returnsRight ? await accountsOf(session, ADMINISTRATORS) : [])
-      await this.#changeAccounts(`grant read_only admin on *.* to ${accountName(account)}`);
+      await this.#execute(`grant read_only admin on *.* to ${accountName(account)}`);
     const synchronousStandbys = standbyAccountCondition(
       this.#dialect,
       hosts.map(synchronousStandbyUser),
     );
-    await this.#changeAccounts(
-      ...(await accountsOf(session, synchronousStandbys)).map(dropStatement),
-    );
-    if (!keepsStandbys) await this.#changeAccounts("drop user if exists koi@'%'");
+    await this.#execute(...(await accountsOf(session, synchronousStandbys)).map(dropStatement));
+    if (!keepsStandbys) await this.#execute("drop user if exists koi@'%'");
     if (role === 'primary')
       await this.#execute(
         'set sql_log_bin = 1',
@@ -226,7 +224,7 @@ export class MysqlRelease implements ReleasedServer {
         'set sql_log_bin = 0',
       );
     await this.#files.remove(this.#mark);
-    await this.#changeAccounts('drop user koi@localhost');
+    await this.#execute('drop user koi@localhost');
   }
 
   /**
@@ -242,12 +240,7 @@ export class MysqlRelease implements ReleasedServer {
 
   async #execute(...statements: readonly Statement[]): Promise<void> {
     const session = await this.#kept.get();
-    for (const statement of statements) await session.run(statement, ANSWER_MAX);
-  }
-
-  async #changeAccounts(...statements: readonly Statement[]): Promise<void> {
-    const session = await this.#kept.get();
-    for (const statement of statements) await session.run(statement, ACCOUNTS_MAX);
+    for (const statement of statements) await session.run(statement, STATEMENT_MAX);
   }
 
   #open(user: string, pinned: readonly string[] = []): Promise<MysqlSession> {
