@@ -178,11 +178,13 @@ export function replicatedServices(
 
 function describeSet(set: InSyncSet, master: string | undefined): string {
   const { service, members, commits } = set;
-  const others = members.filter((name) => name !== master);
-  if (master === undefined ? members.length === 1 : others.length === 0)
-    return `${service}: the last ${describeLosable(set)} exist only on ${master ?? members[0]}`;
-  if (master === undefined)
+  const onlyOn = `${service}: the last ${describeLosable(set)} exist only on`;
+  if (master === undefined) {
+    if (members.length === 1) return `${onlyOn} ${members[0]}`;
     return `${service}: in sync with the last master: ${members.join(', ')}`;
+  }
+  const others = members.filter((name) => name !== master);
+  if (others.length === 0) return `${onlyOn} ${master}`;
   const are = others.length === 1 ? 'is' : 'are';
   const late = commits === 'off' ? '; writes do not wait for them' : '';
   return `${service}: ${others.join(' and ')} ${are} in sync with ${master}${late}`;
