@@ -2,6 +2,7 @@
 // service are broken in the database agent, or in what it sees of the simulated server.
 import { agent, common, editorOf, type Mutant } from './mutant.ts';
 
+const answers = editorOf('services/elector/src/core/choice/seal-answers.ts');
 const sealed = editorOf('services/elector/src/core/choice/sealed-data.ts');
 const keeper = editorOf('services/elector/src/core/mastership/in-sync-keeper.ts');
 const eligibility = editorOf('services/elector/src/core/choice/eligibility.ts');
@@ -172,7 +173,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
   {
     name: 'a member without data counts as sealed',
     rule: 'D8',
-    edits: [sealed("    if (commits !== 'off' && isEmpty(found)) return [];\n", '')],
+    edits: [answers("    if (commits !== 'off' && isEmpty(found)) return [];\n", '')],
     story: 'a-member-has-an-empty-disk',
     promise,
   },
@@ -180,7 +181,7 @@ export const DATA_MUTANTS: readonly Mutant[] = [
     name: 'a member with less than it has reported counts as sealed',
     rule: 'D9',
     edits: [
-      sealed(
+      answers(
         'if (intact.length === answers.length) return answers;',
         'if (intact) return answers;',
       ),

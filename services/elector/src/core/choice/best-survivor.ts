@@ -15,7 +15,8 @@ import { describeUnconfirmed, nobodyElectable, type ObstacleInput, obstacle } fr
 import { isCatchingUp, isOnlyMember } from './read-replicas.ts';
 import type { ReportedEntry } from './roster.ts';
 import { candidateOf, choose, prefer, withoutDrawbacks } from './rules.ts';
-import { awaitedSeals, isSealed, setsAfterLoss, withAllSets } from './sealed-data.ts';
+import { isSealed } from './seal-answers.ts';
+import { awaitedSeals, setsAfterLoss, withAllSets } from './sealed-data.ts';
 import type { UnchangedData } from './unchanged-data.ts';
 
 export interface LossInput extends ObstacleInput {

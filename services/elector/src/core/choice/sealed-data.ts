@@ -11,17 +11,23 @@ import { isReadReplica, type ServiceReport } from '@koi/lib/protocol/report';
 import { compareServiceData } from '@koi/lib/protocol/service-data';
 import { type Charter, commandFor, lackOfData } from '../facts/charter.ts';
 import type { Waiting } from '../facts/view.ts';
-import { describeRemoved, hasRemoved } from './forgotten-service.ts';
+import { adviceOnMissingData, describeSetBack } from './missing-data.ts';
 import type { Roster, RosterEntry } from './roster.ts';
 import type { RuleInput } from './rule-input.ts';
-import type { SealRequest } from './seal-request.ts';
+import {
+  highestPoint,
+  hostsIn,
+  isEmpty,
+  isHeard,
+  isSealed,
+  NO_DATA,
+  type SealInput,
+  sealedOf,
+  serviceOf,
+  setBackOf,
+} from './seal-answers.ts';
 import { foreignServices } from './service-homes.ts';
-import { doubtedAmong, unprovenHosts, withUnproven } from './unproven-standbys.ts';
-import { adviceInUpgrade } from './upgrade-hold.ts';
-
-interface SealInput extends RuleInput {
-  readonly seal: Pick<SealRequest, 'number' | 'answersDueAt'>;
-}
+import { unprovenHosts, withUnproven } from './unproven-standbys.ts';
 
 /** A set, and how many of its members have to seal. */
 interface SealQuorum {
@@ -29,19 +35,11 @@ interface SealQuorum {
   readonly seals: number;
 }
 
-/** D9: what a host has now, and the higher position that it has reported before. */
-interface SetBack extends DataPoint {
-  readonly reported: string;
-}
-
 /** How long a service's settings wait for missing members before they accept the loss. */
 const LOSS_AFTER: Duration = 10_000;
 
 /** The fields of an in-sync set without proposed members and without positions. */
 const NOTHING = { next: [], needed: undefined, end: undefined };
-
-/** The position of a service without data. */
-const NO_DATA = '0';
 
 /**
  * Whether any service replicates its data, or may do so: it has an in-sync set, or a runner reports its replication.
@@ -70,11 +68,7 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
     return { rule: 'data-awaited', text, until };
   }
   const atRisk = open.map((quorum) => quorum.set.service);
-  const text =
-    adviceInUpgrade(set.service, awaited, input) ??
-    adviceAfterRemoval(set.service, awaited, input) ??
-    describeStart(set.service, awaited, input) ??
-    describeMissing(set, awaited, atRisk, input);
+  const text = adviceOnMissingData(set, awaited, atRisk, input);
   return { rule: 'data-missing', text, until: NEVER };
 }
 
@@ -82,22 +76,6 @@ export function awaitedSeals(input: SealInput): Waiting | undefined {
 function isReached({ set, seals }: SealQuorum, input: SealInput): boolean {
   const points = sealedOf(set, input);
   return set.end !== undefined || (points.length >= seals && !lacksRecentCopy(set, points));
-}
-
-/** D12: returns the remedy if awaited hosts cannot seal for lack of the service, or all heard hosts lack it. */
-function adviceAfterRemoval(service: string, awaited: readonly string[], input: RuleInput) {
-  const heard = input.charter.runners.filter((name) => isHeard(name, input));
-  const without = heard.filter((name) => hasRemoved(input.roster.get(name), service));
-  const hosts = without.filter((name) => without.length === heard.length || awaited.includes(name));
-  return hosts.length === 0 ? undefined : describeRemoved(service, hosts);
-}
-
-/** Describes the wait if all awaited hosts are only starting their servers. Nobody should give up their data then. */
-function describeStart(service: string, awaited: readonly string[], input: RuleInput) {
-  const isStarting = (name: string) =>
-    isHeard(name, input) && serviceOf(input.roster.get(name), service)?.state === 'starting';
-  if (!awaited.every(isStarting)) return undefined;
-  return `${service} is waiting for ${awaited.join(' and ')}, where the server is still starting`;
 }
 
 /** D6: returns the wait for an administrator if each host that could be master is in only some of the sets. */
@@ -116,54 +94,6 @@ function awaitedCommonMember(input: SealInput): Waiting | undefined {
   const order = commandFor(charter, 'promote --accept-loss');
   const text = `${cause}. Bring the last master back. Or, to accept the loss of data and continue, run ${order}`;
   return { rule: 'data-missing', text, until: NEVER };
-}
-
-/**
- * Says why the last commits may be missing on the hosts that have sealed, and what to do. The remedy that loses nothing
- * comes first. `atRisk`: all services that are waiting, since an accepted loss applies to each of them.
- */
-function describeMissing(
-  set: InSyncSet,
-  awaited: readonly string[],
-  atRisk: readonly string[],
-  input: SealInput,
-): string {
-  const { service } = set;
-  const answers = answersOf(set, input);
-  const setBacks = answers.flatMap((point) => setBackOf(set, point, input) ?? []);
-  const isSetBack = (name: string) => setBacks.some(({ host }) => host === name);
-  const doubted = doubtedAmong(hostsIn(answers), set, input).filter((name) => !isSetBack(name));
-  const sentences = setBacks.map((one) => describeSetBack(service, one));
-  if (doubted.length > 0) sentences.push(describeDoubted(service, doubted));
-  const causes = sentences.map((sentence) => `${sentence}. `).join('');
-  const others = awaited.filter((name) => !isSetBack(name) && !doubted.includes(name));
-  const last = `the last ${describeLosable(set)}`;
-  const order = commandFor(input.charter, 'promote --accept-loss');
-  const accept = `accept the loss of data in ${atRisk.join(' and ')}: run ${order}`;
-  if (others.length === 0)
-    return `${causes}None of the hosts in sync has ${last}. If you cannot get them back, ${accept}`;
-  const hoped = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
-  if (hoped.length === 0) {
-    const gone = `${last} may have existed only on ${others.join(' and ')}, where the data is gone`;
-    return `${causes}${service}: ${gone}. If you cannot get it back, ${accept}`;
-  }
-  const absent = hoped.filter((name) => !isHeard(name, input));
-  const cure =
-    absent.length > 0
-      ? `bring ${absent.join(' and ')} back with koi-runner running`
-      : `get ${service} running there again`;
-  const wait = `${service} is waiting for ${hoped.join(' and ')}: ${last} may exist only there`;
-  return `${causes}${wait}. To keep them, ${cure}. If that is impossible, ${accept}`;
-}
-
-function describeDoubted(service: string, hosts: readonly string[]): string {
-  const restarted = `${service} on ${hosts.join(' and ')} was restarted during or just after maintenance`;
-  return `${restarted}, so it may have older data, and koi has not seen it catch up since`;
-}
-
-function describeSetBack(service: string, { host, data, reported }: SetBack): string {
-  const less = `has less data on disk (${data}) than it reported earlier (${reported})`;
-  return `${service} on ${host} ${less}, perhaps because it was restored from a snapshot`;
 }
 
 /**
@@ -264,10 +194,6 @@ function membersAfterElection(
     return members.filter((name) => name === chosen || sealed.some(({ host }) => host === name));
   }
   return members;
-}
-
-function isHeard(runner: string, { roster, now }: RuleInput): boolean {
-  return roster.heard(roster.get(runner), now);
 }
 
 /**
@@ -415,80 +341,6 @@ function hostsOf(service: string, { runners }: Charter, roster: Roster, now: num
   });
 }
 
-/**
- * What the members that have sealed have on disk. D9: one with less than it has reported has not sealed, unless all
- * have answered and one of them has everything that was reported: then waiting would bring nothing more. D15:
- * nor has one that may have got other data during maintenance.
- */
-function sealedOf(set: InSyncSet, input: SealInput): readonly DataPoint[] {
-  const all = answersOf(set, input);
-  const doubted = doubtedAmong(hostsIn(all), set, input);
-  const answers = all.filter(({ host }) => !doubted.includes(host));
-  const intact = answers.filter((point) => setBackOf(set, point, input) === undefined);
-  if (intact.length === answers.length) return answers;
-  const data = highestPoint(answers)?.data ?? NO_DATA;
-  const isCovered = (host: string) =>
-    (answers.some((point) => point.host === host) ||
-      isEmpty(serviceOf(input.roster.get(host), set.service))) &&
-    setBackOf(set, { host, data }, input) === undefined;
-  return set.members.every(isCovered) ? answers : intact;
-}
-
-/**
- * D9: returns both positions if a host has less on disk than it has reported before. Undefined if it has everything, if
- * nothing is guaranteed, or if the loss is accepted (D7).
- */
-function setBackOf(
-  { service, commits, needed }: InSyncSet,
-  point: DataPoint,
-  { roster, charter }: RuleInput,
-): SetBack | undefined {
-  if (commits === 'off' || needed?.data === NO_DATA) return undefined;
-  const reported = roster.durable.of(point.host, service, charter);
-  if (reported === undefined || compareServiceData(point.data, reported) >= 0) return undefined;
-  return { ...point, reported };
-}
-
-/** D3: the positions with which members have answered the request. D8: with `off`, an empty disk is an answer, too. */
-function answersOf(
-  { service, members, commits }: InSyncSet,
-  input: SealInput,
-): readonly DataPoint[] {
-  const { roster, now } = input;
-  return members.flatMap((host) => {
-    const entry = roster.get(host);
-    const found = serviceOf(entry, service);
-    if (found === undefined || !roster.heard(entry, now) || !isSealed(input)(found)) return [];
-    if (commits !== 'off' && isEmpty(found)) return [];
-    return [{ host, data: found.replication?.position ?? '' }];
-  });
-}
-
-/** Returns a predicate: whether a service has answered the open request to seal with its position. */
-export function isSealed({ seal }: SealInput): (service: ServiceReport) => boolean {
-  return ({ replication }) =>
-    seal.number !== undefined && replication?.sealed === seal.number && replication.position !== '';
-}
-
-/** D8: whether a service reports that its disk has no data. With `off`, `lacksRecentCopy` decides what follows. */
-function isEmpty(service: ServiceReport | undefined): boolean {
-  const { position, commits } = service?.replication ?? {};
-  return position === NO_DATA && commits !== 'off';
-}
-
 function replicating(entry: RosterEntry | undefined): readonly ServiceReport[] {
   return entry?.report?.services.filter(({ replication }) => replication !== undefined) ?? [];
-}
-
-function serviceOf(entry: RosterEntry | undefined, service: string): ServiceReport | undefined {
-  return entry?.report?.services.find(({ name }) => name === service);
-}
-
-function hostsIn(points: readonly DataPoint[]): readonly string[] {
-  return points.map(({ host }) => host);
-}
-
-/** Returns the point with the highest position, or undefined if there is none. */
-function highestPoint(points: readonly DataPoint[]): DataPoint | undefined {
-  return points.toSorted((a, b) => compareServiceData(b.data, a.data))[0];
 }
