@@ -1,5 +1,8 @@
 // Tests the conversion of CHANGELOG.md into the Debian changelog of the package.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import test from 'ava';
+import { ROOT } from '../../../packaging/bundles.ts';
 import { debianChangelog } from '../../../packaging/debian-changelog.ts';
 
 const TEXT = `# Changelog
@@ -30,5 +33,17 @@ koi (0.1.0) unstable; urgency=medium
 
  -- koi maintainers <koi@packages.invalid>  Sun, 01 Nov 2026 00:00:00 +0000
 `,
+  );
+});
+
+test("each of koi's versions is newer than the one before it, as Debian requires", (t) => {
+  const markdown = readFileSync(join(ROOT, 'CHANGELOG.md'), 'utf8');
+  const inTheFuture = Date.parse('2100-01-01') / 1_000;
+  const text = debianChangelog(markdown, '9.0.0', inTheFuture, 'koi <koi@packages.invalid>');
+  const times = [...text.matchAll(/^ -- .*> {2}(.+)$/gm)].map(([, date = '']) => Date.parse(date));
+  t.true(times.length > 2);
+  t.deepEqual(
+    times,
+    [...new Set(times)].toSorted((a, b) => b - a),
   );
 });
