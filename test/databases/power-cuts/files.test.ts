@@ -14,7 +14,7 @@ const AGENT = 'services/agent/dist/koi-agent.js';
 const copying = editorOf('services/agent/src/files/copy-pass.ts');
 const WITHOUT_SYNC = {
   first: copying('await syncFileSystem(top.path, signal);', ''),
-  last: copying("[...options, '--fsync']", 'options'),
+  last: copying("[...all, '--fsync']", 'all'),
 };
 
 /** Returns whether b has the whole file after its power cut. */
