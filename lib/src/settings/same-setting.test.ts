@@ -25,6 +25,9 @@ for (const [text, message] of [
   ['{ path: /etc/x }', /did you mean "?paths/],
   ['{ packages: [redmine=6.0] }', /:1:\d+: .*without a version/],
   ['{ packages: [--all] }', /not a package name/],
+  ['\n  paths: /etc/a, /etc/b', /single entry: write a list .* like \[\/etc\/apache2, /],
+  ['\n  paths:\n    - /etc/a /etc/b', /single entry/],
+  ['\n  packages: a, b', /single entry: write a list .* like \[redmine, /],
   ['{ paths: [etc/x] }', /absolute path/],
   ['{ paths: ["/etc/x/*.conf"] }', /without wildcards/],
   ['{ paths: [/etc/] }', /is specific to each host/],
@@ -32,7 +35,7 @@ for (const [text, message] of [
   ['{ paths: [/etc/koi/tls] }', /koi's own files/],
   ['{ paths: [/var/lib/postgresql/17] }', /a database's files/],
 ] as const)
-  test(`K6: same: ${text} is refused`, async (t) => {
+  test(`K6: same: ${text.replaceAll(/\s+/g, ' ')} is refused`, async (t) => {
     await t.throwsAsync(read(`same: ${text}`), { message });
   });
 

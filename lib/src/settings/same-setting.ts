@@ -7,8 +7,11 @@ import { PACKAGE_NAME } from '../config/intended-differences.ts';
 const ENTRIES_MAX = 128;
 const PATH_LENGTH_MAX = 512;
 
+/** Several paths or packages in one text. A path may contain a comma or a space, but hardly before a slash. */
+const JOINED = /[\s,;]\/|^[\w.+-]+\s*[,;]|^[\w.+-]+\s+[a-z]/i;
+
 /** Directories that are refused, while the paths below them are not. */
-const SHARED =
+export const SHARED_DIRECTORIES =
   `/ /bin /etc /etc/default /etc/network /etc/ssh /etc/sysconfig /etc/systemd /etc/systemd/system /home
   /lib /media /mnt /opt /root /sbin /srv /tmp /usr /usr/bin /usr/lib /usr/local /usr/sbin /usr/share /var /var/cache
   /var/lib /var/log /var/spool /var/tmp`.split(/\s+/);
@@ -26,7 +29,7 @@ export function objectionToComparedPath(path: string): string | undefined {
   if (!path.startsWith('/') || /\/\.\.?(\/|$)|[*?]/.test(path) || !isSafeToPrint(path))
     return 'must be an absolute path without wildcards, . or .., such as /etc/apache2';
   if (path.length > PATH_LENGTH_MAX) return `must have at most ${PATH_LENGTH_MAX} characters`;
-  if (SHARED.includes(path) || OF_THE_HOST.some((one) => one.test(path)))
+  if (SHARED_DIRECTORIES.includes(path) || OF_THE_HOST.some((one) => one.test(path)))
     return "is specific to each host: name the application's own files or directories";
   if (OF_KOI.test(path))
     return "contains koi's own files: use koi-setup copy-services to copy the ones that hosts share";
@@ -55,6 +58,10 @@ function entries(read: (written: string) => Reading<string>, example: string) {
     const written = [input].flat();
     if (!written.every((one) => typeof one === 'string')) return `must be a list like ${example}`;
     if (written.length > ENTRIES_MAX) return `must have at most ${ENTRIES_MAX} entries`;
+    // YAML reads entries with commas or spaces between them as a single text.
+    const joined = written.find((one) => JOINED.test(one));
+    if (joined !== undefined)
+      return `contains ${shown(joined)}, which is read as a single entry: write a list with brackets and commas, like ${example}`;
     const values = new Set<string>();
     for (const reading of written.map(read)) {
       if (typeof reading === 'string') return reading;
