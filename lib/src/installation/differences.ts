@@ -9,6 +9,8 @@ export interface PackageDifference {
   /** Undefined: that host lacks it. */
   readonly own: Package | undefined;
   readonly wanted: Package | undefined;
+  /** Its name for the package manager. If the host has it only for other architectures, that includes the master's. */
+  readonly fullName: string;
 }
 
 export interface FileDifference {
@@ -25,7 +27,15 @@ export function packageDifferences(own: Manifest, master: Manifest): readonly Pa
   const find = ({ packages }: Manifest, name: string) => packages.find((one) => one.name === name);
   return own.scope.packages
     .filter((name) => master.scope.packages.includes(name))
-    .map((name) => ({ name, own: find(own, name), wanted: find(master, name) }))
+    .map((name) => {
+      const [present, wanted] = [find(own, name), find(master, name)];
+      const lacking = wanted?.architectures?.find(
+        (one) => present?.architectures?.includes(one) === false,
+      );
+      return lacking === undefined
+        ? { name, fullName: name, own: present, wanted }
+        : { name, fullName: `${name}:${lacking}`, own: undefined, wanted };
+    })
     .filter(
       (one) =>
         one.own?.version !== one.wanted?.version || (one.own?.state ?? 'installed') !== 'installed',
@@ -81,6 +91,34 @@ export function pathsLostOnMaster(own: Manifest, master: Manifest): readonly str
         kind !== 'directory' && isWithin(path, root) && isInScope(path, master.scope),
     );
   return master.scope.paths.filter((path) => hasFiles(own, path) && !hasFiles(master, path));
+}
+
+/** A mount point that only one of two hosts has mounted. */
+export interface MountDifference {
+  readonly path: string;
+  /** `missed`: the host lacks it, and would still lack it after a takeover. `extra`: the master lacks it. */
+  readonly kind: 'missed' | 'lacking' | 'extra';
+}
+
+/** Returns the mount points that differ. A service's own scripts may mount what is not in /etc/fstab. */
+export function mountDifferences(own: Manifest, master: Manifest): readonly MountDifference[] {
+  if (own.mounts === undefined || master.mounts === undefined) return [];
+  const hosts = [own, master];
+  const isCompared = (path: string) =>
+    hosts.every(({ mounts = {}, scope }) => path in mounts || isInScope(path, scope));
+  const isEmpty = (path: string) => !own.entries.some((one) => one.path.startsWith(`${path}/`));
+  return Object.keys({ ...own.mounts, ...master.mounts })
+    .filter(isCompared)
+    .flatMap((path): MountDifference | [] => {
+      const [present, wanted] = hosts.map(({ mounts }) => mounts?.[path]);
+      if (present === wanted) return [];
+      if (present === 'missing') return { path, kind: 'missed' };
+      if (wanted === 'missing') return { path, kind: 'extra' };
+      // The files of a named path are compared, on whichever file system they are.
+      if ((present && wanted) || master.scope.paths.includes(path)) return [];
+      if (present) return { path, kind: 'extra' };
+      return { path, kind: wanted === 'permanent' && isEmpty(path) ? 'missed' : 'lacking' };
+    });
 }
 
 /** Returns the links that lead nowhere on a host, although they lead somewhere on the master. */

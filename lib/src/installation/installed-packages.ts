@@ -10,6 +10,14 @@ const OUTPUT_MAX = 256 * 1_024 ** 2;
 const ABSENT = ['not-installed', 'config-files'];
 const WORKING = ['installed', 'triggers-awaited', 'triggers-pending'];
 
+/** The architectures of the packages that are made for this host. */
+const NATIVE = [
+  'all',
+  'noarch',
+  '(none)',
+  ...(process.arch === 'arm64' ? ['arm64', 'aarch64'] : ['amd64', 'x86_64']),
+];
+
 const RPM_LOCKS = ['/var/lib/rpm/.rpm.lock', '/usr/lib/sysimage/rpm/.rpm.lock'];
 
 const RPM_DATABASES = ['/var/lib/rpm', '/usr/lib/sysimage/rpm'].flatMap((directory) =>
@@ -70,7 +78,11 @@ function joinCopies(all: readonly (Package & { readonly architecture: string })[
   // An interrupted rpm leaves the old version next to the new one.
   const isDoubled = new Set(all.map(({ architecture }) => architecture)).size < all.length;
   const unfinished = all.find(({ state }) => !WORKING.includes(state))?.state;
-  return [{ name, version, state: unfinished ?? (isDoubled ? 'installed twice' : 'installed') }];
+  const state = unfinished ?? (isDoubled ? 'installed twice' : 'installed');
+  const architectures = new Set(
+    all.map(({ architecture }) => (NATIVE.includes(architecture) ? 'native' : architecture)),
+  );
+  return [{ name, version, state, architectures: [...architectures].sort() }];
 }
 
 /** Returns those of the named packages that this host has, whether they work or not. */

@@ -15,8 +15,14 @@ export const BYTES_MAX = 2 * 1_024 ** 3;
 export const MANIFEST_BYTES_MAX = 1_000_000;
 const INFLATED_BYTES_MAX = 64 * 1_024 ** 2;
 
-/** `state`: `installed`, `changing` while the package manager runs, or its word for unfinished work. */
-const Package = v.object({ name: v.string(), version: v.string(), state: v.string() });
+const Package = v.object({
+  name: v.string(),
+  version: v.string(),
+  /** `installed`, `changing` while the package manager runs, or its word for unfinished work. */
+  state: v.string(),
+  /** Those for which it is installed. `native` stands for the host's own, which may differ between hosts. */
+  architectures: v.optional(v.array(v.string())),
+});
 
 export type Package = v.InferOutput<typeof Package>;
 
@@ -38,13 +44,20 @@ export const Entry = v.object({
 
 export type Entry = v.InferOutput<typeof Entry>;
 
+/** `permanent`: it is mounted, and in /etc/fstab. `missing`: it is in /etc/fstab, but not mounted. */
+const MountState = v.picklist(['mounted', 'permanent', 'missing']);
+
+export type MountState = v.InferOutput<typeof MountState>;
+
 const Manifest = v.object({
-  /** Its packages include the suppliers of the entries. */
+  /** Its packages include the suppliers of the entries. It skips the mount points inside its paths. */
   scope: Scope,
   /** The packages of the scope that the host has. */
   packages: v.array(Package),
   /** For each path of the scope that is a link, the place to which it leads. */
   targets: v.record(v.string(), v.string()),
+  /** The mount points at and inside the paths that no service manages. A path is `missing` if one above it is. */
+  mounts: v.optional(v.record(v.string(), MountState)),
   /** A directory comes before its contents. */
   entries: v.array(Entry),
 });

@@ -1,13 +1,11 @@
 // Decides what one host compares for a service: the packages and paths in its key `same`, without the intended
-// differences, and without the directories that the agent `files` copies.
-import { basename } from 'node:path';
+// differences, and without what any service manages. `walkTree` narrows it further, by the host's links and mounts.
 import * as v from 'valibot';
 import { rawOf } from '../base/raw-path.ts';
 import type { SameSetting } from '../base/service-action.ts';
 import { packagesIn, pathsIn } from '../config/intended-differences.ts';
 import { isWithin, tidyPath } from '../services/file-directories.ts';
 import { Names } from '../services/host-inventory.ts';
-import type { ScriptSettings } from '../services/service-description.ts';
 
 /** Its paths have one character for each byte, like those of a manifest. */
 export const Scope = v.object({
@@ -16,6 +14,8 @@ export const Scope = v.object({
   skipped: Names,
   /** The packages in `runner.differs`. They do not count even if they own a compared file. */
   skippedPackages: v.optional(Names),
+  /** What services manage. Each host looks for these inside `paths`, under whichever name they appear there. */
+  managed: v.optional(Names),
 });
 
 export type Scope = v.InferOutput<typeof Scope>;
@@ -32,29 +32,29 @@ export function isLeftover(name: string, directory: string): boolean {
   return LEFTOVER_ENDING.test(name) || LEFTOVER_NAME.test(name);
 }
 
-/** Returns the directories that a service copies, if it has the agent `files` or `drbd`. */
-export function copiedDirectoriesOf(
-  settings: Pick<ScriptSettings, 'agent' | 'isLocalAgent' | 'variables'> | undefined,
-): readonly string[] {
-  if (
-    settings === undefined ||
-    settings.isLocalAgent ||
-    !['files', 'drbd'].includes(basename(settings.agent))
-  )
-    return [];
-  return settings.variables['KOI_SET_DIRECTORY']?.split('\n').filter(Boolean) ?? [];
-}
-
-/** Returns a service's scope on a host with this `runner.differs`. `copied`: those of `files` and `drbd`. */
+/** Returns a service's scope on a host with this `runner.differs`. */
 export function scopeOf(
   service: string,
   { packages, paths }: SameSetting,
   differs: readonly string[],
-  copied: readonly string[],
 ): Scope {
-  const outer = paths.filter((path) => !paths.some((one) => one !== path && isWithin(path, one)));
-  const named = { packages, paths: outer.map(rawOf), skipped: [] };
-  return withoutDifferences(service, named, [...differs, ...copied]);
+  return withoutDifferences(service, { packages, paths: paths.map(rawOf), skipped: [] }, differs);
+}
+
+/** Takes the paths that services manage out of a scope. */
+export function withoutManaged(scope: Scope, managed: readonly string[]): Scope {
+  const all = new Set([...(scope.managed ?? []), ...managed.map(rawOf)]);
+  return { ...withoutPaths(scope, [...all]), managed: [...all] };
+}
+
+function withoutPaths(scope: Scope, unwanted: readonly string[]): Scope {
+  const paths = scope.paths.filter((path) => !unwanted.some((one) => isWithin(path, one)));
+  const skipped = [...new Set([...scope.skipped, ...unwanted])];
+  return {
+    ...scope,
+    paths,
+    skipped: skipped.filter((one) => paths.some((path) => isWithin(one, path))),
+  };
 }
 
 /** Takes the entries of a host's `runner.differs` out of a service's scope. */
@@ -65,17 +65,22 @@ export function withoutDifferences(
 ): Scope {
   if (differs.includes(service) || differs.includes(`${service}.same`))
     return { packages: [], paths: [], skipped: [] };
-  const skipped = [...scope.skipped, ...pathsIn(differs).map(tidyPath).map(rawOf)];
-  const paths = scope.paths.filter((path) => !skipped.some((one) => isWithin(path, one)));
   const skippedPackages = [...(scope.skippedPackages ?? []), ...packagesIn(differs)];
   return {
+    ...withoutPaths(scope, pathsIn(differs).map(tidyPath).map(rawOf)),
     packages: scope.packages.filter((name) => !packagesIn(differs).includes(name)),
-    paths,
-    skipped: skipped.filter((one) => paths.some((path) => isWithin(one, path))),
     ...(skippedPackages.length > 0 && { skippedPackages }),
   };
 }
 
-export function isInScope(path: string, { paths, skipped }: Scope): boolean {
-  return paths.some((one) => isWithin(path, one)) && !skipped.some((one) => isWithin(path, one));
+/** Returns the innermost path of the scope that contains this one. */
+export function rootOf(path: string, { paths }: Pick<Scope, 'paths'>): string | undefined {
+  return paths.filter((one) => isWithin(path, one)).sort((a, b) => b.length - a.length)[0];
+}
+
+/** A path inside a skipped mount point is in the scope if the scope names it. */
+export function isInScope(path: string, scope: Scope): boolean {
+  const root = rootOf(path, scope);
+  const skips = (one: string) => isWithin(path, one) && one.length > (root ?? '').length;
+  return root !== undefined && !scope.skipped.some(skips);
 }

@@ -7,13 +7,14 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { deflateSync, inflateSync } from 'node:zlib';
 import test, { type ExecutionContext } from 'ava';
-import { missingProgram, skipIfMissing } from '../base/needs.fixture.ts';
+import { missingProgram, missingRoot, skipIfMissing } from '../base/needs.fixture.ts';
 import { filesOfPackages, installedPackages } from './installed-packages.ts';
 import { BYTES_MAX, decodeManifest, FILES_MAX } from './manifest.ts';
-import { scopeOf } from './scope.ts';
+import { scopeOf, withoutManaged } from './scope.ts';
 import { surveyInstallation } from './survey.ts';
 
 const withDpkg = skipIfMissing(test.serial, missingProgram('dpkg-query', 'dpkg'));
+const asRoot = skipIfMissing(test.serial, missingRoot());
 const withRpm = skipIfMissing(test.serial, missingProgram('rpmbuild', 'rpm'));
 
 /** Makes a directory, and runs shell lines in it. */
@@ -118,22 +119,57 @@ test.serial('K6: a tree with too many files or bytes is refused by its name', (t
   });
 });
 
-test('K6: a scope leaves out intended differences and copied directories', (t) => {
-  const same = {
-    packages: ['a', 'b'],
-    paths: ['/etc/a', '/etc/a/inner', '/etc/b', '/srv/files/x'],
-  };
-  t.deepEqual(
-    scopeOf('web', same, ['package:b', '/etc/a/own/', '/etc/b', 'other'], ['/srv/files']),
-    {
-      packages: ['a'],
-      paths: ['/etc/a'],
-      skipped: ['/etc/a/own'],
-      skippedPackages: ['b'],
-    },
-  );
+test('K6: a scope leaves out intended differences and managed paths', (t) => {
+  const same = { packages: ['a', 'b'], paths: ['/etc/a', '/etc/b', '/srv/files/x'] };
+  const scope = scopeOf('web', same, ['package:b', '/etc/a/own/', '/etc/b', 'other']);
+  t.deepEqual(withoutManaged(scope, ['/srv/files']), {
+    packages: ['a'],
+    paths: ['/etc/a'],
+    skipped: ['/etc/a/own'],
+    skippedPackages: ['b'],
+    managed: ['/srv/files'],
+  });
   for (const entry of ['web', 'web.same'])
-    t.deepEqual(scopeOf('web', same, [entry], []), { packages: [], paths: [], skipped: [] });
+    t.deepEqual(scopeOf('web', same, [entry]), { packages: [], paths: [], skipped: [] });
+});
+
+test.serial('K6: a survey leaves out what a service manages, also behind links', (t) => {
+  const { top, scope } = tree(
+    t,
+    `mkdir -p 2/uploads 2/data disk/inner; touch 2/{app,uploads/film,data/rows} disk/inner/file
+    ln -s 2 current; ln -s 2/data data; ln -s disk/inner inner; ln -s ../disk/on-the-master 2/link`,
+  );
+  const managed = ['2/uploads', 'data', 'disk'].map((one) => join(top, one));
+  const found = decodeManifest(
+    surveyInstallation(withoutManaged(scope('current', 'inner'), managed)).manifest,
+  );
+  const shorten = (path: string) => path.slice(top.length + 1);
+  t.deepEqual(
+    found.entries.map(({ path, dangles }) => dangles ?? shorten(path)),
+    ['current', 'current/app', 'current/link'],
+  );
+  t.deepEqual(found.scope.paths.map(shorten), ['current']);
+  t.deepEqual(found.scope.skipped.map(shorten), ['current/data', 'current/uploads']);
+});
+
+asRoot('K6: a survey enters a mount point only if the scope names it', (t) => {
+  const { top, type, scope } = tree(
+    t,
+    `mkdir -p app/{'my media',named,plain} export shop/uploads bound; touch export/file shop/uploads/film
+    mount --bind export 'app/my media'; mount --bind export app/named; mount --bind shop bound`,
+  );
+  t.teardown(() => void type("umount 'app/my media' app/named bound"));
+  const named = scope('app', 'app/named', 'app/plain', 'bound');
+  const found = decodeManifest(
+    surveyInstallation(withoutManaged(named, [`${top}/shop/uploads`])).manifest,
+  );
+  const shorten = (path: string) => path.slice(top.length + 1);
+  t.deepEqual(
+    found.entries.map(({ path }) => shorten(path)),
+    ['app', 'app/plain', 'app/named', 'app/named/file', 'bound'],
+  );
+  t.deepEqual(found.scope.skipped.map(shorten), ['app/my media', 'bound/uploads']);
+  t.is(found.mounts?.[`${top}/app/my media`], 'mounted');
 });
 
 withDpkg('K6: dpkg tells installed, unfinished and removed packages apart', async (t) => {
@@ -158,8 +194,8 @@ withDpkg('K6: dpkg tells installed, unfinished and removed packages apart', asyn
   withVariables(t, { DPKG_ADMINDIR: join(top, 'dpkg') });
   const states = () => installedPackages([...Object.keys(all), 'unknown']).map(Object.values);
   t.deepEqual(states(), [
-    ['shop', '1:2.0-1', 'installed'],
-    ['half', '1:2.0-1', 'half-configured'],
+    ['shop', '1:2.0-1', 'installed', ['native']],
+    ['half', '1:2.0-1', 'half-configured', ['native']],
   ]);
   const { entries } = decodeManifest(
     surveyInstallation({ ...scope('shop'), packages: ['shop'] }).manifest,
@@ -178,7 +214,7 @@ withDpkg('K6: dpkg tells installed, unfinished and removed packages apart', asyn
   ]);
   t.teardown(() => void holder.stdin.end());
   await once(holder.stdout, 'data');
-  t.deepEqual(states()[1], ['half', '1:2.0-1', 'changing']);
+  t.deepEqual(states()[1], ['half', '1:2.0-1', 'changing', ['native']]);
 });
 
 withDpkg("K6: the package of a link's target counts as named, and is looked up once", (t) => {
@@ -202,7 +238,7 @@ withDpkg("K6: the package of a link's target counts as named, and is looked up o
     ['../missing'],
   );
   const same = { packages: [], paths: [join(top, 'app')] };
-  t.deepEqual(namesIn(surveyInstallation(scopeOf('web', same, ['package:module'], []))), []);
+  t.deepEqual(namesIn(surveyInstallation(scopeOf('web', same, ['package:module']))), []);
   type('cd dpkg/info; mv module.list other.list');
   t.deepEqual(namesIn(surveyInstallation(scope('app'), first)), ['module']);
   type('echo >>dpkg/status');
@@ -224,7 +260,7 @@ withRpm('K6: rpm tells installed and doubled packages apart', (t) => {
   };
   install(1);
   t.deepEqual(installedPackages(['shop', 'unknown']), [
-    { name: 'shop', version: '1:1-3', state: 'installed' },
+    { name: 'shop', version: '1:1-3', state: 'installed', architectures: ['native'] },
   ]);
   t.deepEqual([...filesOfPackages([])], [['shop', ['/etc/shop']]]);
   install(2);

@@ -14,7 +14,14 @@ import {
 } from './manifest.ts';
 import type { Scope } from './scope.ts';
 import { findSuppliers, type Suppliers, supplierOf, widenScope } from './suppliers.ts';
-import { type FoundFile, systemPath, TooLargeError, unlessGone, walkTree } from './tree-walk.ts';
+import {
+  type FoundFile,
+  systemPath,
+  TooLargeError,
+  type Tree,
+  unlessGone,
+  walkTree,
+} from './tree-walk.ts';
 
 /** A file's times are coarse. If it has changed this recently, it may change again without a trace in them. */
 const SETTLES_AFTER: Duration = 2_000;
@@ -110,12 +117,21 @@ function ownersOfFiles(packages: Manifest['packages']): ReadonlyMap<string, stri
  */
 export function surveyInstallation(named: Scope, earlier?: Survey): Survey {
   const begunAt = Date.now();
+  return surveyTree(walkTree(named), earlier, begunAt);
+}
+
+/** Reads the files that a walk has found. `begunAt`: when that walk began. */
+export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): Survey {
   const isSettled = ({ stats }: FoundFile) => Math.abs(stats.ctimeMs - begunAt) > SETTLES_AFTER;
-  const { files, targets } = walkTree(named);
+  const { files, targets, mounts } = tree;
+  const { managed: _, ...named } = tree.scope;
   const suppliers = findSuppliers(files, earlier?.suppliers);
   const { scope, packages } = widenScope(named, suppliers);
   const statuses = files.map((file) => `${file.place} ${statusOf(file)} ${file.target}`).join('\0');
-  const stamp = hash('sha256', JSON.stringify([scope, packages, suppliers.stamp]) + statuses);
+  const stamp = hash(
+    'sha256',
+    JSON.stringify([scope, packages, mounts, suppliers.stamp]) + statuses,
+  );
   if (stamp === earlier?.stamp) return earlier;
 
   const known = new Map<string, string>(
@@ -145,9 +161,12 @@ export function surveyInstallation(named: Scope, earlier?: Survey): Survey {
       },
     ];
   });
-  const manifest = encodeManifest({ scope, packages, targets, entries });
+  const manifest = encodeManifest({ scope, packages, targets, mounts, entries });
   if (manifest.length > MANIFEST_BYTES_MAX)
-    throw new TooLargeError(scope.paths.join(', '), 'too many files with long names');
+    throw new TooLargeError(
+      scope.paths.join(', '),
+      `${files.length.toLocaleString('en')} files, whose names take up more than ${MANIFEST_BYTES_MAX / 1e6} MB even when compressed`,
+    );
   return {
     manifest,
     digest: digestOfManifest(manifest),

@@ -3,14 +3,18 @@
 import { readFileSync } from 'node:fs';
 import { deserialize, serialize } from 'node:v8';
 import { messageOf } from '@koi/lib/base/caught-error';
+import { managedPaths } from '@koi/lib/installation/managed-paths';
 import { decodeManifest } from '@koi/lib/installation/manifest';
+import { withoutManaged } from '@koi/lib/installation/scope';
 import { withSuppliersOf } from '@koi/lib/installation/suppliers';
 import { surveyInstallation } from '@koi/lib/installation/survey';
 import { comparedChecks, ownChecks } from './io/installation/installation-checks.ts';
 import type { SurveyOrder, SurveyResult } from './io/installation/survey-order.ts';
 
-function carryOut({ service, scope, earlier, master, hasChecks }: SurveyOrder): SurveyResult {
+async function carryOut(order: SurveyOrder): Promise<SurveyResult> {
+  const { service, neighbours, earlier, master, hasChecks } = order;
   try {
+    const scope = withoutManaged(order.scope, await managedPaths(neighbours));
     const survey = surveyInstallation(scope, earlier);
     if (survey === earlier && hasChecks) return { kind: 'unchanged' };
     const own = decodeManifest(survey.manifest);
@@ -26,4 +30,4 @@ function carryOut({ service, scope, earlier, master, hasChecks }: SurveyOrder): 
 }
 
 const orders: readonly SurveyOrder[] = deserialize(readFileSync(0));
-process.stdout.write(serialize(orders.map(carryOut)));
+process.stdout.write(serialize(await Promise.all(orders.map(carryOut))));

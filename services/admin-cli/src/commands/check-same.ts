@@ -6,10 +6,16 @@ import type { Config } from '@koi/lib/config/config';
 import type { ConfigProblem } from '@koi/lib/config/config-error';
 import { readConfigText } from '@koi/lib/config/config-file';
 import { ConfigSource } from '@koi/lib/config/config-source';
-import { copiedDirectoriesOf, scopeOf } from '@koi/lib/installation/scope';
+import { managedPaths } from '@koi/lib/installation/managed-paths';
+import { shownPath } from '@koi/lib/installation/manifest';
+import { isInScope, scopeOf, withoutManaged } from '@koi/lib/installation/scope';
+import { surveyTree } from '@koi/lib/installation/survey';
 import { TooLargeError, walkTree } from '@koi/lib/installation/tree-walk';
 import { type FolderEntry, pathOf } from '@koi/lib/services/service-place';
 import { SERVICE_FILE } from '@koi/lib/settings/service-file';
+
+/** With more files, only a survey shows whether their list is too large. That takes time, since it reads them all. */
+const FILES_THAT_ALWAYS_FIT = 4_000;
 
 /** Returns an error for each service among those of all groups whose paths are too large to compare. */
 export async function checkComparedPaths(
@@ -17,14 +23,18 @@ export async function checkComparedPaths(
   { runner }: Config,
   warn: (text: string) => void,
 ): Promise<readonly ConfigProblem[]> {
-  const copied = entries.flatMap(({ place }) =>
-    place.kind === 'directory' ? copiedDirectoriesOf(place.settings) : [],
-  );
+  const managed = await managedPaths(entries);
   const problems: ConfigProblem[] = [];
   for (const entry of entries) {
     if (entry.same === undefined) continue;
     try {
-      walkTree(scopeOf(entry.name, entry.same, runner.differs, copied));
+      const named = scopeOf(entry.name, entry.same, runner.differs);
+      const tree = walkTree(withoutManaged(named, managed));
+      for (const path of named.paths.filter((one) => !isInScope(one, tree.scope)))
+        warn(
+          `${entry.name}: ${shownPath(path)} is neither compared nor copied, because a service manages it: remove it from same.paths`,
+        );
+      if (tree.files.length > FILES_THAT_ALWAYS_FIT) surveyTree(tree);
     } catch (error) {
       if (error instanceof TooLargeError) {
         const file = join(pathOf(entry), SERVICE_FILE);

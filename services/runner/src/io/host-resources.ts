@@ -158,7 +158,7 @@ export class HostResources {
   }
 
   #unknown(): FolderEntry | undefined {
-    return this.#all().find((entry) => !this.#resources.has(keyOf(entry)));
+    return this.all().find((entry) => !this.#resources.has(keyOf(entry)));
   }
 
   /** Finds the resources of an entry. If the disk hangs, its settings have to be enough. */
@@ -169,7 +169,8 @@ export class HostResources {
     this.#resources.set(keyOf(entry), resources);
   }
 
-  #all(): readonly FolderEntry[] {
+  /** Returns the services of all groups, both as they are written and as they run. */
+  all(): readonly FolderEntry[] {
     return [...this.#groups].flatMap(({ entries = [], supervised }) => [
       ...entries,
       ...supervised.map(({ running }) => running),
@@ -179,9 +180,9 @@ export class HostResources {
   #lookAtDisk(): Promise<void> {
     const look = async () => {
       const found = new Map<string, readonly Resource[]>();
-      for (const [key, entry] of new Map(this.#all().map((one) => [keyOf(one), one])))
+      for (const [key, entry] of new Map(this.all().map((one) => [keyOf(one), one])))
         found.set(key, await resourcesOf(entry, this.#disk));
-      for (const key of this.#all().map(keyOf)) {
+      for (const key of this.all().map(keyOf)) {
         const earlier = this.#resources.get(key);
         if (earlier !== undefined && !found.has(key)) found.set(key, earlier);
       }

@@ -169,7 +169,14 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const clients = new ClientWaker(keepers, clock, alarms);
   clients.place(places);
   const exchange = new ManifestExchange(sides, (text) => linkLog.info(text));
-  const installations = new InstallationWatch({ host: name, exchange, clock, feed, onFault });
+  const installations = new InstallationWatch({
+    host: name,
+    neighbours: () => hostResources.all(),
+    exchange,
+    clock,
+    feed,
+    onFault,
+  });
   let { differs } = config.runner;
   const track = new TrackRecordKeeper(config, group, log);
   /** The failures from before the boot, until the core knows their services. */

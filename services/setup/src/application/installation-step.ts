@@ -1,6 +1,4 @@
 // `koi-setup installation-step REQUEST`: one question or step about the packages and paths in the key `same`.
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Config } from '@koi/lib/config/config';
@@ -10,21 +8,20 @@ import {
   InstallationRequest,
   type Scopes,
 } from '@koi/lib/installation/installation-request';
+import { managedPaths } from '@koi/lib/installation/managed-paths';
 import {
-  copiedDirectoriesOf,
   type Scope,
   scopeOf,
   withoutDifferences,
+  withoutManaged,
 } from '@koi/lib/installation/scope';
 import { scopeWithSuppliers } from '@koi/lib/installation/suppliers';
 import { surveyInstallation } from '@koi/lib/installation/survey';
-import { agentFoldersOf } from '@koi/lib/settings/agent-folders';
-import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
-import { configFailure, readConfig } from '@koi/lib/terminal/config-choice';
+import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
-import { serviceEntries } from '../own-host/service-entries.ts';
+import { servicesHere } from './own-services.ts';
 import { packageSetsHere } from './package-closure.ts';
 import { packParcel } from './parcel-packing.ts';
 import { takeParcel } from './parcel-taking.ts';
@@ -38,35 +35,20 @@ function widened(scope: Scope): Scope {
   }
 }
 
-/** Throws for a mistake in any service's file: that service may copy a directory which must be left alone. */
-async function scopesHere({ runner: { servicesDirectory, differs } }: Config): Promise<Scopes> {
-  const entries = existsSync(servicesDirectory) ? serviceEntries(servicesDirectory) : [];
-  const services = await Promise.all(
-    entries
-      .map(({ name, path }) => ({ name, file: join(servicesDirectory, path, SERVICE_FILE) }))
-      .filter(({ file }) => existsSync(file))
-      .map(({ name, file }) =>
-        readServiceFile(file, agentFoldersOf(servicesDirectory)).then(
-          (settings) => ({ name, settings }),
-          (error) => Promise.reject(configFailure(file, error)),
-        ),
-      ),
-  );
-  const copied = services.flatMap(({ settings }) => copiedDirectoriesOf(settings));
-  return services.flatMap(({ name, settings: { same } }) =>
-    same === undefined
-      ? []
-      : { service: name, scope: widened(scopeOf(name, same, differs, copied)) },
-  );
-}
-
 /** Carries out the request on this host. Returns the lines to print. */
 async function serve(config: Config, request: InstallationRequest): Promise<readonly string[]> {
+  const { servicesDirectory, differs } = config.runner;
+  const services = await servicesHere(servicesDirectory);
+  const managed = await managedPaths(services);
   const ownScope = (service: string, scope: Scope) =>
-    withoutDifferences(service, scope, config.runner.differs);
+    withoutManaged(withoutDifferences(service, scope, differs), managed);
   switch (request.kind) {
-    case 'scopes':
-      return [JSON.stringify(await scopesHere(config))];
+    case 'scopes': {
+      const scopes: Scopes = services.flatMap(({ name, same }) =>
+        same ? { service: name, scope: widened(ownScope(name, scopeOf(name, same, []))) } : [],
+      );
+      return [JSON.stringify(scopes)];
+    }
     case 'survey': {
       const { manifest } = surveyInstallation(ownScope(request.service, request.scope));
       return [JSON.stringify(Buffer.from(manifest).toString('base64'))];

@@ -6,6 +6,7 @@ import { comparedChecks, ownChecks } from './installation-checks.ts';
 
 const SITE = '/etc/shop/sites/shop.conf';
 const APP = '/opt/shop/current/app';
+const MEDIA = '/opt/shop/current/media';
 const MASTER: ManifestSketch = { files: { [SITE]: 'digest-1' } };
 
 function findings(own: ManifestSketch, master = MASTER): string {
@@ -30,6 +31,45 @@ const CASES: readonly (readonly [string, ManifestSketch, RegExp, ManifestSketch?
     'a package is half-configured',
     { installed: ['shop 1 half-configured'] },
     /^same-packages failed!: the package shop is half-configured: run `dpkg --configure/,
+  ],
+  [
+    'a package is half-installed',
+    { installed: ['shop 1 half-installed'] },
+    /^same-packages failed!: .* run `apt-get install --reinstall shop`/,
+  ],
+  [
+    'a package is there only for another architecture',
+    { installed: ['shop 1 installed i386'] },
+    /^same-packages failed!: it lacks the package shop:native 1,/,
+  ],
+  ['a package has a further architecture', { installed: ['shop 1 installed i386,native'] }, /^$/],
+  [
+    'only the standby has a mount',
+    { mounts: { [MEDIA]: 'mounted' } },
+    /^same-files warning: .*media\/ is mounted here, but not on the master a. Mount it/,
+  ],
+  [
+    'a mount in /etc/fstab is missing',
+    { mounts: { [MEDIA]: 'missing' } },
+    /^same-files failed!: .*media\/ is not mounted here/,
+  ],
+  [
+    "a mount in the master's /etc/fstab is missing",
+    {},
+    /^same-files failed!: .*media\/ is not mounted here/,
+    { ...MASTER, mounts: { [MEDIA]: 'permanent' } },
+  ],
+  [
+    'a script may have mounted something on the master',
+    {},
+    /^same-files warning: .*media\/ is not mounted here/,
+    { ...MASTER, mounts: { [MEDIA]: 'mounted' } },
+  ],
+  [
+    'both hosts have a mount',
+    { mounts: { [MEDIA]: 'mounted' } },
+    /^$/,
+    { ...MASTER, mounts: { [MEDIA]: 'permanent' } },
   ],
   [
     'dpkg is at work',

@@ -5,6 +5,8 @@ import {
   danglingLinks,
   type FileDifference,
   fileDifferences,
+  type MountDifference,
+  mountDifferences,
   type PackageDifference,
   packageDifferences,
   pathsLostOnMaster,
@@ -52,7 +54,13 @@ function unfinishedFindings({ packages }: Manifest): readonly Finding[] {
   const changing = packages.filter(({ state }) => state === 'changing');
   const unfinished = packages.filter(({ state }) => state !== 'installed' && state !== 'changing');
   const isRpm = unfinished.some(({ state }) => state === 'installed twice');
-  const command = isRpm ? 'dnf remove --duplicates' : 'dpkg --configure -a';
+  // dpkg cannot configure a package whose files it has not finished unpacking.
+  const broken = unfinished.filter(({ state }) => state === 'half-installed');
+  const onDebian =
+    broken.length === 0
+      ? 'dpkg --configure -a'
+      : `apt-get install --reinstall ${broken.map(({ name }) => name).join(' ')}`;
+  const command = isRpm ? 'dnf remove --duplicates' : onDebian;
   return [
     ...about(
       unfinished.map(({ name, state }) => `${name} is ${state}`),
@@ -83,7 +91,7 @@ function packageCheck(own: Manifest, { host, manifest }: Model): Check {
     `${name} ${present?.version} instead of ${wanted?.version}`;
   const findings = [
     ...about(
-      lacking.map(({ name, wanted }) => `${name} ${wanted?.version}`),
+      lacking.map(({ fullName, wanted }) => `${fullName} ${wanted?.version}`),
       true,
       (list) => `it lacks the package ${list}, which the master ${host} has`,
     ),
@@ -126,6 +134,23 @@ function remedyForFiles(
   );
 }
 
+function mountFindings(own: Manifest, { host, manifest }: Model): readonly Finding[] {
+  const all = mountDifferences(own, manifest);
+  const ofKind = (kind: MountDifference['kind']) =>
+    all.filter((one) => one.kind === kind).map(({ path }) => `${shownPath(path)}/`);
+  const lacks = (list: string) =>
+    `the file system for ${list} is not mounted here, unlike on the master ${host}`;
+  return [
+    ...about(ofKind('missed'), true, lacks),
+    ...about(ofKind('lacking'), false, lacks),
+    ...about(
+      ofKind('extra'),
+      false,
+      (list) => `the file system for ${list} is mounted here, but not on the master ${host}`,
+    ),
+  ];
+}
+
 function fileCheck(service: string, own: Manifest, model: Model): Check {
   const { host, manifest } = model;
   const all = fileDifferences(own, manifest);
@@ -134,7 +159,9 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
   const missed = all.filter(isMissed);
   const lacks = (list: string) => `it lacks ${list}, which the master ${host} has`;
   const extra = ofKind('extra').filter(({ entry }) => entry.kind !== 'directory');
+  const mounts = mountFindings(own, model);
   const findings = [
+    ...mounts,
     ...(missed.length > 0
       ? about(paths(missed), true, lacks)
       : about(paths(ofKind('lacking')), false, lacks)),
@@ -155,6 +182,11 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
     ),
     ...about(paths(extra), false, (list) => `it has ${list}, which the master ${host} lacks`),
   ];
+  if (mounts.length > 0) {
+    const remedy =
+      'Mount it on both hosts, or list the mount point in runner.differs if this is intended';
+    return checkOf(SAME_CHECKS.files, findings, remedy);
+  }
   const lost = pathsLostOnMaster(own, manifest).map(shownPath);
   const remedy =
     lost.length === 0

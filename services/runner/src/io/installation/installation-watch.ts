@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { type Clock, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
-import { copiedDirectoriesOf, type Scope, scopeOf } from '@koi/lib/installation/scope';
+import { type Scope, scopeOf } from '@koi/lib/installation/scope';
 import type { Survey } from '@koi/lib/installation/survey';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import { type ComparisonFindings, ComparisonRounds } from '../../core/comparison-rounds.ts';
@@ -27,6 +27,8 @@ interface WatchedService {
 
 export interface WatchOptions {
   readonly host: string;
+  /** Returns the host's services in all groups. */
+  readonly neighbours: () => readonly FolderEntry[];
   readonly exchange: ManifestExchange;
   readonly clock: Clock;
   readonly feed: (input: Input) => void;
@@ -49,12 +51,9 @@ export class InstallationWatch {
 
   /** Picks the services with the key `same` from the services directory. `differs`: this host's `runner.differs`. */
   place(entries: readonly FolderEntry[], differs: readonly string[]): void {
-    const copied = entries.flatMap(({ place }) =>
-      place.kind === 'directory' ? copiedDirectoriesOf(place.settings) : [],
-    );
     this.#services = entries.flatMap(({ name, same }) => {
       if (same === undefined) return [];
-      const scope = scopeOf(name, same, differs, copied);
+      const scope = scopeOf(name, same, differs);
       const known = this.#services.find((one) => one.name === name);
       // The core may have admitted the service only now (M16).
       if (known !== undefined) known.told = undefined;
@@ -115,9 +114,11 @@ export class InstallationWatch {
   async #survey(begunAt: Instant): Promise<void> {
     this.#isSurveying = true;
     const services = this.#services;
+    const neighbours = this.#options.neighbours();
     const orders = services.map(({ name, scope, survey, master, comparedWith }) => ({
       service: name,
       scope,
+      neighbours,
       earlier: survey,
       master,
       hasChecks: master === comparedWith,

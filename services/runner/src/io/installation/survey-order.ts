@@ -1,4 +1,5 @@
 // What koi-runner asks koi-compare, and what it gets back. Both are serialized by V8, since they are mostly bytes.
+import type { PlacedService } from '@koi/lib/installation/managed-paths';
 import type { Scope } from '@koi/lib/installation/scope';
 import type { Survey } from '@koi/lib/installation/survey';
 import type { Check } from '@koi/lib/protocol/service-health';
@@ -15,6 +16,8 @@ export interface MasterManifest {
 export interface SurveyOrder {
   readonly service: string;
   readonly scope: Scope;
+  /** The host's services in all groups. What they manage is left out of the scope. */
+  readonly neighbours: readonly PlacedService[];
   readonly earlier: Survey | undefined;
   /** Undefined: this host is master, or has no manifest of the master. */
   readonly master: MasterManifest | undefined;

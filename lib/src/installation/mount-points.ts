@@ -1,0 +1,31 @@
+// Reads where file systems are mounted on this host, and where they should be. The kernel's list includes bind mounts,
+// which the status of a file does not reveal.
+import { existsSync, readFileSync } from 'node:fs';
+import { tidyPath } from '../services/file-directories.ts';
+import type { MountState } from './manifest.ts';
+
+/** Returns the mount points in a file with the format of /etc/fstab, without those that are only mounted on demand. */
+function pointsIn(file: string): readonly string[] {
+  const lines = existsSync(file) ? readFileSync(file, 'latin1').split('\n') : [];
+  return lines.flatMap((line) => {
+    const [source = '', point = '', , options = ''] = line.trim().split(/[ \t]+/);
+    if (source.startsWith('#') || !/^\/./.test(point) || options.split(',').includes('noauto'))
+      return [];
+    return tidyPath(point).replaceAll(/\\([0-7]{3})/g, (_, code) =>
+      String.fromCharCode(Number.parseInt(code, 8)),
+    );
+  });
+}
+
+/** Returns the state of each mount point but /. `placeOf` resolves the links in a path of /etc/fstab. */
+export function mountPoints(placeOf: (path: string) => string): ReadonlyMap<string, MountState> {
+  const points = new Map<string, MountState>(
+    pointsIn('/proc/self/mounts').map((point) => [point, 'mounted']),
+  );
+  for (const written of pointsIn('/etc/fstab')) {
+    // A mount point is not touched, since its file server may hang.
+    const point = points.has(written) ? written : placeOf(written);
+    points.set(point, (points.get(point) ?? 'missing') === 'missing' ? 'missing' : 'permanent');
+  }
+  return points;
+}
