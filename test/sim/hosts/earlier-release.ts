@@ -11,6 +11,9 @@ const UNKNOWN: ReadonlySet<string> = new Set([
   'restartOrders',
   'noSuspension',
   'homes',
+  'boot',
+  'masterBoot',
+  'awaitsStatus',
 ]);
 
 /** Returns the same object if it has none of these fields, since charters are compared by identity. */

@@ -17,7 +17,7 @@ const TIMEOUTS = {
 export function runnerOptionsOf(
   { fast, statusInterval, recoveryDelay, hasWatchdogs }: Plan,
   times: Times,
-  own: Pick<RunnerOptions, 'name' | 'session' | 'mode' | 'priority' | 'suspendFor'>,
+  own: Pick<RunnerOptions, 'name' | 'session' | 'boot' | 'mode' | 'priority' | 'suspendFor'>,
 ): RunnerOptions {
   const scale = fast ? 0.25 : 1;
   return {

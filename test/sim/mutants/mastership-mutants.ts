@@ -9,6 +9,7 @@ const leaseLengths = editorOf(`${CORE}/facts/lease-lengths.ts`);
 const maintenanceChanges = editorOf(`${CORE}/mastership/maintenance-changes.ts`);
 const selection = editorOf(`${CORE}/mastership/master-selection.ts`);
 const vacantRole = editorOf(`${CORE}/choice/vacant-role.ts`);
+const rebootedMaster = editorOf(`${CORE}/choice/rebooted-master.ts`);
 const publicRole = editorOf(`${CORE}/choice/public-role.ts`);
 const orders = editorOf(`${CORE}/mastership/assignments.ts`);
 const sentReports = editorOf('services/runner/src/core/lease/sent-reports.ts');
@@ -337,9 +338,23 @@ export const MASTERSHIP_MUTANTS: readonly Mutant[] = [
   {
     name: 'a new session acknowledges the end of maintenance for the holder',
     rule: 'M8',
-    edits: [maintenanceChanges('!mayHold(entry, draft) || ', '')],
+    edits: [maintenanceChanges('isHolder = mayHold(entry, draft) && ', 'isHolder = ')],
     story: 'a-second-runner-after-maintenance',
     promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a clone counts as a reboot of the master',
+    rule: 'M8',
+    edits: [rebootedMaster('boot.machine === masterBoot.machine && ', '')],
+    story: 'a-second-runner-after-maintenance',
+    promise: 'at most one promoted runner',
+  },
+  {
+    name: 'a rebooted master cannot acknowledge the end of maintenance',
+    rule: 'M8',
+    edits: [maintenanceChanges(' && !isDownAfterReboot(entry, draft)', '')],
+    story: 'a-master-is-rebooted-in-maintenance',
+    promise: { mustHold: 'r-c is master at the end' },
   },
   {
     name: 'the second of two reports at the same moment misses no reply',

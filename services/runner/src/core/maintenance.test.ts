@@ -128,3 +128,16 @@ test('M8: if demote fails during maintenance, the scripts failed and stop finish
   t.false(trial.report?.promoted);
   t.is(trial.report?.released, 1);
 });
+
+test('M8: after a boot in maintenance, reports say that a status is awaited until it has ended', (t) => {
+  const boot = { machine: 'm', id: 'second' };
+  const trial = new Trial({ boot });
+  trial.pass(0);
+  t.like(trial.report, { boot, awaitsStatus: true }, 'the directory is not read yet');
+  trial.folder(WEB);
+  trial.assign({ maintenance: { on: true, change: 1 } });
+  trial.assign({ maintenance: { on: false, change: 2 } });
+  t.like(trial.report, { maintenanceChange: 2, promoted: false, awaitsStatus: true });
+  trial.end('web', 90);
+  t.like(trial.report, { promoted: true, awaitsStatus: undefined });
+});

@@ -36,6 +36,7 @@ import { ManifestExchange } from './installation/manifest-exchange.ts';
 import { stateDiskWarning } from './lost-lease/deadman.ts';
 import { DeadmanLink } from './lost-lease/deadman-link.ts';
 import { takedownFiles } from './lost-lease/takedown-files.ts';
+import { identifyBoot } from './machine-identity.ts';
 import { CgroupTrees } from './process/cgroup.ts';
 import { describeFoundRecord, RecordStore } from './record-store.ts';
 import { CheckRunner } from './script/check-runner.ts';
@@ -272,7 +273,7 @@ export async function openServiceGroup(options: ServiceGroupOptions) {
   const changeable = changeableOf(config, group);
   const hasFence = (fence ?? config.runner.watchdog) !== undefined;
   const own = { name, session, heartbeat, demoteGrace, processors, hasFence, ...changeable };
-  const core = new Runner(own, clock.now(), record);
+  const core = new Runner({ ...own, boot: identifyBoot(boot) }, clock.now(), record);
   const loop = createLoop<Input, Effect>({ core, clock, world, onFault, onLag: options.onLag });
   options.hostServices.join(group, feed, record);
   await deadmanLink.deadman.open();

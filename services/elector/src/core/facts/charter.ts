@@ -4,7 +4,7 @@ import { groupOption } from '@koi/lib/base/group-name';
 import type { Duration, WallTime } from '@koi/lib/base/time';
 import type { KeptValue } from '@koi/lib/protocol/bulletin';
 import { describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
-import type { LostLease } from '@koi/lib/protocol/report';
+import type { Boot, LostLease } from '@koi/lib/protocol/report';
 import type { EventRule, RejectionRule, UnknownRule } from './rule-names.ts';
 
 /** Orders charters: term first, then index. */
@@ -66,6 +66,8 @@ export interface Role {
   readonly master: string | undefined;
   /** The session for which the epoch was committed (M7). */
   readonly masterSession: string | undefined;
+  /** M8: the boot in which the last master has held its epoch. Absent: not known. */
+  readonly masterBoot?: Boot | undefined;
   readonly epoch: number;
   /**
    * S3: if this epoch has resumed a suspended master, the epoch in which that was promoted. M16: from the arrival of a
@@ -216,6 +218,7 @@ export function foundingRole(): Role {
     forced: false,
     master: undefined,
     masterSession: undefined,
+    masterBoot: undefined,
     epoch: 0,
     promotedIn: undefined,
     stopped: [],

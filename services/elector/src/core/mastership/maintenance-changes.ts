@@ -1,5 +1,7 @@
-// M8: keeps the charter's counts of maintenance changes in step with what the runners report.
+// M8: keeps the charter's counts of maintenance changes and the master's boot in step with what the runners report.
+import { deepEqual } from '@koi/lib/base/deep-equal';
 import type { Instant } from '@koi/lib/base/time';
+import { isDownAfterReboot } from '../choice/rebooted-master.ts';
 import type { RosterEntry } from '../choice/roster.ts';
 import { CHANGE } from '../facts/rule-names.ts';
 import type { MastershipDependencies } from '../timeline/timeline-writer.ts';
@@ -18,7 +20,8 @@ export function noteAcknowledgement(
   const { report } = entry;
   if (report === undefined || entry.name !== draft.master || draft.maintenance) return;
   // M7: a new session may not know which services are promoted. P1: with other times, demoteGrace differs.
-  if (!mayHold(entry, draft) || entry.digest !== options.timesDigest) return;
+  const isHolder = mayHold(entry, draft) && entry.digest === options.timesDigest;
+  if (!isHolder && !isDownAfterReboot(entry, draft)) return;
   if (draft.maintenanceAcknowledged >= draft.maintenanceChange) return;
   if (report.maintenance || report.maintenanceChange < draft.maintenanceChange) return;
   assumedLease.acknowledged(now);
@@ -27,6 +30,22 @@ export function noteAcknowledgement(
   timeline.note({ subject: entry.name, rule, text }, now);
   const acknowledged = { maintenanceAcknowledged: draft.maintenanceChange };
   timeline.propose(acknowledged, undefined, now);
+}
+
+/**
+ * Records the boot that the holder reports, if the charter has another one or none. A master may hold its epoch for
+ * years, through upgrades of koi and while network cards are added.
+ */
+export function noteMasterBoot(
+  { replication: { draft }, timeline }: MastershipDependencies,
+  entry: RosterEntry,
+  now: Instant,
+): void {
+  const masterBoot = entry.report?.boot;
+  if (masterBoot === undefined || entry.name !== draft.master || !mayHold(entry, draft)) return;
+  // The write must not delay an election.
+  if (entry.report?.state !== 'master') return;
+  if (!deepEqual(masterBoot, draft.masterBoot)) timeline.propose({ masterBoot }, undefined, now);
 }
 
 /**

@@ -14,6 +14,7 @@ import {
   obstacle,
   targetAwaitedUntil,
 } from '../choice/obstacle.ts';
+import { describeReboot, hasRebooted } from '../choice/rebooted-master.ts';
 import { RepeatedDeclines } from '../choice/repeated-declines.ts';
 import type { CharterBook } from '../choice/replication.ts';
 import { resumption, setsAfterResumption } from '../choice/resumption.ts';
@@ -215,7 +216,10 @@ export class MasterSelection {
     // M8: a master that has not acknowledged the end of maintenance is not counted out by time.
     if (draft.maintenanceAcknowledged < draft.maintenanceChange) {
       const anew = this.#roster.heard(entry, now) && !mayHold(entry, draft);
-      const text = describeUnconfirmed(holder, anew, draft);
+      const isRebooted = anew && hasRebooted(entry, draft);
+      const text = isRebooted
+        ? describeReboot(holder, draft)
+        : describeUnconfirmed(holder, anew, draft);
       return { rule: 'unconfirmed', text, until: NEVER };
     }
     const unleased = this.#assumedLease.neverLeased(draft.epoch);
@@ -294,6 +298,7 @@ export class MasterSelection {
       {
         master: chosen.name,
         masterSession: chosen.session,
+        masterBoot: chosen.report.boot,
         epoch,
         promotedIn: isResumed ? promotionEpoch(draft) : undefined,
         target: undefined,

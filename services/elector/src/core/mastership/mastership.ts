@@ -13,7 +13,11 @@ import type { MastershipDependencies, TimelineWriter } from '../timeline/timelin
 import { Assignments, mayHold } from './assignments.ts';
 import { BulletinPublisher } from './bulletin-publisher.ts';
 import { forgetAt, reviewRunners } from './known-runners.ts';
-import { noteAcknowledgement, noteForgottenMaintenance } from './maintenance-changes.ts';
+import {
+  noteAcknowledgement,
+  noteForgottenMaintenance,
+  noteMasterBoot,
+} from './maintenance-changes.ts';
 import { MasterSelection } from './master-selection.ts';
 import { ReplicatedData } from './replicated-data.ts';
 
@@ -96,6 +100,7 @@ export class Mastership {
   /** M1: answers a runner's report. */
   onReport(entry: RosterEntry, now: Instant): void {
     noteAcknowledgement(this.#dependencies, entry, now);
+    noteMasterBoot(this.#dependencies, entry, now);
     const { committed } = this.replication;
     const holds = entry.name === committed?.master && mayHold(entry, committed);
     if (holds) this.#publisher.take(entry, now);

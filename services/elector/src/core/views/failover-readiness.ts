@@ -14,6 +14,8 @@ import {
 import { describeRemoved, hasRemoved } from '../choice/forgotten-service.ts';
 import { describeHeldDecline } from '../choice/held-decline.ts';
 import { listenerFailureOf } from '../choice/listener-failure.ts';
+import { describeUnconfirmed } from '../choice/obstacle.ts';
+import { describeReboot, hasRebooted } from '../choice/rebooted-master.ts';
 import type { RuleInput } from '../choice/rule-input.ts';
 import { likelySuccessor } from '../choice/rules.ts';
 import { dataBlockingFailover } from '../choice/sealed-data.ts';
@@ -75,8 +77,11 @@ function blockedBy(source: ViewSource, electors: readonly ElectorView[]): readon
     return [finding('no-failover', 'nobody leads', unplanned('the electors have no leader'))];
   if (charter.maintenance) {
     const remedy = 'run "koi-admin maintenance off" when your work is done';
-    const impact = charter.master === undefined ? 'not-serving' : 'no-failover';
-    return [finding(impact, 'maintenance is on', planned('maintenance is on', remedy))];
+    const isRebooted = hasRebooted(source.roster.get(charter.master), charter);
+    const impact = charter.master === undefined || isRebooted ? 'not-serving' : 'no-failover';
+    const reboot = `, so koi has started no service on ${charter.master} since its reboot`;
+    const text = `maintenance is on${isRebooted ? reboot : ''}`;
+    return [finding(impact, text, planned(text, remedy))];
   }
   const input = { ...source, charter };
   const successors = successorFindings(input);
@@ -109,11 +114,7 @@ function masterFindings(charter: Charter, source: ViewSource): readonly Finding[
     const why = waiting === undefined ? '' : `: ${waiting.text}`;
     found.push(finding('not-serving', `nobody is master${why}`, unplanned('nobody is master')));
   } else if (charter.maintenanceAcknowledged < charter.maintenanceChange) {
-    const short = `${master} has not confirmed the end of maintenance`;
-    const text = `${short}, so koi cannot rely on it to step down`;
-    const confirm = commandFor(charter, `confirm-down ${master}`);
-    const remedy = `start koi-runner on ${master}. If that host is switched off, run ${confirm}`;
-    found.push(finding('no-failover', text, unplanned(short, remedy)));
+    found.push(unacknowledgedFinding(master, charter, source));
   }
   found.push(...absenceFindings(charter, source));
   const obstacle = mastership?.selection.successionObstacle(now);
@@ -122,6 +123,27 @@ function masterFindings(charter: Charter, source: ViewSource): readonly Finding[
     found.push(finding('no-failover', obstacle.text, unplanned(clause)));
   }
   return found;
+}
+
+/** M8: returns the finding about a master that has not acknowledged the end of maintenance, with the way out. */
+function unacknowledgedFinding(
+  master: string,
+  charter: Charter,
+  { roster, now }: ViewSource,
+): Finding {
+  const entry = roster.get(master);
+  if (roster.heard(entry, now) && !mayHold(entry, charter)) {
+    const isRebooted = hasRebooted(entry, charter);
+    return finding(
+      'not-serving',
+      isRebooted ? describeReboot(master, charter) : describeUnconfirmed(master, true, charter),
+    );
+  }
+  const short = `${master} has not confirmed the end of maintenance`;
+  const text = `${short}, so koi cannot rely on it to step down`;
+  const confirm = commandFor(charter, `confirm-down ${master}`);
+  const remedy = `start koi-runner on ${master}. If that host is switched off, run ${confirm}`;
+  return finding('no-failover', text, unplanned(short, remedy));
 }
 
 /**

@@ -14,6 +14,7 @@ import { PRESETS } from '@koi/lib/config/timing-rules';
 import { HOMES_MAX } from '@koi/lib/protocol/bulletin';
 import { choiceReasonIn, lostLeaseIn, serviceIn } from '@koi/lib/protocol/earlier-sentences';
 import {
+  bootCodec,
   groupFromWire,
   inSyncSets,
   keptValues,
@@ -151,6 +152,7 @@ const role = {
   forced: w.flag,
   master: w.maybeName,
   masterSession: w.maybeName,
+  masterBoot: bootCodec,
   epoch: w.count,
   promotedIn: rareCount,
   stopped: names,

@@ -73,6 +73,7 @@ const plainCharter: Arbitrary<Charter> = fc.record({
   target: maybeName,
   master: maybeName,
   masterSession: maybeName,
+  masterBoot: fc.constantFrom(undefined, { machine: '4f2a', id: '9c01' }),
   epoch: count,
   promotedIn: fc.option(fc.integer({ min: 1 }), { nil: undefined }),
   stopped: fc.array(name),

@@ -1,12 +1,14 @@
 // Defines the options of koi-runner's core, and chooses the time limit of each script.
 import type { Duration } from '@koi/lib/base/time';
-import type { RunnerMode } from '@koi/lib/protocol/report';
+import type { Boot, RunnerMode } from '@koi/lib/protocol/report';
 import type { Action, CommonAction, ExtraAction, ServiceDefinition } from './service-definition.ts';
 
 export interface RunnerOptions {
   readonly name: string;
   /** A random word, new at each start of the daemon (M7). */
   readonly session: string;
+  /** M8: the present boot of this host. Absent: the machine cannot be identified. */
+  readonly boot?: Boot | undefined;
   readonly mode: RunnerMode;
   readonly priority: number;
   /** The services and settings in which this host differs from others on purpose. Absent: none. */

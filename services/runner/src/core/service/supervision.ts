@@ -167,6 +167,13 @@ export class Supervision {
     return this.services.some(({ mayBeActive }) => mayBeActive);
   }
 
+  /** M8: whether a service is about to get its first status since the daemon's start or the last maintenance. */
+  get awaitsStatus(): boolean {
+    const isAwaited = ({ proven, wantsStatus, running }: Service) =>
+      !proven && (wantsStatus || running?.action === 'status');
+    return !this.#list.known || this.services.some(isAwaited);
+  }
+
   /** S1: the names of the services whose primaries are frozen, and wait for a new lease. */
   get suspended(): readonly string[] {
     return this.services.filter(({ suspension }) => suspension === 'kept').map(({ name }) => name);
