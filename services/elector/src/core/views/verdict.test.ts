@@ -1,5 +1,5 @@
 // Tests the verdict on groups, on old checks, and on a promotion that does not end.
-import type { Report } from '@koi/lib/protocol/report';
+import type { Report, ServiceReport } from '@koi/lib/protocol/report';
 import { downReportOf, serviceReportOf } from '@koi/lib/protocol/report.fixture';
 import test from 'ava';
 import type { Charter, Decision } from '../facts/charter.ts';
@@ -107,3 +107,20 @@ test('an outage of a group comes before a doubt, and a shared reason is given on
   t.is(impact, 'not-serving');
   t.deepEqual(reasons, ['group web: r has not promoted db yet', ...doubted.blocked]);
 });
+
+const BUSY = [{ name: 'is-down', result: 'failed', text: 'it is busy' }] as const;
+
+const WAYS_DOWN: Readonly<Record<string, readonly [Partial<ServiceReport>, Partial<Charter>]>> = {
+  'r could not stop db': [{ state: 'failing', checks: BUSY }, { stopped: ['r'] }],
+  'r is still stopping db': [{ state: 'stopping' }, { stopped: ['r'] }],
+  'r is still stopping db after a failure': [{ state: 'failing', failure: 'it has crashed' }, {}],
+  'r is demoting db': [{ state: 'demoting' }, { target: 's' }],
+  'r is giving up the master role': [{ state: 'started' }, { target: 's' }],
+};
+
+for (const [reason, [service, charter]] of Object.entries(WAYS_DOWN))
+  test(`a master on its way down is not taken for one that promotes: ${reason}`, (t) => {
+    const r = { services: [serviceReportOf('db', service)] };
+    const { view } = new RunningCluster({ r, s: { services: [serviceReportOf('db')] } }, charter);
+    t.like(verdictOf(view), { impact: 'not-serving', reason });
+  });

@@ -1,6 +1,6 @@
 // Judges a view: READY, BLOCKED, DOWN or UNKNOWN. The API, the page, the metrics and the messages show this verdict,
 // and have no rules of their own.
-import { awaitedServices, isComplete, isEstablished } from '@koi/lib/protocol/report';
+import { isComplete } from '@koi/lib/protocol/report';
 import { type Impact, MEANINGS, worstFirst } from '@koi/lib/protocol/verdict-impact';
 import {
   awaitedAnswer,
@@ -16,6 +16,7 @@ import {
   type Verdict,
 } from '../facts/view.ts';
 import { lastTopicEvent, TOPICS } from '../timeline/protection-events.ts';
+import { unpromotedCause } from './unpromoted-master.ts';
 
 /** The name is empty or absent for the services in no group. */
 type NamedView = ClusterView & { readonly name?: string | undefined };
@@ -30,7 +31,7 @@ export function verdictOf(view: NamedView): Verdict {
   const holder = runners.find(({ name }) => name === master);
   const outages = [...abandonedServices(view), ...(holder ? outagesOn(holder, view) : [])];
   if (outages.length > 0) return { state: 'down', reason: outages.join('; '), outages };
-  const unfinished = holder && unfinishedPromotion(holder);
+  const unfinished = holder && unpromotedCause(holder, view);
   // The report of a silent master is old, and so are all reports in maintenance.
   const isOld = mainReason !== undefined && (holder?.state === 'disconnected' || view.maintenance);
   if (unfinished !== undefined && !isOld && impact !== 'not-serving')
@@ -88,17 +89,6 @@ function outagesOn({ name, state, report }: RunnerView, view: NamedView): readon
   return isReported
     ? [`the master ${name} is not running its services${awaitedAnswer(report)}`]
     : [];
-}
-
-/** Names the services that the master still has to promote. Until then its clients fare as without a master. */
-function unfinishedPromotion({ name, report }: RunnerView): string | undefined {
-  const open = awaitedServices(report?.services ?? []).filter(
-    (one) => isEstablished(one) && one.state !== 'promoted' && !one.restarting,
-  );
-  if (open.length === 0) return undefined;
-  const leaving = open.filter(({ state }) => state === 'demoting');
-  if (leaving.length > 0) return `${name} is demoting ${leaving.map((one) => one.name).join(', ')}`;
-  return `${name} has not promoted ${open.map((one) => one.name).join(', ')} yet${awaitedAnswer(report)}`;
 }
 
 /** Describes the services that koi has stopped for a hand-back, and that systemd has not started. */
