@@ -307,6 +307,22 @@ test('L3: a switchover goes on if the stop succeeds, and the host fails for its 
   t.like(trial.report, { state: 'failed', released: 1, declinedSwitchover: undefined });
 });
 
+test("L3: the failed demotion of one of koi's databases is never deferred, but that of a user's is", (t) => {
+  const afterFailedStop = (service: ServiceDefinition) => {
+    const trial = master(true, service);
+    trial.feed({ kind: 'status-wanted', service: 'disk' });
+    const { run } = trial.script('disk');
+    const end = { kind: 'exited', code: 90 } as const;
+    trial.feed({ kind: 'script-ended', run, end, reported: { data: '1.100' } });
+    askForRole(trial, { switchover: SWITCHOVER });
+    failAll(trial);
+    return trial.report;
+  };
+  const database = afterFailedStop({ ...DISK, inSuspension: 'frozen' });
+  t.like(database, { state: 'failed', leaseEnded: true, declinedSwitchover: undefined });
+  t.like(afterFailedStop(DISK), { leaseEnded: false, declinedSwitchover: { number: 7 } });
+});
+
 test('L3: a forced switchover is treated like a failure', (t) => {
   const trial = master(true);
   askForRole(trial, { switchover: { ...SWITCHOVER, forced: true } });
