@@ -6,6 +6,8 @@ import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import type { Check } from '../core/facts/check.ts';
 import { type Difference, differenceChecks, SERVES_CLIENTS } from '../core/rules/differences.ts';
+import { inheritanceChecks } from '../core/rules/turned-roles.ts';
+import { FormerPrimary } from '../io/former-primary.ts';
 import { RepeatedComparison } from '../io/primary-comparison.ts';
 import { ServerFull } from '../io/repeated-probe.ts';
 import { now } from '../io/waiting.ts';
@@ -65,21 +67,48 @@ async function needsOf(session: MysqlSession): Promise<Needs> {
 export class MysqlComparison {
   readonly #instance: MysqlInstance;
   #present: RepeatedComparison | undefined;
+  /** What the primary of that comparison has last reported. */
+  #heard: ServerTraits | undefined;
+  #former: FormerPrimary<ServerTraits> | undefined;
 
   constructor(instance: MysqlInstance) {
     this.#instance = instance;
   }
 
   get checks(): readonly Check[] {
-    if (this.#present === undefined) return [];
     const { settings, isReadReplica } = this.#instance;
+    if (this.#present === undefined)
+      return inheritanceChecks(this.#former?.inheritance, settings.differs, now());
     const intentions = { differs: settings.differs, isReadReplica };
     return differenceChecks(this.#present.result, intentions, now());
   }
 
-  /** Discards the comparison. Called when the server is no longer a standby. */
+  /** Discards the comparison. Called when the server has stopped. */
   forget(): void {
     this.#present = undefined;
+    this.#former = undefined;
+  }
+
+  /** Goes on comparing a primary with its predecessor, if it has taken over with a difference that harms clients. */
+  refreshAsPrimary(): void {
+    const instance = this.#instance;
+    if (this.#present !== undefined && this.#heard !== undefined) {
+      const host = this.#present.primary;
+      this.#former = new FormerPrimary({
+        host,
+        profile: this.#heard,
+        differences: this.#present.result.differences,
+        read: async ({ connectionsUsed }) => {
+          const peer = await instance.openPeer(host);
+          const traits = await peer.use((session) => traitsOf(session, instance.dialect));
+          // As a standby it has hardly any clients.
+          return { ...traits, connectionsUsed };
+        },
+        compare: (traits) => this.#differencesFrom(host, traits),
+      });
+    }
+    this.#present = undefined;
+    this.#former?.refresh(instance.settings.differs);
   }
 
   /**
@@ -100,11 +129,15 @@ export class MysqlComparison {
   }
 
   #startWith(primary: string): RepeatedComparison {
+    this.#heard = undefined;
+    this.#former = undefined;
     const comparison: RepeatedComparison = new RepeatedComparison(primary, async () => {
       // If the login fails, the check `logs-in-to-peers` reports why.
       const peer = await this.#instance.openPeer(primary);
       try {
-        return await peer.use((session) => this.#differencesFrom(primary, session));
+        const traits = await peer.use((session) => traitsOf(session, this.#instance.dialect));
+        if (comparison === this.#present) this.#heard = traits;
+        return await this.#differencesFrom(primary, traits);
       } catch (error) {
         // Other checks report a lost connection.
         if (isServerError(error)) comparison.note({ failure: messageOf(error) });
@@ -114,9 +147,11 @@ export class MysqlComparison {
     return comparison;
   }
 
-  async #differencesFrom(primaryName: string, peer: MysqlSession): Promise<readonly Difference[]> {
+  async #differencesFrom(
+    primaryName: string,
+    primary: ServerTraits,
+  ): Promise<readonly Difference[]> {
     const { dialect, statusSession } = this.#instance;
-    const primary = await traitsOf(peer, dialect);
     const local = await statusSession.get();
     const [own, needs] = [await traitsOf(local, dialect), await this.#readNeeds(local)];
     return serverDifferences({ primary, own, needs, primaryName });

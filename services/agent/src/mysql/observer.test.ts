@@ -47,6 +47,19 @@ async function watch(t: ExecutionContext, { name, onQuestion, ...scene }: Scene)
     changeTo(next: string) {
       present = answersIn(next);
     },
+    /** b answers as the primary a did, but keeps the compared settings of the scene `settings`. a is down. */
+    takeOver(settings: string) {
+      const [own, healthy] = [answersIn(settings), answersIn('healthy')];
+      present = {
+        async to(server, question, ask) {
+          if (server === 'a') throw new Error('a is down');
+          const isCompared = /max_allowed_packet|mysql\.func|time_zone|Max_used|plugin/.test(
+            question,
+          );
+          return await (isCompared ? own.to('b', question, ask) : healthy.to('a', question, ask));
+        },
+      };
+    },
     /** The first look begins the work in the background, and the second one has its results. */
     async lookAfter(duration: Duration = 0): Promise<CommonSnapshot> {
       time += duration;
@@ -142,6 +155,20 @@ for (const dialect of [MARIADB, MYSQL]) {
     t.deepEqual(faultsIn(await lookAfter(2_000)), []);
     const intended = { ...standby('settings changed'), differs: ['max_allowed_packet'] };
     t.deepEqual(faultsIn(await snapshotOf(t, intended)), []);
+  });
+
+  test(`${dialect.name}: T5: a difference is reported after a takeover, until it is corrected`, async (t) => {
+    const { lookAfter, takeOver } = await watch(t, standby('settings changed'));
+    await lookAfter();
+    takeOver('settings changed');
+    const snapshot = await lookAfter(10_000);
+    t.is(snapshot.server.kind, 'primary');
+    t.regex(
+      textOf(snapshot, 'serves-same-clients'),
+      /taken over although max_allowed_packet is 1048576 here/,
+    );
+    takeOver('healthy');
+    t.is(textOf(await lookAfter(10_000), 'serves-same-clients'), '');
   });
 
   test(`${dialect.name}: T5: no look waits for a table that only the comparison reads`, async (t) => {

@@ -251,11 +251,9 @@ export class MysqlObserver {
   /** Discards the readings that no longer hold once the server is in this state. */
   #forgetOtherStates(state: 'stopped' | 'primary' | 'standby'): void {
     if (state !== 'primary') this.#imports.forget();
-    if (state !== 'standby') {
-      this.#comparison.forget();
-      this.#filtering = { kind: 'unknown' };
-    }
+    if (state !== 'standby') this.#filtering = { kind: 'unknown' };
     if (state === 'stopped') {
+      this.#comparison.forget();
       this.upkeep.forget();
       this.#writes.forget();
     } else if (state === 'primary') {
@@ -291,6 +289,7 @@ export class MysqlObserver {
     const instance = this.#instance;
     const { invocation, flags } = instance;
     this.#forgetOtherStates('primary');
+    this.#comparison.refreshAsPrimary();
     const isMaster = isTended && invocation.isPromoted && invocation.state === 'master';
     // Set before any wait: a demotion may interrupt this observation, and clear the flag.
     if (isTended)

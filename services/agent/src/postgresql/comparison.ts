@@ -1,18 +1,26 @@
-// Compares this host's server with the primary (T5), as seldom as possible.
+// Compares this host's server with the primary (T5), as seldom as possible. A primary checks its own installation.
 
 import { messageOf } from '@koi/lib/base/caught-error';
-import type { Duration, Instant } from '@koi/lib/base/time';
+import { type Duration, type Instant, NEVER } from '@koi/lib/base/time';
 import type { Check } from '../core/facts/check.ts';
-import { type Comparison, differenceChecks, isOverdue } from '../core/rules/differences.ts';
+import {
+  type Comparison,
+  type Difference,
+  differenceChecks,
+  isOverdue,
+} from '../core/rules/differences.ts';
 import { isReadReplica } from '../core/rules/read-replica.ts';
+import { inheritanceChecks } from '../core/rules/turned-roles.ts';
+import { FormerPrimary } from '../io/former-primary.ts';
 import { PrimaryComparison } from '../io/primary-comparison.ts';
 import { RepeatedProbe } from '../io/repeated-probe.ts';
 import { now, within } from '../io/waiting.ts';
 import { profileDifferences } from './core/differences.ts';
-import { needsUsage } from './core/installed-differences.ts';
-import type { Profile } from './core/server-profile.ts';
+import { COLLATION_VERSIONS, needsUsage } from './core/installed-differences.ts';
+import { installationChecks, installationOf, type Usages } from './core/primary-installation.ts';
+import type { Profile, ProfilePair } from './core/server-profile.ts';
 import { raisedLimits } from './core/setting-differences.ts';
-import { readUsages, type Usages } from './server/database-usage.ts';
+import { readUsages } from './server/database-usage.ts';
 import type { Instance } from './server/instance.ts';
 import { OwnProfile } from './server/own-profile.ts';
 import { PROFILE_BYTES_MAX, PUBLISHED, parsePublishedProfile } from './server/profile-questions.ts';
@@ -38,6 +46,8 @@ interface FetchedProfile {
   readonly failure: string | undefined;
 }
 
+const NOTHING_FOUND: Usages = { usages: [], failure: undefined };
+
 const NOTHING_FETCHED: FetchedProfile = { isMissing: false, failure: undefined };
 
 /**
@@ -53,6 +63,10 @@ async function readProfile(session: Session): Promise<string> {
   throw new Error('it is too long. Combine lines in pg_hba.conf, or compare the hosts yourself');
 }
 
+function profileIn(hexadecimal: string): Profile | undefined {
+  return parsePublishedProfile(Buffer.from(hexadecimal, 'hex').toString())?.profile;
+}
+
 /** Keeps this server's profile up to date, compares it with the primary's, and reports the differences as checks. */
 export class PostgresComparison {
   readonly #instance: Instance;
@@ -64,6 +78,7 @@ export class PostgresComparison {
   /** The comparison with the latest primary, which may be this host. */
   #present = new PrimaryComparison('');
   #fetched: FetchedProfile | undefined;
+  #former: FormerPrimary<Profile> | undefined;
   /** What the differences were computed from. */
   #compared: readonly unknown[] | undefined;
   #needsUsage = false;
@@ -73,7 +88,11 @@ export class PostgresComparison {
     this.#instance = instance;
     this.#own = new OwnProfile(instance);
     const wake = () => instance.agent.wake();
-    this.#update = new RepeatedProbe(() => this.#own.update(this.#loadedAt), wake);
+    this.#update = new RepeatedProbe(() => {
+      // No file shows that somebody has refreshed a collation version.
+      const hasFault = this.#installationChecks.some(({ result }) => result === 'failed');
+      return this.#own.update(this.#loadedAt, hasFault ? UPDATE_EVERY : undefined);
+    }, wake);
     this.#search = new RepeatedProbe(() => this.#findUsages(), wake);
   }
 
@@ -91,9 +110,24 @@ export class PostgresComparison {
     const { invocation, settings } = this.#instance;
     const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
     const checks = differenceChecks(this.#comparison, intentions, now());
-    // A primary is compared with nobody. It only reports that its standbys lack its profile.
-    const isPrimary = this.#present.primary === invocation.host;
-    return isPrimary ? checks.filter(({ result }) => result !== 'passed') : checks;
+    if (!this.#isPrimary) return checks;
+    return [
+      ...this.#installationChecks,
+      ...inheritanceChecks(this.#former?.inheritance, settings.differs, now()),
+      // Of the comparison, a primary only reports that its standbys lack its profile.
+      ...checks.filter(({ result }) => result !== 'passed'),
+    ];
+  }
+
+  get #isPrimary(): boolean {
+    return this.#present.primary === this.#instance.invocation.host;
+  }
+
+  get #installationChecks(): readonly Check[] {
+    const own = this.#own.profile;
+    if (own === undefined || !this.#isPrimary) return [];
+    const found = this.#search.value ?? NOTHING_FOUND;
+    return installationChecks(own, found, this.#instance.settings.differs, now());
   }
 
   /** Whether the next answer of the master may soon end a fault, or prevent one. */
@@ -119,6 +153,7 @@ export class PostgresComparison {
       void this.#update.refresh(UPDATE_EVERY, serverStatus.loadedAt);
       this.#compare();
       this.#searchUsages();
+      if (isPrimary) this.#former?.refresh(this.#instance.settings.differs);
       if (isPrimary)
         this.#present.note({ madeAt: this.#describedAt ?? this.#present.result.madeAt });
       else if (this.#isComplete) this.#present.note({ madeAt: this.#fetched?.at });
@@ -141,10 +176,7 @@ export class PostgresComparison {
       return;
     }
     const { text } = answer;
-    const profile =
-      text === before.text
-        ? before.profile
-        : parsePublishedProfile(Buffer.from(text, 'hex').toString())?.profile;
+    const profile = text === before.text ? before.profile : profileIn(text);
     this.#fetched =
       profile === undefined
         ? { ...before, isMissing: true, failure: undefined }
@@ -162,7 +194,7 @@ export class PostgresComparison {
       failure:
         (own && `cannot summarize this server's configuration: ${own.why}`) ??
         this.#fetched?.failure ??
-        search.failure,
+        (this.#isPrimary ? undefined : search.failure),
       excuse: this.#excuse,
     };
   }
@@ -197,21 +229,57 @@ export class PostgresComparison {
   }
 
   #startWith(primary: string): void {
+    this.#former = primary === this.#instance.invocation.host ? this.#afterTakeover() : undefined;
     this.#present = new PrimaryComparison(primary);
     this.#fetched = undefined;
+  }
+
+  /** Returns the comparison with which this host goes on as a primary. Undefined if it has made none. */
+  #afterTakeover(): FormerPrimary<Profile> | undefined {
+    const { primary: host, result } = this.#present;
+    const profile = this.#fetched?.profile;
+    if (profile === undefined) return undefined;
+    return new FormerPrimary({
+      host,
+      profile,
+      // The check `sorts-correctly` has that one, with another remedy.
+      differences: result.differences.filter(({ name }) => name !== COLLATION_VERSIONS),
+      read: async (last) =>
+        profileIn(await this.#instance.withPeer(host, READ_MAX, readProfile)) ?? last,
+      compare: async (other) => this.#differencesFromFormer(host, other),
+    });
+  }
+
+  #differencesFromFormer(host: string, profile: Profile): readonly Difference[] {
+    const [own, found] = [this.#own.profile, this.#search.value];
+    if (own === undefined || found === undefined)
+      throw new Error('this server is not described yet');
+    return profileDifferences(this.#pairOf(own, host, profile), found.usages);
+  }
+
+  #pairOf(own: Profile, primary: string, profile: Profile): ProfilePair {
+    const instance = this.#instance;
+    return {
+      here: { ...own, host: instance.memberOf(instance.invocation.host) },
+      primary: { ...profile, host: instance.memberOf(primary) },
+    };
   }
 
   #searchUsages(): void {
     const factor =
       this.#search.value?.failure === undefined ? SEARCH_PAUSE_FACTOR : RETRY_PAUSE_FACTOR;
     const pause = Math.max(SEARCH_EVERY, factor * this.#searchTime);
-    if (this.#needsUsage) void this.#search.refresh(pause, `${this.revision}`);
+    const own = this.#own.profile;
+    if (this.#isPrimary && own !== undefined) {
+      // A sound primary is searched once, and again when its installation has changed.
+      const isSound = this.#installationChecks.length === 0;
+      void this.#search.refresh(isSound ? NEVER : pause, installationOf(own));
+    } else if (this.#needsUsage) void this.#search.refresh(pause, `${this.revision}`);
     else this.#search.forget();
   }
 
   /** Computes the differences again if a profile, an address or the databases' usage has changed. */
   #compare(): void {
-    const instance = this.#instance;
     const [own, heard, found] = [this.#own.profile, this.#fetched, this.#search.value];
     if (own === undefined || heard?.profile === undefined) {
       this.#compared = undefined;
@@ -220,11 +288,7 @@ export class PostgresComparison {
       this.#present.note({ differences: [] });
       return;
     }
-    const [here, primary] = [instance.invocation.host, this.#present.primary];
-    const pair = {
-      here: { ...own, host: instance.memberOf(here) },
-      primary: { ...heard.profile, host: instance.memberOf(primary) },
-    };
+    const pair = this.#pairOf(own, this.#present.primary, heard.profile);
     const inputs = [own, heard.profile, found, pair.here.host.address, pair.primary.host.address];
     if (inputs.every((input, place) => input === this.#compared?.[place])) return;
     this.#compared = inputs;
@@ -239,6 +303,6 @@ export class PostgresComparison {
     const found =
       own && (await readUsages(this.#instance.address, own, this.#search.value?.usages ?? []));
     this.#searchTime = now() - start;
-    return found ?? { usages: [], failure: undefined };
+    return found ?? NOTHING_FOUND;
   }
 }

@@ -5,6 +5,7 @@ import type { Duration } from '@koi/lib/base/time';
 import * as v from 'valibot';
 import type { Comparison, Difference } from '../core/rules/differences.ts';
 import { readTlsFiles } from '../io/certificate-facts.ts';
+import { FormerPrimary } from '../io/former-primary.ts';
 import { findUnboundAddresses, movableAddresses } from '../io/listening-addresses.ts';
 import { RepeatedComparison } from '../io/primary-comparison.ts';
 import { addressesIn, type RedisProfile, redisDifferences } from './core/differences.ts';
@@ -72,7 +73,7 @@ async function categoriesOf(
   return categories;
 }
 
-interface IdentifiedProfile extends RedisProfile {
+export interface IdentifiedProfile extends RedisProfile {
   /** Identifies the server's process and its modules. The set of commands changes only with them. */
   readonly start: string;
 }
@@ -128,7 +129,8 @@ export class RedisComparison {
     this.#instance = instance;
     this.#comparison = new RepeatedComparison(
       master,
-      () => this.#findDifferences(),
+      async () =>
+        await this.#differencesFrom(await this.#read(instance.invocation.master?.address)),
       () => instance.agent.wake(),
     );
   }
@@ -151,17 +153,32 @@ export class RedisComparison {
     this.#comparison.refresh(differs ? DIFFERING_EVERY : COMPARE_EVERY, `${master.epoch}`);
   }
 
-  async #findDifferences(): Promise<readonly Difference[]> {
-    const { invocation, settings, connection, login } = this.#instance;
-    const { address } = invocation.master ?? {};
-    if (address === undefined) throw new Error('no other host is master');
-    const master = await withConnection(
-      this.#instance,
-      { address, login, limit: ANSWER_MAX },
-      (peer) => describe(peer, this.master, this.#last?.master),
+  /** Returns the comparison with which this host goes on after it has taken over. Undefined if it has made none. */
+  afterTakeover(): FormerPrimary<IdentifiedProfile> | undefined {
+    if (this.#last === undefined) return undefined;
+    const host = this.master;
+    return new FormerPrimary({
+      host,
+      profile: this.#last.master,
+      differences: this.result.differences,
+      read: () =>
+        this.#read(this.#instance.invocation.members.find(({ name }) => name === host)?.address),
+      compare: (profile) => this.#differencesFrom(profile),
+    });
+  }
+
+  async #read(address: string | undefined): Promise<IdentifiedProfile> {
+    if (!address) throw new Error('no other host is master');
+    const { login } = this.#instance;
+    return await withConnection(this.#instance, { address, login, limit: ANSWER_MAX }, (peer) =>
+      describe(peer, this.master, this.#last?.master),
     ).catch((error: unknown) => {
       throw new Error(`${this.master}: ${messageOf(error)}`);
     });
+  }
+
+  async #differencesFrom(master: IdentifiedProfile): Promise<readonly Difference[]> {
+    const { invocation, settings, connection } = this.#instance;
     const here = await connection.use(ANSWER_MAX, (own) =>
       describe(own, invocation.host, this.#last?.here),
     );

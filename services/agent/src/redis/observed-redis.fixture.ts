@@ -70,17 +70,18 @@ function hasAllResults({ server, probes }: RedisSnapshot): boolean {
   );
 }
 
-/** Looks until every probe has a result. */
+/** Looks until every probe has a result. With `next`, it then gets that call, and looks once more. */
 export async function observeRedis(
   answers: Answers,
   invocation: Invocation,
   password: string,
+  next = invocation,
 ): Promise<RedisSnapshot> {
   const directory = mkdtempSync(join(tmpdir(), 'koi-redis-'));
   const instance = new RedisInstance(AGENT, directory, driversWith(answers));
   // This process stands in for that of the server.
   instance.run.write('server', `${process.pid} ${statOf(process.pid)?.start} ${process.pid}\n`);
-  instance.assign(invocation, {
+  const call = {
     values: {
       passwordFile: '/password',
       program: 'redis-server',
@@ -94,12 +95,14 @@ export async function observeRedis(
     masterPromoted: [],
     successor: '',
     needed: undefined,
-  });
+  };
+  instance.assign(invocation, call);
   const observer = new RedisObserver(instance);
   const look = () => observer.observe(timeout, true);
   try {
     const signal = new AbortController().signal;
     await becomesTrue(async () => hasAllResults(await look()), { limit: timeout, signal });
+    instance.assign(next, call);
     return await look();
   } finally {
     instance.connection.close();

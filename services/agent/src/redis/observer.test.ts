@@ -14,10 +14,15 @@ function errorOf(message: string): Error {
   return /^[A-Z]{3,} /.test(message) ? new ErrorReply(message) : new Error(message);
 }
 
-async function status(t: ExecutionContext, scene: string, invocation: Invocation = AS_REPLICA) {
+async function status(
+  t: ExecutionContext,
+  scene: string,
+  invocation: Invocation = AS_REPLICA,
+  next = invocation,
+) {
   const placeholders = { password: PASSWORD, directory: '/nowhere' };
   const answers = replay(t, REDIS_ANSWERS, scene, { placeholders, errorOf });
-  const seen = await observeRedis(answers, invocation, PASSWORD);
+  const seen = await observeRedis(answers, invocation, PASSWORD, next);
   const { ending, reports = {} } = play({ given: invocation, seen, ending: 'ok' });
   const faults = reports.checks?.filter(({ result }) => result !== 'passed') ?? [];
   const texts = Object.fromEntries(faults.map(({ name, text }) => [name, text]));
@@ -42,6 +47,14 @@ test('T5: a user, a command and a limit that a replica lacks are named', async (
     /^the user app can log in on b, but not here\. .* differences: getdel, databases$/,
   );
   t.regex(texts['same-settings'] ?? '', /^hz is 20 here, and 10 on b\. .* "differs" setting$/);
+});
+
+test('T5: what a replica lacks is still named when it has taken over', async (t) => {
+  const { texts } = await status(t, 'a replica differs', AS_REPLICA, AS_MASTER);
+  t.regex(
+    texts['serves-same-clients'] ?? '',
+    /^this host has taken over although the user app can log in on b, but not here\. .* switch back to b/,
+  );
 });
 
 test('a right that a takeover needs is missed before the takeover', async (t) => {

@@ -1,9 +1,10 @@
 // Tries again and again what a takeover needs of Redis (A4).
 import type { Duration } from '@koi/lib/base/time';
 import { peersOf } from '../core/rules/check-table.ts';
+import type { FormerPrimary } from '../io/former-primary.ts';
 import { Refusal, RepeatedProbe, ServerFull } from '../io/repeated-probe.ts';
 import { awaitFirstResults, type FirstResultMax, TakeoverProbes } from '../io/takeover-probes.ts';
-import { RedisComparison } from './comparison.ts';
+import { type IdentifiedProfile, RedisComparison } from './comparison.ts';
 import type { Answer, Answering, RedisSnapshot } from './core/snapshot.ts';
 import type { RedisInstance } from './instance.ts';
 import { withConnection } from './peers.ts';
@@ -35,6 +36,7 @@ export class RedisProbes {
   readonly #probes: TakeoverProbes<Answer>;
   readonly #rights: RepeatedProbe<boolean>;
   #comparison: RedisComparison | undefined;
+  #former: FormerPrimary<IdentifiedProfile> | undefined;
   #passwords = '';
 
   constructor(instance: RedisInstance) {
@@ -57,7 +59,8 @@ export class RedisProbes {
     const { client, logins } = this.#probes.results;
     const rights = this.#rights.value === false ? undefined : this.#rights.result;
     const master = this.#probes.peer(this.#instance.invocation.master?.name);
-    return { client, rights, logins, master, comparison: this.#comparison?.result };
+    const [comparison, inheritance] = [this.#comparison?.result, this.#former?.inheritance];
+    return { client, rights, logins, master, comparison, inheritance };
   }
 
   /**
@@ -87,13 +90,19 @@ export class RedisProbes {
     this.#probes.forgetClient();
     this.#rights.forget();
     this.#comparison = undefined;
+    this.#former = undefined;
   }
 
   #compare(isLinked: boolean): void {
     const { master, isPromoted } = this.#instance.invocation;
-    if (isPromoted) this.#comparison = undefined;
-    else if (master !== undefined && master.name !== this.#comparison?.master)
+    if (isPromoted) {
+      this.#former ??= this.#comparison?.afterTakeover();
+      this.#comparison = undefined;
+      this.#former?.refresh(this.#instance.settings.differs);
+    } else if (master !== undefined && master.name !== this.#comparison?.master) {
+      this.#former = undefined;
       this.#comparison = new RedisComparison(this.#instance, master.name);
+    }
     this.#comparison?.refresh(isLinked);
   }
 

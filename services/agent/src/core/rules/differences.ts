@@ -117,8 +117,17 @@ export function isOverdue({ uncomparedFor }: Pick<Comparison, 'uncomparedFor'>):
   return uncomparedFor >= UNCOMPARED_MAX;
 }
 
+/** Leaves out the differences that the setting `differs` names. */
+export function unintended(
+  differences: readonly Difference[],
+  differs: readonly string[],
+): readonly Difference[] {
+  const intended = new Set(differs.map((name) => name.toLowerCase()));
+  return differences.filter(({ name }) => !intended.has(name.toLowerCase()));
+}
+
 /** Describes the first difference in full, and names the others. Undefined if there are none. */
-function describe([first, ...others]: readonly Difference[]): string | undefined {
+export function describeDifferences([first, ...others]: readonly Difference[]): string | undefined {
   if (first === undefined) return undefined;
   const text =
     `${first.text}. ${first.remedy}. If the difference is intended, ` +
@@ -138,8 +147,7 @@ export function differenceChecks(
   now: Instant,
 ): readonly Check[] {
   const { differences, madeAt, failure, excuse } = comparison;
-  const intended = new Set(differs.map((name) => name.toLowerCase()));
-  const open = differences.filter(({ name }) => !intended.has(name.toLowerCase()));
+  const open = unintended(differences, differs);
   const grave = open.filter(({ turnsAway }) => turnsAway);
   const slight = open.filter(({ turnsAway }) => !turnsAway);
   const isCurrent =
@@ -148,7 +156,7 @@ export function differenceChecks(
   const gap = `koi cannot compare the standby with the primary: ${failure ?? excuse ?? NO_RESULT}`;
   const warnings = [
     (failure !== undefined || isMissing) && gap,
-    describe(isReadReplica ? [...grave, ...slight] : slight),
+    describeDifferences(isReadReplica ? [...grave, ...slight] : slight),
   ];
   const check = (name: string, result: Check['result'], text = ''): readonly Check[] => {
     const triedAt = madeAt ?? now;
@@ -157,7 +165,7 @@ export function differenceChecks(
     return isCurrent ? [{ name, result: 'passed', triedAt, text }] : [];
   };
   return [
-    ...(isReadReplica ? [] : check(SERVES_CLIENTS, 'failed', describe(grave))),
+    ...(isReadReplica ? [] : check(SERVES_CLIENTS, 'failed', describeDifferences(grave))),
     ...check(SAME_SETTINGS, 'warning', warnings.filter(Boolean).join('. ')),
   ];
 }

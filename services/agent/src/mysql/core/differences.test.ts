@@ -36,6 +36,12 @@ function account(host: string, plugin = ''): Partial<Needs> {
 const ROWS: readonly (readonly [string, Partial<ServerTraits>, Partial<Needs>, string])[] = [
   ['is the same', {}, {}, ''],
   ['is newer', { version: '11.4.2-MariaDB' }, {}, ''],
+  [
+    'has a plugin that the primary lacks',
+    { plugins: [...PLUGINS, { name: 'ROCKSDB', type: 'STORAGE ENGINE' }] },
+    {},
+    'ROCKSDB warns',
+  ],
   ['is older', { version: '10.11.9-MariaDB' }, {}, 'version warns'],
   ['lacks TLS', { hasTls: false }, {}, 'ssl_cert fails'],
   ['demands TLS', set({ require_secure_transport: '1' }), {}, 'require_secure_transport fails'],

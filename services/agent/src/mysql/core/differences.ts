@@ -6,6 +6,7 @@ import {
   isOlder,
   shortened,
 } from '../../core/rules/differences.ts';
+import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
 
 /** What a running server reports. Every host can read this of every other. */
 export interface ServerTraits {
@@ -165,5 +166,17 @@ function ofHost({ own, primary, primaryName, needs }: Servers): readonly Differe
  * difference has a remedy, and states whether it would turn clients away after a takeover.
  */
 export function serverDifferences(servers: Servers): readonly Difference[] {
-  return [...ofPlugins(servers), ...ofHost(servers), ...ofVariables(servers)];
+  const { own, primary, primaryName, needs } = servers;
+  // Variables differ in both directions alike.
+  const turned = {
+    own: primary,
+    primary: own,
+    primaryName,
+    needs: { ...needs, lackedLibraries: [] },
+  };
+  return withLacksOfPrimary(
+    [...ofPlugins(servers), ...ofHost(servers), ...ofVariables(servers)],
+    [...ofPlugins(turned), ...ofHost(turned)],
+    primaryName,
+  );
 }

@@ -17,8 +17,8 @@ const VALUE = poolerValueOf(
 
 const ROWS: readonly (readonly [string, PoolerIni, readonly string[], string])[] = [
   ['the same files', ini('shop =', OPEN), ['app'], ''],
-  ['all databases and a further user', ini('* =', OPEN), ['app', 'more'], ''],
-  ['another database', ini('cart =', OPEN), ['app'], 'fails database:shop'],
+  ['all databases and a further user', ini('* =', OPEN), ['app', 'more'], 'warns user:more'],
+  ['another database', ini('cart =', OPEN), ['app'], 'fails database:shop,warns database:cart'],
   ['no user', ini('shop =', OPEN), [], 'fails user:app'],
   ['users from the server', ini('shop =', `${OPEN}; auth_user = x`), [], ''],
   ['another port', ini('shop =', `${OPEN}; listen_port = 7432`), ['app'], 'fails listen_port'],

@@ -8,6 +8,7 @@ import {
   type Difference,
   shortened,
 } from '../../core/rules/differences.ts';
+import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
 import type { PoolerIni } from './ini.ts';
 
 /** One item of the value in the cluster, which is a line such as `listen_port 6432;database shop;user app`. */
@@ -15,6 +16,9 @@ type Fact = readonly [kind: string, value: string];
 
 /** koi stores 1024 bytes for a service. Further names are not compared. */
 const VALUE_MAX = 1_000;
+
+/** A name of PostgreSQL has up to 63 bytes, so a description above this length may have been cut. */
+const COMPLETE_MAX = VALUE_MAX - 100;
 
 const DEFAULTS = { client_tls_sslmode: 'disable', auth_type: 'md5', max_client_conn: '100' };
 
@@ -77,6 +81,18 @@ function turnsAway(name: string, own: string, wanted: string): boolean {
   return name === 'listen_port';
 }
 
+function factsIn(value: string): readonly Fact[] {
+  return [...value.matchAll(/(\w+) ([^;]+)/g)].map(([, kind = '', text = '']) => [kind, text]);
+}
+
+/** Returns the databases and users of one description that the other one does not serve. */
+function namesOnlyIn(value: string, other: string): readonly Fact[] {
+  const known = new Set(other.split(';'));
+  const hasWildcard = [...known, ...value.split(';')].includes('database *');
+  const kinds = hasWildcard ? ['user'] : ['database', 'user'];
+  return factsIn(value).filter((fact) => kinds.includes(fact[0]) && !known.has(fact.join(' ')));
+}
+
 /**
  * Returns how this pooler differs from the master's: other settings, and missing databases and users. `value` is the
  * master's description from `poolerValueOf`.
@@ -94,7 +110,7 @@ export function poolerDifferences(
     text: `${MASTER} has the ${kind} ${shortened(name)}, but this one does not`,
     remedy: COPY_CONFIG,
   });
-  return [...value.matchAll(/(\w+) ([^;]+)/g)].flatMap(([, name = '', wanted = '']) => {
+  const differences = factsIn(value).flatMap(([name, wanted]) => {
     if (name === 'database') {
       const isKnown = databases.includes(wanted) || databases.includes('*');
       return isKnown ? [] : lacking(name, wanted);
@@ -112,4 +128,10 @@ export function poolerDifferences(
           : COPY_CONFIG,
     };
   });
+  const further = value.length > COMPLETE_MAX ? [] : namesOnlyIn(poolerValueOf(ini, users), value);
+  return withLacksOfPrimary(
+    differences,
+    further.map((fact) => lacking(...fact)),
+    MASTER,
+  );
 }

@@ -4,6 +4,7 @@ import test from 'ava';
 import type { Certificate } from '../../core/facts/server-certificates.ts';
 import { profileDifferences } from './differences.ts';
 import { needsUsage, type Usage } from './installed-differences.ts';
+import { installationChecks } from './primary-installation.ts';
 import {
   type AccessRule,
   type Profile,
@@ -341,12 +342,50 @@ test('T5: a database needs its locale, in the version that has sorted it', (t) =
   t.regex(found({}, { sorters: '2.36 154' }, [USAGE]), /^fails .* the collation german in shop/);
 });
 
+/** `NAME RESULT: TEXT` for each check that a primary does not pass. */
+function ownFaults(
+  own: Changes,
+  usages: readonly Usage[],
+  differs: readonly string[] = [],
+): string {
+  return installationChecks({ ...PLAIN, ...own }, { usages, failure: undefined }, differs, 0)
+    .map(({ name, result, text }) => `${name} ${result}: ${text}`)
+    .join('\n');
+}
+
+test('T5: a primary that sorts with another library than its indexes fails, whatever `differs` says', (t) => {
+  const shop = (actual: string) => ({
+    databases: [{ name: 'shop', locales: ['de_DE.UTF-8'], recorded: '2.31', actual }],
+  });
+  t.regex(ownFaults(shop('2.31'), []), NOTHING);
+  t.regex(
+    ownFaults(shop('2.36'), [], ['collation-versions']),
+    /^sorts-correctly failed: the database shop .* 2.31, .* 2.36, .* REINDEX .* VERSION in: shop$/,
+  );
+  t.regex(
+    ownFaults({}, [USAGE]),
+    /^sorts-correctly failed: the collation german .* ALTER COLLATION/,
+  );
+});
+
+test('T5: a primary warns of the software that its databases use, and its host lacks', (t) => {
+  const usages = [{ ...USAGE, collations: [] }];
+  const cron = { extensions: [{ name: 'cron', version: '1.10' }], libraries: ['cron'] };
+  t.regex(ownFaults(cron, usages), NOTHING);
+  t.regex(ownFaults({}, usages), /^has-used-software warning: .* the extension cron 1.9/);
+  t.regex(ownFaults({ ...cron, libraries: [] }, usages), /uses the library cron.so/);
+  t.regex(ownFaults({}, usages, ['cron']), NOTHING);
+  const shop = { name: 'shop', locales: ['de_DE'], recorded: null, actual: null };
+  t.regex(ownFaults({ databases: [shop], unusableLocales: ['de_DE'] }, []), /the locale de_DE/);
+});
+
 test("T5: a standby's certificate must suit the primary's clients", (t) => {
   const tls = (changes: Partial<Certificate>): Changes => ({
     certificate: { file: 'crt', isExpired: false, authority: 'CN=ours', names: [], ...changes },
   });
   t.regex(found(tls({ names: ['a.test', '192.0.2.1'] }), tls({ names: ['b.test'] })), NOTHING);
   t.regex(found(tls({ authority: null }), tls({ authority: null })), NOTHING);
+  t.regex(found(tls({ isExpired: true }), tls({})), /^warns ssl_cert_file: a differs /);
   t.regex(found(tls({}), tls({ isExpired: true })), /^fails .* crt has expired/);
   t.regex(
     found(tls({}), tls({ authority: null })),

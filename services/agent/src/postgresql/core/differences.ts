@@ -1,5 +1,6 @@
 // All differences between a standby and its primary (T5).
 import type { Difference } from '../../core/rules/differences.ts';
+import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
 import { accessDifferences } from './access-differences.ts';
 import { certificateDifferences } from './certificate-differences.ts';
 import { installedDifferences, type Usage } from './installed-differences.ts';
@@ -17,11 +18,15 @@ export function profileDifferences(
 ): readonly Difference[] {
   // In a major upgrade the standbys get the new version a moment after the primary.
   if (pair.here.version !== pair.primary.version) return [];
-  return [
+  const turned = { here: pair.primary, primary: pair.here };
+  const differences = [
     ...accessDifferences(pair),
     ...installedDifferences(pair, usages),
     ...settingDifferences(pair),
     ...addressDifferences(pair),
     ...certificateDifferences(pair),
   ];
+  // Rules and settings differ in both directions alike, and the primary checks its own installation.
+  const reversed = [...addressDifferences(turned), ...certificateDifferences(turned)];
+  return withLacksOfPrimary(differences, reversed, pair.primary.host.name);
 }

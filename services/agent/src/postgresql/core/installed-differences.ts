@@ -2,6 +2,9 @@
 import { bothValues, type Difference, isOlder, shortened } from '../../core/rules/differences.ts';
 import { type CollationVersions, libraryName, type ProfilePair } from './server-profile.ts';
 
+/** The name of the difference in the libraries that sort texts. */
+export const COLLATION_VERSIONS = 'collation-versions';
+
 export interface UsedCollation extends CollationVersions {
   readonly name: string;
   /** The collation's locale if the C library provides it, or else null. */
@@ -84,14 +87,15 @@ function otherSorting(
   host: string,
 ): Difference {
   return {
-    name: 'collation-versions',
+    name: COLLATION_VERSIONS,
     turnsAway: true,
     text: `${what} has collation version ${recorded}, but this host has version ${actual}, so indexes may miss rows`,
     remedy: `Install the same versions of the C library and ICU as on ${host}`,
   };
 }
 
-function isOutdated({ recorded, actual }: CollationVersions): boolean {
+/** Whether this host sorts with another version of a library than the one that has built the indexes. */
+export function isOutdated({ recorded, actual }: CollationVersions): boolean {
   return recorded !== null && actual !== null && recorded !== actual;
 }
 

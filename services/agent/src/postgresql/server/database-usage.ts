@@ -2,6 +2,7 @@
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import type { Usage } from '../core/installed-differences.ts';
+import type { Usages } from '../core/primary-installation.ts';
 import type { Profile } from '../core/server-profile.ts';
 import { type LocalAddress, withLocal } from './local-session.ts';
 import { USED } from './profile-questions.ts';
@@ -43,12 +44,6 @@ export async function withShortSession<Value>(
     await session.run(`set lock_timeout = ${ANSWER_MAX / 2}`);
     return await work(session);
   });
-}
-
-export interface Usages {
-  readonly usages: readonly Usage[];
-  /** The error of the first database that could not be read. */
-  readonly failure: string | undefined;
 }
 
 /**

@@ -57,11 +57,12 @@ export class OwnProfile {
 
   /**
    * Describes the server again if it may have changed, and writes the profile file. After a failure it withdraws that
-   * file from the standbys, and rejects. `loadedAt`: when the server has last read its configuration.
+   * file from the standbys, and rejects. `loadedAt`: when the server has last read its configuration. `ageMax`: how old the
+   * profile may be if no file has changed.
    */
-  async update(loadedAt: string): Promise<void> {
+  async update(loadedAt: string, ageMax = PROFILE_AGE_MAX): Promise<void> {
     try {
-      await this.#renew(loadedAt);
+      await this.#renew(loadedAt, ageMax);
     } catch (error) {
       await this.#withdraw();
       throw error;
@@ -72,11 +73,11 @@ export class OwnProfile {
     return this.#instance.inData(PROFILE_FILE);
   }
 
-  async #renew(loadedAt: string): Promise<void> {
+  async #renew(loadedAt: string, ageMax: Duration): Promise<void> {
     const last = this.#last;
     const isCurrent =
       last !== undefined &&
-      now() - last.at < PROFILE_AGE_MAX &&
+      now() - last.at < ageMax &&
       (await stampOf(this.#file)) === last.written;
     if (isCurrent && (await this.#stamp(loadedAt)) === last.stamp) return;
     if (isCurrent) await sleep(AFTER_RELOAD);

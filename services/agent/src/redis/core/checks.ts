@@ -12,6 +12,7 @@ import {
 } from '../../core/rules/check-table.ts';
 import { differenceChecks } from '../../core/rules/differences.ts';
 import { isReadReplica } from '../../core/rules/read-replica.ts';
+import { inheritanceChecks } from '../../core/rules/turned-roles.ts';
 import { hasUnboundedBuffer } from './read-replica-rules.ts';
 import { lagResult } from './replica-lag.ts';
 import { whyKeepsData } from './replica-rules.ts';
@@ -202,5 +203,5 @@ export function redisChecksOf(situation: RedisSituation): readonly Check[] {
   const intentions = { differs: settings.differs, isReadReplica: isReadReplica(invocation) };
   return probes.comparison
     ? [...own, ...differenceChecks(probes.comparison, intentions, now)]
-    : own;
+    : [...own, ...inheritanceChecks(probes.inheritance, settings.differs, now)];
 }

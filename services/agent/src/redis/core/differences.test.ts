@@ -47,6 +47,13 @@ const ROWS: readonly (readonly [string, Changes, Changes, RegExp])[] = [
     {},
     /^fails user:app: the user app can log in on a, but not here$/,
   ],
+  [
+    'a module that the master lacks',
+    {},
+    JSON_2,
+    /^warns json: a differs in json, and so may reject/,
+  ],
+  ['a password that the master lacks', users(APP), users(`${APP} #cafe`), WARNS],
   ['a user that is off', users(APP), users(APP.replace(' on', ' off')), FAILS],
   ['a further user', {}, users(APP), WARNS],
   ['another password', users(APP), users(APP.replace('beef', 'f00d')), /^fails (?!.*(beef|f00d))/],

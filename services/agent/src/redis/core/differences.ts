@@ -7,6 +7,7 @@ import {
   shortened,
   unboundAddress,
 } from '../../core/rules/differences.ts';
+import { withLacksOfPrimary } from '../../core/rules/turned-roles.ts';
 import { userDifferences } from './user-differences.ts';
 import type { Categories } from './user-rights.ts';
 
@@ -170,19 +171,32 @@ function certificateDifferences({ expiredFile, master }: RedisPair): readonly Di
   return [{ name: 'tls-cert-file', turnsAway: true, text, remedy }];
 }
 
-/**
- * Returns how this replica differs from its master in users, modules, commands, settings and bound addresses, and
- * reports an expired certificate.
- */
-export function redisDifferences(pair: RedisPair): readonly Difference[] {
+/** Returns the users, passwords, modules and commands that `here` lacks. */
+function lacksOf(pair: RedisPair): readonly Difference[] {
   const modules = moduleDifferences(pair);
   return [
     ...userDifferences(pair.here, pair.master, pair.user, pair.categories),
     ...modules,
     // A module that is missing explains its commands.
     ...(modules.some((one) => one.turnsAway) ? [] : commandDifferences(pair)),
+  ];
+}
+
+/**
+ * Returns how this replica differs from its master in users, modules, commands, settings and bound addresses, and
+ * reports an expired certificate.
+ */
+export function redisDifferences(pair: RedisPair): readonly Difference[] {
+  const { here, master } = pair;
+  const differences = [
+    ...lacksOf(pair),
     ...settingDifferences(pair),
     ...addressDifferences(pair),
     ...certificateDifferences(pair),
   ];
+  return withLacksOfPrimary(
+    differences,
+    lacksOf({ ...pair, here: master, master: here }),
+    master.host,
+  );
 }

@@ -3,6 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import type { DataPoint } from '@koi/lib/protocol/in-sync-set';
 import type { Bytes, Probe, Probes } from '../../core/facts/check.ts';
 import type { Comparison } from '../../core/rules/differences.ts';
+import type { Inheritance } from '../../core/rules/turned-roles.ts';
 import type { DiskPoint } from './disk-data.ts';
 import type { Promotion } from './value.ts';
 
@@ -167,5 +168,7 @@ export interface RedisSnapshot {
     readonly master: Info | undefined;
     /** How this replica differs from its master; absent until it has had one. */
     readonly comparison?: Comparison | undefined;
+    /** The differences with which this master has taken over. */
+    readonly inheritance?: Inheritance | undefined;
   };
 }
