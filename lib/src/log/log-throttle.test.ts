@@ -81,3 +81,21 @@ test('a log repeats info messages, but not warnings and errors', (t) => {
     ['warn', { service: 'web' }, 'it has failed (2 more within the last minute)'],
   ]);
 });
+
+test('a trouble is not repeated once it is over, and its return is logged at once', (t) => {
+  const clock = new FakeClock();
+  const lines: string[] = [];
+  const write = (_: object, text: string) => void lines.push(text);
+  const log = throttledLog({ info: write, warn: write, error: write }, clock);
+  let isConnected = false;
+  const complain = () => log.warn('no connection', {}, () => isConnected);
+  complain();
+  complain();
+  clock.pass(THROTTLE_INTERVAL);
+  complain();
+  isConnected = true;
+  clock.pass(THROTTLE_INTERVAL);
+  t.deepEqual(lines.splice(0), ['no connection', 'no connection (1 more within the last minute)']);
+  complain();
+  t.deepEqual(lines, ['no connection']);
+});

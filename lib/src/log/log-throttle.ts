@@ -10,12 +10,16 @@ export const SENTENCES_MAX = 100;
 
 type WriteLine = (text: string) => void;
 
+/** Whether the trouble that a message reports has ended. Its repetition would then read like a new one. */
+type IsOver = () => boolean;
+
 interface Repeated {
   /** How often the message was repeated since it was last logged. */
   left: number;
   /** The latest text of the message, and the function that logs it. */
   last: string;
   emit: WriteLine;
+  isOver: IsOver | undefined;
   cancel: () => void;
 }
 
@@ -36,26 +40,27 @@ export class LogThrottle {
   }
 
   /** Logs a message, or counts it. `about`: its subject, if the text does not name it. */
-  say(sentence: string, emit: WriteLine, about = ''): void {
+  say(sentence: string, emit: WriteLine, about = '', isOver?: IsOver): void {
     const key = keyOf(sentence, about);
     const found = this.#recent.get(key);
     if (found !== undefined) {
       found.left += 1;
       found.last = sentence;
       found.emit = emit;
+      found.isOver = isOver;
       return;
     }
-    const message: Repeated = { left: 0, last: sentence, emit, cancel: () => {} };
+    const message: Repeated = { left: 0, last: sentence, emit, isOver, cancel: () => {} };
     this.#recent.set(key, message);
     this.#wait(key, message);
     if (this.#recent.size > SENTENCES_MAX) this.#forgetOldest();
     emit(sentence);
   }
 
-  /** Logs the count of repetitions after each minute, and forgets the message after a minute without any. */
+  /** Logs the count of repetitions after each minute. Forgets the message if there are none, or its trouble is over. */
   #wait(key: string, message: Repeated): void {
     const end = () => {
-      if (message.left === 0) this.#recent.delete(key);
+      if (message.left === 0 || message.isOver?.()) this.#recent.delete(key);
       else {
         writeCount(message);
         this.#wait(key, message);
@@ -89,7 +94,9 @@ type Fields = Readonly<Record<string, unknown>>;
 
 type Level = 'info' | 'warn' | 'error';
 
-export type SentenceLog = Readonly<Record<Level, (sentence: string, fields?: Fields) => void>>;
+export type SentenceLog = Readonly<
+  Record<Level, (sentence: string, fields?: Fields, isOver?: IsOver) => void>
+>;
 
 /** The underlying log. The fields come first, as in pino. */
 export type LogSink = Readonly<Record<Level, (fields: Fields, sentence: string) => void>>;
@@ -103,9 +110,10 @@ export function throttledLog(
   const repetition = new LogThrottle(clock);
   const at =
     (level: Level) =>
-    (sentence: string, fields: Fields = {}) => {
+    (sentence: string, fields: Fields = {}, isOver?: IsOver) => {
       const emit = (text: string) => sink[level](fields, text);
-      if (throttledLevels.includes(level)) repetition.say(sentence, emit, JSON.stringify(fields));
+      if (throttledLevels.includes(level))
+        repetition.say(sentence, emit, JSON.stringify(fields), isOver);
       else emit(sentence);
     };
   return { info: at('info'), warn: at('warn'), error: at('error') };

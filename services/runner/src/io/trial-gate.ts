@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Duration } from '@koi/lib/base/time';
 import { lockDirectory } from '@koi/lib/daemon/directory-lock';
-import type { Log } from '@koi/lib/log/log';
+import type { SentenceLog } from '@koi/lib/log/log-throttle';
 import type { Input } from '../core/facts/input.ts';
 import { fileNameOf } from './process/text-file.ts';
 
@@ -22,10 +22,10 @@ const TRIALS = 'trials';
 
 export class TrialGate {
   readonly #directory: string;
-  readonly #log: Pick<Log, 'info' | 'warn'>;
+  readonly #log: Pick<SentenceLog, 'info' | 'warn'>;
   #ending: Promise<void> | undefined;
 
-  constructor(stateDirectory: string, log: Pick<Log, 'info' | 'warn'>) {
+  constructor(stateDirectory: string, log: Pick<SentenceLog, 'info' | 'warn'>) {
     this.#directory = join(stateDirectory, TRIALS);
     this.#log = log;
   }

@@ -48,7 +48,7 @@ export function createPeerLink(options: PeerLinkOptions) {
     onLost: () => feed({ kind: 'peer-lost', peer }),
     onTrouble(text, refused) {
       const sentence = `no connection to elector ${peer} (${address}): ${text}`;
-      log[refused ? 'warn' : 'info'](sentence);
+      log[refused ? 'warn' : 'info'](sentence, {}, () => link.open);
     },
   });
   return Object.assign(link, {
