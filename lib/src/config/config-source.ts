@@ -33,6 +33,9 @@ const MISLEADING = /(?![ \t\n])[\p{Zs}\p{Zl}\p{Zp}\p{Cc}\p{Cf}]/u;
 /** A quotation mark that a word processor has typed. */
 const TYPOGRAPHIC = /^[\u2018-\u201f\u00ab\u00bb]/;
 
+/** A line that was copied from a page together with the YAML that it encloses. */
+const MARKDOWN_FENCE = /^ {0,3}(`{3,}|~{3,})[\w ]*$/m;
+
 /**
  * Words, spaces, signs and line ends in a YAML file: about 800 settings. The daemons parse on the thread that renews
  * the lease, and the time grows with the square of the keys and aliases.
@@ -133,6 +136,11 @@ export class ConfigSource {
   }
 
   #problemOf({ code, message, pos: [offset] }: YAMLError, text: string): ConfigProblem {
+    const fence = MARKDOWN_FENCE.exec(text);
+    if (fence !== null) {
+      const mistake = `contains a Markdown code fence: delete the lines that start with ${fence[1]}`;
+      return this.#problem(fence.index, [], mistake);
+    }
     if (code !== 'DUPLICATE_KEY') {
       return this.#problem(offset, [], `is not valid YAML: ${message}${HINTS[code] ?? ''}`);
     }

@@ -76,6 +76,14 @@ const REFUSED: Readonly<Record<string, readonly [string | Uint8Array, string]>> 
     'cluster: \u201cshop\u201d\n',
     'koi.yaml:1:10: contains a misleading character (U+201C): replace it with a plain "',
   ],
+  'with the fences of a Markdown page': [
+    `\`\`\`yaml\n${TEXT}\`\`\`\n`,
+    'koi.yaml:1:1: contains a Markdown code fence: delete the lines that start with ```',
+  ],
+  'with only the closing fence': [
+    `${TEXT}~~~\n`,
+    'koi.yaml:7:1: contains a Markdown code fence: delete the lines that start with ~~~',
+  ],
   'with tabs as indentation': [
     'cluster: shop\nelectors:\n\t- name: a\n\t  address: b:1\n',
     'koi.yaml:3:1: is not valid YAML: Tabs are not allowed as indentation',
