@@ -15,6 +15,7 @@ export interface Resource {
     | 'DNS name'
     | 'mount point'
     | 'device'
+    | 'volume'
     | 'command'
     | 'resource agent and parameters';
   /** The same for all spellings. It may contain secrets. */
@@ -25,12 +26,24 @@ export interface Resource {
   readonly setting: string;
   /** Whether two services that have it can work together, so that earlier releases may have run both. */
   readonly isShareable?: boolean;
+  /** Whether this is the mount point of a mirrored disk, which is empty and immutable on a standby. */
+  readonly isMirrored?: boolean;
 }
+
+const DIRECTORIES: readonly Resource['kind'][] = ['data directory', 'mount point'];
 
 /** A resource of one service, and the resource of another one that is the same, or overlaps with it. */
 export type Clash = readonly [own: Resource, other: Resource];
 
+/** Whether a directory lies on a mirrored disk, although standbys need it too. Those of OCF agents do not. */
+function isHiddenBy(volume: Resource, inner: Resource): boolean {
+  const isNeeded =
+    inner.isMirrored || (inner.kind === 'data directory' && inner.setting !== 'parameters');
+  return volume.isMirrored === true && isNeeded && isWithin(inner.id, volume.id);
+}
+
 function areSame(one: Resource, other: Resource): boolean {
+  if (isHiddenBy(one, other) || isHiddenBy(other, one)) return true;
   if (one.kind !== other.kind) return false;
   // Several services may build on one unit that runs on all hosts.
   if (one.setting === 'base-unit' && other.setting === 'base-unit') return false;
@@ -42,6 +55,8 @@ function areSame(one: Resource, other: Resource): boolean {
 
 /** Whether earlier releases may have run both services in spite of this clash. */
 export function isShareable([own, other]: Clash): boolean {
+  // The master has both directories, so only a takeover has failed.
+  if (own.kind !== other.kind) return true;
   return own.isShareable === true && other.isShareable === true;
 }
 
@@ -58,10 +73,28 @@ export function clashOf(own: readonly Resource[], others: readonly Resource[]): 
   return found;
 }
 
+/**
+ * Returns a mirrored disk and a mount or a data directory, of which one lies within the other. Only commands refuse
+ * that. With the right priorities and exclusions it can work, so koi-runner must go on running such a pair.
+ */
+export function nestingOf(
+  own: readonly Resource[],
+  others: readonly Resource[],
+): Clash | undefined {
+  const contains = (outer: Resource, inner: Resource) =>
+    (outer.isMirrored
+      ? inner.kind === 'mount point'
+      : inner.isMirrored && DIRECTORIES.includes(outer.kind)) && isWithin(inner.id, outer.id);
+  return own
+    .flatMap((one) => others.map((other): Clash => [one, other]))
+    .find(([one, other]) => contains(one, other) || contains(other, one));
+}
+
 /** Returns the cause of a clash, as the words after the first service or its file. `rival`: the other one's path. */
 export function describeClash([own, other]: Clash, rival: string): string {
   const shown = own.shown && ` (${own.shown})`;
-  if (own.id === other.id) return `has the same ${own.kind}${shown} as ${rival}`;
+  if (own.id === other.id && own.kind === other.kind)
+    return `has the same ${own.kind}${shown} as ${rival}`;
   return `has a ${own.kind}${shown} that overlaps with ${other.shown} of ${rival}`;
 }
 

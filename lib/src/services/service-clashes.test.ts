@@ -51,7 +51,39 @@ const ADDRESS = 'agent: virtual-ip, interface: eth0, addresses:';
 const DNS = 'agent: dns, key-file: /k, server: 192.0.2.53, name:';
 const MOUNT = 'agent: ocf, resource-agent: heartbeat/Filesystem, parameters:';
 
+/** Returns the settings of a DRBD service that shares nothing with that of another number, apart from `changes`. */
+function drbd(number: number, changes: Readonly<Record<string, string | number>> = {}): string {
+  const own = {
+    device: `/dev/x${number}`,
+    directory: `/v${number}`,
+    volume: `u${number}`,
+    minor: number,
+    port: 7788 + number,
+  };
+  const settings = Object.entries({ ...own, ...changes }).map((pair) => pair.join(': '));
+  return `agent: drbd, hosts: [a, b], password-file: /p, ${settings.join(', ')}`;
+}
+
 for (const [first, second, kind] of [
+  [drbd(0, { device: 'HERE/data' }), drbd(1, { device: 'HERE/link' }), 'device'],
+  [drbd(0), drbd(1, { minor: 0 }), 'device \\(/dev/drbd0\\)'],
+  [drbd(0), drbd(1, { port: 7788 }), 'port'],
+  [drbd(0), drbd(1, { volume: 'u0' }), 'volume'],
+  [drbd(0), drbd(1, { directory: '/v0/' }), 'mount point'],
+  [drbd(0), drbd(1, { directory: '/v0/inner' }), 'mount point'],
+  [drbd(0), 'agent: files, directory: /v0', 'data directory'],
+  [drbd(0), 'agent: files, directory: /v0/inner', 'data directory'],
+  [drbd(0), 'agent: files, directory: /srv/a, port: 7788', 'port'],
+  [drbd(0), `${PG}, data: /v0/pg`, 'data directory'],
+  [drbd(0), `${MOUNT} [device=/dev/x0, directory=/a]`, 'device'],
+  [drbd(0), `${MOUNT} [device=/dev/drbd0, directory=/a]`, 'device'],
+  [drbd(0), `${MOUNT} [device=/dev/y, directory=/v0]`, 'mount point'],
+  [drbd(0), `${MOUNT} [device=/dev/y, directory=/v0/a]`, 'mount point(?=.* can hide)'],
+  [
+    'agent: files, directory: /srv/a',
+    drbd(0, { directory: '/srv/a/v' }),
+    'mount point(?=.* can hide)',
+  ],
   [PG, PG, '(data directory|port)'],
   [`${PG}, data: HERE/data`, `${PG2}, data: HERE/link/`, 'data directory'],
   [`${PG}, configuration: HERE/pg`, `${PG2}, data: HERE/data`, 'data directory'],
@@ -119,6 +151,8 @@ for (const [first, second, kind] of [
 }
 
 for (const [first, second] of [
+  [drbd(0), drbd(1, { directory: '/v01' })],
+  [drbd(0), 'agent: ocf, resource-agent: heartbeat/mysql, parameters: datadir=/v0/mysql'],
   [`${PG}, data: /a, configuration: /c`, `${PG2}, data: /ab, configuration: /d`],
   [PG, 'agent: pgbouncer, configuration: HERE/one.ini'],
   [`${UNIT} a, base-unit: c`, `${UNIT} b, base-unit: c`],

@@ -4,7 +4,7 @@ import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { groupOfFolder } from '../base/group-name.ts';
 import { agentFoldersOf } from '../settings/agent-folders.ts';
-import { type Clash, clashOf, describeClash, remedyFor } from './resource-clash.ts';
+import { type Clash, clashOf, describeClash, nestingOf, remedyFor } from './resource-clash.ts';
 import { type FolderEntry, pathOf } from './service-place.ts';
 import { resourcesOf } from './service-resources.ts';
 import { createFolderReader } from './services-folder.ts';
@@ -26,9 +26,11 @@ export async function clashesAmong(
   );
   return all.flatMap(({ entry, resources }, index) =>
     all.slice(0, index).flatMap(({ entry: rival, resources: others }) => {
-      const clash = clashOf(resources, others);
+      const exclusion = clashOf(resources, others);
+      const clash = exclusion ?? nestingOf(resources, others);
       if (clash === undefined) return [];
-      const text = `${describeClash(clash, pathOf(rival))}, and koi runs only one of them. ${remedyFor(clash)}`;
+      const effect = exclusion ? 'koi runs only one of them' : "one can hide the other's files";
+      const text = `${describeClash(clash, pathOf(rival))}, and ${effect}. ${remedyFor(clash)}`;
       return { entry, rival, clash, text };
     }),
   );

@@ -167,6 +167,18 @@ async function ofFiles({ text, list, disk }: Settings) {
   return [...directories, resource('port', 'port', text('port'))];
 }
 
+/** A volume whose port is taken cannot connect, but its master may have mounted it. */
+async function ofDrbd({ text, disk }: Settings) {
+  const mountPoints = await atPath('mount point', 'directory', text('directory'), disk);
+  return [
+    ...(await atPath('device', 'device', text('device'), disk)),
+    ...mountPoints.map((one) => ({ ...one, isMirrored: true })),
+    resource('device', 'minor', `/dev/drbd${text('minor')}`),
+    resource('volume', 'volume', text('volume')),
+    shareable(resource('port', 'port', text('port'))),
+  ];
+}
+
 /** The same program is another one with another user, environment or working directory. */
 async function ofCommand({ text, list, directory, disk }: Settings) {
   const real = async (path: string) => (path.startsWith('/') ? await disk.realPath(path) : path);
@@ -222,6 +234,7 @@ const BY_AGENT: Readonly<Record<string, (settings: Settings) => Promise<readonly
     list('addresses').map((one) => addressOf('addresses', one, text('interface'))),
   dns: ofDns,
   files: ofFiles,
+  drbd: ofDrbd,
   command: ofCommand,
   ocf: ofOcf,
 };

@@ -253,3 +253,48 @@ test('M17: a disk that hangs is asked once, and the settings are still compared'
   await group.settle([COPY, WEB]);
   t.deepEqual([questions, group.scriptsOf('backup')], [1, []]);
 });
+
+function withAgent(
+  name: string,
+  agent: string,
+  values: Readonly<Record<string, string>>,
+): FolderEntry {
+  const variables = Object.fromEntries(
+    Object.entries(values).map(([key, text]) => [`KOI_SET_${key}`, text]),
+  );
+  const settings = { agent: `/agents/${agent}`, shared: [], variables };
+  return {
+    ...definition(name, 50),
+    place: { kind: 'directory', directory: `/services/50-${name}`, settings },
+  };
+}
+
+const VOLUME = {
+  DEVICE: '/dev/vdb',
+  DIRECTORY: '/srv/app',
+  VOLUME: 'one',
+  MINOR: '0',
+  PORT: '7788',
+};
+const DISK = withAgent('disk', 'drbd', VOLUME);
+
+test('M17: a second service for the device of a mirrored disk runs no script', async (t) => {
+  const { group } = await serving(DISK);
+  const own = { DIRECTORY: '/srv/more', VOLUME: 'two', MINOR: '1', PORT: '7789' };
+  await group.settle([DISK, withAgent('more', 'drbd', { ...VOLUME, ...own })]);
+  t.deepEqual(group.scriptsOf('more'), []);
+  t.regex(group.log.join(), /more is refused.* same device \(.dev.vdb\)/);
+});
+
+test('M17: a host that has a mount or copied files in a mirrored disk still starts after a boot', async (t) => {
+  const parameters = 'device=server:/export\ndirectory=/srv/app/shared';
+  const { runner } = await serving(
+    DISK,
+    withAgent('mount', 'ocf', { RESOURCE_AGENT: 'heartbeat/Filesystem', PARAMETERS: parameters }),
+    withAgent('uploads', 'files', { DIRECTORY: '/srv/app/uploads', PORT: '42013' }),
+  );
+  t.deepEqual(
+    runner().services.map(({ state }) => state),
+    ['started', 'started', 'started'],
+  );
+});
