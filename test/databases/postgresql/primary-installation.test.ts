@@ -118,7 +118,7 @@ test('T5: a primary names outdated collations and missing software, until they a
   t.pass();
 });
 
-test('T5: a difference is reported after a takeover while the old primary is down, until it is corrected', async (t) => {
+test('T5: a difference outlasts a takeover while the old primary is down, until it is corrected', async (t) => {
   const { comparison, instance, sql, untilFaults } = startServer(t);
   const setReadOnly = (value: string) => {
     sql(`alter system set default_transaction_read_only = ${value}`);

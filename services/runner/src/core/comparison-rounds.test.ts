@@ -1,5 +1,6 @@
 // Tests when a host compares its packages and paths, and what it claims from old or missing results (K6).
 import { LONG_AGO } from '@koi/lib/base/time';
+import type { Check } from '@koi/lib/protocol/service-health';
 import test from 'ava';
 import { type ComparisonFindings, ComparisonRounds } from './comparison-rounds.ts';
 import { definition, Trial } from './runner-core.fixture.ts';
@@ -37,6 +38,15 @@ test('K6: a first comparison is awaited for a minute, and then koi says why ther
 test('K6: nothing is awaited without a master, and the last findings stay for the election', (t) => {
   t.deepEqual(standbyOf(undefined).checksOf(NEW, 1_000).standby, []);
   t.deepEqual(standbyOf(undefined).checksOf({ ...NEW, compared: [LACKS] }, 1_000).standby, [LACKS]);
+});
+
+test('K6: a master warns of what it lacked when it took over', (t) => {
+  const findings = { ...NEW, own: [PASSES] };
+  const checksAfter = (compared: readonly Check[]) =>
+    standbyOf('b').checksOf(findings, 1_000, { host: 'a', compared }).master;
+  t.deepEqual(checksAfter([{ ...LACKS, result: 'warning' }]), [PASSES]);
+  t.like(checksAfter([LACKS]), [{ name: 'same-files', result: 'warning' }]);
+  t.regex(checksAfter([LACKS])[0]?.text ?? '', /taken over from a .*: it lacks .etc.x$/);
 });
 
 test('K6: an old survey or an old manifest gets a warning', (t) => {

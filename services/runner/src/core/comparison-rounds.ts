@@ -33,6 +33,12 @@ export interface ComparisonFindings {
   readonly fetchedAt: Instant;
 }
 
+/** The master from which this host has taken over, with the checks that it had against that one until then. */
+export interface Predecessor {
+  readonly host: string;
+  readonly compared: readonly Check[];
+}
+
 export class ComparisonRounds {
   readonly #host: string;
   #master: string | undefined;
@@ -107,8 +113,12 @@ export class ComparisonRounds {
       this.#exchangeAt = Math.min(this.#exchangeAt, now + EAGER_EVERY);
   }
 
-  /** Returns the checks that a service reports in each role. */
-  checksOf(findings: ComparisonFindings, now: Instant): ComparisonChecks {
+  /** Returns the checks that a service reports in each role. `predecessor` is absent if this host has changed since. */
+  checksOf(
+    findings: ComparisonFindings,
+    now: Instant,
+    predecessor?: Predecessor,
+  ): ComparisonChecks {
     const { own, compared, surveyedAt } = findings;
     const doubt = this.#doubtAbout(findings, now);
     const doubts =
@@ -116,7 +126,7 @@ export class ComparisonRounds {
     const isAwaited = this.model !== undefined && doubt === '';
     const standby = compared ?? (isAwaited ? [AWAITED_COMPARISON] : own);
     return {
-      master: [...own.map(asWarning), ...doubts],
+      master: [...own.map((one) => asWarning(inheritedFor(one, predecessor) ?? one)), ...doubts],
       standby: [...standby, ...doubts],
       surveyedAt,
     };
@@ -140,6 +150,19 @@ export class ComparisonRounds {
       'and both the master and an elector must run this release of koi'
     );
   }
+}
+
+/** Returns a standby's failed check for it as master, since no other host reports it while the predecessor is down. */
+function inheritedFor(own: Check, predecessor: Predecessor | undefined): Check | undefined {
+  const failed = predecessor?.compared.find(
+    ({ name, result }) => name === own.name && result === 'failed',
+  );
+  if (failed === undefined || own.result !== 'passed') return undefined;
+  const text =
+    `this host has taken over from ${predecessor?.host} although it failed this check. ` +
+    'Correct that here, and do not copy its files until then. If it is intended, restart koi-runner. ' +
+    `As a standby it reported: ${failed.text}`;
+  return { ...failed, text };
 }
 
 /** A master that serves its clients has not failed, whatever it lacks. */

@@ -57,8 +57,8 @@ export class OwnProfile {
 
   /**
    * Describes the server again if it may have changed, and writes the profile file. After a failure it withdraws that
-   * file from the standbys, and rejects. `loadedAt`: when the server has last read its configuration. `ageMax`: how old the
-   * profile may be if no file has changed.
+   * file from the standbys, and rejects. `loadedAt`: when the server has last read its configuration.
+   * `ageMax`: how old the profile may be if no file has changed.
    */
   async update(loadedAt: string, ageMax = PROFILE_AGE_MAX): Promise<void> {
     try {
