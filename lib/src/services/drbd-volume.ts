@@ -1,4 +1,4 @@
-// What koi-setup and the agent `drbd` both have to know about a volume: its label, its sizes, and DRBD's metadata.
+// What koi's commands and the agent `drbd` have to know about a volume: its settings, label, sizes and DRBD's metadata.
 
 /** The size of a block of the volume's ext4. */
 export const BLOCK_BYTES = 4_096;
@@ -6,6 +6,35 @@ export const BLOCK_BYTES = 4_096;
 /** Whether a text can be the setting `volume`. */
 export function isVolumeId(text: string): boolean {
   return /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$/.test(text);
+}
+
+interface VolumeSettings {
+  readonly hosts: readonly string[];
+  readonly volume: string;
+  readonly device: string;
+  readonly directory: string;
+}
+
+/** Returns the settings that the agent refuses on any host, each with a sentence. */
+export function objectionsToVolume(settings: VolumeSettings) {
+  const { hosts, volume } = settings;
+  const isPair = hosts.length === 2 && hosts[0] !== hosts[1];
+  const count = `lists ${hosts.join(', ')}, but DRBD 8.4 keeps exactly two copies: list two hosts`;
+  const faults = {
+    hosts: !isPair && count,
+    volume: !isVolumeId(volume) && 'is not a UUID: restore the value that koi-setup wrote',
+    device: !settings.device.startsWith('/') && 'must be an absolute path',
+    directory: !settings.directory.startsWith('/') && 'must be an absolute path',
+  };
+  return Object.entries(faults).flatMap(([setting, fault]) =>
+    fault ? { setting, text: `the \`${setting}\` setting ${fault}` } : [],
+  );
+}
+
+/** Returns why a directory with this real path cannot be the mount point, or undefined if it can. */
+export function objectionToLinks(directory: string, realPath: string): string | undefined {
+  if (realPath === directory) return undefined;
+  return `the path ${directory} contains a symbolic link: use the real path of the directory`;
 }
 
 /** Returns the label of a volume's devices: the device UUID in DRBD's metadata, as `drbdmeta` prints it. */

@@ -79,19 +79,19 @@ function withServices(t: ExecutionContext, files: Readonly<Record<string, string
 
 test('check-config lists the services and their agents', async (t) => {
   const config = withServices(t, {
-    '20-web/koi-service.yaml': 'agent: systemd-unit\nunit: nginx.service\n',
+    '20-web/koi-service.yaml': 'agent: command\ncommand: /bin/true\n',
     '10-disk/start': '#!/bin/sh\n',
     '10-disk/disabled': '',
   });
   const { exit, out, err } = await koiAdmin(['check-config', config]);
   t.is(exit, 0, err);
-  t.regex(out, /^services: disk \(disabled\), web \(systemd-unit\)$/m);
+  t.regex(out, /^services: disk \(disabled\), web \(command\)$/m);
   const json = JSON.parse((await koiAdmin(['check-config', config, '-o', 'json'])).out);
   t.deepEqual(json.services[1], {
     name: 'web',
     priority: 20,
     disabled: false,
-    agent: 'systemd-unit',
+    agent: 'command',
   });
 });
 

@@ -1,6 +1,6 @@
 // Tests what `koi-admin check-config` says about the files that settings name, and about services that are not live.
 import { chmodSync, rmSync, symlinkSync } from 'node:fs';
-import { join } from 'node:path';
+import { dirname, join } from 'node:path';
 import test from 'ava';
 import { HostDirectory } from '../setup/host-directory.ts';
 import { koiAdmin } from './koi-admin.ts';
@@ -119,7 +119,12 @@ for (const [what, folder, text, expected] of [
       '60-address/koi-service.yaml': 'agent: virtual-ip\naddresses: 192.0.2.9/32\ninterface: lo\n',
       [`${folder}/koi-service.yaml`]: text,
     });
-    const { exit, out, err } = await check(host);
+    // The unit need not exist for services that are not installed yet.
+    const { exit, out, err } = await check(
+      host,
+      '--services',
+      join(dirname(host.config), 'services'),
+    );
     t.is(exit, 0, err);
     t.regex(out, /^services: .*shop/m);
     const advice = out.match(/(?<=^advice: ).*/gm) ?? [];

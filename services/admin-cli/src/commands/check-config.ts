@@ -64,7 +64,11 @@ export const run: Run<CheckOptions> = async (session, [named], options) => {
   const { services, problems, unusable, advice } = await checkServices(
     directory,
     { shipped: shippedAgents(), local },
-    { config, hostsFor: hostFinder(session, file, warnings) },
+    {
+      config,
+      isStaged: options.services !== undefined,
+      hostsFor: hostFinder(session, file, warnings),
+    },
     warnings,
   );
   const facts = configFacts(config);

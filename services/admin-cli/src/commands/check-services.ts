@@ -19,6 +19,7 @@ import { createFolderReader } from '@koi/lib/services/services-folder';
 import { type AgentFolders, agentNameOf } from '@koi/lib/settings/agent-folders';
 import { type ClusterHosts, checkHostNames } from '@koi/lib/settings/host-settings';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
+import { checkAgentSettings } from './check-agent-settings.ts';
 import { adviceOnApplications } from './check-applications.ts';
 import { checkDns } from './check-dns.ts';
 import { checkFiles, filesOrderWarnings } from './check-files.ts';
@@ -29,6 +30,8 @@ import { checkInterface, checkProviderTimes, checkVirtualAddresses } from './che
 /** What the settings of services are compared with. */
 interface Surroundings {
   readonly config: Config;
+  /** Whether these services are only about to be installed. */
+  readonly isStaged: boolean;
   /**
    * Asks the cluster for its hosts, and whether the service has run. Undefined if it does not answer, or knows no
    * runner.
@@ -121,7 +124,7 @@ async function problemOf({
 async function mistakesIn(
   { name, place }: FolderEntry,
   agents: AgentFolders,
-  { config, hostsFor }: Surroundings,
+  { config, hostsFor, isStaged }: Surroundings,
   warn: (text: string) => void,
 ) {
   if (place.kind === 'executable') return [];
@@ -137,6 +140,7 @@ async function mistakesIn(
       ...(await checkVirtualAddresses(file, settings, config.electors)),
       ...(await checkProviderTimes(file, settings)),
       ...(await checkDns(file, settings, config.name)),
+      ...(await checkAgentSettings(file, settings, config.name, isStaged ? warn : undefined)),
       ...(await checkNamedFiles(file, settings, warn)),
     ];
   } catch (error) {
