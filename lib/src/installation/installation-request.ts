@@ -7,15 +7,28 @@ import { Scope } from './scope.ts';
 
 const PackageNames = listOf(v.pipe(v.string(), v.regex(PACKAGE_NAME)));
 
+/** An absolute path with one character for each byte, or an empty text. It cannot lead out of a directory. */
+const Place = v.pipe(v.string(), v.regex(/^(\/(?!\.\.?(\/|$))[^/\0]+)*$/));
+
+/** The releases at which to look, in place of those to which these paths lead now. */
+const Redirected = v.optional(v.record(v.string(), Place), {});
+
 export const InstallationRequest = v.variant('kind', [
   // Prints `Scopes`.
   v.object({ kind: v.literal('scopes') }),
-  // Prints the manifest in base64. The host takes its own `runner.differs` out of the scope.
-  v.object({ kind: v.literal('survey'), service: v.string(), scope: Scope }),
-  // Reads a `CopyOrder`, and prints a `ParcelHead` in one line, followed by the contents of its files.
-  v.object({ kind: v.literal('pack') }),
-  // Reads what `pack` has printed.
-  v.object({ kind: v.literal('take') }),
+  // Prints a `Location`.
+  v.object({ kind: v.literal('locate'), path: Place }),
+  // Prints the manifest in base64. The host takes its `runner.differs` and its services' paths out of the scope.
+  v.object({
+    kind: v.literal('survey'),
+    service: v.string(),
+    scope: Scope,
+    redirected: Redirected,
+  }),
+  // Reads a `CopyOrder`, and prints an archive.
+  v.object({ kind: v.literal('send') }),
+  // Reads what `send` has printed.
+  v.object({ kind: v.literal('receive') }),
   // Prints `PackageSets`.
   v.object({ kind: v.literal('packages'), servers: PackageNames, applications: PackageNames }),
 ]);
@@ -27,32 +40,41 @@ export const Scopes = listOf(v.object({ service: v.string(), scope: Scope }));
 
 export type Scopes = v.InferOutput<typeof Scopes>;
 
+export const Location = v.object({
+  /** The path without the links above it, and without any link. Neither has to exist. */
+  at: Place,
+  place: Place,
+  /** The entries that exist on the way to both, from the top. */
+  way: listOf(Entry),
+  /** A link on the way that root must not follow. */
+  untrusted: v.optional(v.string()),
+});
+
+export type Location = v.InferOutput<typeof Location>;
+
+/** The changes at and below one place, a directory before its contents. */
+const CopyPart = v.object({
+  /** The place on the master, and on the receiver. */
+  source: Place,
+  target: Place,
+  changes: listOf(
+    v.object({
+      below: Place,
+      /** Its name in the scope. Absent: it is a missing directory above a path, or the link to a release. */
+      path: v.optional(v.string()),
+      before: v.optional(Entry),
+      after: v.optional(Entry),
+    }),
+  ),
+});
+
+export type CopyPart = v.InferOutput<typeof CopyPart>;
+
 export const CopyOrder = v.object({
   service: v.string(),
   scope: Scope,
-  /** The digest of the receiver's manifest from which the changes follow. */
-  expected: v.string(),
-  /** The master's entries that the receiver gets, a directory before its contents. */
-  written: listOf(Entry),
-  /** The receiver's entries that go, in the same order. */
-  removed: listOf(Entry),
-  /** The paths of the scope that lead to another release on the receiver. It gets the master's release and link. */
-  relinked: listOf(v.string()),
+  redirected: Redirected,
+  parts: listOf(CopyPart),
 });
 
 export type CopyOrder = v.InferOutput<typeof CopyOrder>;
-
-/** A directory above a path of the scope, or a link on the way. `leadsTo`: the directories down to its target. */
-const Approach = v.object({ entry: Entry, leadsTo: listOf(Entry) });
-
-export type Approach = v.InferOutput<typeof Approach>;
-
-export const ParcelHead = v.object({
-  ...CopyOrder.entries,
-  /** The size of each file among `written`. */
-  sizes: listOf(v.number()),
-  /** For each path of the scope that gets entries, where it is on the master, and the way there. */
-  roots: listOf(v.object({ path: v.string(), place: v.string(), way: listOf(Approach) })),
-});
-
-export type ParcelHead = v.InferOutput<typeof ParcelHead>;

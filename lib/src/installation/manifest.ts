@@ -58,6 +58,8 @@ const Manifest = v.object({
   targets: v.record(v.string(), v.string()),
   /** The mount points at and inside the paths that no service manages. A path is `missing` if one above it is. */
   mounts: v.optional(v.record(v.string(), MountState)),
+  /** All that the survey has met and left out. Only koi-setup gets this. */
+  ignored: v.optional(v.array(v.string())),
   /** A directory comes before its contents. */
   entries: v.array(Entry),
 });

@@ -1,7 +1,15 @@
 // Makes this host's manifest for a scope. A survey that follows an earlier one reads only the files that have changed.
 import { spawnSync } from 'node:child_process';
 import { createHash, hash } from 'node:crypto';
-import { closeSync, constants, fstatSync, openSync, readlinkSync, readSync } from 'node:fs';
+import {
+  closeSync,
+  constants,
+  fstatSync,
+  lstatSync,
+  openSync,
+  readlinkSync,
+  readSync,
+} from 'node:fs';
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { Duration } from '../base/time.ts';
 import { filesOfPackages } from './installed-packages.ts';
@@ -44,18 +52,11 @@ function statusOf({ stats }: FoundFile): string {
   return `${stats.dev} ${stats.ino} ${stats.size} ${stats.mtimeMs} ${stats.ctimeMs}`;
 }
 
-/** Reads an open file block by block. `take` must be done with a block when it returns. Returns the file's digest. */
-export function readBlocks(file: number, take: (block: Buffer) => void = () => {}): string {
+/** Returns 48 bits of an open file's SHA-256, which tell two versions apart, and keep a manifest small. */
+function digestOfBlocks(file: number): string {
   const sum = createHash('sha256');
-  for (let size = readSync(file, BLOCK); size > 0; size = readSync(file, BLOCK)) {
+  for (let size = readSync(file, BLOCK); size > 0; size = readSync(file, BLOCK))
     sum.update(BLOCK.subarray(0, size));
-    take(BLOCK.subarray(0, size));
-  }
-  return shortDigest(sum);
-}
-
-/** Ends a SHA-256 with 48 bits, which tell two versions of a file apart, and keep a manifest small. */
-export function shortDigest(sum: ReturnType<typeof createHash>): string {
   return sum.digest('base64url').slice(0, 8);
 }
 
@@ -65,7 +66,7 @@ function digestOfFile(place: string): string | undefined {
   const file = unlessGone(() => openSync(systemPath(place), flags));
   if (file === undefined) return undefined;
   try {
-    return fstatSync(file).isFile() ? readBlocks(file) : undefined;
+    return fstatSync(file).isFile() ? digestOfBlocks(file) : undefined;
   } finally {
     closeSync(file);
   }
@@ -81,7 +82,7 @@ function namerOf(database: 'passwd' | 'group', numbers: readonly number[]) {
 }
 
 /** Returns a function that gives the field `access` for each of these files. */
-export function accessReaderFor(files: readonly Pick<FoundFile, 'stats'>[]) {
+function accessReaderFor(files: readonly Pick<FoundFile, 'stats'>[]) {
   const userOf = namerOf(
     'passwd',
     files.map(({ stats }) => stats.uid),
@@ -103,6 +104,19 @@ function contentOf(file: FoundFile, known: ReadonlyMap<string, string>) {
     return { kind: 'file', content: known.get(statusOf(file)) ?? digestOfFile(place) } as const;
   const content = unlessGone(() => readlinkSync(systemPath(place), 'latin1'));
   return { kind: 'link', content } as const;
+}
+
+/** Describes those of these places that exist, without following a link at their end. */
+export function entriesAt(places: readonly string[]): readonly Entry[] {
+  const files = places.flatMap((place) => {
+    const stats = unlessGone(() => lstatSync(systemPath(place)));
+    return stats ? { path: place, place, stats } : [];
+  });
+  const accessOf = accessReaderFor(files);
+  return files.map((file) => {
+    const { kind, content = '' } = contentOf(file, new Map());
+    return { path: file.path, kind, content, access: accessOf(file) };
+  });
 }
 
 function ownersOfFiles(packages: Manifest['packages']): ReadonlyMap<string, string> {

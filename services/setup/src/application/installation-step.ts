@@ -3,12 +3,9 @@ import { text } from 'node:stream/consumers';
 import { messageOf } from '@koi/lib/base/caught-error';
 import type { Config } from '@koi/lib/config/config';
 import { lastingDirectory } from '@koi/lib/config/lasting-directory';
-import {
-  CopyOrder,
-  InstallationRequest,
-  type Scopes,
-} from '@koi/lib/installation/installation-request';
+import { InstallationRequest, type Scopes } from '@koi/lib/installation/installation-request';
 import { managedPaths } from '@koi/lib/installation/managed-paths';
+import { decodeManifest, encodeManifest } from '@koi/lib/installation/manifest';
 import {
   type Scope,
   scopeOf,
@@ -16,15 +13,16 @@ import {
   withoutManaged,
 } from '@koi/lib/installation/scope';
 import { scopeWithSuppliers } from '@koi/lib/installation/suppliers';
-import { surveyInstallation } from '@koi/lib/installation/survey';
+import { surveyTree } from '@koi/lib/installation/survey';
+import { walkTree } from '@koi/lib/installation/tree-walk';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
+import { receiveFiles, sendFiles } from './copy-steps.ts';
 import { servicesHere } from './own-services.ts';
 import { packageSetsHere } from './package-closure.ts';
-import { packParcel } from './parcel-packing.ts';
-import { takeParcel } from './parcel-taking.ts';
+import { locate } from './path-location.ts';
 
 /** A tree that is too large or unreadable must not hide the other services. Its survey refuses it later. */
 function widened(scope: Scope): Scope {
@@ -49,22 +47,19 @@ async function serve(config: Config, request: InstallationRequest): Promise<read
       );
       return [JSON.stringify(scopes)];
     }
+    case 'locate':
+      return [JSON.stringify(locate(request.path))];
     case 'survey': {
-      const { manifest } = surveyInstallation(ownScope(request.service, request.scope));
-      return [JSON.stringify(Buffer.from(manifest).toString('base64'))];
+      const tree = walkTree(ownScope(request.service, request.scope), request.redirected);
+      const manifest = { ...decodeManifest(surveyTree(tree).manifest), ignored: [...tree.ignored] };
+      return [JSON.stringify(encodeManifest(manifest).toString('base64'))];
     }
-    case 'pack':
-      await packParcel(
-        parseMessage(CopyOrder, await text(process.stdin), 'the order'),
-        process.stdout,
-      );
+    case 'send':
+      sendFiles(await text(process.stdin));
       return [];
-    case 'take':
+    case 'receive':
       outlastTerminal();
-      return await takeParcel(process.stdin, {
-        directory: lastingDirectory(config, 'former'),
-        ownScope,
-      });
+      return receiveFiles(lastingDirectory(config, 'former'), ownScope);
     case 'packages':
       return [JSON.stringify(packageSetsHere(request.servers, request.applications))];
   }

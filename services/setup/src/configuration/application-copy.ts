@@ -28,21 +28,14 @@ export function applicationsIn(cluster: Cluster): readonly string[] {
   return [...new Set(all.filter(hasSameKey).map(({ name }) => name))];
 }
 
-/** Throws if a host cannot survey its files, or if a copy would empty a whole path. */
+/** Throws if a host cannot survey its files, or if a path cannot be copied. */
 async function compareStandby(
   executor: Requester,
   transfer: FilesTransfer,
 ): Promise<ComparedFiles> {
   const comparison = await compareFiles(executor, transfer);
   if (comparison.obstacles.length === 0) return { ...transfer, ...comparison };
-  const { host, service } = transfer;
-  throw refused(
-    comparison.obstacles
-      .map((text) => `${text}, so a copy of ${service} would remove all its files on ${host.name}`)
-      .join('\n'),
-    'restore that path on the master. If you no longer need it, ' +
-      `remove it from same.paths, or empty it on ${host.name} by hand`,
-  );
+  throw refused(comparison.obstacles.join('\n'));
 }
 
 /**

@@ -1,33 +1,26 @@
 // Compares the paths that a service names in `same` between the master and another host, and copies the master's.
+import { dirname, resolve } from 'node:path';
 import {
-  type FileDifference,
-  fileDifferences,
-  kindOfDifference,
+  mountDifferences,
   packageDifferences,
   pathsLostOnMaster,
-  pathsToOtherReleases,
 } from '@koi/lib/installation/differences';
 import {
   type CopyOrder,
+  type CopyPart,
   type InstallationRequest,
+  Location,
   Scopes,
 } from '@koi/lib/installation/installation-request';
-import {
-  decodeManifest,
-  digestOfManifest,
-  type Entry,
-  type Manifest,
-  shownPath,
-} from '@koi/lib/installation/manifest';
-import { isInScope, type Scope } from '@koi/lib/installation/scope';
+import { decodeManifest, type Manifest, shownPath } from '@koi/lib/installation/manifest';
+import type { Scope } from '@koi/lib/installation/scope';
 import { isWithin } from '@koi/lib/services/file-directories';
 import * as v from 'valibot';
+import { changesOf, describePart, partsOf } from './copy-plan.ts';
+import { entryIn, routeOf } from './copy-route.ts';
 import { answerTo, type Request, type Requester } from './host-request.ts';
 import { type Outcome, outcomeOf } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
-
-/** The most changes that are listed. */
-const LINES_MAX = 200;
 
 /** A service's paths, which are copied from the master to a host. */
 export interface FilesTransfer {
@@ -44,13 +37,13 @@ export interface FilesComparison {
   readonly changes: readonly string[];
   /** Sentences about the host, without a subject. */
   readonly notes: readonly string[];
-  /** A sentence for each path that must not be copied. The order leaves these out. */
+  /** A sentence for each path that must not be copied, with the remedy. The order leaves these out. */
   readonly obstacles: readonly string[];
 }
 
 /** Builds a call of `installation-step`. */
 export function installationRequest(host: Host, body: InstallationRequest): Request {
-  return { host, command: ['installation-step'], body, locks: body.kind === 'take' };
+  return { host, command: ['installation-step'], body, locks: body.kind === 'receive' };
 }
 
 /** Whether a service has the key `same`, by the digests in its report. */
@@ -63,7 +56,7 @@ export function scopesOn(executor: Requester, host: Host): Promise<Scopes> {
 }
 
 function packageNotes(own: Manifest, master: Manifest, from: string): readonly string[] {
-  return packageDifferences(own, master).flatMap(({ name, own: present, wanted }) => {
+  return packageDifferences(own, master).flatMap(({ fullName: name, own: present, wanted }) => {
     if (present === undefined)
       return `does not have the package ${name}, but ${from} has version ${wanted?.version}: install it`;
     if (present.state !== 'installed') return `has not finished installing the package ${name}`;
@@ -73,106 +66,42 @@ function packageNotes(own: Manifest, master: Manifest, from: string): readonly s
   });
 }
 
-function describeChange({ kind, entry }: FileDifference): string {
-  const path = shownPath(entry.path) + (entry.kind === 'directory' ? '/' : '');
-  return {
-    lacking: `+ ${path}`,
-    content: `~ ${path}`,
-    access: `~ ${path} (only its owner or mode)`,
-    extra: `- ${path}`,
-  }[kind];
+async function surveyOn(
+  executor: Requester,
+  host: Host,
+  { service, scope }: FilesTransfer,
+  redirected = {},
+) {
+  const request = installationRequest(host, { kind: 'survey', service, scope, redirected });
+  return decodeManifest(Buffer.from(await answerTo(executor, request, v.string()), 'base64'));
 }
 
-/** Returns where the master's link leads for a path behind one of these links. */
-function placeIn(
-  { targets }: Manifest,
-  links: readonly string[],
+/** Returns the route of a path, or why it cannot be copied. */
+async function findRoute(
+  executor: Requester,
+  transfer: FilesTransfer,
   path: string,
-): string | undefined {
-  const link = links.find((one) => isWithin(path, one));
-  return link && (targets[link] ?? link) + path.slice(link.length);
-}
-
-function skippedBehind(
-  links: readonly string[],
   own: Manifest,
   master: Manifest,
-): readonly string[] {
-  const all = new Set([...own.scope.skipped, ...master.scope.skipped]);
-  return [...all].filter((path) => links.some((link) => isWithin(path, link)));
-}
-
-function releaseNotes(
-  links: readonly string[],
-  own: Manifest,
-  master: Manifest,
-): readonly string[] {
-  return skippedBehind(links, own, master).map((path) => {
-    const [before, after] = [own, master].map((one) =>
-      shownPath(placeIn(one, links, path) ?? path),
-    );
-    return (
-      `keeps ${before} in its old release, because koi does not copy paths that are meant to differ. ` +
-      `If the new release needs it, create ${after} by hand`
-    );
+) {
+  const locate = (host: Host, path: string) =>
+    answerTo(executor, installationRequest(host, { kind: 'locate', path }), Location);
+  const sideOf = async (host: Host, { mounts, entries }: Manifest) => ({
+    ...(await locate(host, path)),
+    host: host.name,
+    mount: mounts?.[path],
+    hasFiles: entries.some((one) => one.path.startsWith(`${path}/`)),
   });
-}
-
-interface Manifests {
-  readonly own: Manifest;
-  readonly master: Manifest;
-  /** The digest of the host's manifest. */
-  readonly expected: string;
-  /** What the host has already in the directories to which the master's links lead. */
-  readonly present?: readonly Entry[];
-}
-
-/** Decides what a copy changes on a host. */
-function planCopy(
-  { service, scope, master: { name: from } }: Pick<FilesTransfer, 'service' | 'scope' | 'master'>,
-  { own, master, expected, present = [] }: Manifests,
-): FilesComparison {
-  const unequal = packageDifferences(own, master).map(({ name }) => name);
-  // A package's programs are its manager's business.
-  const isCopied = (entry: Entry) =>
-    isWithin(entry.path, '/etc') || !unequal.includes(entry.package ?? '');
-  const lost = pathsLostOnMaster(own, master);
-  const all = fileDifferences(own, master).filter(
-    ({ entry }) => isCopied(entry) && !lost.some((path) => isWithin(entry.path, path)),
-  );
-  // Writing through the host's link would spoil the release that it has, which a rollback may need.
-  const relinked = pathsToOtherReleases(own, master).filter((path) =>
-    all.some(({ entry }) => isWithin(entry.path, path)),
-  );
-  const isRelinked = ({ path }: Entry) => relinked.some((one) => isWithin(path, one));
-  const inPlace = all.filter(({ entry }) => !isRelinked(entry));
-  const entriesOf = (isExtra: boolean) =>
-    inPlace.filter(({ kind }) => (kind === 'extra') === isExtra).map(({ entry }) => entry);
-  const releases = master.entries.filter(
-    (one) => isRelinked(one) && isCopied(one) && isInScope(one.path, own.scope),
-  );
-  const written = [...entriesOf(false), ...releases];
-  const presentAt = new Map(present.map((one) => [one.path, one]));
-  const replaced = releases.flatMap((one) => {
-    const entry = presentAt.get(placeIn(master, relinked, one.path) ?? '');
-    const kind = entry && kindOfDifference(entry, one);
-    return entry && kind ? describeChange({ kind, entry, isOfOtherVersion: true }) : [];
-  });
-  const changes = [
-    ...relinked.map(
-      (path) =>
-        `~ ${shownPath(path)} (koi copies ${shownPath(master.targets[path] ?? '')}, and points the link to it)`,
-    ),
-    ...replaced,
-    ...inPlace.map(describeChange),
-  ];
-  const more = changes.length - LINES_MAX;
-  return {
-    order: { service, scope, expected, written, removed: entriesOf(true), relinked },
-    changes: more > 0 ? [...changes.slice(0, LINES_MAX), `and ${more} more`] : changes,
-    notes: [...packageNotes(own, master, from), ...releaseNotes(relinked, own, master)],
-    obstacles: lost.map((path) => `${shownPath(path)} is missing or empty on the master ${from}`),
-  };
+  const [here, there] = await Promise.all([
+    sideOf(transfer.host, own),
+    sideOf(transfer.master, master),
+  ]);
+  const link = entryIn(there, there.at);
+  const linked =
+    link?.kind === 'link'
+      ? await locate(transfer.host, resolve(dirname(here.at), link.content))
+      : undefined;
+  return routeOf(path, here, there, linked);
 }
 
 /** Surveys both hosts, and returns what a copy would change. Changes nothing. */
@@ -180,26 +109,63 @@ export async function compareFiles(
   executor: Requester,
   transfer: FilesTransfer,
 ): Promise<FilesComparison> {
-  const { master, host, service } = transfer;
-  const survey = async (where: Host, scope = transfer.scope) => {
-    const request = installationRequest(where, { kind: 'survey', service, scope });
-    return Buffer.from(await answerTo(executor, request, v.string()), 'base64');
-  };
-  const [own, model] = await Promise.all([survey(host), survey(master)]);
-  const manifests = {
-    own: decodeManifest(own),
-    master: decodeManifest(model),
-    expected: digestOfManifest(own),
-  };
-  const plan = planCopy(transfer, manifests);
-  const { relinked } = plan.order;
-  if (relinked.length === 0) return plan;
-  // The host may have a directory for the master's release already, which its first survey has not seen.
-  const placesOf = (paths: readonly string[]) =>
-    paths.flatMap((path) => placeIn(manifests.master, relinked, path) ?? []);
-  const skipped = placesOf(skippedBehind(relinked, manifests.own, manifests.master));
-  const found = await survey(host, { packages: [], paths: placesOf(relinked), skipped });
-  return planCopy(transfer, { ...manifests, present: decodeManifest(found).entries });
+  const {
+    service,
+    scope,
+    master: { name: from },
+  } = transfer;
+  const [own, master] = await Promise.all([
+    surveyOn(executor, transfer.host, transfer),
+    surveyOn(executor, transfer.master, transfer),
+  ]);
+  const lost = pathsLostOnMaster(own, master);
+  const redirected: Record<string, string> = {};
+  const notes = [
+    ...packageNotes(own, master, from),
+    ...mountDifferences(own, master).map(
+      ({ path }) =>
+        `keeps ${shownPath(path)} as it is, because only one of the two hosts has mounted it`,
+    ),
+  ];
+
+  async function planPath(path: string): Promise<readonly CopyPart[] | string> {
+    if (lost.includes(path))
+      return `it is missing or empty on the master ${from}: restore it there, or remove it from same.paths`;
+    if (changesOf(path, own, master).length === 0) return [];
+    const route = await findRoute(executor, transfer, path, own, master);
+    if (typeof route === 'string') return route;
+    // The host may have a directory for the master's release already, which its first survey has not seen.
+    const present = route.link
+      ? await surveyOn(executor, transfer.host, transfer, { [path]: route.target })
+      : own;
+    if (route.link && !present.scope.paths.includes(path)) return [];
+    if (present.mounts?.[path] === 'missing')
+      return `the file system for ${shownPath(route.target)} is not mounted: mount it`;
+    const changes = changesOf(path, present, master);
+    if (typeof changes === 'string') return changes;
+    if (route.link) redirected[path] = route.target;
+    for (const one of new Set(
+      route.link && path in own.targets ? [...own.scope.skipped, ...master.scope.skipped] : [],
+    ))
+      if (isWithin(one, path))
+        notes.push(
+          `keeps ${shownPath(one)} in its old release, since koi does not copy it. If the new release needs it, create it by hand`,
+        );
+    return partsOf(route, changes);
+  }
+
+  const parts: CopyPart[] = [];
+  const obstacles: string[] = [];
+  for (const path of master.scope.paths) {
+    const plan = await planPath(path);
+    if (typeof plan !== 'string') parts.push(...plan);
+    else
+      obstacles.push(
+        `${shownPath(path)} cannot be copied to ${transfer.host.name}, because ${plan}`,
+      );
+  }
+  const changes = [...new Set(parts.flatMap(describePart))];
+  return { order: { service, scope, redirected, parts }, changes, notes, obstacles };
 }
 
 /** Returns the two requests of the pipe that copies the files. The first reads the order from its input. */
@@ -208,8 +174,8 @@ export function copyRequests(
   order?: CopyOrder,
 ): readonly [Request, Request] {
   return [
-    { ...installationRequest(master, { kind: 'pack' }), input: JSON.stringify(order) },
-    installationRequest(host, { kind: 'take' }),
+    { ...installationRequest(master, { kind: 'send' }), input: JSON.stringify(order) },
+    installationRequest(host, { kind: 'receive' }),
   ];
 }
 
@@ -221,9 +187,7 @@ export async function copyToNewHost(
   const { order, changes, notes, obstacles } = await compareFiles(executor, transfer);
   const warnings = [
     ...notes.map((note) => `warning: ${transfer.host.name} ${note}`),
-    ...obstacles.map(
-      (text) => `warning: ${text}, so ${transfer.host.name} keeps its own files there`,
-    ),
+    ...obstacles.map((text) => `warning: ${text}`),
   ];
   if (changes.length === 0) return { kind: 'done', notes: warnings };
   const outcome = outcomeOf(await executor.pipe(...copyRequests(transfer, order)), true);

@@ -3,7 +3,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, renameSync } from 'node:fs';
 import { join } from 'node:path';
-import { missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
+import { missingProgram, missingRoot, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test, { type ExecutionContext } from 'ava';
 import {
   compareFiles,
@@ -11,10 +11,14 @@ import {
 } from '../../../../services/setup/src/hosts/application-files.ts';
 import type { Request, Requester } from '../../../../services/setup/src/hosts/host-request.ts';
 import { overSsh } from '../../../../services/setup/src/hosts/shell-host.ts';
-import { HostDirectory } from '../host-directory.ts';
+import { type Files, HostDirectory } from '../host-directory.ts';
 import { printed } from '../memory/executor-basics.ts';
 
 const asRoot = skipIfMissing(test, missingRoot());
+const withAttributes = skipIfMissing(
+  test,
+  missingRoot() ?? missingProgram('setfacl', 'acl') ?? missingProgram('getfattr', 'attr'),
+);
 
 const LISTING = String.raw`find . -mindepth 1 -printf '%p %y %m %u %l\n' -type f -exec cat {} \; | sort`;
 
@@ -30,7 +34,7 @@ class Pair {
     this.#host = new HostDirectory(t);
     this.#top = join(this.#host.folder, 'live');
     this.#paths = paths.map((path) => join(this.#top, path));
-    const runner = `runner: { stateDirectory: state, differs: [${differs && join(this.#top, differs)}] }`;
+    const runner = `runner: { stateDirectory: state, servicesDirectory: services, differs: [${differs && join(this.#top, differs)}] }`;
     this.#host.write('.', {
       'koi.yaml': `cluster: shop\nname: a\nelectors: [{ name: a, address: "127.0.0.1:1" }]\n${runner}`,
     });
@@ -43,6 +47,11 @@ class Pair {
     return this.#on(name, () =>
       execFileSync('bash', ['-ec', lines], { cwd: this.#top, encoding: 'utf8' }),
     );
+  }
+
+  /** Writes files into the directory that stands for /etc/koi on both hosts. */
+  configure(files: Files): void {
+    this.#host.write('.', files);
   }
 
   /** The contents of the files that b has saved. */
@@ -65,11 +74,12 @@ class Pair {
     return { ...found, changes: found.changes.map(shorten), notes: found.notes.map(shorten) };
   }
 
-  /** Returns the errors of both hosts. `carry` may spoil the parcel on its way. */
+  /** Returns the obstacles, or the errors of both hosts. `carry` may spoil the archive on its way. */
   async copy(shown?: FilesComparison, carry = (parcel: Buffer) => parcel): Promise<string> {
-    const { order } = shown ?? (await this.compare());
-    const { bytes, err } = this.#step('a', { kind: 'pack' }, JSON.stringify(order));
-    return err + this.#step('b', { kind: 'take' }, carry(bytes)).err;
+    const { order, obstacles } = shown ?? (await this.compare());
+    if (obstacles.length > 0) return obstacles.join();
+    const { bytes, err } = this.#step('a', { kind: 'send' }, JSON.stringify(order));
+    return err + this.#step('b', { kind: 'receive' }, carry(bytes)).err;
   }
 
   #step(name: Name, request: object, input?: string | Uint8Array) {
@@ -134,16 +144,20 @@ asRoot(
   async (t) => {
     const pair = new Pair(t, 'mkdir app; echo a | tee app/1 >app/2', 'mkdir app; echo b >app/1');
     const shown = await pair.compare();
-    t.regex(await pair.copy(shown, (parcel) => parcel.subarray(0, -1)), /incomplete/);
+    t.regex(await pair.copy(shown, (parcel) => parcel.subarray(0, 3_072)), /Nothing was changed/);
     pair.type('a', 'echo c >app/2');
     t.regex(await pair.copy(shown), /app\/2 changed on the master/);
     const again = await pair.compare();
     pair.type('b', 'echo d >app/1');
-    t.regex(await pair.copy(again), /have changed since they were compared/);
-    const written = again.order.written.map((one) => ({ ...one, access: '644:no-such-user:root' }));
+    t.regex(await pair.copy(again), /app\/1 has changed on this host/);
+    const unknown = (archive: Buffer) =>
+      Buffer.from(
+        archive.toString('latin1').replaceAll('644:root:root', '644:shop:root'),
+        'latin1',
+      );
     t.regex(
-      await pair.copy({ ...again, order: { ...(await pair.compare()).order, written } }),
-      /user no-such-user, which does not exist on this host/,
+      await pair.copy(undefined, unknown),
+      /644:shop:root on the master.*create the same user/s,
     );
     t.is(pair.type('b', 'grep -r . app'), 'app/1:d\n');
     t.deepEqual(pair.saved, []);
@@ -163,9 +177,7 @@ asRoot("K6: a new host gets the master's release and its link", async (t) => {
 asRoot('K6: a link to an older release is changed, and that release stays as it is', async (t) => {
   const older = 'mkdir -p shop/1; echo 1 >shop/1/app; ln -s 1 shop/current';
   const pair = new Pair(t, `${RELEASES}; ln -s 2 shop/current`, older, ['shop/current']);
-  t.deepEqual((await pair.compare()).changes, [
-    '~ shop/current (koi copies shop/2, and points the link to it)',
-  ]);
+  t.deepEqual((await pair.compare()).changes, ['+ shop/2/', '+ shop/2/app', '~ shop/current -> 2']);
   t.is(await pair.copy(), '');
   t.is(pair.type('b', LISTING), pair.type('a', LISTING));
 });
@@ -200,7 +212,7 @@ asRoot(
     for (const broken of ['mkdir shop; ln -s 3 shop/current', 'mkdir -p shop/current']) {
       const { changes, obstacles } = await new Pair(t, broken, good, ['shop/current']).compare();
       t.deepEqual(changes, []);
-      t.regex(obstacles.join(), /shop\/current is missing or empty on the master a/);
+      t.regex(obstacles.join(), /shop\/current .* missing or empty on the master a/);
     }
   },
 );
@@ -214,7 +226,7 @@ asRoot(
       'mkdir -p app/ssl; echo b | tee app/first app/ssl/key >app/ssl/key.bak',
     );
     const before = pair.type('b', LISTING);
-    t.regex(await pair.copy(), /app\/ssl\/key.bak.*nothing was changed.*move/s);
+    t.regex(await pair.copy(), /app\/ssl\/key.bak is in the way.*move/);
     t.is(pair.type('b', LISTING), before);
     pair.type('b', 'rm app/ssl/key.bak');
     t.is(await pair.copy(), '');
@@ -223,8 +235,19 @@ asRoot(
 );
 
 asRoot('K6: a copy that fails halfway says where the former files are', async (t) => {
-  const pair = new Pair(t, 'mkdir app; echo a >app/1', 'mkdir -p app/.koi-draft; echo b >app/1');
-  t.regex(await pair.copy(), /previous files are in \S+\/former\/web-/);
+  const pair = new Pair(
+    t,
+    'mkdir app; echo a >app/1',
+    'mkdir -p app/old; echo b | tee app/1 >app/old/file',
+  );
+  const shown = await pair.compare();
+  pair.type('b', 'echo late >app/old/late');
+  t.regex(
+    await pair.copy(shown),
+    /app\/old cannot be changed.*incomplete.* saved in \S+\/former\/web-/,
+  );
+  t.is(await pair.copy(), '');
+  t.is(pair.type('b', LISTING), pair.type('a', LISTING));
 });
 
 asRoot(
@@ -233,14 +256,156 @@ asRoot(
     const pair = new Pair(
       t,
       `${RELEASES}; echo same >shop/2/same; ln -s 2 shop/current`,
-      `${RELEASES}; echo same >shop/2/same; echo edited >shop/2/app; touch shop/1/local; ln -s 1 shop/current`,
+      `${RELEASES}; echo same >shop/2/same; echo edited >shop/2/app; touch shop/1/local shop/2/extra; ln -s 1 shop/current`,
       ['shop/current'],
       'shop/current/local',
     );
     const { changes, notes } = await pair.compare();
-    t.deepEqual(changes.slice(1), ['~ shop/2/app']);
-    t.regex(notes.join(), /^keeps shop\/1\/local in its old release.*shop\/2\/local/);
+    t.deepEqual(changes, ['~ shop/2/app', '- shop/2/extra', '~ shop/current -> 2']);
+    t.regex(notes.join(), /^keeps shop\/current\/local in its old release/);
     t.is(await pair.copy(), '');
     t.is(pair.type('b', 'cat shop/current/app $(find ../state/former -name app)'), '2\nedited\n');
+    t.deepEqual((await pair.compare()).changes, []);
   },
 );
+
+withAttributes('K6: a copy keeps ACLs, capabilities, hard links, holes and any name', async (t) => {
+  const pair = new Pair(
+    t,
+    String.raw`mkdir -p app/{old,new}; cd app; echo a | tee -- plain old/plain secret server $'caf\xe9' $'-C a\\n\nb' >new/plain
+    chmod 600 secret; setfacl -m u:nobody:r secret; setfacl -m u:nobody:rwx,d:u:daemon:r old; ln server old/twin
+    setfattr -n security.capability -v 0sAQAAAgAEAAAAAAAAAAAAAAAAAAA= server; setfattr -n trusted.note -v x new
+    truncate -s 100M sparse; mkdir $'d\xe9'; chown nobody $'d\xe9'`,
+    String.raw`mkdir -p app/old $'app/d\xe9'; cd app; echo b | tee secret $'gone\xe9' >server; ln server ../outside
+    chmod g+s .; setfacl -m d:u:nobody:rwx .`,
+  );
+  t.is(await pair.copy(), '');
+  const attributes = `cd app; find . ! -name sparse -printf '%p %m %u %n\\n' | sort
+    find . -print0 | sort -z | xargs -0 getfattr -dm - -e hex; du -m sparse`;
+  t.is(pair.type('b', attributes), pair.type('a', attributes));
+  t.is(pair.type('b', 'cat outside'), 'b\n');
+  t.deepEqual((await pair.compare()).changes, []);
+});
+
+asRoot('K6: a copy changes no link above a path, and makes no part of a release', async (t) => {
+  const master = `${RELEASES}; ln -s 2 shop/current; ln -s shop/2/app tool; ln -s shop/current chain`;
+  const older =
+    'mkdir -p shop/1; echo 1 >shop/1/app; ln -s 1 shop/current; ln -s shop/1/app tool; ln -s shop/1 chain';
+  for (const [own, path] of [
+    [older, 'shop/current/app'],
+    [`${older}; rm shop/1/app`, 'shop/current/app'],
+    [':', 'shop/current/app'],
+    [older, 'tool'],
+    [older, 'chain'],
+  ] as const) {
+    const { changes, obstacles } = await new Pair(t, master, own, [path]).compare();
+    t.deepEqual(changes, [], path);
+    t.regex(obstacles.join(), /deploy the master's release/);
+  }
+});
+
+asRoot('K6: a copy leaves the directories above a path as they are', async (t) => {
+  const pair = new Pair(
+    t,
+    'mkdir -p opt/new/app; echo a >opt/new/app/file; chown nobody opt opt/new',
+    'mkdir -m 711 opt',
+    ['opt/new/app'],
+  );
+  t.deepEqual((await pair.compare()).changes, [
+    '+ opt/new/',
+    '+ opt/new/app/',
+    '+ opt/new/app/file',
+  ]);
+  t.is(await pair.copy(), '');
+  t.is(pair.type('b', "stat -c '%a %U' opt opt/new | xargs"), '711 root 755 nobody\n');
+});
+
+asRoot('K6: a copy neither empties nor fills a mount point that only one host has', async (t) => {
+  const plain = 'mkdir -p app/media; echo a >app/index';
+  const mounted = (place: string) =>
+    `mkdir -p ${place} export; echo film >export/film; mount --bind export ${place}`;
+  const inside = new Pair(t, 'mkdir app; echo a >app/index', mounted('app/old/media'));
+  t.teardown(() => void inside.type('b', 'umount app/old/media'));
+  t.like(await inside.compare(), {
+    changes: ['+ app/index'],
+    notes: ['keeps app/old/media as it is, because only one of the two hosts has mounted it'],
+  });
+  t.is(await inside.copy(), '');
+  const atPath = new Pair(t, plain, mounted('app'));
+  t.teardown(() => void atPath.type('b', 'umount app'));
+  t.regex(await atPath.copy(), /a mount point only on b/);
+  const onMaster = new Pair(t, mounted('app'), 'mkdir app');
+  t.teardown(() => void onMaster.type('a', 'umount app'));
+  t.regex(await onMaster.copy(), /a mount point only on a/);
+  for (const pair of [inside, atPath]) t.is(pair.type('b', 'ls export'), 'film\n');
+});
+
+asRoot("K6: a copy leaves another service's files alone, also behind a link", async (t) => {
+  const files = (host: string) =>
+    `mkdir -p 1/db 1/uploads; ln -s 1 app; echo ${host} | tee app/{index,db/own} >app/uploads/${host}`;
+  const pair = new Pair(t, files('a'), files('b'));
+  pair.configure({
+    'services/10-db/koi-service.yaml':
+      'agent: mariadb\nfirst-host: a\npassword-file: /none\nconfiguration: HERE/live/1/db/own',
+    'services/shop.group/20-uploads/koi-service.yaml':
+      'agent: files\ndirectory: HERE/live/1/uploads',
+  });
+  t.deepEqual((await pair.compare()).changes, ['~ 1/index']);
+});
+
+asRoot('K6: the list has each change, and can be carried out twice', async (t) => {
+  const pair = new Pair(
+    t,
+    'mkdir -p app/new; echo a >app/new/file',
+    'mkdir -p app/{old/empty,kept}; touch app/{old/file,kept/file,kept/file~}',
+  );
+  const shown = await pair.compare();
+  t.deepEqual(shown.changes, [
+    '+ app/new/',
+    '+ app/new/file',
+    '- app/kept/file',
+    '- app/old/',
+    '- app/old/empty/',
+    '- app/old/file',
+  ]);
+  // Two services may name the same path.
+  for (const _ of [1, 2]) t.is(await pair.copy(shown), '');
+  t.is(
+    pair.type('b', 'find app | sort | xargs'),
+    'app app/kept app/kept/file~ app/new app/new/file\n',
+  );
+});
+
+asRoot('K6: systemd reloads after a copy of its files', async (t) => {
+  const pair = new Pair(t, 'mkdir -p systemd/system; touch systemd/system/shop.service', ':', [
+    'systemd/system/shop.service',
+  ]);
+  pair.configure({ 'bin/systemctl': '#!/bin/sh\necho "$@" >HERE/live/asked' });
+  t.is(await pair.copy(), '');
+  t.is(pair.type('b', 'cat asked'), 'daemon-reload\n');
+});
+
+asRoot('A1: neither end of a copy takes a path with ..', async (t) => {
+  const pair = new Pair(t, 'mkdir app; echo a >app/one', 'mkdir app');
+  const shown = await pair.compare();
+  const leave = (text: string) => text.replace('"below":"/one"', '"below":"/../"');
+  const order = JSON.parse(leave(JSON.stringify(shown.order)));
+  const refusal = /^koi-setup: error: the order is not valid: parts.0.changes.0.below/;
+  t.regex(await pair.copy({ ...shown, order }), refusal);
+  t.regex(
+    await pair.copy(shown, (archive) => Buffer.from(leave(archive.toString('latin1')), 'latin1')),
+    refusal,
+  );
+});
+
+asRoot('A1: a directory that has become a link since the comparison is not followed', async (t) => {
+  const files = (text: string) =>
+    `mkdir -p app/sub outside; echo ${text} | tee app/sub/file >outside/file`;
+  for (const host of ['a', 'b'] as const) {
+    const pair = new Pair(t, files('a'), files('b'));
+    const shown = await pair.compare();
+    pair.type(host, 'rm -r app/sub; ln -s ../outside app/sub');
+    t.regex(await pair.copy(shown), /has become a link on the master|has changed on this host/);
+    t.is(pair.type('b', 'cat outside/file'), 'b\n');
+  }
+});

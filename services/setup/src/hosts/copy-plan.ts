@@ -1,0 +1,88 @@
+// Decides what a copy changes in one path of `same`. The list that the user sees is made from the same changes.
+import { fileDifferences, packageDifferences, pathsTo } from '@koi/lib/installation/differences';
+import type { CopyPart } from '@koi/lib/installation/installation-request';
+import { type Entry, type Manifest, shownPath } from '@koi/lib/installation/manifest';
+import { isInScope, rootOf } from '@koi/lib/installation/scope';
+import { isWithin } from '@koi/lib/services/file-directories';
+import type { Route } from './copy-route.ts';
+
+/** A link in such a directory would start a unit on the standby at boot. */
+const ENABLES_A_UNIT = /^\/etc\/systemd\/.*\.(wants|requires|upholds)(\/|$)/;
+
+/** Returns the changes that make a host's path like the master's, or why there can be none. */
+export function changesOf(
+  root: string,
+  own: Manifest,
+  master: Manifest,
+): CopyPart['changes'] | string {
+  const unequal = packageDifferences(own, master).map(({ name }) => name);
+  // A package's programs are its manager's business.
+  const isCopied = ({ path, package: name = '' }: Entry) =>
+    !ENABLES_A_UNIT.test(path) && (isWithin(path, '/etc') || !unequal.includes(name));
+  const differing = fileDifferences(own, master).filter(
+    ({ entry }) => rootOf(entry.path, master.scope) === root,
+  );
+  const copied = differing.filter(({ entry }) => isCopied(entry));
+  const needed = new Set(copied.flatMap(({ entry }) => pathsTo(entry.path)));
+  const written = differing.filter(({ kind, entry }) => kind !== 'extra' && needed.has(entry.path));
+  const present = new Map(own.entries.map((one) => [one.path, one]));
+  const staying = [
+    ...(own.ignored ?? []),
+    ...own.entries
+      .filter((one) => !isCopied(one) || !isInScope(one.path, master.scope))
+      .map(({ path }) => path),
+  ];
+  const inhabited = new Map(
+    staying.flatMap((path) => pathsTo(path).map((one) => [one, path] as const)),
+  );
+  const displacing = written
+    .filter(({ entry }) => entry.kind !== 'directory')
+    .map(({ entry }) => entry.path);
+  const survivor = displacing.map((path) => inhabited.get(path)).find(Boolean);
+  if (survivor !== undefined)
+    return `${shownPath(survivor)} is in the way, and koi does not remove what it does not compare: move it away`;
+  const going = new Set([
+    ...displacing,
+    ...copied.filter(({ kind }) => kind === 'extra').map(({ entry }) => entry.path),
+  ]);
+  const wanted = new Set(master.entries.map(({ path }) => path));
+  const removed = own.entries.filter(
+    ({ path }) =>
+      !wanted.has(path) && !inhabited.has(path) && pathsTo(path).some((one) => going.has(one)),
+  );
+  return [
+    ...written.map(({ entry }) => ({
+      path: entry.path,
+      before: present.get(entry.path),
+      after: entry,
+    })),
+    ...removed.map((entry) => ({ path: entry.path, before: entry })),
+  ].map((one) => ({ ...one, below: one.path.slice(root.length) }));
+}
+
+/** Returns the parts of a copy in their order. A release is complete before a link leads to it. */
+export function partsOf(
+  { source, target, parents, link }: Route,
+  changes: CopyPart['changes'],
+): readonly CopyPart[] {
+  return [
+    ...parents.map((after) => ({
+      source: after.path,
+      target: after.path,
+      changes: [{ below: '', after }],
+    })),
+    ...(changes.length === 0 ? [] : [{ source, target, changes }]),
+    ...(link ? [link] : []),
+  ];
+}
+
+/** Returns a line for each change, which begins with +, ~ or -. */
+export function describePart({ target, changes }: CopyPart): readonly string[] {
+  return changes.map(({ below, before, after }) => {
+    const path = shownPath(target + below) + ((after ?? before)?.kind === 'directory' ? '/' : '');
+    if (after === undefined) return `- ${path}`;
+    if (before?.kind === after.kind && before.content === after.content)
+      return `~ ${path} (only its owner or mode)`;
+    return `${before ? '~' : '+'} ${path}${after.kind === 'link' ? ` -> ${shownPath(after.content)}` : ''}`;
+  });
+}
