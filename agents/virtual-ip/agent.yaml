@@ -56,6 +56,9 @@ description: |
   needs it. Its `interface` check then fails. The master fails if its interface has no carrier for as long as a lease
   lasts.
 
+  If the master's interface is renamed, its addresses stay on it, and koi still removes them at a demotion. The
+  `addresses` check fails until you correct the `interface` setting or restore the name.
+
   Before a host takes an address, it probes the network for 0.1 s to see whether the address is in use. If a machine
   outside the cluster is using it, the host declines to become master, and reports which machine that is.
 

@@ -332,3 +332,59 @@ test('a status adds no address after the lease has ended', (t) => {
   t.is(changed.runPromoted('status', { KOI_LEASE: before.folder }).code, 90);
   t.deepEqual(held('a'), [bare[0]]);
 });
+
+/** Gives host a two interfaces of its own, `front` and `back`. Returns a function that renames one. */
+function plugTwo(t: ExecutionContext) {
+  const ip = (line: string) => network.run('a', 'ip', ...line.split(' '));
+  ip('link add front group 7 up type veth peer name back');
+  ip('link set back up');
+  t.teardown(() => ip('link del group 7'));
+  return (from: string, to: string) => {
+    ip(`link set ${from} down`);
+    ip(`link set ${from} name ${to} up`);
+  };
+}
+
+const FRONT = { interface: 'front', addresses: ['198.51.100.20/24'] };
+const holders = () => network.run('a', 'ip', '-brief', 'address', 'show', 'to', '198.51.100.20');
+
+test('a master keeps its address on a renamed interface, and says what to correct', (t) => {
+  const rename = plugTwo(t);
+  const service = open(t, 'a', FRONT);
+  t.is(service.runPromoted('promote').code, 0);
+  rename('front', 'lan0');
+  const { code, checks } = checked(service, ON_MASTER);
+  t.is(code, 90);
+  t.regex(checks, /no interface front/);
+  t.deepEqual(checked(service.with({ interface: 'lan0' }), ON_MASTER), { code: 90, checks: '' });
+  t.regex(holders(), /^lan0/);
+  t.is(service.runPromoted('demote').code, 0);
+  t.is(holders().trim(), '');
+});
+
+for (const [title, renames] of Object.entries({
+  'a renamed interface': [['front', 'lan0']],
+  'an interface whose name another one has taken': [
+    ['front', 'lan0'],
+    ['back', 'front'],
+  ],
+} as const)) {
+  test(`a demotion removes the address from ${title}`, (t) => {
+    const rename = plugTwo(t);
+    const service = open(t, 'a', FRONT);
+    t.is(service.runPromoted('promote').code, 0);
+    for (const [from, to] of renames) rename(from, to);
+    t.is(service.runPromoted('demote').code, 0);
+    t.is(holders().trim(), '');
+  });
+}
+
+test('a standby with a renamed interface cannot be promoted, and says why', (t) => {
+  const rename = plugTwo(t);
+  const service = open(t, 'a', FRONT);
+  t.is(service.run('start').code, 0);
+  rename('front', 'lan0');
+  const { code, checks } = checked(service, {});
+  t.is(code, 93);
+  t.regex(checks, /^check interface failed 0 this host has no interface front/);
+});
