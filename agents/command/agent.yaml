@@ -17,6 +17,9 @@ description: |
   sooner, after about 0.35 s by default. To give the program a minute to shut down in a planned demotion, set
   `demote: { timeout: 2m }` in koi-service.yaml.
 
+  A program that has failed its health check may be hung, so koi kills it after 5 s, unless you have configured a
+  timeout for `stop`.
+
   As soon as the program exits, koi kills any processes that it has left behind, including those started through
   `timeout`, `su`, `sudo` or `setsid`. So if the program is a script whose workers need time to shut down, it must
   forward the signal to them and wait. koi does not stop work that the program has handed to another daemon, for

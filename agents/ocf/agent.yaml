@@ -19,8 +19,9 @@ description: |
   the score. A score that was never set counts as 0. Between two hosts, koi chooses the one with the higher score.
 
   After stopping an agent that runs only on the master, koi kills any processes that remain from its start action,
-  such as the workers of `anything`. With a promotable agent, koi trusts the result of the demote action, as Pacemaker
-  does.
+  such as the workers of `anything`. That includes the login sessions that the action has opened with `su`, unless
+  their processes have dropped both their environment and their inherited files. With a promotable agent, koi trusts
+  the result of the demote action, as Pacemaker does.
 
   Killing processes does not release a mount, a volume group, an array or an export. So if you use `Filesystem`,
   `LVM-activate` or a similar agent, koi warns about each host that has neither a fence hook nor a working watchdog.

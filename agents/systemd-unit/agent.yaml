@@ -48,6 +48,10 @@ description: |
   minutes if that is set to infinity. To use a different limit, set a timeout such as `promote: { timeout: 20s }` in
   koi-service.yaml.
 
+  A unit that has failed does not get that long, because no host can start it until its processes are gone. After a
+  crash or a failed start, koi kills the remaining processes after 5 s. It does the same if the unit has failed its
+  health check and does not stop. To give such a unit more time, set a timeout such as `stop: { timeout: 1m }`.
+
   If the master loses its lease, the unit must stop within half of the time that is left for its demotion, which by
   default gives it about 0.35 s. After that, koi kills it, along with any slow `ExecStop=` or `ExecStopPost=`
   commands. The application must therefore be able to recover from a SIGKILL, as databases do. If a database in the
@@ -67,9 +71,9 @@ description: |
   Keep the default status timeout, because systemd does not respond during a `daemon-reload`.
 
   If one of the unit's scripts starts a worker with `su` or `runuser -l`, systemd moves that worker out of the unit
-  and into a login session. As long as the script waits for the worker, a demotion kills that session too. However,
-  the worker would keep running if the unit crashed or was killed, so the `unit-under-control` check warns about it.
-  If `su` leaves the worker in the background, koi does not see it at all. Use `runuser -u` instead.
+  and into a login session. koi notes these sessions at each status, and kills them when it stops the unit, even after
+  a crash. However, it cannot trace a worker that `su -` has left in the background, and systemd itself never stops
+  such a session. The `unit-under-control` check therefore warns about them. Use `runuser -u` instead.
 
   If the unit runs a container, the container's processes must stay inside the unit, as they do with podman's Quadlet.
   Otherwise, the `container-under-control` check warns. The `image-present` check fails on a standby that does not

@@ -442,3 +442,49 @@ here(
     t.regex(await takeChecks(), /unit-under-control.*at each boot/);
   },
 );
+
+/** Its worker ignores SIGTERM, and systemd would wait for that for ever. */
+const stubborn = (main: string) => `ExecStart=
+ExecStart=/bin/sh -c "(trap : TERM; while :; do sleep 1; done) & ${main}"
+KillMode=control-group
+TimeoutStopSec=infinity`;
+
+/** Runs a script, and checks that it takes about as long as koi waits for the remains of a unit. */
+async function runBriefly(t: ExecutionContext, action: string, reason: string) {
+  const began = performance.now();
+  const code = await run(action, { ...ON_MASTER, KOI_REASON: reason });
+  const took = performance.now() - began;
+  t.true(took > 4_000 && took < 20_000, `${took} ms`);
+  t.is((await guest.attempt('pgrep -u nobody')).out, '');
+  return code;
+}
+
+for (const action of ['stop', 'demote']) {
+  here(`${action} kills the remains of a crashed unit after 5 s`, async (t) => {
+    await edit(t, stubborn('exec sleep 1000'));
+    await promote();
+    await systemctl('kill --kill-whom=main --signal=KILL');
+    t.is(await run('status', ON_MASTER), 1);
+    t.is(await runBriefly(t, action, 'failure'), 0);
+  });
+}
+
+here('the stop after its failure kills a hung unit after 5 s', async (t) => {
+  await edit(t, stubborn("trap '' TERM; sleep 1000"));
+  await promote();
+  t.is(await runBriefly(t, 'stop', 'failure'), 0);
+});
+
+here('a start that fails does not wait for its remains', async (t) => {
+  await edit(t, `Type=notify\n${stubborn('sleep 0.3; exit 1')}`);
+  t.is(await runBriefly(t, 'promote', ''), 1);
+});
+
+here("a sound unit has its own time to stop after another service's failure", async (t) => {
+  await promote();
+  await guest.type('echo PAUSE=7 >/etc/pause');
+  await edit(t, 'ExecStartPre=\nSuccessExitStatus=143');
+  await systemctl('restart');
+  t.is(await run('demote', { ...ON_MASTER, KOI_REASON: 'failure' }), 0);
+  t.notRegex(await lastLine(), /killing/);
+});

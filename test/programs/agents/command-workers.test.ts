@@ -121,6 +121,14 @@ for (const action of ['demote', 'stop']) {
   });
 }
 
+asRoot('the stop after its failure kills a hung program after 5 s', async (t) => {
+  const job = new Job(t, ATTACHED, "trap '' TERM");
+  await job.promote();
+  const began = performance.now();
+  job.assertEndedBy('stop', { KOI_TIME: '60000', KOI_REASON: 'failure' });
+  t.true(performance.now() - began < 20_000);
+});
+
 asRoot('the workers of a program that ignores its signal are killed with it', async (t) => {
   const job = new Job(t, ALL, "trap '' TERM");
   await job.promote();
