@@ -1,8 +1,11 @@
 summary: an existing systemd timer that runs its job only on the master
 description: |
   Use this agent for a scheduled job that must run on only one host, such as renewing certificates. The *job* is the
-  service that the timer starts. The timer must be installed and disabled on every host. koi starts it on the master,
-  and stops it before another host becomes master. It does not change the unit files of the timer or the job.
+  service that the timer starts. The timer must be installed on every host. koi starts it on the master, and stops it
+  before another host becomes master. It does not change the unit files of the timer or the job.
+
+  An enabled timer or job would also run when a standby boots, so koi disables both whenever it finds them enabled.
+  `koi-setup hand-back` enables them again on the host that keeps the timer.
 
   The master stores the time of the last run in the cluster, so that a new master does not repeat that run. However,
   if the master dies within seconds of starting a job, the next master may not know about the run, and may repeat it.
@@ -23,11 +26,17 @@ description: |
   - In a forced switchover, or after a failure, koi stops the job.
   - If the master has lost its lease, koi kills the job within `timing.demoteGrace`.
 
-  An interrupted job does not run again until its next scheduled time.
+  An interrupted job does not run again until its next scheduled time. When koi stops a job, it also kills the login
+  sessions that the job has opened with `su`, `runuser -l` or `sudo -i`. It cannot find a process that `su -` has left
+  in the background, or a container that runs outside the job's unit.
+
+  In maintenance mode, a helper unit on the master, `koi-keeper-SERVICE`, stores each run in the cluster, and starts a
+  waiting timer when its run is due.
 
   A failed job causes the `job-succeeds` warning, but no failover. If the timer or its job is missing on a standby,
   the `timer-can-start` check fails. koi stops the timer if it finds it active on a standby, and starts it again if
-  somebody stops it on the master. To pause the timer, turn on maintenance mode before you stop it.
+  somebody stops it on the master. To pause the timer, turn on maintenance mode, and then stop the timer. Do that even
+  if the timer is not active yet, because it also stops the helper unit.
 
   koi refuses a timer that has no repeating schedule. It also refuses a timer whose job is meant to keep running. For
   such a job, use the `systemd-unit` agent with its `triggers` setting. koi assumes that a job is meant to keep

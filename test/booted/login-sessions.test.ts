@@ -54,7 +54,11 @@ test.before('boot', async (t) => {
   await guest.type(`dpkg -i /opt/debs/*.deb
 useradd -m worker
 mkdir -p /run/tell/50-trial /run/tell/ask ${CGROUP}
-printf '[Service]\\nExecStart=/bin/sh /opt/job\\nKillMode=process\\n' >/etc/systemd/system/job.service`);
+printf '[Service]\\nExecStart=/bin/sh /opt/job\\nKillMode=process\\n' >/etc/systemd/system/job.service
+printf '[Service]\\nType=oneshot\\nExecStart=/bin/sh /opt/job\\n' >/etc/systemd/system/batch.service
+printf '[Timer]\\nOnUnitActiveSec=1h\\n' >/etc/systemd/system/batch.timer
+printf '#!/bin/sh\\n[ $1 != start ] || sh /opt/job >/dev/null 2>&1 &' |
+  install -D /dev/stdin /usr/lib/ocf/resource.d/trial/job`);
 });
 test.afterEach.always('end the workers', async () => {
   await guest?.attempt(`kill -KILL ${(await workers()).join(' ')}`);
@@ -127,3 +131,35 @@ for (const reason of ['planned', 'lost-lease']) {
     },
   );
 }
+
+/** This worker's su has ended at once, so only its environment shows where it comes from. */
+const DETACHED = `su worker -c 'setsid -f ${WORKER}'`;
+
+here('systemd-unit: the stop after a crash ends the login sessions', async (t) => {
+  const run = await promote('systemd-unit', { unit: 'job.service' }, [...CALLS, DETACHED]);
+  t.is(await run('status'), 90);
+  await guest.type(`systemctl kill --signal=KILL job; pkill -KILL -x 'su|runuser|sudo'`);
+  t.notDeepEqual(await workers(), []);
+  t.is(await run('stop', 'failure'), 0);
+  t.deepEqual(await workers(), []);
+});
+
+for (const reason of ['planned', 'lost-lease']) {
+  here(`systemd-timer: a demotion ends the job's login sessions (${reason})`, async (t) => {
+    await guest.type(`rm -f /var/lib/systemd/timers/stamp-batch.timer
+      systemd-run su worker -c 'exec sleep 998'`);
+    const run = await promote('systemd-timer', { unit: 'batch' }, [...CALLS, DETACHED]);
+    t.is(await run('demote', reason), 0);
+    t.deepEqual(await workers(), []);
+    t.is((await guest.attempt(`pgrep -xf 'sleep 998'`)).code, 0);
+  });
+}
+
+here("ocf: a demotion ends the login sessions that the agent's stop has left", async (t) => {
+  await guest.type(`systemd-run su worker -c 'exec sleep 997'`);
+  const settings = { 'resource-agent': 'trial/job', promotable: 'no' };
+  const run = await promote('ocf', settings, [...CALLS, `su - worker -c 'setsid -f ${WORKER}'`]);
+  t.is(await run('demote', 'planned'), 0);
+  t.deepEqual(await workers(), []);
+  t.is((await guest.attempt(`pgrep -xf 'sleep 997'`)).code, 0);
+});

@@ -161,13 +161,74 @@ here('a value from the future, or one that is no time, does no harm', async (t) 
   t.is(await runs(), 0);
 });
 
-here('a standby stops an active timer, and warns of an enabled one', async (t) => {
+here('a standby stops an active timer, and disables it', async (t) => {
   await install(DAILY);
   await guest.type(`systemctl enable --now ${name}.timer`);
   const { code, said } = await run('status', { KOI_MASTER: 'b' });
   t.is(code, 0);
-  t.regex(said, /timer-under-control warning .*systemctl disable/);
+  t.regex(said, /koi has disabled job\d+.timer/);
   t.is(await timerState(), 'inactive');
+  t.is(await guest.property(`${name}.timer`, 'UnitFileState'), 'disabled');
+});
+
+here('an enabled job is disabled, keeps its linked file, and can be restored', async (t) => {
+  await install(DAILY, 'Type=oneshot\n[Install]\nWantedBy=multi-user.target');
+  await guest.type(
+    `mv /etc/systemd/system/${name}.service /opt && systemctl enable /opt/${name}.service`,
+  );
+  const jobState = () => guest.property(`${name}.service`, 'UnitFileState');
+  t.is((await run('dry-run')).code, 0);
+  t.regex((await run('status')).said, /^koi has disabled job\d+.service, because multi-user.*\n$/);
+  t.is(await jobState(), 'linked');
+  t.deepEqual(await run('status'), { code: 0, said: '' });
+  await guest.type(`${AGENT}/boot-links restore ${name}.service`);
+  t.is(await jobState(), 'enabled');
+});
+
+here('a job that a package starts at boot is refused, and reported', async (t) => {
+  await install(DAILY);
+  await guest.type(`ln -s /etc/systemd/system/${name}.service /usr/lib/systemd/system/multi-user.target.wants
+    systemctl daemon-reload`);
+  t.regex((await run('dry-run')).said, /^multi-user.target starts job\d+.service at each boot/);
+  t.regex((await run('status')).said, /timer-under-control warning .*at each boot/);
+});
+
+/** Promotes a timer whose next run is due in 3 s, and turns maintenance on. */
+async function waitInMaintenance() {
+  await install('OnBootSec=1ms\nOnUnitActiveSec=1h');
+  const master = { ...after(HOUR - 3), KOI_LEASE: '/run' };
+  await guest.type('mkdir -p /run/ask && echo 1 0 1 >/run/lease');
+  await run('promote', master);
+  return master;
+}
+
+here('in maintenance, a waiting timer starts when it is due, and its run is stored', async (t) => {
+  await waitInMaintenance();
+  t.is(await timerState(), 'inactive');
+  await guest.untilSucceeds('[ $(($(date +%s) - $(cat /run/tell/value))) -lt 60 ]');
+  await guest.untilSucceeds('rm /run/ask/tell');
+  t.is(await runs(), 1);
+  t.is(await timerState(), 'active');
+});
+
+for (const end of ['demote', 'systemctl stop'] as const) {
+  here(`in maintenance, a waiting timer does not start after ${end}`, async (t) => {
+    const master = await waitInMaintenance();
+    await (end === 'demote' ? run(end, master) : guest.type(`${end} ${name}.timer`));
+    await sleep(6_000);
+    t.is(await runs(), 0);
+  });
+}
+
+here('a timer starts again as soon as a switchover is given up', async (t) => {
+  await install(DAILY);
+  const switching = { ...ON_MASTER, KOI_SWITCHOVER: '1' };
+  await run('promote', ON_MASTER);
+  await run('before-demote', { ...switching, KOI_SUCCESSOR: 'b' });
+  await run('status', switching);
+  t.is(await timerState(), 'inactive');
+  await run('status', ON_MASTER);
+  t.is(await timerState(), 'active');
 });
 
 here('a missing timer fails a check of the standby, and only warns on the master', async (t) => {

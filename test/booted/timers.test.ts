@@ -40,6 +40,8 @@ test.before('install', async (t) => {
     ${Object.entries(TIMERS).map(install).join('\n')}
     printf '[Service]\\nExecStart=sleep 9999\\n' >site.service
     printf '[Service]\\nExecCondition=koi-admin is-master\\n' | install -D -m 644 /dev/stdin ${CONDITION}
+    printf '[Install]\\nWantedBy=multi-user.target\\n' >>sweep.service
+    systemctl enable sweep.service
     systemctl enable --now certbot.timer sweep.timer`);
   for (const host of PAIR) await desk.host(host).untilSucceeds('grep sweep /var/log/runs');
   await desk.typeOnPair(': >/var/log/runs');
@@ -80,10 +82,11 @@ here('add-service takes a unit and timers, with no switchover and no run', async
   const said = await desk.type('koi-setup add-service systemd-unit unit=certbot.timer unit=site');
   t.log(said);
   t.regex(said, /READY: site, certbot-timer run on/);
-  await desk.type('koi-setup add-service systemd-timer unit=sweep');
+  const listed = await desk.type('koi-setup add-service systemd-timer unit=sweep');
+  t.regex(listed, /disables its job sweep.service/);
   t.is(await desk.untilReady(), master);
   t.deepEqual(await hostsWhere('systemctl is-active certbot.timer sweep.timer'), [master]);
-  t.deepEqual(await hostsWhere('systemctl is-enabled certbot.timer sweep.timer'), []);
+  t.deepEqual(await hostsWhere('systemctl is-enabled certbot.timer sweep.{timer,service}'), []);
   t.deepEqual(await hostsWhere(`test -e ${CONDITION}`), []);
   t.deepEqual(await takeRuns(), []);
 });
@@ -148,6 +151,19 @@ here('a power cut repeats no run', async (t) => {
   t.deepEqual(await takeRuns(), []);
 });
 
+here('a run in maintenance is stored in the cluster', async (t) => {
+  t.timeout(300_000);
+  const master = desk.host(await desk.untilReady());
+  const standby = desk.host(otherThan(await desk.untilReady()));
+  await master.type('koi-admin maintenance on --wait && systemctl start sweep.service');
+  const started =
+    'systemctl show -P InactiveExitTimestamp --timestamp=unix sweep.service | tr -d @';
+  const time = (await master.type(started)).trim();
+  await standby.untilSucceeds(`grep -rq ${time} /var/lib/koi`);
+  await master.type('koi-admin maintenance off --wait');
+  t.deepEqual(await takeRuns(), [`sweep on ${await desk.untilReady()}`]);
+});
+
 here('a timer can be removed and added again', async (t) => {
   t.timeout(300_000);
   const master = await desk.untilReady();
@@ -174,6 +190,7 @@ here('a hand-back enables the timers on one host, and names what still needs koi
   for (const timer of Object.keys(TIMERS))
     t.deepEqual(await hostsWhere(`systemctl is-enabled ${timer}.timer`), [master]);
   t.deepEqual(await hostsWhere('systemctl is-active certbot.timer'), [master]);
+  t.deepEqual(await hostsWhere('systemctl is-enabled sweep.service'), [master]);
   t.deepEqual(await hostsWhere('systemctl is-active resume-sweep.timer'), [master]);
   t.deepEqual(await hostsWhere(`test -e ${CONDITION}`), []);
   t.deepEqual(await takeRuns(), [`certbot on ${master}`]);

@@ -167,6 +167,8 @@ const FoundTimer = v.object({
   isActive: v.boolean(),
   /** The service that it starts. */
   job: v.string(),
+  /** Whether systemd also starts that service at boot. */
+  isJobEnabled: v.optional(v.boolean()),
   /** When it has started that service last, in seconds since 1970. 0: never, as far as systemd knows. */
   lastRun: v.number(),
   /** The job's drop-in that asks `koi-admin is-master`, if it is the one that koi used to recommend. */

@@ -80,8 +80,9 @@ export class InputRouter {
       this.#parts.supervision.kills.onKilled(service, reach);
       this.#parts.lostLease.onKilled(service, reach);
     },
-    'status-wanted': ({ service, isStalled }, now) => {
+    'status-wanted': ({ service, isStalled, value }, now) => {
       if (isStalled) this.#onStalled(service);
+      if (value !== undefined) this.#onValue(service, value);
       this.#parts.supervision.demandStatusOf(service);
       this.#parts.checks.onStatusWanted(service, now);
     },
@@ -102,6 +103,13 @@ export class InputRouter {
     if (!isPromoted || servicesAlone.includes(name)) return;
     if (supervision.replicas.stall(name))
       say('warn', `${name}: writes are waiting, because it has lost all its standbys`);
+  }
+
+  /** Stores a promoted service's value in maintenance. At other times, the end of its status does that. */
+  #onValue(name: string, value: string): void {
+    const { supervision, subscriber, maintenance, promoted } = this.#parts;
+    const service = supervision.services.find((one) => one.name === name);
+    if (maintenance && promoted && service?.state === 'promoted') subscriber.keep(name, value);
   }
 
   #onScriptEnd(input: Extract<Input, { kind: 'script-ended' }>, now: Instant): void {

@@ -141,3 +141,11 @@ test('M8: after a boot in maintenance, reports say that a status is awaited unti
   trial.end('web', 90);
   t.like(trial.report, { promoted: true, awaitsStatus: undefined });
 });
+
+test('M8: during maintenance, a promoted service can still store a value', (t) => {
+  const trial = Trial.master(WEB);
+  trial.assign({ target: 'master', maintenance: { on: true, change: 1 } });
+  t.deepEqual(begun(trial.feed({ kind: 'status-wanted', service: 'web', value: '17' })), []);
+  trial.pass(1_000);
+  t.deepEqual(trial.report?.values, [{ service: 'web', text: '17' }]);
+});

@@ -61,6 +61,7 @@ export function ordersNow(parts: RunnerParts, now: Instant): Orders {
       master,
       members: subscriber.members,
       masterEpoch,
+      ...(mayStay && parts.switchover && { isSwitchingOver: true }),
       ...(isResumed && { masterPromotedIn: told?.resumableFrom }),
       ...(told &&
         supervision.replicas.sealing && { lastPromotion: told.resumableFrom ?? told.release + 1 }),

@@ -43,13 +43,18 @@ export function timerRecipe(situation: Situation): Recipe {
   return {
     first,
     takeover: newcomersOf(situation).map((host) => {
-      const { isActive = false, condition } = host.inventory.timer ?? {};
+      const { isActive = false, condition, job, isJobEnabled } = host.inventory.timer ?? {};
       const stops = host !== first;
       const lastRun = stops || isActive ? 0 : latest;
       const removal =
         condition === undefined ? '' : `, and removes ${condition}, which is no longer needed`;
       const title = `${stops && isActive ? 'stops and disables' : 'disables'} ${unit} on ${host.name}`;
-      return requestStep(host, { kind: 'take-timer', unit, stops, lastRun }, title + removal);
+      const boot = isJobEnabled ? `, and disables its job ${job}` : '';
+      return requestStep(
+        host,
+        { kind: 'take-timer', unit, stops, lastRun },
+        title + boot + removal,
+      );
     }),
   };
 }

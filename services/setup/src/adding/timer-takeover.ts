@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { AddingRequest, InventoryQuestion } from '@koi/lib/services/adding-request';
 import { type AgentInventory, textIn } from '@koi/lib/services/host-inventory';
 import { fullTimerName } from '@koi/lib/services/unit-name';
+import { changeBootLinks } from '../own-host/boot-links.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { masterOnlyFile, removeMasterOnly } from '../own-host/master-only-jobs.ts';
 
@@ -39,10 +40,19 @@ export function timerFindings({ settings }: InventoryQuestion): AgentInventory {
     return { obstacle: `${timer} is missing or masked: install it on each host first` };
   const job = property(timer, 'Unit');
   const isActive = property(timer, 'ActiveState') === 'active';
-  return { timer: { isActive, job, lastRun: lastRunOf(timer), condition: masterOnlyFile(job) } };
+  const isJobEnabled = property(job, 'UnitFileState') === 'enabled';
+  return {
+    timer: {
+      isActive,
+      job,
+      isJobEnabled,
+      lastRun: lastRunOf(timer),
+      condition: masterOnlyFile(job),
+    },
+  };
 }
 
-/** Disables the timer, and removes its job's condition. A running job continues. */
+/** Disables the timer and its job, and removes the job's condition. A running job continues. */
 export function takeTimer(request: AddingRequest & { kind: 'take-timer' }): undefined {
   const { unit, stops } = request;
   const job = property(unit, 'Unit');
@@ -52,6 +62,7 @@ export function takeTimer(request: AddingRequest & { kind: 'take-timer' }): unde
     mkdirSync(STAMPS, { recursive: true });
     runOrThrow(['touch', `--date=@${lastRun}`, stampOf(unit)]);
   }
-  runOrThrow(['systemctl', 'disable', ...(stops ? ['--now'] : []), '--', unit]);
+  for (const one of [unit, job]) changeBootLinks('disable', one);
+  if (stops) runOrThrow(['systemctl', 'stop', '--', unit]);
   removeMasterOnly(job);
 }

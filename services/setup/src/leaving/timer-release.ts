@@ -1,8 +1,10 @@
-// Gives a timer back to systemd. It stays enabled only on the host that keeps the application.
+// Gives a timer back to systemd. It is enabled only on the host that keeps the application, and so is
+// its job if koi has disabled that.
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { fullTimerName } from '@koi/lib/services/unit-name';
 import { shippedAgents } from '@koi/lib/settings/agent-folders';
+import { changeBootLinks } from '../own-host/boot-links.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { removeMasterOnly } from '../own-host/master-only-jobs.ts';
 import type { LeavingService, Release } from './service-release.ts';
@@ -40,9 +42,19 @@ export const SYSTEMD_TIMER: Release = {
     const timer = fullTimerName(leaver.setting('unit'));
     const isPrimary = leaver.role === 'primary';
     const isLoaded = propertyOf(timer, 'LoadState') === 'loaded';
-    if (!isPrimary && isLoaded) runOrThrow(['systemctl', 'disable', '--now', '--', timer]);
-    const removed = isLoaded ? removeMasterOnly(propertyOf(timer, 'Unit')) : undefined;
-    const notes = removed === undefined ? [] : [`removed ${removed}, because it depends on koi`];
+    if (!isLoaded && !isPrimary) return Promise.resolve([]);
+    if (!isPrimary) {
+      changeBootLinks('disable', timer);
+      runOrThrow(['systemctl', 'stop', '--', timer]);
+    }
+    const job = propertyOf(timer, 'Unit');
+    const removed = removeMasterOnly(job);
+    const action = isPrimary ? 'restore' : 'forget';
+    changeBootLinks(action, timer);
+    const notes = [
+      ...(removed === undefined ? [] : [`removed ${removed}, because it depends on koi`]),
+      ...changeBootLinks(action, job),
+    ];
     if (!isPrimary) return Promise.resolve(notes);
     enableUnit(timer);
     return Promise.resolve([...notes, ...startTimer(leaver, timer)]);

@@ -70,8 +70,15 @@ export type ScriptEvent =
       readonly end: ScriptEnd;
       readonly reported?: ScriptReport | undefined;
     }
-  /** A service asks koi-runner to run its status script now. `isStalled`: its writes wait for a lost standby (D16). */
-  | { readonly kind: 'status-wanted'; readonly service: string; readonly isStalled?: boolean }
+  /** A service asks koi-runner to run its status script now. */
+  | {
+      readonly kind: 'status-wanted';
+      readonly service: string;
+      /** D16: its writes wait for a lost standby. */
+      readonly isStalled?: boolean;
+      /** The value that it has stored since its last script ended. */
+      readonly value?: string;
+    }
   /** A killed service has no processes left, as far as the host can tell. */
   | { readonly kind: 'killed'; readonly service: string; readonly reach?: KillReach | undefined };
 

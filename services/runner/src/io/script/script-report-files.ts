@@ -125,6 +125,13 @@ export class ScriptReportFiles {
     return Number(readText(join(this.directoryOf(service), 'until'))) || 0;
   }
 
+  /** Returns the valid value that no script's end has taken yet, if there is one. It stays for the next end. */
+  valueOf(service: string): string | undefined {
+    const file = join(this.directoryOf(service), 'value');
+    const value = namesIn(this.directoryOf(service)).includes('value') ? readText(file) : '';
+    return value === '' ? undefined : parseReportTexts({ value }).report.value;
+  }
+
   /** Returns the reports of the service's last script, and removes them. Only the amount of data stays. */
   take(service: string): CheckedReport {
     const directory = this.directoryOf(service);

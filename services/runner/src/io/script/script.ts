@@ -306,10 +306,12 @@ export class ScriptRunner {
     if (answer.asksStatus) this.#askStatus(service);
   }
 
-  /** Passes a request for a status to the core, together with a report of stalled writes if there is one (D16). */
+  /** Passes a request for a status to the core, together with any stalled writes (D16) and any new value. */
   #askStatus(service: string): void {
     const isStalled = this.state.reportFiles.takeStall(service);
-    this.#options.tell({ kind: 'status-wanted', service, ...(isStalled && { isStalled }) });
+    const value = this.state.reportFiles.valueOf(service);
+    const news = { ...(isStalled && { isStalled }), ...(value !== undefined && { value }) };
+    this.#options.tell({ kind: 'status-wanted', service, ...news });
   }
 
   /** Starts tracking a script. `isKnown`: the core waits for it, and gets its events. */

@@ -31,6 +31,13 @@ test.serial('a stall reaches the core once, with the request for a status', asyn
   t.deepEqual(second, { kind: 'status-wanted', service: 'ok' });
 });
 
+test.serial('a value reaches the core with the request for a status', async (t) => {
+  const stage = await Stage.open(t);
+  t.true(succeeds(stage, 'koi_keep 17 && koi_ask_status'));
+  const news = await stage.until('the request', () => stage.news[0]);
+  t.deepEqual(news, { kind: 'status-wanted', service: 'ok', value: '17' });
+});
+
 test.serial('a stall that is left over does not count for the next promotion', async (t) => {
   const stage = await Stage.open(t);
   writeFileSync(fileOf(stage, 'stalled'), '');

@@ -1,0 +1,13 @@
+// Disables a timer or its job on this host, and enables it again as it was. The agent's status uses the same script.
+import { join } from 'node:path';
+import { shippedAgents } from '@koi/lib/settings/agent-folders';
+import { runOrThrow } from './local-programs.ts';
+
+/** Returns a sentence for the user, or none if there was nothing to do. The script describes the actions. */
+export function changeBootLinks(
+  action: 'disable' | 'restore' | 'forget',
+  unit: string,
+): readonly string[] {
+  const script = join(shippedAgents(), 'systemd-timer/boot-links');
+  return runOrThrow([script, action, unit]).split('\n').filter(Boolean);
+}
