@@ -37,7 +37,7 @@ async function serve(session: CommandRun, request: AddingRequest): Promise<strin
     case 'inventory':
       return JSON.stringify({
         ...(await inventoryOf(services, request)),
-        same: proposalHere(request),
+        same: await proposalHere(services, request),
         ...(request.agent === 'files' && filesInventory(request.settings, config)),
       });
     case 'install':

@@ -6,12 +6,14 @@ import {
   packageManager,
   queryPackages,
 } from '@koi/lib/installation/installed-packages';
-import { unlessGone } from '@koi/lib/installation/tree-walk';
+import { managedPaths } from '@koi/lib/installation/managed-paths';
+import { placeOf, unlessGone } from '@koi/lib/installation/tree-walk';
 import type { InventoryQuestion } from '@koi/lib/services/adding-request';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import { listIn } from '@koi/lib/services/host-inventory';
 import { findProgram, tryProgram } from '../own-host/local-programs.ts';
 import { loginNamesHere } from './database-logins.ts';
+import { servicesHere } from './own-services.ts';
 import { proposeSame } from './same-proposal.ts';
 
 /** Returns a unit's programs, and its file. For a generated unit, that is its source, such as an init script. */
@@ -19,7 +21,9 @@ function describeUnit(unit: string) {
   const show = (name: string) =>
     tryProgram(['systemctl', 'show', '--value', `--property=${name}`, '--', unit]).out;
   const programs = show('ExecStart').match(/(?<=\{ path=)\/\S+/g) ?? [];
-  return { file: show('SourcePath') || show('FragmentPath'), programs };
+  // /usr/bin/php is a link that no package lists.
+  const places = programs.map(placeOf);
+  return { file: show('SourcePath') || show('FragmentPath'), programs: [...programs, ...places] };
 }
 
 function kindOf(path: string) {
@@ -34,7 +38,10 @@ function loginNamesOf(name: string): readonly string[] {
 }
 
 /** Returns what this host proposes for a new service. Only units and copied directories lead to a proposal. */
-export function proposalHere({ agent, settings }: InventoryQuestion): SameSetting {
+export async function proposalHere(
+  servicesDirectory: string,
+  { agent, settings }: InventoryQuestion,
+): Promise<SameSetting> {
   const units = {
     'systemd-unit': [...listIn(settings, 'unit'), ...listIn(settings, 'base-unit')],
     'systemd-timer': listIn(settings, 'unit').map((unit) => unit.replace(/(\.timer)?$/, '.timer')),
@@ -48,6 +55,7 @@ export function proposalHere({ agent, settings }: InventoryQuestion): SameSettin
     files: filesOfPackages([]),
     units: described,
     directories,
+    managed: await managedPaths(await servicesHere(servicesDirectory)),
     kindOf,
     loginNamesOf,
   });

@@ -16,6 +16,16 @@ const PACKAGES = {
   certbot: '/lib/systemd/system/certbot.timer /etc/letsencrypt/cli.ini /etc/cron.d/certbot',
   'php8.4-fpm': '/usr/lib/systemd/system/php8.4-fpm.service /etc/php/8.4/fpm/php-fpm.conf',
   'php-redis': '/etc/php/8.4/mods-available/redis.ini',
+  'postgresql-common':
+    '/usr/lib/systemd/system/pg_dump@.timer /etc/postgresql/ /etc/postgresql-common/',
+  'libapache2-mod-php8.4': '/etc/apache2/mods-available/php8.4.load /etc/php/8.4/apache2/',
+  'libapache2-mod-security2':
+    '/usr/lib/apache2/modules/mod_security2.so /etc/modsecurity/unicode.mapping',
+  'php8.4-cli': '/usr/bin/php8.4',
+  bash: '/usr/bin/bash /etc/bash.bashrc',
+  'uwsgi-core': '/usr/lib/systemd/system/uwsgi-app@.service /usr/bin/uwsgi-core',
+  uwsgi: '/etc/uwsgi/apps-enabled/',
+  'uwsgi-plugin-php': '/usr/lib/uwsgi/plugins/php_plugin.so',
   'openssh-server': '/usr/lib/systemd/system/ssh.service /etc/ssh/moduli /etc/default/ssh',
 };
 
@@ -39,16 +49,30 @@ function proposalFor(
   };
   const loginNamesOf = (name: string) => [name.replace('-core', '')];
   const units = unitFiles.map((file) => ({ file, programs }));
-  return proposeSame({ files, units, directories, kindOf, loginNamesOf });
+  return proposeSame({
+    files,
+    units,
+    directories,
+    managed: ['/etc/postgresql'],
+    kindOf,
+    loginNamesOf,
+  });
 }
 
-test('K6: a unit brings its package, its configuration, and the packages of its modules', (t) => {
+test('K6: a unit brings its package, its configuration, and those of its modules', (t) => {
   t.deepEqual(proposalFor(['/lib/systemd/system/apache2.service']), {
-    packages: ['apache2', 'libapache2-mod-passenger'],
-    paths: ['/etc/apache2', '/etc/default/apache-htcacheclean'],
+    packages: [
+      'apache2',
+      'libapache2-mod-passenger',
+      'libapache2-mod-php8.4',
+      'libapache2-mod-security2',
+      'php-redis',
+      'php8.4-fpm',
+    ],
+    paths: ['/etc/apache2', '/etc/default/apache-htcacheclean', '/etc/modsecurity', '/etc/php'],
   });
   t.deepEqual(proposalFor(['/usr/lib/systemd/system/php8.4-fpm.service']), {
-    packages: ['php-redis', 'php8.4-fpm'],
+    packages: ['libapache2-mod-php8.4', 'php-redis', 'php8.4-fpm'],
     paths: ['/etc/php'],
   });
   t.deepEqual(proposalFor(['/usr/lib/systemd/system/certbot.timer']).paths, ['/etc/letsencrypt']);
@@ -82,4 +106,20 @@ test("K6: a package's unit brings the package of its program", (t) => {
     packages: ['nginx', 'nginx-common'],
     paths: ['/etc/nginx'],
   });
+});
+
+test('K6: whatever runs PHP brings /etc/php, and a shell brings nothing', (t) => {
+  const uwsgi = proposalFor(['/usr/lib/systemd/system/uwsgi-app@.service']);
+  t.deepEqual(uwsgi.paths, ['/etc/php', '/etc/uwsgi']);
+  t.true(uwsgi.packages.includes('uwsgi-plugin-php'));
+  const started = (program: string) =>
+    proposalFor(['/etc/systemd/system/shop.service'], [], [program]);
+  t.deepEqual(started('/usr/bin/php8.4').paths, ['/etc/php']);
+  t.deepEqual(started('/usr/bin/bash'), { packages: [], paths: [] });
+});
+
+test("K6: another service's configuration is not proposed", (t) => {
+  t.deepEqual(proposalFor(['/usr/lib/systemd/system/pg_dump@.timer']).paths, [
+    '/etc/postgresql-common',
+  ]);
 });

@@ -1,5 +1,6 @@
 // Proposes the key `same` for a new service: the packages that own its units and its copied directories, their
 // configuration in /etc, and the packages that have added files there, such as the modules of a web server.
+// Modules bring their own configuration, as mod_php brings /etc/php.
 import { dirname } from 'node:path';
 import type { SameSetting } from '@koi/lib/base/service-action';
 import { pathsTo } from '@koi/lib/installation/differences';
@@ -14,6 +15,8 @@ export interface ProposalFacts {
   /** For each of the service's units, the file that defines it, and the programs in its `ExecStart`. */
   readonly units: readonly { readonly file: string; readonly programs: readonly string[] }[];
   readonly directories: readonly string[];
+  /** What the host's services manage already. */
+  readonly managed: readonly string[];
   kindOf(path: string): 'file' | 'directory' | undefined;
   /** The names under which dbconfig-common may keep a package's login. */
   loginNamesOf(name: string): readonly string[];
@@ -73,7 +76,7 @@ function isOwnDirectory(path: string, owner: string, facts: ProposalFacts): bool
 
 function configurationOf(owner: string, facts: ProposalFacts): readonly string[] {
   // Installation scripts make directories that no package lists.
-  const candidates = [...(facts.files.get(owner) ?? []), `/etc/${owner}`];
+  const candidates = [...(facts.files.get(owner) ?? []), `/etc/${owner.replace(/-core$/, '')}`];
   const own = candidates.filter((path) =>
     facts.kindOf(path) === 'file'
       ? PLACES_OF_FILES.includes(dirname(path))
@@ -84,28 +87,62 @@ function configurationOf(owner: string, facts: ProposalFacts): readonly string[]
     .loginNamesOf(owner)
     .flatMap((name) => [`${DBCONFIG}/${name}`, `${DBCONFIG}/${name}.conf`])
     .filter(facts.kindOf);
-  return [...own, ...logins].filter((path) => objectionToComparedPath(path) === undefined);
+  return [...own, ...logins];
+}
+
+/** Returns the packages that have put files into these directories. */
+function contributorsTo(paths: readonly string[], { files }: ProposalFacts): readonly string[] {
+  const isInside = (file: string) => paths.some((path) => file !== path && isWithin(file, path));
+  return [...files]
+    .filter(([name, list]) => !SYSTEM_PACKAGES.includes(name) && list.some(isInside))
+    .map(([name]) => name);
+}
+
+/** Returns the packages that have a module for one of these programs, such as /usr/lib/uwsgi/plugins/php_plugin.so. */
+function modulesOf(names: readonly string[], { files }: ProposalFacts): readonly string[] {
+  const isModule = (file: string) => {
+    const [, program] =
+      /^\/usr\/lib(?:64)?\/([^/]+)\/(?:modules|plugins)\/[^/]+\.so$/.exec(file) ?? [];
+    return program !== undefined && names.some((name) => stemOf(name) === stemOf(program));
+  };
+  return [...files].filter(([, list]) => list.some(isModule)).map(([name]) => name);
+}
+
+/** Whether a package runs PHP. All of these share /etc/php, which none of them owns by its name or its files. */
+function runsPhp(name: string): boolean {
+  return /(^|-)php[\d.]*(-|$)/.test(name);
 }
 
 export function proposeSame(facts: ProposalFacts): SameSetting {
+  const isAllowed = (path: string) =>
+    objectionToComparedPath(path) === undefined &&
+    !facts.managed.some((one) => isWithin(path, one));
+  const pathsOf = (names: readonly string[]) =>
+    names.flatMap((name) => configurationOf(name, facts)).filter(isAllowed);
   const owners = [
     ...facts.units.flatMap(({ file }) => ownersOfFile(file, facts)),
     ...facts.directories.flatMap((directory) => ownerOfDirectory(directory, facts)),
   ].filter((name) => !SYSTEM_PACKAGES.includes(name));
-  const paths = [...new Set(owners.flatMap((owner) => configurationOf(owner, facts)))];
-  const isInside = (file: string) => paths.some((path) => file !== path && isWithin(file, path));
-  const contributors = [...facts.files]
-    .filter(([name, list]) => !SYSTEM_PACKAGES.includes(name) && list.some(isInside))
-    .map(([name]) => name);
-  // nginx-common has the unit, and nginx the program. Somebody's own unit mostly starts a shell or an interpreter.
-  const programOwners = facts.units
-    .filter(({ file }) => ownersOfFile(file, facts).some((name) => owners.includes(name)))
-    .flatMap(({ programs }) => programs.flatMap((program) => ownersOfFile(program, facts)))
-    .filter((name) => !SYSTEM_PACKAGES.includes(name));
+  // nginx-common has the unit, and nginx the program. Somebody's own unit may start a mere shell.
+  const programOwners = facts.units.flatMap(({ file, programs }) => {
+    const isPackaged = ownersOfFile(file, facts).some((name) => owners.includes(name));
+    return programs
+      .flatMap((program) => ownersOfFile(program, facts))
+      .filter((name) =>
+        isPackaged
+          ? !SYSTEM_PACKAGES.includes(name)
+          : runsPhp(name) || modulesOf([name], facts).length > 0,
+      );
+  });
+  const modules = modulesOf([...owners, ...programOwners], facts);
+  const own = pathsOf([...owners, ...modules]);
+  const packages = [...owners, ...programOwners, ...modules, ...contributorsTo(own, facts)];
+  const php =
+    packages.some(runsPhp) && facts.kindOf('/etc/php') ? ['/etc/php'].filter(isAllowed) : [];
   return {
-    packages: [...new Set([...owners, ...programOwners, ...contributors])]
+    packages: [...new Set([...packages, ...contributorsTo(php, facts)])]
       .slice(0, PACKAGES_MAX)
       .sort(),
-    paths: paths.sort(),
+    paths: [...new Set([...own, ...php])].sort(),
   };
 }
