@@ -96,7 +96,7 @@ Release: 1
 Summary: cluster manager for two to five Linux hosts
 License: Apache-2.0
 AutoReqProv: no
-Requires: /bin/sh /bin/bash /usr/bin/perl /usr/bin/chrt systemd
+Requires: /bin/sh /bin/bash /usr/bin/perl /usr/bin/chrt systemd tar
 Requires: perl(Config) perl(Cwd) perl(Errno) perl(Fcntl) perl(File::Basename) perl(POSIX) perl(Socket)
 Suggests: rsync >= 3.2.5
 %global debug_package %{nil}

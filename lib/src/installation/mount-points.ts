@@ -18,11 +18,14 @@ function pointsIn(file: string): readonly string[] {
 }
 
 /** Returns the state of each mount point but /. `placeOf` resolves the links in a path of /etc/fstab. */
-export function mountPoints(placeOf: (path: string) => string): ReadonlyMap<string, MountState> {
+export function mountPoints(
+  placeOf: (path: string) => string,
+  fstab = '/etc/fstab',
+): ReadonlyMap<string, MountState> {
   const points = new Map<string, MountState>(
     pointsIn('/proc/self/mounts').map((point) => [point, 'mounted']),
   );
-  for (const written of pointsIn('/etc/fstab')) {
+  for (const written of pointsIn(fstab)) {
     // A mount point is not touched, since its file server may hang.
     const point = points.has(written) ? written : placeOf(written);
     points.set(point, (points.get(point) ?? 'missing') === 'missing' ? 'missing' : 'permanent');

@@ -10,6 +10,7 @@ import test, { type ExecutionContext } from 'ava';
 import { missingProgram, missingRoot, skipIfMissing } from '../base/needs.fixture.ts';
 import { filesOfPackages, installedPackages } from './installed-packages.ts';
 import { BYTES_MAX, decodeManifest, FILES_MAX } from './manifest.ts';
+import { mountPoints } from './mount-points.ts';
 import { scopeOf, withoutManaged } from './scope.ts';
 import { surveyInstallation } from './survey.ts';
 
@@ -150,6 +151,22 @@ test.serial('K6: a survey leaves out what a service manages, also behind links',
   );
   t.deepEqual(found.scope.paths.map(shorten), ['current']);
   t.deepEqual(found.scope.skipped.map(shorten), ['current/data', 'current/uploads']);
+});
+
+test('K6: /etc/fstab tells which mounts are permanent, and which are missing', (t) => {
+  const { top } = tree(t, ':');
+  const lines = [
+    'proc /proc proc defaults',
+    'nas:/a /srv/my\\040media/ nfs nofail',
+    'b /srv/b ext4 ro,noauto',
+    '#c /srv/c ext4',
+  ];
+  writeFileSync(join(top, 'fstab'), lines.join('\n'));
+  const points = mountPoints((path) => path, join(top, 'fstab'));
+  t.deepEqual(
+    ['/proc', '/dev', '/srv/my media', '/srv/b', '/srv/c'].map((one) => points.get(one)),
+    ['permanent', 'mounted', 'missing', undefined, undefined],
+  );
 });
 
 asRoot('K6: a survey enters a mount point only if the scope names it', (t) => {

@@ -99,10 +99,10 @@ export function receiveFiles(
       runOrThrow(['sync', '--file-system', shelf]);
     }
     state = ['The copy is incomplete', ...notes].join(', and ');
-    for (const part of order.parts) placePart(part, arrivals);
-    state = 'The files were copied';
-    if (changes.some(({ to }) => to.includes('/systemd/system/')))
-      runOrThrow(['systemctl', 'daemon-reload']);
+    for (const part of order.parts) {
+      placePart(part, arrivals);
+      if (part.target.includes('/systemd/system/')) runOrThrow(['systemctl', 'daemon-reload']);
+    }
     return notes;
   } catch (error) {
     throw refused(

@@ -72,10 +72,12 @@ export function routeOf(
   const above = (place: string, here: Location) =>
     master.way.filter((one) => place.startsWith(`${one.path}/`) && !entryIn(here, one.path));
   const parents = entryIn(own, dirname(own.at)) ? [] : above(path, own);
-  const isBroken = before?.kind === 'link' && own.place === own.at;
   const staysInPlace = before !== undefined && (before.kind !== 'link' || own.place === source);
   if (linked === undefined || after === undefined || staysInPlace) {
-    if (isBroken) return `it is a broken link on ${own.host}: remove it`;
+    // A directory may have been moved to another disk. A linked file is somebody else's, such as a package's default.
+    const isMoved = after?.kind === 'directory' && entryIn(own, own.place)?.kind === 'directory';
+    if (before?.kind === 'link' && after?.kind !== 'link' && !isMoved)
+      return `it is a link only on ${own.host}: remove that link`;
     return { source, target: own.place, parents };
   }
   // Writing through the host's link would spoil the release that it has, which a rollback may need.

@@ -304,6 +304,14 @@ asRoot('K6: a copy changes no link above a path, and makes no part of a release'
   }
 });
 
+asRoot(
+  'K6: a copy does not write through a link to a file that only the standby has',
+  async (t) => {
+    const pair = new Pair(t, 'echo a >app', 'echo b >default; ln -s default app');
+    t.regex(await pair.copy(), /it is a link only on b/);
+  },
+);
+
 asRoot('K6: a copy leaves the directories above a path as they are', async (t) => {
   const pair = new Pair(
     t,
