@@ -143,3 +143,14 @@ test('M17: a copy of a service in another group is an error, with its line', asy
   t.is(exit, 1);
   t.regex(err, /10-wiki\/koi-service.yaml:2:7: unit: wiki has the same unit .*10-web, /);
 });
+
+test('K6: a compared path that a service manages is named', async (t) => {
+  const host = new HostDirectory(t);
+  host.write('.', {
+    secret: 'hush',
+    'services/10-cache/koi-service.yaml': REDIS,
+    'services/20-web/koi-service.yaml':
+      'agent: command\ncommand: [/bin/true]\nsame: { paths: [/etc/redis] }',
+  });
+  t.regex((await check(host)).err, /warning: web: \/etc\/redis is neither compared nor copied/);
+});
