@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import type { AddingRequest, InventoryQuestion } from '@koi/lib/services/adding-request';
 import { type AgentInventory, textIn } from '@koi/lib/services/host-inventory';
-import { fullTimerName } from '@koi/lib/services/unit-name';
+import { fullTimerName, isUnitOfType } from '@koi/lib/services/unit-name';
 import { changeBootLinks } from '../own-host/boot-links.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { masterOnlyFile, removeMasterOnly } from '../own-host/master-only-jobs.ts';
@@ -32,7 +32,7 @@ function lastRunOf(timer: string): number {
 /** Returns the timer's state, or why it is unknown. The agent's dry run judges its schedule and its job. */
 export function timerFindings({ settings }: InventoryQuestion): AgentInventory {
   const timer = fullTimerName(textIn(settings, 'unit'));
-  if (!/^[\w:.@\\-]+(?<!@)\.timer$/.test(timer))
+  if (!isUnitOfType(timer, 'timer'))
     return {
       obstacle: `${timer} is not a timer: run \`systemctl list-timers --all\` to list the timers`,
     };

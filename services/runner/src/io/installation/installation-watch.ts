@@ -5,7 +5,11 @@ import { type Clock, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
 import { type Scope, scopeOf } from '@koi/lib/installation/scope';
 import type { Survey } from '@koi/lib/installation/survey';
 import type { FolderEntry } from '@koi/lib/services/service-place';
-import { type ComparisonFindings, ComparisonRounds } from '../../core/comparison-rounds.ts';
+import {
+  type ComparisonFindings,
+  ComparisonRounds,
+  type Predecessor,
+} from '../../core/comparison-rounds.ts';
 import type { ComparisonChecks, Input } from '../../core/facts/input.ts';
 import { runSurveys } from './compare-program.ts';
 import type { ManifestExchange } from './manifest-exchange.ts';
@@ -20,7 +24,7 @@ interface WatchedService {
   master?: MasterManifest | undefined;
   comparedWith?: MasterManifest | undefined;
   /** On a master: the previous one, from which it differed when it took over, and its own digest at that time. */
-  unlike?: { readonly host: string; readonly digest: string | undefined } | undefined;
+  unlike?: (Predecessor & { readonly digest: string | undefined }) | undefined;
   /** What the core was last told. */
   told?: ComparisonChecks | undefined;
 }
@@ -105,7 +109,9 @@ export class InstallationWatch {
   }
 
   #tell(service: WatchedService, now: Instant): void {
-    const checks = this.#rounds.checksOf(service.findings, now);
+    const { findings, unlike, survey } = service;
+    const predecessor = unlike?.digest === survey?.digest ? unlike : undefined;
+    const checks = this.#rounds.checksOf(findings, now, predecessor);
     if (deepEqual(checks, service.told)) return;
     service.told = checks;
     this.#options.feed({ kind: 'compared', service: service.name, checks });
@@ -195,6 +201,8 @@ function forgetMaster(service: WatchedService): void {
   if (findings.compared === undefined) return;
   const differs = findings.compared.some(({ result }) => result !== 'passed');
   service.unlike =
-    differs && comparedWith ? { host: comparedWith.host, digest: survey?.digest } : undefined;
+    differs && comparedWith
+      ? { host: comparedWith.host, compared: findings.compared, digest: survey?.digest }
+      : undefined;
   service.findings = { ...findings, compared: undefined };
 }
