@@ -6,6 +6,7 @@ import type { Effect, Say } from './facts/effect.ts';
 import type { RunnerOptions } from './facts/options.ts';
 import type { RunnerRecord } from './facts/record.ts';
 import { FailedStops } from './failed-stops.ts';
+import { KillSurvivors } from './kill-survivors.ts';
 import { Declining } from './lease/declining.ts';
 import { LeaseGauge } from './lease/lease-gauge.ts';
 import { LostRecord } from './lease/lost-record.ts';
@@ -35,6 +36,7 @@ export class RunnerParts {
   readonly lostRecord: LostRecord;
   readonly lostLease: LostLeaseSteps;
   readonly failedStops: FailedStops;
+  readonly killSurvivors: KillSurvivors;
   readonly electorContact: ElectorContact;
   readonly reporting: Reporting;
   readonly shutdown: Shutdown;
@@ -90,6 +92,7 @@ export class RunnerParts {
       say,
       mustGo,
     });
+    this.killSurvivors = new KillSurvivors({ ownLease, supervision, lostLease, say });
     if (this.supervision.failed) this.recovery.resume(now);
   }
 

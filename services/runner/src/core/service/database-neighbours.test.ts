@@ -3,6 +3,7 @@ import type { Bulletin } from '@koi/lib/protocol/bulletin';
 import test from 'ava';
 import type { ScriptReport } from '../facts/input.ts';
 import type { ServiceDefinition } from '../facts/service-definition.ts';
+import { SURVIVORS_TIME } from '../kill-survivors.ts';
 import { definition, killed, Trial } from '../runner-core.fixture.ts';
 import { APPLICATIONS_TIME } from './failed-database.ts';
 import { REJOINS_WITHIN } from './held-failures.ts';
@@ -156,6 +157,17 @@ test('F8: after a crash of the database, a slow application is killed, but not i
   t.deepEqual(trial.scripts, ['app stop']);
   trial.finish(0, ['failed']);
   t.false(trial.runner.promoted);
+});
+
+test('F8: a master gives up its lease if an application survives that kill', (t) => {
+  const trial = primaryWith(APPLICATION);
+  status(trial, 'db', 1);
+  trial.finish(0, ['demote']);
+  t.deepEqual(killed(trial.pass(APPLICATIONS_TIME)), ['app']);
+  trial.pass(SURVIVORS_TIME - 1);
+  t.false(trial.report?.leaseEnded);
+  trial.pass(1);
+  t.true(trial.report?.leaseEnded);
 });
 
 test('F8: the failover does not wait for the stop of a demoted application', (t) => {
