@@ -1,13 +1,15 @@
 // Tells the administrator why an election waits for data that the hosts in sync have not reported, and what to do.
-import { describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
+import { type DataPoint, describeLosable, type InSyncSet } from '@koi/lib/protocol/in-sync-set';
 import { commandFor } from '../facts/charter.ts';
 import { describeRemoved, hasRemoved } from './forgotten-service.ts';
 import type { RuleInput } from './rule-input.ts';
 import {
   answersOf,
+  highestPoint,
   hostsIn,
   isEmpty,
   isHeard,
+  NO_DATA,
   type SealInput,
   type SetBack,
   serviceOf,
@@ -75,6 +77,14 @@ function describeMissing(
   if (others.length === 0)
     return `${causes}None of the hosts in sync has ${last}. If you cannot get them back, ${accept}`;
   const hoped = others.filter((name) => !isEmpty(serviceOf(input.roster.get(name), service)));
+  const copies = others.flatMap((host) => {
+    const { data = NO_DATA } = serviceOf(input.roster.get(host), service) ?? {};
+    return data === NO_DATA ? [] : [{ host, data }];
+  });
+  if (hoped.length === 0 && copies.length > 0) {
+    const doubt = `the data on ${hostsIn(copies).join(' and ')} may lack ${last}`;
+    return `${causes}${service}: ${doubt}. ${describeNewest(copies)}To continue, ${accept}`;
+  }
   if (hoped.length === 0) {
     const gone = `${last} may have existed only on ${others.join(' and ')}, where the data is gone`;
     return `${causes}${service}: ${gone}. If you cannot get it back, ${accept}`;
@@ -86,6 +96,16 @@ function describeMissing(
       : `get ${service} running there again`;
   const wait = `${service} is waiting for ${hoped.join(' and ')}: ${last} may exist only there`;
   return `${causes}${wait}. To keep them, ${cure}. If that is impossible, ${accept}`;
+}
+
+/** Says which of several copies has the most data. Returns a sentence with a space after it, or nothing for one copy. */
+function describeNewest(copies: readonly DataPoint[]): string {
+  if (copies.length < 2) return '';
+  const highest = highestPoint(copies)?.data;
+  const newest = hostsIn(copies.filter(({ data }) => data === highest));
+  return newest.length === copies.length
+    ? 'As far as koi can tell, these copies are equally new. '
+    : `The copy on ${newest.join(' and ')} is the newest. `;
 }
 
 function describeDoubted(service: string, hosts: readonly string[]): string {

@@ -336,6 +336,21 @@ test('D8: nobody claims that lost data had the last commits', (t) => {
   );
 });
 
+test('D8: of two copies that may both lack commits, the newer one is named', (t) => {
+  const outcomes = { '4.9': /The copy on t is the newest\./, '4.8': /copies are equally new\./ };
+  for (const [data, said] of Object.entries(outcomes)) {
+    const driver = led({ runners: NAMES, inSync: [{ ...SET, members: ['s', 't'] }] });
+    attachAll(driver, NAMES);
+    let now = LED_AT + 50;
+    for (; now < LED_AT + 9_000; now += 50) {
+      const answer = { sealed: driver.assigned('s')?.seal ?? 0, position: '0' };
+      reporting(driver, now, now, { s: having('4.8', answer), t: having(data, answer) });
+    }
+    t.regex(driver.core.cluster(now).waiting, /the data on s and t may lack the last confirmed/);
+    t.regex(driver.core.cluster(now).waiting, said);
+  }
+});
+
 test('D7: a setting that accepts a loss has no effect while another host has everything', (t) => {
   const driver = led({ runners: NAMES, inSync: [{ ...SET, members: ['r', 's'] }] });
   attachAll(driver, NAMES);
