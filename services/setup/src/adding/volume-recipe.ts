@@ -1,5 +1,6 @@
 // The recipe for the agent `drbd`: it creates a volume from the master's directory, or prepares a replaced disk.
 
+import { dirname } from 'node:path';
 import { groupOption } from '@koi/lib/base/group-name';
 import { listIn, textIn } from '@koi/lib/services/host-inventory';
 import { fullUnitName } from '@koi/lib/services/unit-name';
@@ -230,6 +231,12 @@ function creationRecipe(situation: VolumeSituation, obstacles: Obstacles): Recip
     remarks: [
       `the hosts mirror the volume over TCP port ${found.port}. ` +
         'DRBD does not encrypt its traffic, so use a network that you trust',
+      ...(dirname(device) === '/dev'
+        ? [
+            `warning: ${device} can name another disk after a boot, and that host then cannot use its copy. ` +
+              'A logical volume, or a partition named as /dev/disk/by-partlabel/NAME, keeps its name',
+          ]
+        : []),
     ],
     losses: [
       `koi will overwrite ${device} on ${listIn(draft.settings, 'hosts').join(' and ')}.`,

@@ -62,6 +62,8 @@ export const VolumeFacts = v.object({
   device: DeviceFacts,
   directory: DirectoryFacts,
   note: v.optional(VolumeNote),
+  /** The entry of /etc/fstab that names the device or the directory. */
+  fstab: v.optional(v.string()),
   /** The version of the kernel's DRBD. Empty: it has none. */
   module: v.string(),
   /** The packages that the host lacks. */

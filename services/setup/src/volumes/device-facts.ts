@@ -15,6 +15,7 @@ import type { DeviceFacts } from '../hosts/volume-request.ts';
 import { runOrThrow, tryProgram } from '../own-host/local-programs.ts';
 import { unless } from '../own-host/user-files.ts';
 import { mountsOf, usersOf } from './directory-users.ts';
+import { blockDeviceAt } from './fstab-entry.ts';
 
 /** The offsets in DRBD's superblock, which is the last whole block of the device. */
 const AT = { currentUuid: 8, deviceUuid: 40, flags: 56, magic: 60 };
@@ -72,12 +73,25 @@ export function numberOf(device: string): string {
   return runOrThrow(['mountpoint', '--devno', device]);
 }
 
+/** Returns the loop device that uses a device, or the disk of which it is a partition. Nothing else shows such a use. */
+function loopOver(folder: string): string | undefined {
+  const disk = existsSync(`${folder}/partition`) ? [`${folder}/..`] : [];
+  const numbers = [folder, ...disk].map((one) => readFileSync(`${one}/dev`, 'utf8').trim());
+  return readdirSync('/sys/block').find((name) => {
+    const file = `/sys/block/${name}/loop/backing_file`;
+    const backing = unless(['ENOENT'], () => readFileSync(file, 'utf8'))?.trimEnd() ?? '';
+    return blockDeviceAt(backing) !== undefined && numbers.includes(numberOf(backing));
+  });
+}
+
 function useOf(device: string, number: string): string | undefined {
   const folder = `/sys/dev/block/${number}`;
   const mount = mountsOf().find((one) => one.number === number);
   if (mount !== undefined) return `is mounted at ${mount.target}`;
   const holders = readdirSync(`${folder}/holders`);
   if (holders.length > 0) return `is in use by ${holders.join(', ')}`;
+  const loop = loopOver(folder);
+  if (loop !== undefined) return `is in use by /dev/${loop}`;
   if (readdirSync(folder).some((name) => existsSync(`${folder}/${name}/partition`)))
     return 'has partitions';
   const descriptor = unless(['EBUSY'], () =>

@@ -1,19 +1,14 @@
 // Writes to a device: its metadata, its file system and the original files. Each function examines the device first,
 // and continues where an interrupted one has stopped.
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, rmdirSync, rmSync } from 'node:fs';
-import {
-  BLOCK_BYTES,
-  labelOf,
-  metadataWords,
-  usableBytes,
-  volumeStateOf,
-} from '@koi/lib/services/drbd-volume';
+import { mkdirSync, rmdirSync } from 'node:fs';
+import { BLOCK_BYTES, labelOf, metadataWords, usableBytes } from '@koi/lib/services/drbd-volume';
 import { refused } from '@koi/lib/terminal/command-failure';
-import type { Volume } from '../hosts/volume-request.ts';
+import type { Place, Volume } from '../hosts/volume-request.ts';
 import { runOrThrow } from '../own-host/local-programs.ts';
 import { deviceFacts } from './device-facts.ts';
 import { usersOf } from './directory-users.ts';
+import { fstabEntryFor } from './fstab-entry.ts';
 import {
   directoryFacts,
   faultOf,
@@ -59,8 +54,8 @@ rm -f "$2/lost+found/koi-stamp"
 sync --file-system "$2"
 umount "$2"`;
 
-export function look(subject: Volume) {
-  return { note: readNote(subject), device: deviceFacts(subject.device) };
+export function look(place: Place) {
+  return { note: readNote(place), device: deviceFacts(place.device), fstab: fstabEntryFor(place) };
 }
 
 export function changeMetadata({ minor, device }: Volume, ...command: readonly string[]): void {
@@ -79,14 +74,7 @@ export async function labelStandby(subject: Volume, bytes: number | undefined): 
     await writeNote(subject, 'labelling');
     label(subject, judgeStandbyDevice(look(subject), subject, bytes));
   }
-  const { note, device } = look(subject);
-  if (note?.stage !== 'labelling' || note.volume !== subject.volume) return;
-  // The agent's notes describe the previous disk, unless it has filled this one since an interruption.
-  if (!device.metadata?.hasData) {
-    rmSync(volumeStateOf(subject.volume), { recursive: true, force: true });
-    runOrThrow(['sync', '--file-system', '/var/lib']);
-  }
-  await removeNote(subject);
+  if (readNote(subject)?.stage === 'labelling') await removeNote(subject);
 }
 
 /** Gives the master's blank device its metadata, its label and its file system. */

@@ -8,6 +8,7 @@ import type {
   DirectoryFacts,
   Place,
   User,
+  VolumeFacts,
   VolumeNote,
 } from '../hosts/volume-request.ts';
 
@@ -27,11 +28,16 @@ const BYTES_PER_INODE = 16_384;
 export type DeviceState = 'blank' | 'unlabelled' | 'labelled' | 'formatted' | 'live' | 'foreign';
 
 type Subject = Place & { readonly volume: string };
-type Seen = { readonly device: DeviceFacts; readonly note?: VolumeNote | undefined };
+type Seen = Pick<VolumeFacts, 'device' | 'note' | 'fstab'>;
 
 /** Returns the path at which the original directory is kept. */
 export function keptPathOf(directory: string): string {
   return `${directory}.before-koi`;
+}
+
+/** Returns the commands that erase a device with DRBD's metadata, which wipefs can overlook. */
+export function erasingOf(device: string): string {
+  return `wipefs --all ${device} && drbdmeta --force - v08 ${device} internal wipe-md`;
 }
 
 export function sizeText(bytes: number): string {
@@ -47,7 +53,9 @@ export function stateOf(
   if (metadata.label !== labelOf(volume)) {
     const isNoted = note?.volume === volume && ['labelling', 'begun'].includes(note.stage);
     const isNew = metadata.label === NO_LABEL && !metadata.hasData && others.length === 0;
-    return isNoted && isNew ? 'unlabelled' : 'foreign';
+    if (isNoted && isNew) return 'unlabelled';
+    // wipefs neither sees nor erases DRBD's metadata if the device's size is not a multiple of 4 KiB.
+    return signatures.length === 0 && !metadata.hasData ? 'blank' : 'foreign';
   }
   if (metadata.hasData) return 'live';
   if (others.length === 0) return 'labelled';
@@ -81,6 +89,11 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
       `${device} ${fault}`,
       'name an empty, writable block device that both hosts have',
     );
+  if (seen.fstab !== undefined)
+    throw refused(
+      `/etc/fstab has an entry for ${seen.fstab}, which the next boot would mount without DRBD`,
+      'remove that entry, and run `systemctl daemon-reload`. koi mounts the volume itself',
+    );
   const state = stateOf(seen, volume);
   if (state !== 'foreign') return state;
   requireIdle(seen.device, device);
@@ -94,9 +107,10 @@ function requireOwn(seen: Seen, { device, volume }: Subject): DeviceState {
         'Otherwise name another device',
     );
   const types = [...new Set(signatures.map(({ type }) => type))].join(', ') || 'drbd';
+  const erasing = metadata === undefined ? `wipefs --all ${device}` : erasingOf(device);
   throw refused(
     `${device} is not empty: it has a signature of ${types}`,
-    `name another device. If you are sure that nobody needs its data, erase it with \`wipefs --all ${device}\``,
+    `name another device. If you are sure that nobody needs its data, erase it with \`${erasing}\``,
   );
 }
 
@@ -157,7 +171,7 @@ export function howToStartAgain({ device, directory }: Place): readonly string[]
   return [
     `to start again, make sure that ${directory} has the right files. ` +
       `An empty mount point can be removed after \`chattr -i ${directory}\``,
-    `then erase the device on both hosts with \`wipefs --all ${device}\``,
+    `then erase the device on both hosts with \`${erasingOf(device)}\``,
   ];
 }
 

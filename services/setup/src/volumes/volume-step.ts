@@ -7,11 +7,10 @@ import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
 import { outlastTerminal, type Run } from '@koi/lib/terminal/terminal';
 import { type VolumeFacts, VolumeRequest } from '../hosts/volume-request.ts';
-import { deviceFacts } from './device-facts.ts';
 import { installTools, moduleVersion, toolFacts } from './drbd-tools.ts';
 import { directoryFacts, isPresent, prepareMountPoint } from './mount-point.ts';
 import { fillFirst, formatFirst, labelStandby, look } from './volume-creation.ts';
-import { readNote, removeNote } from './volume-note.ts';
+import { removeNote } from './volume-note.ts';
 import { judgeStandbyDevice, keptPathOf, requireModule, requireMovable } from './volume-rules.ts';
 
 function keptNotice(directory: string): string | undefined {
@@ -22,16 +21,15 @@ function keptNotice(directory: string): string | undefined {
 /** Carries out the request. Returns the text to print for the caller, or undefined if there is none. */
 async function serve(request: VolumeRequest, config: Config): Promise<string | undefined> {
   if (request.kind === 'install') return void (await installTools());
-  const { device, directory } = request;
+  const { directory } = request;
   const objection = objectionByConfig(directory, config);
   if (objection !== undefined) throw refused(`${directory} ${objection}`);
   switch (request.kind) {
     case 'inspect':
       return JSON.stringify({
         ...toolFacts(),
-        device: deviceFacts(device),
+        ...look(request),
         directory: directoryFacts(directory),
-        note: readNote(request),
       } satisfies VolumeFacts);
     case 'check':
       requireModule(moduleVersion());

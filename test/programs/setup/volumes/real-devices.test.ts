@@ -5,8 +5,10 @@ import { once } from 'node:events';
 import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import { labelOf, usableBytes, volumeStateOf } from '@koi/lib/services/drbd-volume';
+import type { Failure } from '@koi/lib/terminal/command-failure';
 import anyTest from 'ava';
 import { mountWithoutDrbd } from '../../../../services/setup/src/leaving/volume-release.ts';
+import { fstabEntryFor } from '../../../../services/setup/src/volumes/fstab-entry.ts';
 import { prepareMountPoint } from '../../../../services/setup/src/volumes/mount-point.ts';
 import {
   fillFirst,
@@ -115,6 +117,47 @@ test('a file, an open device and a small device are refused', async (t) => {
   t.is(host.state, 'blank');
 });
 
+test('a device under a loop device is refused', async (t) => {
+  const host = new LoopVolume(t);
+  const upper = host.shell('ln -s $DEVICE alias; losetup --find --show --offset 1M alias').trim();
+  try {
+    await t.throwsAsync(host.create(), { message: new RegExp(`is in use by ${upper}`) });
+    await t.throwsAsync(labelStandby(host.subject, BYTES), { message: /is in use by/ });
+  } finally {
+    host.shell(`losetup --detach ${upper}`);
+  }
+});
+
+test('fstab names a device or a directory in any way that mount understands', (t) => {
+  const host = new LoopVolume(t);
+  const { device, directory } = host.subject;
+  const label = randomUUID().slice(0, 8);
+  const entryIn = (text: string) => {
+    writeFileSync(`${host.folder}/fstab`, text);
+    return fstabEntryFor(host.subject, `${host.folder}/fstab`);
+  };
+  host.shell(`mkfs.ext4 -q -L ${label} $DEVICE`);
+  for (const source of [device, device.replace('/dev', '/dev/.'), `LABEL=${label}`])
+    t.regex(entryIn(`${source} /srv/old ext4 defaults 0 2`) ?? '', /at \/srv\/old$/, source);
+  t.is(entryIn(`/dev/gone ${directory}/ xfs defaults\n`), `/dev/gone at ${directory}/`);
+  for (const text of ['', `# ${device} ${directory} ext4\n`, 'UUID=0-0 / ext4 defaults 0 1\n'])
+    t.is(entryIn(text), undefined, text);
+});
+
+test("koi's advice erases a device whose size is not a multiple of 4 KiB", async (t) => {
+  const host = new LoopVolume(t);
+  const next = { ...host.subject, volume: randomUUID() };
+  t.teardown(() => removeNote(next));
+  host.shell(`truncate --size ${BYTES + 7 * 512} image; losetup --set-capacity $DEVICE`);
+  await host.create();
+  host.shell('wipefs --all $DEVICE');
+  const refusal = await t.throwsAsync<Failure>(formatFirst(next), { message: /signature of drbd/ });
+  host.shell(/`(wipefs .*)`/.exec(refusal.hints.join())?.[1] ?? 'false');
+  await formatFirst(next);
+  host.shell('wipefs --all $DEVICE');
+  t.is(host.state, 'blank', 'metadata without data need no further command');
+});
+
 const DIRECTORIES: Readonly<Record<string, readonly [string, RegExp]>> = {
   'is a link': ['mv app real; ln -s real app', /symbolic link/],
   'has an earlier original': ['mkdir app.before-koi', /because that already exists/],
@@ -159,13 +202,12 @@ for (const count of [1, 2])
   test(`a standby gets its label after an interruption at change ${count}`, async (t) => {
     const host = new LoopVolume(t).withFiles();
     const { subject } = host;
+    // The agent may attach the disk at any moment after it has its label, and then needs this directory.
     const state = volumeStateOf(subject.volume);
     mkdirSync(state, { recursive: true });
     await t.throwsAsync(host.watched(() => labelStandby(subject, BYTES), `[ $COUNT != ${count} ]`));
     await labelStandby(subject, BYTES);
     t.is(host.state, 'labelled');
-    t.false(existsSync(state));
-    mkdirSync(state);
     const digest = host.digest();
     await labelStandby(subject, BYTES);
     await t.throwsAsync(host.create(), { message: /not format it or copy/ });

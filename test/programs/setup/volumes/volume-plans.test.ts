@@ -50,6 +50,11 @@ const REFUSALS: Readonly<Record<string, readonly [Sketch, string, RegExp]>> = {
     /c would run drbd.*differs: \[drbd\]/s,
   ],
   'a master without a copy': [sparing('a'), LINE, /master a/],
+  'an entry in fstab': [
+    pair({}, { fstab: '/dev/vg0/app at /srv' }),
+    LINE,
+    /on b: \/etc\/fstab has an entry for \/dev\/vg0\/app at \/srv/,
+  ],
   'a typed volume': [pair(), `${LINE} volume=${ID}`, /leave out volume=/],
   'a system directory': [
     pair(),
@@ -137,6 +142,8 @@ test('a third host can go without the service, and a second volume gets free num
   const sketch = pair(usedBy('app.service'), { ports: [7789], minors: [1] }, { ...APP, ...VOLUME });
   const second = await tryAdding(sketch, 'drbd device=/dev/vdc directory=/srv/git', YES);
   t.regex(second.said, /40-drbd-git.*port: 7790\n {2}minor: 2.*READY/s);
+  t.regex(second.said, /\/dev\/vdc can name another disk after a boot/);
+  t.notRegex(said, /can name another disk/);
 });
 
 test('the same command prepares a replaced disk, and leaves the master alone', async (t) => {
