@@ -223,6 +223,8 @@ export const RULES_BEYOND_STORIES: readonly RulesBeyondStories[] = [
       'demoted',
       'attach',
       'free-the-device',
+      'disk-is-back',
+      'note-the-disk',
       'differs',
       'follow-the-master',
       'no-whole-copy',

@@ -44,12 +44,13 @@ function quoted(text: string): string {
 
 /**
  * A silent peer is dropped after two seconds, and one whose disk hangs after nine. The limits for copies let DRBD
- * use a fast link, and give way to the application.
+ * use a fast link, and give way to the application. `_this_host` fits any host name: with a name that has changed since,
+ * drbdadm would not run the handlers.
  */
 export function configurationText(
   { volume, device, minor }: DrbdSettings,
   { own, peer, port, secret }: Link,
-  { hostname, handler }: { readonly hostname: string; readonly handler: string },
+  handler: string,
 ): string {
   const call = (event: string) => quoted(`/bin/bash ${quotePath(handler)} ${minor} ${event}`);
   return `# Written by koi, which also starts and stops this resource.
@@ -73,8 +74,9 @@ resource ${resourceOf(volume)} {
   handlers {
     fence-peer ${call('fence-peer')};
     local-io-error ${call('local-io-error')};
+    before-resync-target ${call('before-resync-target')};
   }
-  on ${quoted(hostname)} { address ${endpointOf(own, port).join(' ')}; }
+  on "_this_host" { address ${endpointOf(own, port).join(' ')}; }
   on koi-peer { address ${endpointOf(peer, port).join(' ')}; }
 }
 `;

@@ -1,11 +1,11 @@
 // The agent `drbd` as the resident loop sees it: observes the volume, and performs the steps of the rules.
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
-import { basename, dirname, isAbsolute } from 'node:path';
+import { basename, dirname } from 'node:path';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
-import { isVolumeId } from '@koi/lib/services/drbd-volume';
+import { objectionsToVolume } from '@koi/lib/services/drbd-volume';
 import { tidyPath } from '@koi/lib/services/file-directories';
 import type { Invocation } from '../core/facts/invocation.ts';
 import { DRBD_SETTINGS, type DrbdSettings } from '../io/agent-settings.ts';
@@ -26,14 +26,8 @@ import { StampFile } from './stamp-file.ts';
 
 const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
-function objectionTo({ hosts, volume, device, directory }: DrbdSettings): string | undefined {
-  if (new Set(hosts).size !== 2 || hosts.length !== 2)
-    return `the \`hosts\` setting lists ${hosts.join(', ')}, but DRBD 8.4 keeps exactly two copies: list two hosts`;
-  if (!isVolumeId(volume))
-    return 'the `volume` setting is not a UUID: restore the value that koi-setup wrote';
-  if (!isAbsolute(device) || !isAbsolute(directory))
-    return 'the `device` and `directory` settings must be absolute paths';
-  return undefined;
+function objectionTo(settings: DrbdSettings): string | undefined {
+  return objectionsToVolume(settings)[0]?.text;
 }
 
 export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
@@ -65,6 +59,9 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     this.#resource = new Resource(settings);
     this.#stamp = new StampFile(settings, (text) => this.#agent.log(text));
     this.#survey = new OwnerSurvey((text) => this.#agent.log(text));
+    // A connection can outlast many versions of this agent.
+    if (this.#device !== undefined && existsSync(this.runningFile))
+      this.#resource.renewConfiguration();
   }
 
   async observe(timeout: Duration): Promise<DrbdSnapshot> {
@@ -78,12 +75,14 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     const device = this.#device;
     const generation = await this.#generationOf(device, timeout);
     const mounted = device?.role === 'Primary' && isMounted(settings.minor, settings.directory);
-    const isUnverified = resource.has('unverified');
+    const { marks } = resource.notes;
     const { volumeBytes, link } = resource;
     const hasCopy = settings.hosts.includes(this.#invocation.host);
-    if (isStarted && hasCopy && !isPaired(device)) this.#askForNews();
+    if (isPaired(device)) resource.notePairedSize();
+    else if (isStarted && hasCopy) this.#askForNews();
     const { epoch, value } = this.#invocation;
     const { current: invited = '', owners = [] } = invitationIn(value) ?? {};
+    const own = mounted ? this.#survey.ownersOf(settings.directory, epoch, owners) : undefined;
     return {
       volume: settings,
       isStarted,
@@ -96,18 +95,18 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
       mayWriteAlone: existsSync(`${KOI_TELL}/alone`),
       isCutOff: device !== undefined && existsSync(`${resource.place}/cut-off`),
       stamp: this.#stamp.facts,
-      isStale: resource.has('stale'),
-      isUnverified,
-      hasCrashedAsStandby: isUnverified && resource.has('was-standby'),
-      link: isUnverified ? resource.sockets : '',
+      marks,
+      failedAt: marks.length > 0 ? resource.notes.failedAt : '',
+      link: marks.includes('unverified') ? resource.sockets : '',
       connectsAs: deepEqual(link, this.#linkOf(invited)) ? invited : '',
       connectsTo: link.peerName,
-      owners: mounted ? this.#survey.ownersOf(settings.directory, epoch) : undefined,
-      strangers: hasCopy && !mounted ? this.#survey.strangersAmong(owners) : [],
+      owners: own?.owners,
+      strangers: hasCopy && !mounted ? this.#survey.strangersAmong(owners) : (own?.strangers ?? []),
       hasPassword: this.#call.password !== '',
       volumeBytes,
       hasDeviceGrown: device !== undefined && isAttached(device) && resource.hasDeviceGrown,
       hasVolumeGrown: mounted && volumeBytes > this.#fittedBytes,
+      fileSystemErrors: mounted ? resource.fileSystemErrors : 0,
       countsUsage: /^[^#]*usage-count\s+(yes|ask)/m.test(
         textOf('/etc/drbd.d/global_common.conf') ?? '',
       ),
@@ -137,9 +136,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
         });
       case 'become-primary':
         await this.#requireLease(task);
-        return void (await resource.becomePrimary(
-          step.isAlone && this.#device?.disk === 'Outdated',
-        ));
+        return void (await resource.becomePrimary(step.isForced));
       case 'mount':
         await this.#requireLease(task);
         return void (await mount(minor, directory));
@@ -157,9 +154,19 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
         return { comparesOn };
       }
       case 'mark-verified':
-        return void (await resource.mark('unverified', false));
+        return void (await resource.notes.change({ unverified: false }));
       case 'mark-stale':
-        return void (await resource.mark('stale', true));
+        return void (await resource.notes.change({ stale: true }));
+      case 'unmark-stale':
+        return void (await resource.notes.change({ stale: false }));
+      case 'mark-failed':
+        return void (await resource.notes.offerFailedDisk());
+      case 'mark-standby':
+        return void (await resource.notes.change({ 'was-standby': true }));
+      case 'note-rest':
+        return void (await waitAtMost(1_000, resource.noteRest(), (error) =>
+          this.#agent.log(messageOf(error)),
+        ));
       case 'grow-volume':
         return void (await resource.grow());
       case 'grow-file-system':
@@ -212,7 +219,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
 
   /** The host keeps the stamp's block too, since the cluster has no value after the service was renamed. */
   async #knownBlock(): Promise<number | undefined> {
-    const file = `${this.#resource.state}/block`;
+    const file = `${this.#resource.notes.folder}/block`;
     const [stored, kept] = [invitationIn(this.#invocation.value)?.block, textOf(file)];
     if (stored === undefined) return kept === undefined ? undefined : Number(kept);
     if (kept !== `${stored}\n`)
@@ -255,12 +262,13 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
   async #takeDown(action: 'demote' | 'stop', task: Task): Promise<void> {
     await this.#stamp.settle(200);
     const { reason, timeLimit } = this.#invocation;
-    const { minor, volume, directory } = this.#settings;
+    const { minor, volume, device, directory } = this.#settings;
     const environment = {
       KOI_REASON: reason,
       KOI_TIME: `${Math.round(timeLimit)}`,
       KOI_SET_MINOR: `${minor}`,
       KOI_SET_VOLUME: volume,
+      KOI_SET_DEVICE: device,
       KOI_SET_DIRECTORY: directory,
     };
     const words = [`${KOI_AGENT}/take-down`, action];

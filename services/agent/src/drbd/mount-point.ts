@@ -2,19 +2,30 @@
 import { readdirSync, readFileSync, realpathSync } from 'node:fs';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { escapeField } from '@koi/lib/base/mount-field';
+import { objectionToLinks } from '@koi/lib/services/drbd-volume';
 import { outputOf, runProgram } from '../io/programs.ts';
+
+function mountLines(): readonly string[] {
+  return readFileSync('/proc/mounts', 'utf8').split('\n');
+}
 
 /** Whether /dev/drbd`minor` is mounted on a directory. */
 export function isMounted(minor: number, directory: string): boolean {
-  const lines = readFileSync('/proc/mounts', 'utf8').split('\n');
-  return lines.some((line) => line.startsWith(`/dev/drbd${minor} ${escapeField(directory)} `));
+  return mountLines().some((line) =>
+    line.startsWith(`/dev/drbd${minor} ${escapeField(directory)} `),
+  );
 }
 
 /** Returns why the volume cannot be mounted on a directory, or undefined if it can. */
 export function objectionToMountPoint(directory: string): string | undefined {
   try {
-    if (realpathSync(directory) !== directory)
-      return `the path ${directory} contains a symbolic link: use the real path of the directory`;
+    const link = objectionToLinks(directory, realpathSync(directory));
+    if (link !== undefined) return link;
+    if (mountLines().some((line) => line.split(' ')[1] === escapeField(directory)))
+      return (
+        `something other than koi has mounted a file system on ${directory}. ` +
+        'Leave its files where they are, unmount it, and remove its entry from /etc/fstab'
+      );
     if (readdirSync(directory).length === 0) return undefined;
     return `${directory} contains files, which the volume would hide: move them elsewhere`;
   } catch (error) {

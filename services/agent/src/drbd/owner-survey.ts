@@ -3,7 +3,7 @@ import { messageOf } from '@koi/lib/base/caught-error';
 import { type Duration, type Instant, LONG_AGO } from '@koi/lib/base/time';
 import { outputOf, runProgram } from '../io/programs.ts';
 import { now } from '../io/waiting.ts';
-import { type Owner, ownersIn, ownerText } from './core/owners.ts';
+import { type Owner, ownersOnMaster, ownerText } from './core/owners.ts';
 
 const LOOKS_EVERY: Duration = 60_000;
 
@@ -31,23 +31,41 @@ class Repeated<Result> {
   }
 }
 
+/** Returns the owners that this host knows under another number, and those that it does not know. */
+async function compareWithHost(owners: readonly Owner[]) {
+  const [renumbered, unknown]: [Owner[], Owner[]] = [[], []];
+  for (const owner of owners) {
+    const { out } = await runProgram('getent', ['--', owner.table, owner.name]);
+    if (out === '') unknown.push(owner);
+    else if (Number(out.split(':')[2]) !== owner.number) renumbered.push(owner);
+  }
+  return { renumbered, unknown };
+}
+
 export class OwnerSurvey {
   readonly #log: (text: string) => void;
-  readonly #owners = new Repeated<readonly Owner[]>();
+  readonly #owners = new Repeated<ReturnType<typeof ownersOnMaster>>();
   readonly #strangers = new Repeated<readonly Owner[]>();
+  #epoch = 0;
 
   constructor(log: (text: string) => void) {
     this.#log = log;
   }
 
   /** Returns the owners of the files on the mounted volume, or undefined while they are unknown. */
-  ownersOf(directory: string, epoch: number): readonly Owner[] | undefined {
-    this.#owners.refresh(`${epoch}`, LOOKS_EVERY, () =>
-      outputOf('sh', ['-c', LIST_OWNERS, 'sh', directory]).then(ownersIn, (error) => {
+  ownersOf(directory: string, epoch: number, stored: readonly Owner[]) {
+    // Another master may have changed them since this host last looked.
+    if (epoch !== this.#epoch) [this.#epoch, this.#owners.result] = [epoch, undefined];
+    const pause = this.#owners.result?.strangers.length ? LOOKS_AGAIN_AFTER : LOOKS_EVERY;
+    this.#owners.refresh(`${epoch}`, pause, async () => {
+      try {
+        const listing = await outputOf('sh', ['-c', LIST_OWNERS, 'sh', directory]);
+        return ownersOnMaster(listing, (await compareWithHost(stored)).renumbered);
+      } catch (error) {
         this.#log(`cannot find out who owns the files in ${directory}: ${messageOf(error)}`);
         return undefined;
-      }),
-    );
+      }
+    });
     return this.#owners.result;
   }
 
@@ -55,12 +73,8 @@ export class OwnerSurvey {
   strangersAmong(owners: readonly Owner[]): readonly Owner[] {
     const pause = this.#strangers.result?.length ? LOOKS_AGAIN_AFTER : LOOKS_EVERY;
     this.#strangers.refresh(owners.map(ownerText).join(), pause, async () => {
-      const strangers: Owner[] = [];
-      for (const owner of owners) {
-        const { out } = await runProgram('getent', ['--', owner.table, owner.name]);
-        if (Number(out.split(':')[2]) !== owner.number) strangers.push(owner);
-      }
-      return strangers;
+      const { renumbered, unknown } = await compareWithHost(owners);
+      return [...renumbered, ...unknown];
     });
     return this.#strangers.result ?? [];
   }

@@ -1,6 +1,5 @@
 // A volume's resource in the kernel, and its metadata on this host's disk. Every command of DRBD's tools is here.
 import { existsSync, mkdirSync, readFileSync, rmSync, statSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { ESTABLISHED, parseSocketRow } from '@koi/lib/base/tcp-socket';
 import {
   BLOCK_BYTES,
@@ -8,24 +7,28 @@ import {
   labelOf,
   metadataWords,
   resourceOf,
-  volumeStateOf,
 } from '@koi/lib/services/drbd-volume';
 import type { DrbdSettings } from '../io/agent-settings.ts';
-import { createDurably, removeDurably, replaceText, textOf } from '../io/owned-files.ts';
+import { replaceText, textOf } from '../io/owned-files.ts';
 import { outputOf, runProgram } from '../io/programs.ts';
 import { configurationText, endpointOf, type Link, NO_LINK } from './configuration.ts';
+import { CopyNotes } from './copy-notes.ts';
 import { type DeviceState, deviceIn, generationIn, versionIn } from './core/device-state.ts';
+import { type FoundDisk, marksFor } from './core/marks.ts';
 import { readBlock } from './stamp-file.ts';
 
 const { KOI_AGENT = '', KOI_TELL = '' } = process.env;
 
-/** The notes that outlast a boot. `was-standby` counts only together with `unverified`. */
-export type Mark = 'stale' | 'unverified' | 'was-standby';
+/** The offsets in the first block of an ext4, and the feature that it has while it is mounted. */
+const EXT4 = { features: 0x460, uuid: 0x468, needsRecovery: 0x4 };
+
+/** The argument of `set-gi` that changes only one flag, by which DRBD counts all blocks as changed. */
+const FULL_SYNC = '::::::::1';
 
 export class Resource {
   /** Has the configuration and notes for the scripts, until the host boots. */
   readonly place: string;
-  readonly state: string;
+  readonly notes: CopyNotes;
   readonly #settings: DrbdSettings;
   readonly #name: string;
 
@@ -33,21 +36,13 @@ export class Resource {
     this.#settings = settings;
     this.#name = resourceOf(settings.volume);
     this.place = `/run/koi-drbd/${settings.minor}`;
-    this.state = volumeStateOf(settings.volume);
+    this.notes = new CopyNotes(settings.volume);
   }
 
   /** Returns the state of the minor, and whether this service has configured it. */
   look(): { readonly device: DeviceState | undefined; readonly isOurs: boolean } {
     const device = deviceIn(textOf('/proc/drbd') ?? '', this.#settings.minor);
     return { device, isOurs: textOf(`${this.place}/volume`) === this.#identity };
-  }
-
-  has(mark: Mark): boolean {
-    return existsSync(`${this.state}/${mark}`);
-  }
-
-  async mark(mark: Mark, isSet: boolean): Promise<void> {
-    await (isSet ? createDurably : removeDurably)(`${this.state}/${mark}`);
   }
 
   /** The link with which DRBD was last told to connect. */
@@ -69,6 +64,11 @@ export class Resource {
 
   get volumeBytes(): number {
     return 512 * Number(textOf(`/sys/block/drbd${this.#settings.minor}/size`) ?? 0);
+  }
+
+  /** How many errors ext4 has found on the mounted volume since its last check. */
+  get fileSystemErrors(): number {
+    return Number(textOf(`/sys/fs/ext4/drbd${this.#settings.minor}/errors_count`) ?? 0);
   }
 
   get hasDeviceGrown(): boolean {
@@ -93,23 +93,39 @@ export class Resource {
       if (device.connection !== 'StandAlone') await this.disconnect();
       await outputOf('drbdsetup', ['down', this.#name]);
     }
-    const { wasInUse, wasPrimary } = await this.#inspect();
-    for (const folder of [this.state, this.place])
-      mkdirSync(folder, { recursive: true, mode: 0o700 });
-    if (isAnew) {
-      await this.#metadata('set-gi', `${JUST_CREATED}:0:0:0:0:0:0:0`);
-      for (const mark of ['stale', 'unverified'] as const) await this.mark(mark, false);
-    } else if (wasInUse && device === undefined) {
-      // Attaching clears DRBD's own flags. A disk that koi has just cut off cannot have been exchanged.
-      await this.mark('was-standby', !wasPrimary);
-      await this.mark('unverified', true);
+    const { notes } = this;
+    await notes.create();
+    mkdirSync(this.place, { recursive: true, mode: 0o700 });
+    await this.#requireOwnDisk();
+    if (isAnew) await this.#metadata('set-gi', `${JUST_CREATED}:0:0:0:0:0:0:0`);
+    await notes.change(marksFor(await this.#examine(), notes.marks));
+    if (notes.marks.includes('copy-all')) {
+      await this.#metadata('set-gi', FULL_SYNC);
+      await notes.change({ 'copy-all': false });
     }
-    rmSync(`${this.place}/cut-off`, { force: true });
-    this.#note('paths', [KOI_TELL, this.state, ''].join('\n'));
+    for (const name of ['cut-off', 'paired-sectors'])
+      rmSync(`${this.place}/${name}`, { force: true });
+    this.#note('paths', [KOI_TELL, notes.folder, ''].join('\n'));
     this.#note('sectors', `${this.#deviceSectors}`);
     this.#note('volume', this.#identity);
     this.#configure(NO_LINK);
     for (const command of ['new-resource', 'new-minor', 'attach']) await this.#administer(command);
+  }
+
+  /** Writes the configuration of an attached resource again. The kernel's calls of the handlers read it. */
+  renewConfiguration(): void {
+    this.#configure(this.link);
+  }
+
+  /** V12: notes how the disk looks while nothing writes to it. */
+  async noteRest(): Promise<void> {
+    await this.notes.noteFirstBlock(await readBlock(this.#settings.device, 0));
+  }
+
+  /** V13: tells the handler how large the volume is while both disks are equal. */
+  notePairedSize(): void {
+    const text = `${this.volumeBytes / 512}\n`;
+    if (textOf(`${this.place}/paired-sectors`) !== text) this.#note('paired-sectors', text);
   }
 
   async connect(link: Link): Promise<void> {
@@ -123,10 +139,15 @@ export class Resource {
     await outputOf('drbdsetup', ['disconnect', ...addresses, '--force']);
   }
 
-  /** An outdated disk needs force. The rules promote one only after an accepted loss: see `hasData`. */
-  async becomePrimary(isOutdated: boolean): Promise<void> {
-    const force = isOutdated ? ['--force'] : [];
+  /** A disk that DRBD does not count as current needs force. The rules promote one only after an accepted loss. */
+  async becomePrimary(isForced: boolean): Promise<void> {
+    const force = isForced ? ['--force'] : [];
     await outputOf('drbdsetup', ['primary', `${this.#settings.minor}`, ...force]);
+    // From now on this disk is the original, whatever has happened to it.
+    const doubts = (['touched', 'failed', 'was-standby'] as const).filter((mark) =>
+      this.notes.marks.includes(mark),
+    );
+    await this.notes.change(Object.fromEntries(doubts.map((mark) => [mark, false])));
   }
 
   async compare(): Promise<void> {
@@ -165,31 +186,42 @@ export class Resource {
       );
   }
 
-  /** V8: throws unless the device is a copy of this volume. Returns its generation. */
-  async #inspect() {
+  /** V8: throws unless the device is a copy of this volume. */
+  async #requireOwnDisk(): Promise<void> {
     const { device, volume } = this.#settings;
+    const renamed = `If the disk has got another name, \`blkid --uuid ${volume}\` shows it: see "Device names" in reference/drbd.md`;
     if (statSync(device, { throwIfNoEntry: false })?.isBlockDevice() !== true)
       throw new Error(
-        `${device} is missing, or is not a block device: activate or replace the disk`,
+        `${device} is missing, or is not a block device: activate or replace the disk. ${renamed}`,
       );
-    const remedy =
-      'If this is a new disk, run your original `koi-setup add-service drbd` command again';
-    if (await this.#hasLabelAtOldEnd()) await this.#metadata('check-resize');
+    const remedy = `${renamed}. If this is a new disk, run your original \`koi-setup add-service drbd\` command again`;
+    if (await this.#hasLabelAtOldEnd()) {
+      // V12: before drbd-utils 9.35, this move loses the list of the changed blocks.
+      await this.notes.change({ 'copy-all': true });
+      await this.#metadata('check-resize');
+    }
     const label = await this.#metadata('read-dev-uuid').catch((error: Error) => {
       throw new Error(`${device} has no usable DRBD metadata (${error.message}). ${remedy}`);
     });
     if (label.trim() !== labelOf(volume))
       throw new Error(`${device} belongs to another volume, so koi leaves it alone. ${remedy}`);
-    const text = await this.#metadata('get-gi');
-    const uuid = (await readBlock(device, 0)).toString('hex', 0x468, 0x478);
-    const isWhole = /^(\w{16}:){4}1/m.test(text);
+    const uuid = (await readBlock(device, 0)).toString('hex', EXT4.uuid, EXT4.uuid + 16);
+    const isWhole = /^(\w{16}:){4}1/m.test(await this.#metadata('get-gi'));
     if (isWhole && uuid !== volume.replaceAll('-', ''))
       throw new Error(
         `${device} contains a file system other than ${volume}, so koi leaves it alone`,
       );
     // This notes the device's size.
     await this.#metadata('check-resize');
-    return generationIn(text);
+  }
+
+  async #examine(): Promise<FoundDisk> {
+    const block = await readBlock(this.#settings.device, 0);
+    return {
+      ...generationIn(await this.#metadata('get-gi')),
+      firstBlock: this.notes.compareFirstBlock(block),
+      isUnmounted: (block.readUInt32LE(EXT4.features) & EXT4.needsRecovery) === 0,
+    };
   }
 
   /** A device that has grown while it was detached still has its metadata at the end that DRBD's tools have noted. */
@@ -211,9 +243,8 @@ export class Resource {
   }
 
   #configure(link: Link): void {
-    const host = { hostname: hostname(), handler: `${KOI_AGENT}/handler` };
     const addresses = [link.own, link.peer].map((one) => endpointOf(one, link.port).join(':'));
-    this.#note('resource.conf', configurationText(this.#settings, link, host));
+    this.#note('resource.conf', configurationText(this.#settings, link, `${KOI_AGENT}/handler`));
     this.#note('addresses', `${addresses.join(' ')}\n`);
     this.#note('link', JSON.stringify(link));
   }

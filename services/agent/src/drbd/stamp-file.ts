@@ -17,6 +17,9 @@ const { O_CREAT, O_DIRECT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constant
 const memory = Buffer.allocUnsafeSlow(2 * BLOCK_BYTES);
 let alignment = 0;
 
+/** All reads use that memory, so each waits for the one before. */
+let lastRead: Promise<unknown> = Promise.resolve();
+
 /** Reads a block past the page cache, which DRBD's writes do not pass. Node cannot align a buffer, so this tries. */
 async function readDirectly(device: FileHandle, block: number): Promise<Buffer> {
   for (let offset = alignment; ; offset += 8) {
@@ -33,7 +36,10 @@ async function readDirectly(device: FileHandle, block: number): Promise<Buffer> 
 /** Returns a block of a device. It is on the disk when this resolves, and not only in the disk's cache. */
 export async function readBlock(path: string, block: number): Promise<Buffer> {
   await using device = await open(path, O_RDONLY | O_DIRECT);
-  const data = await readDirectly(device, block);
+  const read = () => readDirectly(device, block);
+  const reading = lastRead.then(read, read);
+  lastRead = reading;
+  const data = await reading;
   await device.datasync();
   return data;
 }

@@ -52,18 +52,18 @@ const SERVING: DrbdSnapshot = {
   mayWriteAlone: false,
   isCutOff: false,
   stamp: STAMP,
-  isStale: false,
-  isUnverified: false,
+  marks: [],
+  failedAt: '',
   link: '',
   connectsAs: 'X',
   connectsTo: 'b',
-  hasCrashedAsStandby: false,
   owners: undefined,
   strangers: [],
   hasPassword: true,
   volumeBytes: 1_000,
   hasDeviceGrown: false,
   hasVolumeGrown: false,
+  fileSystemErrors: 0,
   countsUsage: false,
   successor: '',
 };
@@ -88,6 +88,12 @@ const APART = { connection: 'StandAlone', peerRole: 'Unknown', peerDisk: 'DUnkno
 const WAITING = { ...APART, connection: 'WFConnection' };
 const ALONE = { generation: { current: 'Y', base: 'X' } };
 const BOOTED = secondary({ ...APART, disk: 'Consistent' });
+const UNCOMPARED: Seen = { marks: ['unverified', 'was-standby'] };
+const FAILED_AT = '2027-01-08 03:00:00.250 UTC';
+/** The disk has failed, and works again. */
+const BACK: Seen = { ...BOOTED, marks: ['stale', 'unverified'], failedAt: FAILED_AT };
+const GROWING: Seen = { ...secondary({ ...APART, disk: 'Inconsistent' }), marks: ['only-growing'] };
+const SEALING: Given = { isPromoted: false, isSealing: true };
 const ON_STANDBY: Given = { isPromoted: false, master: B };
 /** b has gone on alone from the stamp 50. */
 const LEFT: Given = {
@@ -131,9 +137,21 @@ function play(given: Given, seen: Seen, before: Partial<DrbdMemory> = {}, failin
     if (move.kind !== 'end') continue;
     const { checks = [], ...reports } = move.reports ?? {};
     const failed = checks.filter(({ result }) => result !== 'passed').map(({ name }) => name);
-    const steps = [...new Set(memory.outcomes.map(({ step }) => step.kind))].join();
+    const all = [...new Set(memory.outcomes.map(({ step }) => step.kind))];
+    const steps = all.filter((kind) => kind !== 'note-rest').join();
+    const said = checks.map(({ text }) => text).join();
+    const isForced = memory.outcomes.some(({ step }) => 'isForced' in step && step.isForced);
     const standbys = reports.replicas?.hosts.join();
-    return { ...reports, ending: move.ending, steps, standbys, failed: failed.join() };
+    return {
+      ...reports,
+      ending: move.ending,
+      steps,
+      standbys,
+      failed: failed.join(),
+      said,
+      isForced,
+      isNoted: all.includes('note-rest'),
+    };
   }
   throw new Error('the call does not end');
 }
@@ -192,7 +210,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   ],
   'V3: a stale disk declines': [
     PROMOTE,
-    { ...BOOTED, isStale: true },
+    { ...BOOTED, marks: ['stale'] },
     { ending: 'declined', steps: '' },
   ],
   'an unfinished copy declines': [
@@ -324,7 +342,7 @@ const ROWS: Readonly<Record<string, Row>> = {
   ],
   'V3: a stale disk does not seal': [
     { isPromoted: false, isSealing: true },
-    { ...BOOTED, isStale: true },
+    { ...BOOTED, marks: ['stale'] },
     { position: '0' },
   ],
   'V5: a disk that was attached waits until the master has left it': [
@@ -365,12 +383,12 @@ const ROWS: Readonly<Record<string, Row>> = {
   ],
   'V8: a copy in sync is never given up': [
     { ...LEFT, ...setOf('ab') },
-    { ...BOOTED, isStale: true },
+    { ...BOOTED, marks: ['stale'] },
     { steps: '' },
   ],
   "V8: nor is one for an earlier master's invitation": [
     { ...LEFT, master: { ...B, epoch: 6 } },
-    { ...BOOTED, isStale: true },
+    { ...BOOTED, marks: ['stale'] },
     { steps: '' },
   ],
   'a standby that cannot connect says so': [
@@ -381,19 +399,19 @@ const ROWS: Readonly<Record<string, Row>> = {
   ],
   'V6: an unverified disk is compared, and is not ready': [
     ON_STANDBY,
-    { ...secondary(), isUnverified: true, link: 'new' },
+    { ...secondary(), marks: ['unverified'], link: 'new' },
     { steps: 'compare', failed: 'same-data', ending: 'standby' },
     { comparesOn: 'old' },
   ],
   'V6: a comparison counts if its link has lasted': [
     ON_STANDBY,
-    { ...secondary(), isUnverified: true, link: 'one' },
+    { ...secondary(), marks: ['unverified'], link: 'one' },
     { steps: 'mark-verified' },
     { comparesOn: 'one' },
   ],
   'V6: a difference makes the copy stale': [
     ON_STANDBY,
-    { ...secondary({ differingBytes: 4_096 }), isUnverified: true, link: 'one' },
+    { ...secondary({ differingBytes: 4_096 }), marks: ['unverified'], link: 'one' },
     { steps: 'mark-stale' },
     { comparesOn: 'one' },
   ],
@@ -419,23 +437,138 @@ const ROWS: Readonly<Record<string, Row>> = {
   ],
   'V10: a standby that has crashed waits for the last master, and says so': [
     { isPromoted: false, isSealing: true },
-    { ...BOOTED, hasCrashedAsStandby: true },
+    { ...BOOTED, ...UNCOMPARED },
     { position: '0', data: '5.50', ending: 'standby', failed: 'volume' },
   ],
   'V10: it declines a promotion': [
     PROMOTE,
-    { ...BOOTED, hasCrashedAsStandby: true },
+    { ...BOOTED, ...UNCOMPARED },
     { ending: 'declined', steps: '' },
   ],
   'V10: it takes over after an accepted loss': [
     { ...PROMOTE, ...setOf('a') },
-    { ...BOOTED, hasCrashedAsStandby: true, mayWriteAlone: true },
+    { ...BOOTED, ...UNCOMPARED, mayWriteAlone: true },
     { ending: 'ok' },
   ],
-  'V10: and once the master has brought it up to date': [
-    { isPromoted: false, isSealing: true },
-    { ...secondary(APART), hasCrashedAsStandby: true },
+  'V6: a disk that has caught up does not seal before it has been compared': [
+    SEALING,
+    { ...secondary(APART), ...UNCOMPARED },
+    { position: '0', data: '5.50', ending: 'standby', failed: 'volume' },
+  ],
+  'V6: it does afterwards': [
+    SEALING,
+    { ...secondary(APART), marks: ['was-standby'] },
     { position: '5.50', failed: '' },
+  ],
+  'V6: a master that has crashed seals': [
+    SEALING,
+    { ...BOOTED, marks: ['unverified'] },
+    { position: '5.50' },
+  ],
+  'V6: but not if the cluster has had a later master': [
+    { ...SEALING, ...inviting({ epoch: 6 }) },
+    { ...BOOTED, marks: ['unverified'] },
+    { position: '0' },
+  ],
+  'V6: it counts as a standby before it connects to another master': [
+    LEFT,
+    { ...BOOTED, marks: ['unverified'] },
+    { steps: 'mark-standby' },
+  ],
+  'V6: and connects then': [LEFT, { ...BOOTED, ...UNCOMPARED }, { steps: 'connect' }],
+  'V6: a master does not vouch for the standby before its own disk has been compared': [
+    setOf('a'),
+    { marks: ['unverified'], link: 'one' },
+    { standbys: '', steps: 'raise-stamp,compare' },
+  ],
+  'V12: a disk that was used without DRBD gets a new copy': [
+    LEFT,
+    { ...BOOTED, marks: ['touched'] },
+    { steps: 'start-anew' },
+  ],
+  'V12: it does not seal': [
+    SEALING,
+    { ...BOOTED, marks: ['touched'] },
+    { position: '0', failed: 'volume' },
+  ],
+  'V12: it takes over if it is alone in sync': [
+    { ...PROMOTE, ...setOf('a') },
+    { ...BOOTED, marks: ['touched'], mayWriteAlone: true },
+    { ending: 'ok', isForced: false },
+  ],
+  'V12: a disk is noted while nobody is master': [
+    { isPromoted: false },
+    secondary({ peerRole: 'Secondary' }),
+    { isNoted: true },
+  ],
+  'V12: and while it is disconnected': [ON_STANDBY, secondary(WAITING), { isNoted: true }],
+  'V12: but only once': [
+    ON_STANDBY,
+    secondary(WAITING),
+    { isNoted: false },
+    { restsSince: 1, attempts: { 'note-rest': { at: 1, failure: undefined } } },
+  ],
+  'V12: and not while a master writes to it': [ON_STANDBY, secondary(), { isNoted: false }],
+  "V3: a master's disk that has outlasted the other one continues": [
+    SEALING,
+    { ...BACK, ...ALONE },
+    { steps: 'unmark-stale' },
+  ],
+  "V3: a standby's needs an administrator": [
+    SEALING,
+    { ...BACK, ...ALONE, marks: ['stale', 'unverified', 'was-standby'] },
+    { steps: 'mark-failed' },
+  ],
+  'V3: so does the one that has failed first': [SEALING, BACK, { steps: 'mark-failed' }],
+  'V3: a disk stays stale if its host was alone in sync': [
+    { ...SEALING, ...setOf('a') },
+    { ...BACK, ...ALONE },
+    { steps: '', position: '0', data: '0' },
+  ],
+  'V3: or if it is stale for another reason': [
+    SEALING,
+    { ...BACK, ...ALONE, failedAt: '' },
+    { steps: '', position: '0' },
+  ],
+  'V3: a disk that has failed waits for an accepted loss': [
+    SEALING,
+    { ...BACK, marks: ['failed'] },
+    { position: '0', data: '5.50', ending: 'standby' },
+  ],
+  'V3: of two with the same stamp, the one that has lasted longer has more data': [
+    SEALING,
+    { ...BACK, ...ALONE, marks: ['failed'] },
+    { position: '0', data: '5.51' },
+  ],
+  'V3: it gets a new copy from a master': [
+    LEFT,
+    { ...BOOTED, marks: ['failed'] },
+    { steps: 'start-anew' },
+  ],
+  'V13: a copy that lacks only new blocks waits for an accepted loss': [
+    SEALING,
+    GROWING,
+    { position: '0', data: '5.50', ending: 'standby' },
+  ],
+  'V13: and takes over then': [
+    { ...PROMOTE, ...setOf('a') },
+    { ...GROWING, mayWriteAlone: true },
+    { ending: 'ok', isForced: true },
+  ],
+  'V13: any other unfinished copy does not': [
+    { ...PROMOTE, ...setOf('a') },
+    { ...GROWING, marks: [], mayWriteAlone: true },
+    { ending: 'declined', steps: '' },
+  ],
+  'errors in the file system are reported': [
+    {},
+    { fileSystemErrors: 1 },
+    { failed: 'file-system' },
+  ],
+  'V11: a master with other numbers still says so': [
+    {},
+    { strangers: [GIT] },
+    { failed: 'same-owners' },
   ],
   'V11: the master stores the owners of its files': [
     {},
@@ -466,3 +599,9 @@ const ROWS: Readonly<Record<string, Row>> = {
 
 for (const [title, [given, seen, expected, before, failing]] of Object.entries(ROWS))
   test(title, (t) => t.like(play(given, seen, before, failing), expected));
+
+test('V3: only the disk that has lasted longer is called the newer one', (t) => {
+  const failed: Seen = { ...BACK, marks: ['failed'] };
+  t.regex(play(SEALING, { ...failed, ...ALONE }).said, /03:00:00.250 UTC.*this is the newer copy/);
+  t.regex(play(SEALING, failed).said, /03:00:00.250 UTC, so it may be missing writes/);
+});

@@ -5,7 +5,7 @@ import { callFactsOf, type Outcome, withOutcome } from '../../core/facts/call-me
 import type { Invocation } from '../../core/facts/invocation.ts';
 import { end, once, stepFailed } from '../../core/rules/rule-moves.ts';
 import { firstRule, type Tables } from '../../core/rules/rule-table.ts';
-import { isComparing } from './device-state.ts';
+import { isAtRest, isComparing } from './device-state.ts';
 import { BEFORE_DEMOTE_RULES, DEMOTE_RULES, MASTER_RULES, PROMOTE_RULES } from './master-rules.ts';
 import type { DrbdMemory, DrbdRule, DrbdSituation, DrbdSnapshot, DrbdStep } from './snapshot.ts';
 import { ATTACH, STANDBY_RULES } from './standby-rules.ts';
@@ -71,7 +71,7 @@ const TABLES: Tables<DrbdSituation, DrbdStep> = {
 
 /** Adds what the snapshot shows to the memory. */
 function remember(
-  { device, link, isUnverified }: DrbdSnapshot,
+  { device, link, marks }: DrbdSnapshot,
   { master, isSealing }: Invocation,
   memory: DrbdMemory,
   now: Instant,
@@ -82,7 +82,9 @@ function remember(
     ...memory,
     frozenSince: device?.isFrozen ? (memory.frozenSince ?? now) : undefined,
     apartSince: isApart ? (memory.apartSince ?? now) : undefined,
-    comparesOn: isUnverified && device?.disk === 'UpToDate' ? comparesOn : undefined,
+    restsSince: device && isAtRest(device) ? (memory.restsSince ?? now) : undefined,
+    comparesOn:
+      marks.includes('unverified') && device?.disk === 'UpToDate' ? comparesOn : undefined,
   };
 }
 

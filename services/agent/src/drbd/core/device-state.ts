@@ -49,13 +49,15 @@ export function deviceIn(text: string, minor: number): DeviceState | undefined {
   };
 }
 
-/**
- * Parses the output of `get-gi`. `wasInUse`: the metadata were last written by a primary or a connected host, so the
- * disk was not detached in order.
- */
-export function generationIn(
-  text: string,
-): Generation & Record<'wasInUse' | 'wasPrimary', boolean> {
+/** What the metadata of a disk say about its last use. */
+export interface LastUse extends Generation {
+  /** They were last written by a primary or a connected host, so the disk was not detached in order. */
+  readonly wasInUse: boolean;
+  readonly wasPrimary: boolean;
+}
+
+/** Parses the output of `get-gi`. */
+export function generationIn(text: string): LastUse {
   const [, current, base, isPrimary, isConnected] =
     /^([0-9A-F]{16}):([0-9A-F]{16}):\w{16}:\w{16}:\d:\d:(\d):(\d)/m.exec(text) ?? [];
   if (current === undefined || base === undefined)
@@ -78,6 +80,14 @@ export function isAttached({ disk }: DeviceState): boolean {
 /** Whether the local disk has a whole file system, which may be old. */
 export function isWhole({ disk }: DeviceState): boolean {
   return ['UpToDate', 'Consistent', 'Outdated'].includes(disk);
+}
+
+/** Whether nothing can write to the local disk: neither host is primary, and no copy is under way. */
+export function isAtRest(device: DeviceState): boolean {
+  const { role, peerRole } = device;
+  const isApart = peerRole === 'Unknown';
+  const isIdle = peerRole === 'Secondary' && isMirroring(device);
+  return isAttached(device) && role === 'Secondary' && (isApart || isIdle);
 }
 
 export function isComparing({ connection }: DeviceState): boolean {

@@ -1,6 +1,7 @@
 // The value that the master stores in the cluster: on which terms the standby may connect (V5).
 import { JUST_CREATED } from '@koi/lib/services/drbd-volume';
 import { type DeviceState, type Generation, isWhole, NO_BASE } from './device-state.ts';
+import type { Mark } from './marks.ts';
 import { type Owner, ownersIn, ownerText } from './owners.ts';
 
 /** A counter on the volume, which the master raises each second (V4). */
@@ -39,7 +40,7 @@ export interface Copy {
   readonly device: DeviceState;
   readonly generation: Generation;
   readonly stamp: Stamp;
-  readonly isStale: boolean;
+  readonly marks: readonly Mark[];
 }
 
 /** `wait`: the master has not yet noticed that it is alone. A text: why all blocks have to be compared. */
@@ -47,13 +48,15 @@ export type Answer = 'connect' | 'wait' | { readonly whyAnew: string };
 
 /** Decides whether DRBD's notes of the changed blocks are enough to bring this copy up to date. */
 export function answerTo(invitation: Invitation, copy: Copy): Answer {
-  const { device, generation, stamp, isStale } = copy;
+  const { device, generation, stamp, marks } = copy;
+  const isStale = marks.includes('stale') || marks.includes('failed');
   if (invitation.base === NO_BASE) {
     // A disk is only `Consistent` after it was attached, and anything may have happened to it before that.
     const isUntouched = device.disk === 'UpToDate' && generation.base === NO_BASE && !isStale;
     return isUntouched && generation.current === invitation.current ? 'connect' : 'wait';
   }
   if (isStale) return { whyAnew: "its disk has failed, or differs from the master's disk" };
+  if (marks.includes('touched')) return { whyAnew: 'its disk was mounted or changed without DRBD' };
   if (generation.current === JUST_CREATED) return 'connect';
   if (generation.base !== NO_BASE && isWhole(device))
     return {

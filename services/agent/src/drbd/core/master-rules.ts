@@ -3,6 +3,7 @@ import type { Duration } from '@koi/lib/base/time';
 import { lastOutcome } from '../../core/facts/call-memory.ts';
 import { end, once, stepFailed, waitUpTo } from '../../core/rules/rule-moves.ts';
 import { isMirroring, isPaired } from './device-state.ts';
+import { hasData } from './doubts.ts';
 import { type Invitation, invitationIn, invitationText } from './invitation.ts';
 import { masterReports, whyWithoutData } from './reports.ts';
 import {
@@ -18,7 +19,6 @@ import {
   type DrbdRule,
   type DrbdSituation,
   hasCopy,
-  hasData,
   isAlone,
   peerOf,
   positionOf,
@@ -83,7 +83,7 @@ export const PROMOTE_RULES: readonly DrbdRule[] = [
       'If the other host is connected and idle, this one becomes primary, and both stay in sync.',
     move: (situation) =>
       hasIdlePeer(situation)
-        ? once(situation, { kind: 'become-primary', isAlone: false })
+        ? once(situation, { kind: 'become-primary', isForced: false })
         : undefined,
   },
   {
@@ -101,7 +101,8 @@ export const PROMOTE_RULES: readonly DrbdRule[] = [
     move: (situation) => {
       if (!situation.mayWriteAlone) return undefined;
       const failure = lastOutcome(situation, 'become-primary')?.failure;
-      return once(situation, { kind: 'become-primary', isAlone: true }) ?? end('declined', failure);
+      const isForced = ['Outdated', 'Inconsistent'].includes(situation.device?.disk ?? '');
+      return once(situation, { kind: 'become-primary', isForced }) ?? end('declined', failure);
     },
   },
   {
@@ -134,12 +135,16 @@ function hasInvited({ invocation, generation }: DrbdSituation): boolean {
   return invocation.isKept && invitationIn(invocation.value)?.current === generation?.current;
 }
 
-/** Whether the standby is paired, and could not be misled by an earlier invitation if it connected anew. */
+/**
+ * Whether the standby is paired, and could not be misled by an earlier invitation if it connected anew. V6: until this
+ * disk has been compared, DRBD may not know all blocks in which the two differ.
+ */
 function keepsUp(situation: DrbdSituation): boolean {
   const { device, generation, invocation } = situation;
   const stored = invitationIn(invocation.value);
   return (
     isPaired(device) &&
+    !situation.marks.includes('unverified') &&
     isLinkedToPeer(situation) &&
     stored?.current === generation?.current &&
     stored?.base === generation?.base

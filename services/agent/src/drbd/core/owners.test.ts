@@ -1,6 +1,6 @@
 // Tests which owners of a volume's files are compared between the hosts.
 import test from 'ava';
-import { ownerFault, ownersIn, ownerText } from './owners.ts';
+import { ownerFault, ownersIn, ownersOnMaster, ownerText } from './owners.ts';
 
 test('V11: root, dynamic users, unknown numbers and odd names are left out', (t) => {
   const found = `passwd:root:0 group:root:0
@@ -17,7 +17,19 @@ test('V11: the owners of a volume with many users fit into the stored value', (t
 
 test('V11: the remedy names the commands', (t) => {
   t.regex(
-    ownerFault(ownersIn('passwd:git:104 group:git:107'), 'a') ?? '',
-    /^on a, the group git has the ID 107 and the user git .* 104\..*`groupmod -g 107 git` and `usermod -u 104 git`/,
+    ownerFault(ownersIn('passwd:git:104 group:git:107'), false) ?? '',
+    /^on the volume, the group git has the ID 107 and the user git .* 104\..*`groupmod -g 107 git` and `usermod -u 104 git`/,
   );
+});
+
+test('V11: a new master with other numbers keeps those of the files, until no file has them', (t) => {
+  const git = ownersIn('passwd:git:104');
+  for (const listing of ['passwd:104:104 group:mail:8', 'passwd:sshd:104 group:mail:8']) {
+    const { owners, strangers } = ownersOnMaster(listing, git);
+    t.deepEqual([owners.map(ownerText), strangers], [['group:mail:8', 'passwd:git:104'], git]);
+  }
+  t.deepEqual(ownersOnMaster('passwd:git:105', git), {
+    owners: ownersIn('passwd:git:105'),
+    strangers: [],
+  });
 });

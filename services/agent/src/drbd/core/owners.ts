@@ -32,8 +32,29 @@ export function ownersIn(text: string): readonly Owner[] {
     .toSorted((one, other) => ownerText(one).localeCompare(ownerText(other), 'en'));
 }
 
+/** Turns words such as `passwd:git:104` into `passwd:104`, also if the owner has no name. */
+function numbersIn(text: string): readonly string[] {
+  return text.split(/\s+/).map((word) => word.replace(/:.*:/, ':'));
+}
+
+/**
+ * Returns the owners for the master to store, and those that its own numbers do not fit. `listing`: the owners as this
+ * host names them. `renumbered`: the stored owners that have another number here. This host would take their files for
+ * somebody else's, so they stay as they were stored until no file has their number.
+ */
+export function ownersOnMaster(listing: string, renumbered: readonly Owner[]) {
+  const numbers = numbersIn(listing);
+  const strangers = renumbered.filter(({ table, number }) =>
+    numbers.includes(`${table}:${number}`),
+  );
+  const isTaken = ({ table, name, number }: Owner) =>
+    strangers.some((one) => one.table === table && (one.name === name || one.number === number));
+  const all = [...strangers, ...ownersIn(listing).filter((owner) => !isTaken(owner))];
+  return { owners: ownersIn(all.map(ownerText).join(' ')), strangers };
+}
+
 /** Returns what to do about the owners that have another number on this host, or none. */
-export function ownerFault(strangers: readonly Owner[], master: string): string | undefined {
+export function ownerFault(strangers: readonly Owner[], isMaster: boolean): string | undefined {
   if (strangers.length === 0) return undefined;
   const facts = strangers.map(
     ({ table, name, number }) =>
@@ -43,9 +64,11 @@ export function ownerFault(strangers: readonly Owner[], master: string): string 
     ({ table, name, number }) =>
       `\`${table === 'group' ? 'groupmod -g' : 'usermod -u'} ${number} ${name}\``,
   );
+  const effect = isMaster
+    ? 'different, so the application cannot use its files. Stop the application'
+    : 'different or missing, so the application could not use its files here. Install the application if it is missing';
   return (
-    `on ${master}, ${facts.join(' and ')}. On this host, the IDs are different or missing, ` +
-    'so the application could not use its files here. Install the application if it is missing, ' +
+    `on the volume, ${facts.join(' and ')}. On this host, the IDs are ${effect}, ` +
     `and run ${commands.join(' and ')}. If an ID is already in use, see "Users and groups" in reference/drbd.md`
   );
 }

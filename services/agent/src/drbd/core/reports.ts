@@ -6,16 +6,9 @@ import { adminCommand } from '../../core/facts/invocation.ts';
 import type { Reports } from '../../core/facts/move.ts';
 import { type CheckRule, evaluateChecks } from '../../core/rules/check-table.ts';
 import { isAttached, isComparing, isPaired } from './device-state.ts';
+import { type Doubt, doubtAbout, hasData, hasOutlastedPeer, hasWholeCopy } from './doubts.ts';
 import { ownerFault } from './owners.ts';
-import {
-  type DrbdSituation,
-  hasCopy,
-  hasData,
-  isAlone,
-  mayLackLastWrites,
-  peerOf,
-  positionOf,
-} from './snapshot.ts';
+import { type DrbdSituation, hasCopy, isAlone, peerOf, positionOf } from './snapshot.ts';
 
 /** Shorter interruptions are part of ordinary work. */
 const APART_MAX: Duration = 10_000;
@@ -30,9 +23,37 @@ export function whyWithoutData(situation: DrbdSituation): string | undefined {
   return fault ?? (hasData(situation) ? undefined : 'its copy of the volume is not complete');
 }
 
+/** Says why a copy needs an accepted loss while nobody is master, and what else could be done. */
+function describeDoubt(doubt: Doubt, situation: DrbdSituation): string {
+  const { volume, invocation, failedAt } = situation;
+  const peer = peerOf(situation).name;
+  const accept = `run \`${adminCommand(invocation, `promote ${invocation.host} --accept-loss`)}\``;
+  const wait = `Start ${peer}. If that host is lost for good, ${accept}`;
+  switch (doubt) {
+    case 'touched':
+      return (
+        `${volume.device} was mounted or changed without DRBD. Start ${peer}, whose copy will replace this one. ` +
+        `To continue with this copy instead, ${accept}`
+      );
+    case 'failed':
+      return hasOutlastedPeer(situation)
+        ? `its disk failed at ${failedAt}, after the disk on ${peer}, so this is the newer copy. ` +
+            `It may be missing the last write. To continue with it, ${accept}`
+        : `its disk failed at ${failedAt}, so it may be missing writes that reached the disk on ${peer}. ` +
+            `If that disk has failed too, \`${adminCommand(invocation, 'promote --accept-loss')}\` chooses the newer copy`;
+    case 'growing':
+      return `it lost the master while the volume was growing. Its file system is complete, but may be out of date. ${wait}`;
+    case 'outdated':
+      return `somebody has disconnected it with drbdadm, so it may be missing writes. ${wait}`;
+    case 'crashed':
+      return `it crashed while it was the standby, or its disk failed, so it may be missing the most recent writes. ${wait}`;
+    case 'uncompared':
+      return `its disk was not shut down cleanly, and has not been compared with the master's since. ${wait}`;
+  }
+}
+
 function diskFault(situation: DrbdSituation): string | undefined {
-  const { device, volume, memory, isCutOff, stamp, invocation } = situation;
-  const accepting = adminCommand(invocation, `promote ${invocation.host} --accept-loss`);
+  const { device, volume, memory, isCutOff, stamp, invocation, marks } = situation;
   if (isCutOff && device?.role === 'Primary')
     return (
       `something is still holding /dev/drbd${volume.minor} open, such as a loop device, ` +
@@ -43,16 +64,14 @@ function diskFault(situation: DrbdSituation): string | undefined {
       memory.attempts.attach?.failure ??
       `the disk ${volume.device} has failed: check the kernel log, and repair or replace the disk`
     );
-  if (situation.isStale && invocation.master === undefined)
+  if (marks.includes('stale') && invocation.master === undefined)
     return (
-      'its disk has failed or was found to differ, so it may be missing writes. ' +
-      `If the other copy is lost for good, remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
+      `its disk has failed or was found to differ, so the copy on ${peerOf(situation).name} is the better one. ` +
+      `If that is lost for good, remove ${volumeStateOf(volume.volume)}/stale, and accept the loss`
     );
-  if (mayLackLastWrites(situation) && invocation.master === undefined)
-    return (
-      'it crashed while it was the standby, and may be missing the most recent writes. ' +
-      `Start ${peerOf(situation).name}. If that host is lost for good, run \`${accepting}\``
-    );
+  const doubt = hasWholeCopy(situation) ? doubtAbout(situation) : undefined;
+  if (doubt !== undefined && invocation.master === undefined)
+    return describeDoubt(doubt, situation);
   if (stamp.readFailure !== undefined)
     return `${volume.device} cannot be read: ${stamp.readFailure}`;
   return stamp.readsFor > READ_MAX ? `the disk ${volume.device} is not responding` : undefined;
@@ -66,15 +85,20 @@ function linkFault(situation: DrbdSituation): string | undefined {
   if (connect?.failure ?? anew?.failure) return connect?.failure ?? anew?.failure;
   if (now - (memory.apartSince ?? now) < APART_MAX) return undefined;
   return (
-    `DRBD has no connection to ${peerOf(situation).name}: open TCP port ${volume.port} between the two hosts, ` +
+    `DRBD has no connection to ${peerOf(situation).name}. If that host and its disk work, ` +
+    `open TCP port ${volume.port} between the two hosts, ` +
     'and make sure that both have the same password-file. The kernel log may show another cause'
   );
 }
 
-function writeFault({ memory, now, stamp, volume }: DrbdSituation): string | undefined {
+const HOW_TO_CHECK = 'see "Check the file system" in guides/drbd.md';
+
+function writeFault(situation: DrbdSituation): string | undefined {
+  const { memory, now, stamp, volume, fileSystemErrors } = situation;
   if (now - (memory.frozenSince ?? now) > FROZEN_MAX)
     return `all writes to ${volume.directory} are blocked because the standby is unreachable: check the kernel log`;
-  return stamp.failure && `koi cannot write to ${volume.directory}: ${stamp.failure}`;
+  const remedy = fileSystemErrors > 0 ? `. Its file system has errors: ${HOW_TO_CHECK}` : '';
+  return stamp.failure && `koi cannot write to ${volume.directory}: ${stamp.failure}${remedy}`;
 }
 
 const isServing = ({ invocation, isMounted }: DrbdSituation) => invocation.isPromoted && isMounted;
@@ -85,19 +109,29 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
   { name: 'disk-takes-writes', applies: isServing, failure: writeFault },
   {
     name: 'same-data',
-    applies: (situation) => !isServing(situation) && isPaired(situation.device),
-    failure: ({ isUnverified, memory }) =>
-      isUnverified
+    applies: (situation) => isPaired(situation.device),
+    isWarning: isServing,
+    failure: ({ marks, memory }) =>
+      marks.includes('unverified')
         ? (memory.attempts.compare?.failure ??
-          "its disk was not shut down cleanly, so koi is comparing it with the master's. " +
-            'It can still take over in the meantime')
+          'its disk was not shut down cleanly, so koi is comparing the two disks. ' +
+            'The standby can take over when that has finished')
+        : undefined,
+  },
+  {
+    name: 'file-system',
+    isWarning: true,
+    applies: isServing,
+    failure: ({ fileSystemErrors, volume }) =>
+      fileSystemErrors > 0
+        ? `ext4 has found errors in the file system on ${volume.directory}, and both disks have them: ${HOW_TO_CHECK}`
         : undefined,
   },
   {
     name: 'same-owners',
     prevents: 'serving',
-    applies: (situation) => !isServing(situation),
-    failure: (situation) => ownerFault(situation.strangers, peerOf(situation).name),
+    isWarning: isServing,
+    failure: (situation) => ownerFault(situation.strangers, isServing(situation)),
   },
   {
     name: 'size',
@@ -160,12 +194,18 @@ function progressOf(situation: DrbdSituation): Repair | undefined {
   return { activity: `is copying the data from ${name}`, bytes, trouble: undefined };
 }
 
+/** Returns the position by which copies are compared for an accepted loss. Two disks can fail between two stamps. */
+function dataOf(situation: DrbdSituation): string | undefined {
+  const { stamp, marks } = situation;
+  if (!stamp.last || !marks.includes('failed') || !hasOutlastedPeer(situation))
+    return positionOf(situation);
+  return `${stamp.last.epoch}.${stamp.last.count + 1}`;
+}
+
 export function standbyReports(situation: DrbdSituation): Reports {
   const { invocation, device } = situation;
   const position = hasData(situation) ? positionOf(situation) : '0';
-  // An administrator who accepts a loss compares this with the last master's.
-  const data =
-    mayLackLastWrites(situation) && !situation.isStale ? positionOf(situation) : position;
+  const data = hasWholeCopy(situation) ? dataOf(situation) : '0';
   const progress = progressOf(situation);
   // With two hosts, the last write that the master has confirmed is here whenever the connection ends. So the
   // standby can seal without disconnecting, and only its promotion does that.

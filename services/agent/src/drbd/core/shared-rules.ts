@@ -56,10 +56,15 @@ export const LEAVE_A_STRANGER: DrbdRule = {
 export const COMPARE: DrbdRule = {
   name: 'compare',
   about:
-    'A disk that was not detached in order is compared with the other, since it may be a recent snapshot.',
+    'A disk that was not detached in order is compared with the other, since koi cannot tell what has happened to it.',
   move: (situation) => {
-    const { device, isUnverified, link, memory } = situation;
-    if (!isUnverified || device === undefined || !isPaired(device) || isComparing(device))
+    const { device, marks, link, memory } = situation;
+    if (
+      !marks.includes('unverified') ||
+      device === undefined ||
+      !isPaired(device) ||
+      isComparing(device)
+    )
       return undefined;
     if (link !== '' && memory.comparesOn === link)
       return attempt(situation, { kind: 'mark-verified' }, 'both disks are identical');

@@ -3,8 +3,9 @@ import type { Duration, Instant } from '@koi/lib/base/time';
 import type { CallFacts, CallMemory, Outcome } from '../../core/facts/call-memory.ts';
 import type { Member } from '../../core/facts/invocation.ts';
 import type { Rule } from '../../core/rules/rule-table.ts';
-import { type DeviceState, type Generation, isWhole } from './device-state.ts';
+import type { DeviceState, Generation } from './device-state.ts';
 import { type Invitation, invitationIn, type Stamp } from './invitation.ts';
+import type { Mark } from './marks.ts';
 import type { Owner } from './owners.ts';
 
 export interface Volume {
@@ -43,12 +44,9 @@ export interface DrbdSnapshot {
   /** V7: a demotion has cut the device off from its disks. */
   readonly isCutOff: boolean;
   readonly stamp: StampFacts;
-  /** V3: the peer may have confirmed writes that this disk lacks. */
-  readonly isStale: boolean;
-  /** V6: the disk was not detached in order, and has not been compared with the other one since. */
-  readonly isUnverified: boolean;
-  /** V10: the disk is unverified, and the other host was the one that wrote to it. */
-  readonly hasCrashedAsStandby: boolean;
+  readonly marks: readonly Mark[];
+  /** V3: when the disk has failed, by this host's clock. Empty if no mark says so. */
+  readonly failedAt: string;
   /** Identifies the TCP connections to the peer. Only known while the disk is unverified. */
   readonly link: string;
   /** The generation with whose secret DRBD connects. Empty if the addresses or the password have changed since. */
@@ -57,7 +55,7 @@ export interface DrbdSnapshot {
   readonly connectsTo: string;
   /** V11: on the master, the owners of the files. Undefined: they are not known yet. */
   readonly owners: readonly Owner[] | undefined;
-  /** V11: on a standby, those of them that have another number here. */
+  /** V11: the owners that have another number on this host than their files. */
   readonly strangers: readonly Owner[];
   readonly hasPassword: boolean;
   readonly volumeBytes: number;
@@ -65,6 +63,8 @@ export interface DrbdSnapshot {
   readonly hasDeviceGrown: boolean;
   /** DRBD's device may be larger than the file system. */
   readonly hasVolumeGrown: boolean;
+  /** How many errors ext4 has recorded. Only known while the volume is mounted. */
+  readonly fileSystemErrors: number;
   /** DRBD's own configuration lets its tools report to their makers. */
   readonly countsUsage: boolean;
   /** In `before-demote`: the host that will take over, or empty. */
@@ -74,10 +74,18 @@ export interface DrbdSnapshot {
 export type DrbdStep =
   | { readonly kind: 'start' | 'attach' | 'disconnect' | 'mount' | 'stall' | 'thaw' }
   | { readonly kind: 'connect'; readonly generation: string }
-  | { readonly kind: 'become-primary'; readonly isAlone: boolean }
+  | { readonly kind: 'become-primary'; readonly isForced: boolean }
   | { readonly kind: 'take-down'; readonly action: 'demote' | 'stop' }
   | { readonly kind: 'find-stamp' | 'raise-stamp' }
-  | { readonly kind: 'compare' | 'mark-verified' | 'mark-stale' | 'start-anew' }
+  | { readonly kind: 'compare' | 'start-anew' | 'note-rest' }
+  | {
+      readonly kind:
+        | 'mark-verified'
+        | 'mark-stale'
+        | 'mark-standby'
+        | 'mark-failed'
+        | 'unmark-stale';
+    }
   | { readonly kind: 'grow-volume' | 'grow-file-system' };
 
 export interface Attempt {
@@ -91,6 +99,8 @@ export interface DrbdMemory extends CallMemory<Outcome<DrbdStep>> {
   readonly frozenSince?: Instant | undefined;
   /** Since when a standby has had a master, but no connection. */
   readonly apartSince?: Instant | undefined;
+  /** V12: since when nothing has been able to write to the disk. */
+  readonly restsSince?: Instant | undefined;
   /** The link on which a comparison has begun. It ends when the link does. */
   readonly comparesOn?: string | undefined;
 }
@@ -102,27 +112,6 @@ export type DrbdRule = Rule<DrbdSituation, DrbdStep>;
 /** Whether this is one of the two hosts with a copy. */
 export function hasCopy({ volume, invocation }: DrbdSituation): boolean {
   return volume.hosts.includes(invocation.host);
-}
-
-/** Whether this host's disk has a file system that could be mounted, although it may be old. */
-export function hasWholeCopy(situation: DrbdSituation): boolean {
-  const { device, isStale, isCutOff } = situation;
-  return hasCopy(situation) && device !== undefined && isWhole(device) && !isStale && !isCutOff;
-}
-
-/** V10: whether the crash may have taken the last writes. A disk is `Consistent` until it has been connected again. */
-export function mayLackLastWrites(situation: DrbdSituation): boolean {
-  const { hasCrashedAsStandby, device } = situation;
-  return hasCrashedAsStandby && device?.disk === 'Consistent' && !isAlone(situation);
-}
-
-/**
- * Whether this host's copy lacks no write of its time in sync. DRBD calls a disk outdated if somebody has disconnected
- * it by hand. A host with such a doubt can become the only one in sync only by an accepted loss.
- */
-export function hasData(situation: DrbdSituation): boolean {
-  const isOutdated = situation.device?.disk === 'Outdated' && !isAlone(situation);
-  return hasWholeCopy(situation) && !isOutdated && !mayLackLastWrites(situation);
 }
 
 /** Returns the other host with a copy. Its address is empty while koi does not know it. */

@@ -1,7 +1,9 @@
 // The rules by which a host attaches its disk, and follows the master.
 import { end } from '../../core/rules/rule-moves.ts';
-import { isAttached } from './device-state.ts';
+import { isAttached, isWhole } from './device-state.ts';
+import { hasOutlastedPeer, hasWholeCopy } from './doubts.ts';
 import { answerTo } from './invitation.ts';
+import { isUncomparedStandby } from './marks.ts';
 import { standbyReports } from './reports.ts';
 import {
   atMostEvery,
@@ -11,18 +13,18 @@ import {
   GROW_VOLUME,
   LEAVE_A_STRANGER,
 } from './shared-rules.ts';
-import { type DrbdRule, hasCopy, hasWholeCopy, presentInvitation } from './snapshot.ts';
+import { type DrbdRule, hasCopy, isAlone, presentInvitation } from './snapshot.ts';
 
 export const ATTACH: DrbdRule = {
   name: 'attach',
   about: "A host attaches its disk if that has the volume's label, and again after a failure.",
   move: (situation) => {
-    const { device, refusal, isCutOff, isStale } = situation;
+    const { device, refusal, isCutOff, marks } = situation;
     if (!hasCopy(situation) || refusal !== undefined || device?.role === 'Primary')
       return undefined;
     if (device !== undefined && isAttached(device) && !isCutOff) return undefined;
     // A disk that fails again and again would cost the master a pause each time.
-    return isStale
+    return marks.includes('stale')
       ? atMostEvery(15_000, situation, { kind: 'attach' })
       : attempt(situation, { kind: 'attach' });
   },
@@ -39,14 +41,40 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
         : undefined,
   },
   ATTACH,
+  {
+    name: 'disk-is-back',
+    about:
+      "Without a master, a disk that works again may take over if it was the master's and has outlasted " +
+      'the other one. Otherwise an administrator may choose it.',
+    move: (situation) => {
+      const { device, generation, marks, failedAt, invocation } = situation;
+      if (!marks.includes('stale') || failedAt === '' || !device || !isWhole(device) || !generation)
+        return undefined;
+      // From here on, only an accepted loss can leave this host alone in sync.
+      if (!invocation.isSealing || isAlone(situation)) return undefined;
+      const isCurrent = hasOutlastedPeer(situation) && !isUncomparedStandby(marks);
+      return attempt(situation, { kind: isCurrent ? 'unmark-stale' : 'mark-failed' });
+    },
+  },
+  {
+    name: 'note-the-disk',
+    about: 'Whenever a disk comes to rest, koi notes its first block.',
+    move: (situation) => {
+      const { restsSince, attempts } = situation.memory;
+      const last = attempts['note-rest'];
+      if (restsSince === undefined) return undefined;
+      const isNoted = last !== undefined && last.at >= restsSince && last.failure === undefined;
+      return isNoted ? undefined : attempt(situation, { kind: 'note-rest' });
+    },
+  },
   LEAVE_A_STRANGER,
   {
     name: 'differs',
     about: 'A copy in which the comparison has found differences is stale.',
     move: (situation) => {
-      const { device, memory, isUnverified, isStale } = situation;
+      const { device, memory, marks } = situation;
       const differs = device?.disk === 'UpToDate' && device.differingBytes > 0;
-      if (!differs || !isUnverified || isStale || memory.comparesOn === undefined) return undefined;
+      if (!differs || marks.includes('stale') || memory.comparesOn === undefined) return undefined;
       return attempt(situation, { kind: 'mark-stale' });
     },
   },
@@ -55,17 +83,20 @@ export const STANDBY_RULES: readonly DrbdRule[] = [
     about:
       "A standby answers the master's invitation. If its disk does not fit that, it gets a new copy.",
     move: (situation) => {
-      const { device, generation, stamp, isStale, invocation } = situation;
+      const { device, generation, stamp, marks, invocation } = situation;
       const invitation = hasCopy(situation) && presentInvitation(situation);
       if (!invitation || !device || !generation || !stamp.last || invocation.isSealing)
         return undefined;
       if (device.connection !== 'StandAlone')
-        return isStale
+        return marks.includes('stale')
           ? attempt(situation, { kind: 'disconnect' })
           : connectAs(situation, invitation.current);
-      const answer = answerTo(invitation, { device, generation, stamp: stamp.last, isStale });
+      const answer = answerTo(invitation, { device, generation, stamp: stamp.last, marks });
       if (answer === 'wait') return undefined;
-      if (answer === 'connect') return connectAs(situation, invitation.current);
+      if (answer === 'connect')
+        return marks.includes('unverified') && !marks.includes('was-standby')
+          ? attempt(situation, { kind: 'mark-standby' })
+          : connectAs(situation, invitation.current);
       // A copy that the electors still count on is never given up.
       const { members = [invocation.host], next = [] } = invocation.inSync ?? {};
       if ([...members, ...next].includes(invocation.host)) return undefined;
