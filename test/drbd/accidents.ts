@@ -1,7 +1,8 @@
 // The accidents of a cluster with a mirrored disk. Each one begins while koi is READY, and leaves all hosts running.
 import { copyFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DiskMachine } from './disk-machine.ts';
+import { DISK_BYTES, type DiskMachine } from './disk-machine.ts';
+import { DEVICE } from './drbd-cluster.ts';
 import type { WrittenVolume } from './written-volume.ts';
 
 export const PORT = 7_788;
@@ -37,6 +38,53 @@ async function loseDisk({ volume }: Scene, lost: DiskMachine, survivor: DiskMach
   await lost.mapDisk();
 }
 
+async function hangDisk({ volume }: Scene, hung: DiskMachine, survivor: DiskMachine) {
+  await hung.hangDisk();
+  try {
+    await volume.untilAlone(survivor);
+    await volume.untilWrites(survivor);
+  } finally {
+    await hung.mapDisk();
+  }
+}
+
+/** The second disk fails as soon as its host has noticed the first failure. Follows koi's advice, if it has any. */
+async function loseBothDisks({ volume }: Scene, first: DiskMachine, second: DiskMachine) {
+  const failing = second.type(`dmsetup load data --table "0 $(cat /etc/data-sectors) error"
+    for n in $(seq 600); do ! grep -q 'ds:UpToDate/Diskless' /proc/drbd || break; sleep 0.05; done
+    sleep 0.2; dmsetup resume --noudevsync --nolockfs data`);
+  await first.mapDisk('error');
+  await failing;
+  await sleep(8_000);
+  await Promise.all([first.mapDisk(), second.mapDisk()]);
+  const newer = `The copy on ${second.name} is the newest`;
+  const said = await volume.untilVerdict(new RegExp(`READY|${newer}`));
+  if (said.includes(newer))
+    await volume.cluster.c.type('koi-admin promote --accept-loss --yes --wait');
+}
+
+/** Even a read-only mount replays the journal. */
+export const LOOK_AT_DEVICE = `mount -t ext4 -o ro ${DEVICE} /mnt && umount /mnt`;
+
+/** As the guide describes it. The exit code 1 says that e2fsck has corrected something. */
+export async function checkFileSystem({ volume, master, standby }: Scene): Promise<void> {
+  const { c } = volume.cluster;
+  await c.type(`koi-admin stop ${standby.name} --wait && koi-admin stop ${master.name} --wait`);
+  await master.type(`e2fsck -f -y ${DEVICE} || [ $? = 1 ]`);
+  await c.type(
+    `koi-admin start ${master.name} --wait && koi-admin start ${standby.name} --no-wait`,
+  );
+}
+
+/** Keeps koi-runner from starting with the next boot, so that the test can use the device first. */
+async function crashAndTouch({ volume }: Scene, lost: DiskMachine, survivor: DiskMachine) {
+  await lost.type('systemctl disable --no-reload koi-runner && sync');
+  await lost.cutPower();
+  await volume.untilWrites(survivor);
+  await lost.boot();
+  await lost.type(`${LOOK_AT_DEVICE} && systemctl enable --now koi-runner`);
+}
+
 export const ACCIDENTS = {
   'a switchover': async ({ volume, standby }) => {
     await volume.cluster.c.type(`koi-admin promote ${standby.name} --wait`);
@@ -70,4 +118,49 @@ export const ACCIDENTS = {
   },
   "a failure of the standby's disk": (scene) => loseDisk(scene, scene.standby, scene.master),
   "a failure of the master's disk": (scene) => loseDisk(scene, scene.master, scene.standby),
+  "a failure of the standby's disk, and then of the master's": (scene) =>
+    loseBothDisks(scene, scene.standby, scene.master),
+  "a failure of the master's disk, and then of the standby's": (scene) =>
+    loseBothDisks(scene, scene.master, scene.standby),
+  'a hung disk on the master': (scene) => hangDisk(scene, scene.master, scene.standby),
+  'a hung disk on the standby': (scene) => hangDisk(scene, scene.standby, scene.master),
+  'a power cut while nobody is master': async ({ volume, master, standby }) => {
+    await volume.cluster.c.type('koi-admin demote --wait');
+    await cutPower(master, standby);
+    await Promise.all([master.boot(), standby.boot()]);
+    await volume.cluster.c.type('koi-admin elect --no-wait');
+  },
+  'disks that grow while their hosts are off': async ({ volume, master, standby }) => {
+    await Promise.all([master.enlargeDisk(DISK_BYTES / 4), standby.enlargeDisk(DISK_BYTES / 4)]);
+    await standby.shutDown();
+    await volume.untilWrites(master);
+    await master.shutDown();
+    await Promise.all([master.boot(), standby.boot()]);
+    await volume.untilGrown();
+  },
+  "a mount of the stopped standby's device": async ({ volume, standby }) => {
+    await volume.cluster.c.type(`koi-admin stop ${standby.name} --wait`);
+    await standby.type(LOOK_AT_DEVICE);
+    await volume.cluster.c.type(`koi-admin start ${standby.name} --no-wait`);
+  },
+  "a mount of the crashed standby's device": (scene) =>
+    crashAndTouch(scene, scene.standby, scene.master),
+  "a check of the stopped master's file system": checkFileSystem,
+  "a new host name, and a firewall that blocks DRBD's port": async ({
+    volume,
+    master,
+    standby,
+  }) => {
+    const { c, network } = volume.cluster;
+    await Promise.all(
+      [master, standby].map((host) => host.type(`hostname ${host.name}.$RANDOM.example.org`)),
+    );
+    // In maintenance, only the handler can end the pause.
+    await c.type('koi-admin maintenance on --wait');
+    network.dropPort(PORT);
+    await volume.untilAlone(master);
+    await volume.untilWrites(master);
+    network.passAll();
+    await c.type('koi-admin maintenance off');
+  },
 } satisfies Record<string, (scene: Scene) => Promise<void>>;

@@ -10,8 +10,10 @@ import type { Spoken } from '../booted/guest.ts';
 import { FAVOURED } from '../kernel/machine.ts';
 import { type LoginOptions, MachineLogin } from '../kernel/machine-login.ts';
 
-/** The data disk uses only half of its file at first, so that it can grow. */
 export const DISK_BYTES = 128 * 2 ** 20;
+
+/** The data disk uses only the start of its file at first, so that it can grow. */
+export const DISK_FILE_BYTES = 3 * DISK_BYTES;
 
 const BOOT_MAX: Duration = 300_000;
 
@@ -19,7 +21,7 @@ const KERNEL_OPTIONS = 'rw loglevel=7 systemd.show_status=no systemd.ssh_auto=no
 
 /**
  * $1: the layers, $2: the machine's folder; then the kernel's options. The kernel is a program of Debian 13, and needs
- * the libraries of that release.
+ * the libraries of that release. It would start a session of its own, without the priority, unless it leads one already.
  */
 const START = `
 layers=$1 folder=$2
@@ -29,7 +31,8 @@ mount --rbind /dev "$folder/root/dev"
 mount -t tmpfs shm "$folder/root/dev/shm"
 mount -t proc proc "$folder/root/proc"
 mount --bind "$folder/.." "$folder/root/mnt"
-chroot "$folder/root" env -i TMPDIR=/dev/shm HOME=/dev/shm linux.uml "$@" >>"$folder/console.log" 2>&1
+setsid sh -c '[ ! -e /proc/self/autogroup ] || echo -10 >/proc/self/autogroup; exec "$@"' sh \\
+  chroot "$folder/root" env -i TMPDIR=/dev/shm HOME=/dev/shm linux.uml "$@" >>"$folder/console.log" 2>&1
 `;
 
 /** What a host needs besides `makeDisk`'s changes. Its data disk is /dev/mapper/data, so that a test can break it. */
@@ -121,9 +124,15 @@ export class DiskMachine {
       dmsetup resume --noudevsync --nolockfs data`);
   }
 
-  /** Doubles the data disk from the next boot or `mapDisk` on. */
-  async enlargeDisk(): Promise<void> {
-    await this.type(`echo ${(2 * DISK_BYTES) / 512} >/etc/data-sectors && sync`);
+  /** Lets all requests to the data disk wait, until the next `mapDisk`. */
+  async hangDisk(): Promise<void> {
+    await this.type('dmsetup suspend --noudevsync --nolockfs data');
+  }
+
+  /** Enlarges the data disk from the next boot or `mapDisk` on, as far as its file allows. */
+  async enlargeDisk(bytes = DISK_BYTES): Promise<void> {
+    const sectors = Number(await this.type('cat /etc/data-sectors')) + bytes / 512;
+    await this.type(`echo ${Math.min(sectors, DISK_FILE_BYTES / 512)} >/etc/data-sectors && sync`);
   }
 
   /** Stops the whole machine, as a hypervisor can. Returns a function that lets it continue. */

@@ -14,7 +14,7 @@ import { TestNetwork } from '../daemons/cluster/test-network.ts';
 import { writing } from '../kernel/kernel-cluster.ts';
 import { kernelLayer } from '../kernel/kernel-layer.ts';
 import { makeDisk } from '../kernel/machine-disk.ts';
-import { DISK_BYTES, DiskMachine, PREPARE_MACHINE } from './disk-machine.ts';
+import { DISK_FILE_BYTES, DiskMachine, PREPARE_MACHINE } from './disk-machine.ts';
 import { drbdLayers } from './drbd-layer.ts';
 
 const HOSTS = ['a', 'b', 'c'];
@@ -171,7 +171,7 @@ export class DrbdCluster {
         emulated: hasDebianKernel && name === 'a' ? kernelLayer() : undefined,
       });
       writeFileSync(machine.dataDisk, '');
-      truncateSync(machine.dataDisk, 2 * DISK_BYTES);
+      truncateSync(machine.dataDisk, DISK_FILE_BYTES);
       this.#machines.set(name, machine);
     }
   }

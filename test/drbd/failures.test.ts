@@ -1,6 +1,6 @@
 // Tests a mirrored volume under writers when several things go wrong at once, or a disk is not what it was.
 import { setTimeout as sleep } from 'node:timers/promises';
-import { cutPower, PORT, snapshot } from './accidents.ts';
+import { cutPower, LOOK_AT_DEVICE, PORT, snapshot } from './accidents.ts';
 import { volumeTrials } from './volume-trials.ts';
 import { DIRECTORY } from './written-volume.ts';
 
@@ -114,6 +114,61 @@ trial('V10: the standby waits for it, until a loss is accepted', async (t, scene
   t.regex(said, new RegExp(`crashed while it was the standby.*${accepting}`));
   await volume.untilVerdict(new RegExp(`${standby.name}  standby`));
   await volume.cluster.c.type('koi-admin promote --accept-loss --yes --wait');
+  await volume.untilWrites(standby);
+  await master.boot();
+});
+
+trial(
+  'V6: a standby that has crashed does not take over during the comparison',
+  async (t, scene) => {
+    const { volume, master, standby } = scene;
+    await standby.type('systemctl disable --no-reload koi-runner && sync');
+    await standby.cutPower();
+    await volume.untilWrites(master);
+    await standby.boot();
+    // The comparison never begins, so the master is lost before it has ended.
+    await standby.type(`${LOOK_AT_DEVICE}
+    echo '[ $1 != verify ] && exec /usr/sbin/drbdsetup "$@"' | sed '1i#!/bin/sh' | install /dev/stdin /usr/local/sbin/drbdsetup
+    systemctl enable --now koi-runner`);
+    await volume.cluster.until('both hosts are in sync', ({ replicated }) =>
+      replicated.some(({ inSync }) => inSync.length === 2),
+    );
+    await master.cutPower();
+    t.regex(await volume.untilVerdict(/has not been compared with the master's/), /master: nobody/);
+    await standby.type('rm /usr/local/sbin/drbdsetup');
+    await master.boot();
+  },
+);
+
+trial('V3: if both disks fail at once, an administrator chooses', async (t, scene) => {
+  const { volume, master } = scene;
+  const { pair, c } = volume.cluster;
+  // Nothing is written between the two failures, so the accepted loss is none.
+  await c.type('koi-admin maintenance on --wait');
+  await master.type(`fsfreeze -f ${DIRECTORY}`);
+  await Promise.all(pair.map((host) => host.mapDisk('error')));
+  await master.attempt(`fsfreeze -u ${DIRECTORY}`);
+  await c.type('koi-admin maintenance off');
+  await sleep(8_000);
+  await Promise.all(pair.map((host) => host.mapDisk()));
+  t.regex(await volume.untilVerdict(/copies are equally new/), /its disk failed at .* UTC/);
+  await c.type('koi-admin promote --accept-loss --yes --wait');
+});
+
+trial('V13: a standby that loses its master during growth can take over', async (t, scene) => {
+  const { volume, master, standby } = scene;
+  const before = volume.confirmedBy(master).length;
+  await Promise.all([master, standby].map((host) => host.enlargeDisk()));
+  await standby.type('drbdsetup disk-options 0 --c-min-rate=250k --c-max-rate=250k');
+  await Promise.all([master, standby].map((host) => host.mapDisk()));
+  await standby.type(
+    'for n in $(seq 300); do ! grep -q SyncTarget /proc/drbd || exit 0; sleep 0.2; done; false',
+  );
+  await master.cutPower();
+  t.regex(await volume.untilVerdict(/while the volume was growing/), /master: nobody/);
+  await volume.cluster.c.type(`koi-admin promote ${standby.name} --accept-loss --yes --wait`);
+  t.true(volume.confirmedBy(master).length > before);
+  await standby.type('drbdsetup disk-options 0 --c-min-rate=10M --c-max-rate=1000M');
   await volume.untilWrites(standby);
   await master.boot();
 });

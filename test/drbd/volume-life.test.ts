@@ -1,8 +1,8 @@
 // Tests the ordinary days of a mirrored volume: its creation, maintenance, a reboot, a larger volume, a new disk,
 // and an accepted loss.
 import { truncateSync } from 'node:fs';
-import { PORT } from './accidents.ts';
-import { DISK_BYTES } from './disk-machine.ts';
+import { checkFileSystem, PORT } from './accidents.ts';
+import { DISK_BYTES, DISK_FILE_BYTES } from './disk-machine.ts';
 import { DEVICE } from './drbd-cluster.ts';
 import { volumeTrials } from './volume-trials.ts';
 import { DIRECTORY } from './written-volume.ts';
@@ -25,6 +25,34 @@ trial('V11: a standby on which the owner has another number is not ready', async
   t.log(said);
   await standby.type(/`(usermod [^`]+)`/.exec(said)?.[1] ?? 'false');
 });
+
+trial('V11: a host with another number still says so when it is master', async (t, scene) => {
+  const { volume, standby } = scene;
+  const { c } = volume.cluster;
+  await standby.type(`useradd --system --uid 909 spare`);
+  await scene.master.type(
+    `useradd --system --uid 908 spare && install -o spare /dev/null ${DIRECTORY}/spare`,
+  );
+  await volume.untilVerdict(/BLOCKED.*the user spare has the ID 908/s);
+  await c.type(`koi-admin promote ${standby.name} --force --wait`);
+  const said = await volume.untilVerdict(/the application cannot use its files/);
+  t.notRegex(said, /usermod -u 909/);
+  await standby.type('usermod -u 908 spare');
+});
+
+trial(
+  "an error in the file system is reported, and the guide's steps repair it",
+  async (t, scene) => {
+    const { volume, master } = scene;
+    await master.type('echo test >/sys/fs/ext4/drbd0/trigger_fs_error');
+    await volume.untilVerdict(/Check the file system/);
+    const { master: serving, standby } = await volume.cluster.untilReady();
+    await volume.untilVerdict(/ext4 has found errors/);
+    await checkFileSystem({ volume, master: serving, standby });
+    await volume.check();
+    t.notRegex(await volume.cluster.c.type('koi-admin get-cluster'), /ext4 has found errors/);
+  },
+);
 
 trial('a new port needs no restart, and counts from the next connection', async (t, scene) => {
   const { volume, master, standby } = scene;
@@ -118,7 +146,7 @@ trial(
 trial('V8: a new disk is left alone until the same command labels it', async (t, scene) => {
   const { volume, standby } = scene;
   await standby.cutPower();
-  for (const bytes of [0, 2 * DISK_BYTES]) truncateSync(standby.dataDisk, bytes);
+  for (const bytes of [0, DISK_FILE_BYTES]) truncateSync(standby.dataDisk, bytes);
   await standby.boot();
   await volume.untilVerdict(/has no usable DRBD metadata/);
   await standby.type(`cmp -n ${DISK_BYTES} ${DEVICE} /dev/zero`);

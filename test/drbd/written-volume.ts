@@ -1,4 +1,5 @@
 // Puts SQLite, Git and Dovecot onto a volume, with writers on the master, and checks that they lose nothing.
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Guest } from '../booted/guest.ts';
@@ -110,6 +111,16 @@ export class WrittenVolume {
     });
   }
 
+  /** Waits until the master's file system fills its device. */
+  async untilGrown(): Promise<void> {
+    await this.cluster.untilTrue('the file system has grown', async () => {
+      const { master } = await this.cluster.untilReady();
+      const { code } = await master.attempt(`sleep 1
+        [ $(dumpe2fs -h /dev/drbd0 | sed -n 's/^Block count: *//p') -gt $(($(cat /etc/data-sectors) / 8 - 1000)) ]`);
+      return code === 0;
+    });
+  }
+
   /** Accepts the loss of these writes. */
   giveUp(writes: readonly string[]): void {
     for (const write of writes) this.#givenUp.add(write);
@@ -128,7 +139,7 @@ export class WrittenVolume {
       );
       if (code !== 0 || !standby.runs) return false;
       const { out } = await standby.attempt('ls /var/lib/koi-drbd/*');
-      return !/unverified|stale/.test(out) && { master, standby };
+      return !/unverified|stale|failed|touched/.test(out) && { master, standby };
     });
     await this.untilWrites(roles.master);
     await this.requireWrites(roles.master);
@@ -154,11 +165,9 @@ export class WrittenVolume {
   /** Throws unless the file systems on both disks are equal, block by block. */
   async requireEqualDisks(master: DiskMachine): Promise<void> {
     const blocks = await master.type(`blockdev --getsize64 /dev/drbd0 && fsfreeze -f ${DIRECTORY}`);
-    const [one, other] = this.cluster.pair.map(({ dataDisk }) =>
-      readFileSync(dataDisk).subarray(0, Number(blocks)),
-    );
+    const disks = this.cluster.pair.map(({ dataDisk }) => dataDisk);
+    const { status } = spawnSync('cmp', ['--bytes', blocks.trim(), ...disks]);
     await master.type(`fsfreeze -u ${DIRECTORY}`);
-    if (one === undefined || other === undefined || !one.equals(other))
-      throw new Error(`the disks differ\n${await this.cluster.tell()}`);
+    if (status !== 0) throw new Error(`the disks differ\n${await this.cluster.tell()}`);
   }
 }
