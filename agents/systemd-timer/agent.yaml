@@ -7,6 +7,9 @@ description: |
   An enabled timer or job would also run when a standby boots, so koi disables both whenever it finds them enabled.
   `koi-setup hand-back` enables them again on the host that keeps the timer.
 
+  koi compares the local files of the timer and the job, their drop-ins and the job's programs between the hosts, and
+  `koi-setup copy-config` copies them. If a difference is intentional, add `SERVICE.unit-file` to `runner.differs`.
+
   The master stores the time of the last run in the cluster, so that a new master does not repeat that run. However,
   if the master dies within seconds of starting a job, the next master may not know about the run, and may repeat it.
 

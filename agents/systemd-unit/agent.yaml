@@ -27,8 +27,10 @@ description: |
   outside the system directories if they could be provided by `ExecStartPre=`, a mount or a service with a lower
   priority.
 
-  koi also warns if a standby's unit files or package version differ from the master's. If the difference is
-  intentional, add `SERVICE.unit-file` or `SERVICE.unit-package` to `runner.differs`.
+  koi compares the units' local files, their drop-ins and the programs that they start between the hosts, and
+  `koi-setup copy-config` copies them. See operation/same-application.md in the manual. koi also warns if a standby has
+  another version of the unit's package. If a difference is intentional, add `SERVICE.unit-file` or
+  `SERVICE.unit-package` to `runner.differs`.
 
   You can run `systemctl restart` on the master: as long as the restart succeeds, it does not count as a failure. If
   it takes more than 30 s, the `unit-active` check fails, and koi reports DOWN until the restart has finished.

@@ -111,7 +111,7 @@ here('a unit that runs on the master already is left to koi too, without a resta
     const health = '/run/tell/50-trial/health';
     await guest.type(`: >${health}`);
     t.deepEqual(await run('status', { ...ON_MASTER, ...changes }), { code: 90, said: '' });
-    return await guest.type(`sed '/^check unit-file passed/d' ${health} && rm ${health}`);
+    return await guest.type(`cat ${health} && rm ${health}`);
   };
   await guest.type('systemctl start base web');
   const main = await guest.property('web.service', 'MainPID');

@@ -344,7 +344,7 @@ here('clean ends fail at the start limit', async (t) => {
 
 /** Returns the checks of a standby's status that remembers nothing. */
 async function standbyChecks(changes = {}): Promise<string> {
-  await guest.type('rm -f /run/koi-*.inspection');
+  await guest.type('rm -f /run/koi-*.inspected');
   await run('status', changes);
   return await takeChecks();
 }
@@ -377,11 +377,7 @@ here('a standby reports what its unit lacks, and nothing else', async (t) => {
   await systemctl('unmask');
 });
 
-here('a standby reports the checksum and the package of a unit', async (t) => {
-  const checksum = async () => /unit-file passed \d+ (\d+)/.exec(await standbyChecks())?.[1];
-  const before = await checksum();
-  await edit(t, 'Nice=1');
-  t.not(await checksum(), before);
+here('a standby reports the package of a unit', async (t) => {
   t.regex(await standbyChecks({ KOI_SET_UNIT: 'getty@tty9' }), /unit-package passed \d+ 2\d\d/);
 });
 

@@ -82,7 +82,7 @@ here('a server with a socket and its worker are added together, and handed back'
   t.deepEqual(await untilSucceeds(first, listens), [first]);
   await desk.host(next).type('rm /etc/site.env && echo Nice=1 >>/etc/systemd/system/jobs.service');
   await untilSucceeds(first, "koi-admin get-cluster --check | grep 'BLOCKED.*site.env'");
-  await untilSucceeds(first, 'koi-admin get-cluster 2>&1 | grep jobs.unit-file');
+  await untilSucceeds(first, "koi-admin get-cluster 2>&1 | grep 'system/jobs.service'");
   await desk.host(next).type('touch /etc/site.env && : >/run/batches');
   t.is(await desk.untilReady(), first);
   await desk.host(first).type(`koi-admin promote ${next} --wait`);

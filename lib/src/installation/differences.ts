@@ -3,6 +3,7 @@
 import { isWithin } from '../services/file-directories.ts';
 import type { Entry, Manifest, Package } from './manifest.ts';
 import { isInScope } from './scope.ts';
+import { isOptional } from './unit-scope.ts';
 
 export interface PackageDifference {
   readonly name: string;
@@ -65,9 +66,14 @@ export function fileDifferences(own: Manifest, master: Manifest): readonly FileD
     isOfOtherVersion:
       upgraded.includes(entry.package ?? '') || released.some((one) => isWithin(entry.path, one)),
   });
+  // A unit's directory may contain nothing but koi's own drop-ins.
+  const isUnused = ({ path, kind }: Entry) =>
+    kind === 'directory' &&
+    isOptional(path, master.scope) &&
+    ![...wanted.keys()].some((one) => one.startsWith(`${path}/`));
   const changed = [...wanted.values()].flatMap((entry) => {
     const kind = kindOfDifference(present.get(entry.path), entry);
-    return kind === undefined ? [] : difference(kind, entry);
+    return kind === undefined || isUnused(entry) ? [] : difference(kind, entry);
   });
   const extra = [...present.values()].filter(({ path }) => !wanted.has(path));
   // A directory without compared files is no difference: koi could not remove it, if it has other files.
@@ -90,7 +96,9 @@ export function pathsLostOnMaster(own: Manifest, master: Manifest): readonly str
       ({ path, kind }) =>
         kind !== 'directory' && isWithin(path, root) && isInScope(path, master.scope),
     );
-  return master.scope.paths.filter((path) => hasFiles(own, path) && !hasFiles(master, path));
+  return master.scope.paths.filter(
+    (path) => !isOptional(path, master.scope) && hasFiles(own, path) && !hasFiles(master, path),
+  );
 }
 
 /** A mount point that only one of two hosts has mounted. */

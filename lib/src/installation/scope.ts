@@ -6,6 +6,7 @@ import type { SameSetting } from '../base/service-action.ts';
 import { packagesIn, pathsIn } from '../config/intended-differences.ts';
 import { isWithin, tidyPath } from '../services/file-directories.ts';
 import { Names } from '../services/host-inventory.ts';
+import { isHostsOwnUnitFile, isOfUnits, UnitFiles } from './unit-scope.ts';
 
 /** Its paths have one character for each byte, like those of a manifest. */
 export const Scope = v.object({
@@ -16,6 +17,7 @@ export const Scope = v.object({
   skippedPackages: v.optional(Names),
   /** What services manage. Each host looks for these inside `paths`, under whichever name they appear there. */
   managed: v.optional(Names),
+  unitFiles: v.optional(UnitFiles),
 });
 
 export type Scope = v.InferOutput<typeof Scope>;
@@ -27,6 +29,7 @@ const LEFTOVER_NAME = /^(\..*\.sw[a-p]|#.*#|\.#.*|__pycache__|\.git|lost\+found)
 
 /** Whether the file or directory with this name is left out of the comparison of a directory. */
 export function isLeftover(name: string, directory: string): boolean {
+  if (isHostsOwnUnitFile(`${directory}/${name}`)) return true;
   // Debian's nginx includes sites-enabled/*, and so reads every file there that is not hidden.
   if (directory.endsWith('-enabled') && !name.startsWith('.')) return false;
   return LEFTOVER_ENDING.test(name) || LEFTOVER_NAME.test(name);
@@ -66,8 +69,11 @@ export function withoutDifferences(
   if (differs.includes(service) || differs.includes(`${service}.same`))
     return { packages: [], paths: [], skipped: [] };
   const skippedPackages = [...(scope.skippedPackages ?? []), ...packagesIn(differs)];
+  const paths = scope.paths.filter(
+    (path) => !(differs.includes(`${service}.unit-file`) && isOfUnits(path, scope)),
+  );
   return {
-    ...withoutPaths(scope, pathsIn(differs).map(tidyPath).map(rawOf)),
+    ...withoutPaths({ ...scope, paths }, pathsIn(differs).map(tidyPath).map(rawOf)),
     packages: scope.packages.filter((name) => !packagesIn(differs).includes(name)),
     ...(skippedPackages.length > 0 && { skippedPackages }),
   };
@@ -82,5 +88,5 @@ export function rootOf(path: string, { paths }: Pick<Scope, 'paths'>): string | 
 export function isInScope(path: string, scope: Scope): boolean {
   const root = rootOf(path, scope);
   const skips = (one: string) => isWithin(path, one) && one.length > (root ?? '').length;
-  return root !== undefined && !scope.skipped.some(skips);
+  return root !== undefined && !scope.skipped.some(skips) && !isHostsOwnUnitFile(path);
 }

@@ -25,7 +25,8 @@ function placesOf({ place, stats, target }: FoundFile): readonly string[] {
   return [...(target ? [target] : []), ...(isConfiguration ? [place] : [])];
 }
 
-function ownersOf(places: ReadonlySet<string>): ReadonlyMap<string, string> {
+/** Returns the package of each of these places that exactly one package owns. */
+export function ownersOf(places: ReadonlySet<string>): ReadonlyMap<string, string> {
   const owners = new Map<string, string>();
   const shared = new Set<string>();
   for (const [name, paths] of [...filesOfPackages([]), ...filesOfUcf()])

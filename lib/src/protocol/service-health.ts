@@ -125,6 +125,5 @@ export function describeRestartHarm({ name, text }: Pick<Check, 'name' | 'text'>
  * listed with the meaning of that value.
  */
 export const COMPARED_CHECKS: ReadonlyMap<string, string> = new Map([
-  ['unit-file', 'the checksum of its unit files (see `systemctl cat`)'],
   ['unit-package', "the version of its unit's package"],
 ]);

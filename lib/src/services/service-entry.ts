@@ -1,4 +1,5 @@
 // Reads one entry of the services directory: its name, its scripts, and the reasons why they may not or cannot be run.
+
 import { createHash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, readdir, stat } from 'node:fs/promises';
@@ -10,6 +11,7 @@ import { objectionToServiceName } from '../base/name-pattern.ts';
 import { ACTIONS, type Action, COMMON_ACTIONS, EXTRA_ACTIONS } from '../base/service-action.ts';
 import { objectionsToPath, type PathStatusCache, whyNotExecutable } from '../config/path-safety.ts';
 import { scriptFlaw } from '../config/script-check.ts';
+import { comparedFor } from '../settings/compared-units.ts';
 import { SERVICE_FILE } from '../settings/service-file.ts';
 import type { KnownSettings, SettingsInForce } from './known-settings.ts';
 import { ABSENT, readFingerprint, withoutModes } from './script-fingerprint.ts';
@@ -200,7 +202,8 @@ function settingsInForce(found: SettingsInForce): Partial<ServiceDefinition> {
   const wrong = `because its ${isAgentWrong ? 'agent' : SERVICE_FILE} is invalid`;
   if (settings === undefined)
     return { objection: `its scripts will not be run, ${wrong}: ${mistake}` };
-  const { status, timeouts, digests, onFailure, same } = settings;
+  const { status, timeouts, digests, onFailure } = settings;
+  const same = comparedFor(settings);
   const inForce = {
     status,
     timeouts,

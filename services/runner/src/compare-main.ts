@@ -5,25 +5,36 @@ import { deserialize, serialize } from 'node:v8';
 import { messageOf } from '@koi/lib/base/caught-error';
 import { managedPaths } from '@koi/lib/installation/managed-paths';
 import { decodeManifest } from '@koi/lib/installation/manifest';
-import { withoutManaged } from '@koi/lib/installation/scope';
+import { scopeOf, withoutDifferences, withoutManaged } from '@koi/lib/installation/scope';
 import { withSuppliersOf } from '@koi/lib/installation/suppliers';
 import { surveyInstallation } from '@koi/lib/installation/survey';
+import { findUnitFiles } from '@koi/lib/installation/unit-files';
+import { withUnitFiles } from '@koi/lib/installation/unit-scope';
 import { comparedChecks, ownChecks } from './io/installation/installation-checks.ts';
 import type { SurveyOrder, SurveyResult } from './io/installation/survey-order.ts';
 
 async function carryOut(order: SurveyOrder): Promise<SurveyResult> {
-  const { service, neighbours, earlier, master, hasChecks } = order;
+  const { service, same, differs, neighbours, earlier, master, hasChecks } = order;
   try {
-    const scope = withoutManaged(order.scope, await managedPaths(neighbours));
+    const { files, packaged } = findUnitFiles(same.units ?? [], order.packaged);
+    // A standby that lacks a unit or a script cannot tell by itself that these belong to the service.
+    const inherited =
+      same.units && (master ? decodeManifest(master.manifest).scope.unitFiles : order.inherited);
+    const named = withUnitFiles(scopeOf(service, same, []), files, inherited);
+    const scope = withoutManaged(
+      withoutDifferences(service, named, differs),
+      await managedPaths(neighbours),
+    );
     const survey = surveyInstallation(scope, earlier);
-    if (survey === earlier && hasChecks) return { kind: 'unchanged' };
+    if (survey === earlier && hasChecks && packaged === order.packaged)
+      return { kind: 'unchanged' };
     const own = decodeManifest(survey.manifest);
     const model = master && {
       ...master,
       manifest: master.digest === survey.digest ? own : decodeManifest(master.manifest),
     };
     const compared = model && comparedChecks(service, withSuppliersOf(model.manifest, own), model);
-    return { kind: 'surveyed', survey, own: ownChecks(own), compared };
+    return { kind: 'surveyed', survey, packaged, inherited, own: ownChecks(own), compared };
   } catch (error) {
     return { kind: 'failed', problem: messageOf(error) };
   }

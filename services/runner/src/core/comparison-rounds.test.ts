@@ -35,6 +35,13 @@ test('K6: a first comparison is awaited for a minute, and then koi says why ther
   t.regex(standby[1]?.text ?? '', /the master a, which has not sent/);
 });
 
+test('K6: a master of an earlier release, which lists no units, holds a standby up only briefly', (t) => {
+  const findings = { ...NEW, hasOnlyUnits: true };
+  t.like(standbyOf('a').checksOf(findings, 9_000).standby, [{ untried: true }]);
+  for (const now of [11_000, 80_000])
+    t.deepEqual(standbyOf('a').checksOf(findings, now).standby, []);
+});
+
 test('K6: nothing is awaited without a master, and the last findings stay for the election', (t) => {
   t.deepEqual(standbyOf(undefined).checksOf(NEW, 1_000).standby, []);
   t.deepEqual(standbyOf(undefined).checksOf({ ...NEW, compared: [LACKS] }, 1_000).standby, [LACKS]);

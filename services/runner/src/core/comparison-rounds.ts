@@ -23,6 +23,8 @@ export interface ComparisonFindings {
   readonly own: readonly Check[];
   /** The checks against a master's manifest. Undefined: this host has had none since it was master. */
   readonly compared: readonly Check[] | undefined;
+  /** Whether the service has no key `same`. A master of an earlier release then sends no manifest. */
+  readonly hasOnlyUnits?: boolean;
   /** Why the last survey has failed. Empty: it has not. */
   readonly problem: string;
   /** When the service got the key `same`, or this koi-runner first saw it. */
@@ -123,7 +125,9 @@ export class ComparisonRounds {
     const doubt = this.#doubtAbout(findings, now);
     const doubts =
       doubt === '' ? [] : [{ name: COMPARISON_CHECK, result: 'warning', text: doubt } as const];
-    const isAwaited = this.model !== undefined && doubt === '';
+    const mayCome =
+      !findings.hasOnlyUnits || now - Math.max(findings.addedAt, this.#masterSince) <= EAGER_FOR;
+    const isAwaited = this.model !== undefined && doubt === '' && mayCome;
     const standby = compared ?? (isAwaited ? [AWAITED_COMPARISON] : own);
     return {
       master: [...own.map((one) => asWarning(inheritedFor(one, predecessor) ?? one)), ...doubts],
@@ -141,6 +145,7 @@ export class ComparisonRounds {
     const patience = compared === undefined ? AWAITED_FOR : CURRENT_FOR;
     if (
       this.model === undefined ||
+      findings.hasOnlyUnits ||
       now - Math.max(addedAt, fetchedAt, this.#masterSince) <= patience
     )
       return '';

@@ -8,9 +8,10 @@ import { rawOf } from '@koi/lib/base/raw-path';
 import { kindOfDifference } from '@koi/lib/installation/differences';
 import { CopyOrder } from '@koi/lib/installation/installation-request';
 import { decodeManifest, type Entry, shownPath } from '@koi/lib/installation/manifest';
-import { isInScope, type Scope } from '@koi/lib/installation/scope';
+import { isInScope, rootOf, type Scope } from '@koi/lib/installation/scope';
 import { entriesAt, surveyTree } from '@koi/lib/installation/survey';
 import { placeOf, walkTree } from '@koi/lib/installation/tree-walk';
+import { isOfUnits } from '@koi/lib/installation/unit-scope';
 import { shelfEntryAt } from '@koi/lib/services/file-directories';
 import { Failure, refused } from '@koi/lib/terminal/command-failure';
 import { parseMessage } from '@koi/lib/terminal/json-message';
@@ -101,7 +102,12 @@ export function receiveFiles(
     state = ['The copy is incomplete', ...notes].join(', and ');
     for (const part of order.parts) {
       placePart(part, arrivals);
-      if (part.target.includes('/systemd/system/')) runOrThrow(['systemctl', 'daemon-reload']);
+      // A unit may also be linked, or be generated from a file elsewhere.
+      const isOfUnit = part.changes.some(({ path = '' }) =>
+        isOfUnits(rootOf(path, order.scope) ?? '', order.scope),
+      );
+      if (isOfUnit || part.target.includes('/systemd/system/'))
+        runOrThrow(['systemctl', 'daemon-reload']);
     }
     return notes;
   } catch (error) {

@@ -15,6 +15,8 @@ import {
 import { scopeWithSuppliers } from '@koi/lib/installation/suppliers';
 import { surveyTree } from '@koi/lib/installation/survey';
 import { walkTree } from '@koi/lib/installation/tree-walk';
+import { findUnitFiles } from '@koi/lib/installation/unit-files';
+import { withUnitFiles } from '@koi/lib/installation/unit-scope';
 import { Failure, misused, refused } from '@koi/lib/terminal/command-failure';
 import { readConfig } from '@koi/lib/terminal/config-choice';
 import { parseMessage } from '@koi/lib/terminal/json-message';
@@ -42,9 +44,12 @@ async function serve(config: Config, request: InstallationRequest): Promise<read
     withoutManaged(withoutDifferences(service, scope, differs), managed);
   switch (request.kind) {
     case 'scopes': {
-      const scopes: Scopes = services.flatMap(({ name, same }) =>
-        same ? { service: name, scope: widened(ownScope(name, scopeOf(name, same, []))) } : [],
-      );
+      const scopes: Scopes = services.flatMap(({ name, same }) => {
+        if (same === undefined) return [];
+        const { files } = findUnitFiles(same.units ?? []);
+        const named = withUnitFiles(scopeOf(name, same, []), files);
+        return { service: name, scope: widened(ownScope(name, named)) };
+      });
       return [JSON.stringify(scopes)];
     }
     case 'locate':

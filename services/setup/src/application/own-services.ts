@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { SameSetting } from '@koi/lib/base/service-action';
 import type { PlacedService } from '@koi/lib/installation/managed-paths';
 import { agentFoldersOf } from '@koi/lib/settings/agent-folders';
+import { comparedFor } from '@koi/lib/settings/compared-units';
 import { readServiceFile, SERVICE_FILE } from '@koi/lib/settings/service-file';
 import { configFailure } from '@koi/lib/terminal/config-choice';
 import { serviceEntries } from '../own-host/service-entries.ts';
@@ -21,7 +22,11 @@ export async function servicesHere(top: string): Promise<readonly OwnService[]> 
       Promise.reject(configFailure(file, error)),
     );
     const settings = { ...read, shared: [] };
-    services.push({ name, same: read.same, place: { kind: 'directory', directory, settings } });
+    services.push({
+      name,
+      same: comparedFor(read),
+      place: { kind: 'directory', directory, settings },
+    });
   }
   return services;
 }

@@ -10,7 +10,7 @@ import {
   compareFiles,
   type FilesComparison,
   type FilesTransfer,
-  hasSameKey,
+  hasComparedFiles,
   scopesOn,
 } from '../hosts/application-files.ts';
 import { groupsIn, type Survey } from '../hosts/cluster-survey.ts';
@@ -20,12 +20,12 @@ export type ComparedFiles = FilesTransfer & FilesComparison;
 
 const TONES = { '+': 'good', '-': 'bad' } as const;
 
-/** Returns the names of the services that have the key `same` on some host. */
+/** Returns the names of the services that have the key `same` or systemd units on some host. */
 export function applicationsIn(cluster: Cluster): readonly string[] {
   const all = groupsIn(cluster).flatMap(({ runners }) =>
     runners.flatMap(({ services }) => services),
   );
-  return [...new Set(all.filter(hasSameKey).map(({ name }) => name))];
+  return [...new Set(all.filter(hasComparedFiles).map(({ name }) => name))];
 }
 
 /** Throws if a host cannot survey its files, or if a path cannot be copied. */
@@ -69,6 +69,7 @@ export async function compareApplications(
       throw refused(
         `the koi-service.yaml of ${service} on the master ${master.name} has no \`same\` key`,
         'run `koi-setup copy-services` to give all hosts the same settings',
+        'if you are upgrading koi, finish that first',
       );
     const transfers = hosts
       .filter((host) => host !== master)

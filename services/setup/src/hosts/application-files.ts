@@ -14,11 +14,14 @@ import {
 } from '@koi/lib/installation/installation-request';
 import { decodeManifest, type Manifest, shownPath } from '@koi/lib/installation/manifest';
 import type { Scope } from '@koi/lib/installation/scope';
+import { isOfUnits } from '@koi/lib/installation/unit-scope';
 import { isWithin } from '@koi/lib/services/file-directories';
+import { hasAgent } from '@koi/lib/settings/setting-digests';
 import * as v from 'valibot';
 import { changesOf, describePart, partsOf } from './copy-plan.ts';
-import { entryIn, routeOf } from './copy-route.ts';
+import { entryIn, type Route, routeOf } from './copy-route.ts';
 import { answerTo, type Request, type Requester } from './host-request.ts';
+import { whyIncomplete } from './lone-programs.ts';
 import { type Outcome, outcomeOf } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 
@@ -46,9 +49,14 @@ export function installationRequest(host: Host, body: InstallationRequest): Requ
   return { host, command: ['installation-step'], body, locks: body.kind === 'receive' };
 }
 
-/** Whether a service has the key `same`, by the digests in its report. */
-export function hasSameKey({ digests = '' }: { readonly digests?: string | undefined }): boolean {
-  return /(^| )same=/.test(digests);
+/** Whether a service has the key `same` or systemd units, by the digests in its report. */
+export function hasComparedFiles({
+  digests = '',
+}: {
+  readonly digests?: string | undefined;
+}): boolean {
+  const hasUnits = ['systemd-unit', 'systemd-timer'].some((agent) => hasAgent(digests, agent));
+  return hasUnits || /(^| )same=/.test(digests);
 }
 
 export function scopesOn(executor: Requester, host: Host): Promise<Scopes> {
@@ -104,6 +112,22 @@ async function findRoute(
   return routeOf(path, here, there, linked);
 }
 
+/** Returns why a unit's file must not be the first one in a directory that the host lacks, or undefined if it may. */
+async function checkDirectory(executor: Requester, transfer: FilesTransfer, { parents }: Route) {
+  const directory = parents[0]?.path;
+  // These hold the units of any application.
+  if (directory === undefined || /\/systemd(\/|$)|^\/etc\/containers$/.test(directory))
+    return undefined;
+  const scope = { packages: [], paths: [directory], skipped: [] };
+  const contents = await surveyOn(executor, transfer.master, { ...transfer, scope });
+  const all = await scopesOn(executor, transfer.master);
+  return whyIncomplete(
+    directory,
+    contents,
+    all.map((one) => one.scope),
+  );
+}
+
 /** Surveys both hosts, and returns what a copy would change. Changes nothing. */
 export async function compareFiles(
   executor: Requester,
@@ -129,11 +153,15 @@ export async function compareFiles(
   ];
 
   async function planPath(path: string): Promise<readonly CopyPart[] | string> {
+    const isOfUnit = isOfUnits(path, scope);
+    const otherwise = isOfUnit ? 'correct the unit' : 'remove it from same.paths';
     if (lost.includes(path))
-      return `it is missing or empty on the master ${from}: restore it there, or remove it from same.paths`;
+      return `it is missing or empty on the master ${from}: restore it there, or ${otherwise}`;
     if (changesOf(path, own, master).length === 0) return [];
     const route = await findRoute(executor, transfer, path, own, master);
     if (typeof route === 'string') return route;
+    const incomplete = isOfUnit ? await checkDirectory(executor, transfer, route) : undefined;
+    if (incomplete !== undefined) return incomplete;
     // The host may have a directory for the master's release already, which its first survey has not seen.
     const present = route.link
       ? await surveyOn(executor, transfer.host, transfer, { [path]: route.target })

@@ -13,7 +13,7 @@ import { confirmByTyping } from '@koi/lib/terminal/confirmation';
 import type { CommandRun } from '@koi/lib/terminal/terminal';
 import { askCatalog, askInventory } from '../adding/adding-work.ts';
 import { DATABASE_KINDS } from '../adding/database-kinds.ts';
-import { hasSameKey, installationRequest, scopesOn } from '../hosts/application-files.ts';
+import { hasComparedFiles, installationRequest, scopesOn } from '../hosts/application-files.ts';
 import { groupsIn, type Survey } from '../hosts/cluster-survey.ts';
 import { answerFrom } from '../hosts/host-request.ts';
 import type { Executor, Step } from '../hosts/host-work.ts';
@@ -132,7 +132,7 @@ async function stepsFor(
   options: JoiningOptions,
 ): Promise<JoiningSteps> {
   const { master } = model;
-  const named = model.services.filter(hasSameKey).map(({ name }) => name);
+  const named = model.services.filter(hasComparedFiles).map(({ name }) => name);
   const scopes = (named.length === 0 ? [] : await scopesOn(executor, master)).filter(
     ({ service }) => named.includes(service),
   );

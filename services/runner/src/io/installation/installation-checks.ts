@@ -12,6 +12,7 @@ import {
   pathsLostOnMaster,
 } from '@koi/lib/installation/differences';
 import { type Manifest, shownPath } from '@koi/lib/installation/manifest';
+import { isOfUnits, isOptional } from '@koi/lib/installation/unit-scope';
 import { type Check, SAME_CHECKS } from '@koi/lib/protocol/service-health';
 
 const NAMES_SHOWN = 3;
@@ -187,12 +188,15 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
       'Mount it on both hosts, or list the mount point in runner.differs if this is intended';
     return checkOf(SAME_CHECKS.files, findings, remedy);
   }
-  const lost = pathsLostOnMaster(own, manifest).map(shownPath);
+  const lost = pathsLostOnMaster(own, manifest);
+  const otherwise = lost.some((path) => isOfUnits(path, manifest.scope))
+    ? 'correct the unit'
+    : 'remove it from same.paths';
   const remedy =
     lost.length === 0
       ? remedyForFiles(service, all, model)
-      : `${listOf(lost)} is missing or empty on the master ${host}, so this host may have the only good copy. ` +
-        'Restore it on the master, or remove it from same.paths';
+      : `${listOf(lost.map(shownPath))} is missing or empty on the master ${host}, so this host may have the only good copy. ` +
+        `Restore it on the master, or ${otherwise}`;
   return checkOf(SAME_CHECKS.files, findings, remedy);
 }
 
@@ -210,7 +214,11 @@ export function comparedChecks(service: string, own: Manifest, model: Model): re
 export function ownChecks(own: Manifest): readonly Check[] {
   const { scope, packages, entries } = own;
   const absent = scope.packages.filter((name) => !packages.some((one) => one.name === name));
-  const nowhere = scope.paths.filter((path) => !entries.some((one) => one.path === path));
+  const nowhere = scope.paths.filter(
+    (path) => !isOptional(path, scope) && !entries.some((one) => one.path === path),
+  );
+  const listed = nowhere.filter((path) => !isOfUnits(path, scope));
+  const ofUnits = nowhere.filter((path) => isOfUnits(path, scope));
   const checks = [
     checkOf(
       SAME_CHECKS.packages,
@@ -226,8 +234,14 @@ export function ownChecks(own: Manifest): readonly Check[] {
     ),
     checkOf(
       SAME_CHECKS.files,
-      about(nowhere.map(shownPath), true, (list) => `it lacks ${list}`),
-      'Create it, or remove it from same.paths',
+      [
+        ...about(listed.map(shownPath), true, (list) => `it lacks ${list}`),
+        // Only the master's files show whether a standby should have it already.
+        ...about(ofUnits.map(shownPath), false, (list) => `it lacks ${list}, which its unit needs`),
+      ],
+      listed.length > 0
+        ? 'Create it, or remove it from same.paths'
+        : 'Restore it, or correct the unit',
     ),
   ];
   return checks.filter((check) => isNamed(own, check));

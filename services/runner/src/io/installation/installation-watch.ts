@@ -2,7 +2,6 @@
 import { hash } from 'node:crypto';
 import { deepEqual } from '@koi/lib/base/deep-equal';
 import { type Clock, type Instant, LONG_AGO, NEVER } from '@koi/lib/base/time';
-import { type Scope, scopeOf } from '@koi/lib/installation/scope';
 import type { Survey } from '@koi/lib/installation/survey';
 import type { FolderEntry } from '@koi/lib/services/service-place';
 import {
@@ -13,13 +12,15 @@ import {
 import type { ComparisonChecks, Input } from '../../core/facts/input.ts';
 import { runSurveys } from './compare-program.ts';
 import type { ManifestExchange } from './manifest-exchange.ts';
-import type { MasterManifest, SurveyResult } from './survey-order.ts';
+import type { MasterManifest, SurveyOrder, SurveyResult } from './survey-order.ts';
 
 interface WatchedService {
   readonly name: string;
-  readonly scope: Scope;
+  readonly subject: Pick<SurveyOrder, 'same' | 'differs'>;
   findings: ComparisonFindings;
   survey?: Survey | undefined;
+  packaged?: SurveyOrder['packaged'];
+  inherited?: SurveyOrder['inherited'];
   /** The last manifest of a master, and the one to which the findings belong. */
   master?: MasterManifest | undefined;
   comparedWith?: MasterManifest | undefined;
@@ -53,21 +54,22 @@ export class InstallationWatch {
     this.#rounds = new ComparisonRounds(options.host);
   }
 
-  /** Picks the services with the key `same` from the services directory. `differs`: this host's `runner.differs`. */
+  /** Picks the services with the key `same` or with units from the services directory. `differs`: this host's `runner.differs`. */
   place(entries: readonly FolderEntry[], differs: readonly string[]): void {
     this.#services = entries.flatMap(({ name, same }) => {
       if (same === undefined) return [];
-      const scope = scopeOf(name, same, differs);
+      const subject = { same, differs };
       const known = this.#services.find((one) => one.name === name);
       // The core may have admitted the service only now (M16).
       if (known !== undefined) known.told = undefined;
-      if (known !== undefined && deepEqual(known.scope, scope)) return known;
+      if (known !== undefined && deepEqual(known.subject, subject)) return known;
       this.#rounds.surveyNow();
       this.#rounds.exchangeNow();
       const addedAt = this.#options.clock.now();
       const times = { addedAt, surveyedAt: addedAt, fetchedAt: LONG_AGO };
       const findings = known?.findings ?? { own: [], compared: undefined, problem: '', ...times };
-      return { ...known, name, scope, findings };
+      const hasOnlyUnits = same.packages.length + same.paths.length === 0;
+      return { ...known, name, subject, findings: { ...findings, hasOnlyUnits } };
     });
   }
 
@@ -109,9 +111,7 @@ export class InstallationWatch {
   }
 
   #tell(service: WatchedService, now: Instant): void {
-    const { findings, unlike, survey } = service;
-    const predecessor = unlike?.digest === survey?.digest ? unlike : undefined;
-    const checks = this.#rounds.checksOf(findings, now, predecessor);
+    const checks = this.#rounds.checksOf(service.findings, now, predecessorOf(service));
     if (deepEqual(checks, service.told)) return;
     service.told = checks;
     this.#options.feed({ kind: 'compared', service: service.name, checks });
@@ -121,13 +121,16 @@ export class InstallationWatch {
     this.#isSurveying = true;
     const services = this.#services;
     const neighbours = this.#options.neighbours();
-    const orders = services.map(({ name, scope, survey, master, comparedWith }) => ({
-      service: name,
-      scope,
+    const orders = services.map((one) => ({
+      service: one.name,
+      ...one.subject,
       neighbours,
-      earlier: survey,
-      master,
-      hasChecks: master === comparedWith,
+      earlier: one.survey,
+      packaged: one.packaged,
+      // What a host lacked as a standby must not drop out of its survey when it takes over.
+      inherited: predecessorOf(one) && one.inherited,
+      master: one.master,
+      hasChecks: one.master === one.comparedWith,
     }));
     const results = await runSurveys(orders, this.#ending.signal);
     this.#isSurveying = false;
@@ -151,10 +154,18 @@ export class InstallationWatch {
     const problem = result.kind === 'failed' ? result.problem : '';
     service.findings = { ...service.findings, problem, surveyedAt };
     if (result.kind === 'unchanged') return;
-    const { survey, own = [], compared } = result.kind === 'surveyed' ? result : {};
+    const {
+      survey,
+      packaged,
+      inherited,
+      own = [],
+      compared,
+    } = result.kind === 'surveyed' ? result : {};
     if (this.#rounds.isMaster && survey?.digest !== service.survey?.digest)
       this.#rounds.exchangeNow();
     service.survey = survey;
+    service.packaged = packaged;
+    service.inherited = inherited;
     service.comparedWith = master;
     service.findings = { ...service.findings, own, compared };
   }
@@ -189,6 +200,11 @@ export class InstallationWatch {
     );
     this.advance();
   }
+}
+
+/** Returns the master from which this host differed when it took over, unless its own files have changed since. */
+function predecessorOf({ unlike, survey }: WatchedService): Predecessor | undefined {
+  return unlike?.digest === survey?.digest ? unlike : undefined;
 }
 
 /**

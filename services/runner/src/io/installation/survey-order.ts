@@ -1,7 +1,9 @@
 // What koi-runner asks koi-compare, and what it gets back. Both are serialized by V8, since they are mostly bytes.
+import type { SameSetting } from '@koi/lib/base/service-action';
 import type { PlacedService } from '@koi/lib/installation/managed-paths';
-import type { Scope } from '@koi/lib/installation/scope';
 import type { Survey } from '@koi/lib/installation/survey';
+import type { PackagedPlaces } from '@koi/lib/installation/unit-files';
+import type { UnitFiles } from '@koi/lib/installation/unit-scope';
 import type { Check } from '@koi/lib/protocol/service-health';
 
 /** The manifest of a service's master. */
@@ -15,10 +17,15 @@ export interface MasterManifest {
 
 export interface SurveyOrder {
   readonly service: string;
-  readonly scope: Scope;
+  readonly same: SameSetting;
+  /** The host's `runner.differs`. */
+  readonly differs: readonly string[];
   /** The host's services in all groups. What they manage is left out of the scope. */
   readonly neighbours: readonly PlacedService[];
   readonly earlier: Survey | undefined;
+  readonly packaged: PackagedPlaces | undefined;
+  /** The unit files of the last master, if they still count although `master` is undefined. */
+  readonly inherited: UnitFiles | undefined;
   /** Undefined: this host is master, or has no manifest of the master. */
   readonly master: MasterManifest | undefined;
   /** Whether koi-runner has the checks for `earlier` and `master` already. */
@@ -31,6 +38,8 @@ export type SurveyResult =
   | {
       readonly kind: 'surveyed';
       readonly survey: Survey;
+      readonly packaged: PackagedPlaces;
+      readonly inherited: UnitFiles | undefined;
       /** The checks that need no other host. */
       readonly own: readonly Check[];
       /** Undefined: the order had no manifest of the master. */
