@@ -113,6 +113,7 @@ here('a standby that lacks a program still says so when it has taken over', asyn
   await untilShown('BLOCKED.*it lacks /usr/local/bin/tidy');
   await desk.host('b').type('koi-admin promote b --force --wait');
   await untilShown('it lacks /usr/local/bin/tidy, which its unit needs');
+  t.regex(await desk.host('b').type('koi-admin get-cluster 2>&1'), /master: b/);
   await desk.host('b').type('mv /root/tidy /usr/local/bin');
   await untilSame();
   await desk.host('a').type('koi-admin promote a --wait');
