@@ -29,7 +29,6 @@ const LEFTOVER_NAME = /^(\..*\.sw[a-p]|#.*#|\.#.*|__pycache__|\.git|lost\+found)
 
 /** Whether the file or directory with this name is left out of the comparison of a directory. */
 export function isLeftover(name: string, directory: string): boolean {
-  if (isHostsOwnUnitFile(`${directory}/${name}`)) return true;
   // Debian's nginx includes sites-enabled/*, and so reads every file there that is not hidden.
   if (directory.endsWith('-enabled') && !name.startsWith('.')) return false;
   return LEFTOVER_ENDING.test(name) || LEFTOVER_NAME.test(name);

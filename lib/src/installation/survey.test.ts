@@ -283,3 +283,14 @@ withRpm('K6: rpm tells installed and doubled packages apart', (t) => {
   install(2);
   t.like(installedPackages(['shop']), [{ state: 'installed twice' }]);
 });
+
+test.serial(
+  "K6: a manifest names koi's drop-ins as skipped, so that no host asks for them",
+  (t) => {
+    const dropIns = 'systemd/system/shop.service.d';
+    const { top, scope } = tree(t, `mkdir -p ${dropIns}; touch ${dropIns}/after-koi.conf`);
+    const manifest = decodeManifest(surveyInstallation(scope(dropIns)).manifest);
+    t.deepEqual(manifest.scope.skipped, [`${top}/${dropIns}/after-koi.conf`]);
+    t.is(manifest.entries.length, 1);
+  },
+);

@@ -9,6 +9,7 @@ import { pathsTo } from './differences.ts';
 import { BYTES_MAX, FILES_MAX, type MountState, shownPath } from './manifest.ts';
 import { mountPoints } from './mount-points.ts';
 import { isLeftover, rootOf, type Scope } from './scope.ts';
+import { isHostsOwnUnitFile } from './unit-scope.ts';
 
 export interface FoundFile {
   /** Its path as the scope names it, and as it is on this host. Both have one character for each byte. */
@@ -115,7 +116,7 @@ export function walkTree(named: Scope, redirected: Readonly<Record<string, strin
   function admit(path: string, place: string): Stats | undefined {
     const isInner = !sizes.has(path);
     const isOthers =
-      (isInner && skipped.has(path)) ||
+      (isInner && (skipped.has(path) || isHostsOwnUnitFile(path))) ||
       named.skipped.includes(place) ||
       managedPlaces.includes(place);
     const mount = isOthers ? undefined : points.get(place);

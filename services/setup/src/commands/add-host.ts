@@ -430,7 +430,7 @@ function copyServices(
         kind: 'disable-unit',
         host,
         unit,
-        title: `stops and disables ${unit} on ${host.name}`,
+        title: `stops and disables ${unit} on ${host.name}, if it is installed`,
       }),
     ),
     ...joining.files,
