@@ -22,8 +22,10 @@ const INSTALL = String.raw`set -e; cd ${UNITS}
   cp /usr/local/bin/{prepare,tidy}
   echo : | install -D -m 644 /dev/stdin /opt/reports/report.sh
   hostname >/etc/site.conf
-  printf '[Service]\nExecStartPre=prepare\nExecStart=/usr/local/bin/site /etc/site.conf\n' >/usr/lib/systemd/system/site.service
-  printf '[Service]\nType=oneshot\nExecStart=prepare\nExecStart=nice tidy\nExecStart=sh /opt/reports/report.sh\n' >report.service
+  printf '[Service]\nExecStartPre=prepare\nExecStart=/usr/local/bin/site /etc/site.conf\n' \
+    >/usr/lib/systemd/system/site.service
+  printf '[Service]\nType=oneshot\nExecStart=prepare\nExecStart=nice tidy\nExecStart=sh /opt/reports/report.sh\n' \
+    >report.service
   printf '[Timer]\nOnCalendar=yearly\n[Install]\nWantedBy=timers.target\n' >report.timer`;
 
 test.before('install', async (t) => {
@@ -75,7 +77,8 @@ here('SERVICE.unit-file in runner.differs keeps a difference', async (t) => {
   const b = desk.host('b');
   await b.type(`echo Nice=4 >>${LIMITS} && systemctl daemon-reload`);
   await untilShown('limits.conf');
-  await b.type(`cp /etc/koi/koi.yaml /root && { grep -q '^runner:' /etc/koi/koi.yaml || echo runner: >>/etc/koi/koi.yaml; }
+  await b.type(`cp /etc/koi/koi.yaml /root
+    grep -q '^runner:' /etc/koi/koi.yaml || echo runner: >>/etc/koi/koi.yaml
     sed -i 's/^runner:.*/&\\n  differs: [site.unit-file]/' /etc/koi/koi.yaml`);
   await untilSame();
   await desk.type('koi-setup copy-config --yes');

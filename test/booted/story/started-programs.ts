@@ -130,6 +130,7 @@ here('notifications arrive by HTTP, HTTPS and mail, with an ordinary priority', 
 });
 
 // installation/compare-program.ts, installation/installed-packages.ts, installation/survey.ts
+// test/booted/unit-files.test.ts has installation/unit-files.ts ask systemd under the same units.
 here('koi-compare asks dpkg, and reads files', async (t) => {
   const service = '/etc/koi/services/compared';
   const text = 'same: { packages: [koi, no-such-package], paths: /etc/apt/apt.conf.d }';

@@ -54,7 +54,7 @@ export class InstallationWatch {
     this.#rounds = new ComparisonRounds(options.host);
   }
 
-  /** Picks the services with the key `same` or with units from the services directory. `differs`: this host's `runner.differs`. */
+  /** Picks the services that have the key `same` or units. `differs`: this host's `runner.differs`. */
   place(entries: readonly FolderEntry[], differs: readonly string[]): void {
     this.#services = entries.flatMap(({ name, same }) => {
       if (same === undefined) return [];

@@ -1,7 +1,7 @@
 // Adds a service's systemd units to what its key `same` compares.
 import type { SameSetting } from '../base/service-action.ts';
-import { fullTimerName, fullUnitName } from '../services/unit-name.ts';
-import { agentNameOf } from './agent-folders.ts';
+import { agentNameOf } from '../settings/agent-folders.ts';
+import { fullTimerName, fullUnitName } from './unit-name.ts';
 
 interface Settings {
   readonly agent: string;
