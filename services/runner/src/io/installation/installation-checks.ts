@@ -195,7 +195,8 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
   const remedy =
     lost.length === 0
       ? remedyForFiles(service, all, model)
-      : `${listOf(lost.map(shownPath))} is missing or empty on the master ${host}, so this host may have the only good copy. ` +
+      : `${listOf(lost.map(shownPath))} is missing or empty on the master ${host}, ` +
+        'so this host may have the only good copy. ' +
         `Restore it on the master, or ${otherwise}`;
   return checkOf(SAME_CHECKS.files, findings, remedy);
 }
