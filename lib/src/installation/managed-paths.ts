@@ -29,9 +29,12 @@ const USUAL_PATHS: Readonly<Record<string, readonly string[]>> = {
   pgbouncer: ['/etc/pgbouncer'],
 };
 
-/** A line by which a server's configuration includes a file or a directory, or names its access rules. */
-const REFERENCE =
-  /^[ \t]*[!%]?(?:include\w*|(?:hba|ident|auth|auth_hba|auth_ident)_file|aclfile)[ \t=]+(?:'(.+?)'|"(.+?)"|([^\s#;]+))/gim;
+/** The keys by which a server's configuration includes a file or a directory, or names its access rules. */
+const REFERRING = String.raw`[!%]?(?:include\w*|(?:hba|ident|auth|auth_hba|auth_ident)_file|aclfile)`;
+const REFERENCE = new RegExp(
+  String.raw`^[ \t]*${REFERRING}[ \t=]+(?:'(.+?)'|"(.+?)"|([^\s#;]+))`,
+  'gim',
+);
 
 /** MySQL's options for data outside of `datadir`. The first ones name a directory, the others a file in one. */
 const MYSQL_DIRECTORIES = [

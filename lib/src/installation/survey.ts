@@ -179,7 +179,8 @@ export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): 
   if (manifest.length > MANIFEST_BYTES_MAX)
     throw new TooLargeError(
       scope.paths.join(', '),
-      `${files.length.toLocaleString('en')} files, whose names take up more than ${MANIFEST_BYTES_MAX / 1e6} MB even when compressed`,
+      `${files.length.toLocaleString('en')} files, ` +
+        `whose names take up more than ${MANIFEST_BYTES_MAX / 1e6} MB even when compressed`,
     );
   return {
     manifest,

@@ -61,7 +61,10 @@ function entries(read: (written: string) => Reading<string>, example: string) {
     // YAML reads entries with commas or spaces between them as a single text.
     const joined = written.find((one) => JOINED.test(one));
     if (joined !== undefined)
-      return `contains ${shown(joined)}, which is read as a single entry: write a list with brackets and commas, like ${example}`;
+      return (
+        `contains ${shown(joined)}, which is read as a single entry: ` +
+        `write a list with brackets and commas, like ${example}`
+      );
     const values = new Set<string>();
     for (const reading of written.map(read)) {
       if (typeof reading === 'string') return reading;

@@ -32,7 +32,8 @@ export async function checkComparedPaths(
       const tree = walkTree(withoutManaged(named, managed));
       for (const path of named.paths.filter((one) => !isInScope(one, tree.scope)))
         warn(
-          `${entry.name}: ${shownPath(path)} is neither compared nor copied, because a service manages it: remove it from same.paths`,
+          `${entry.name}: ${shownPath(path)} is neither compared nor copied, ` +
+            'because a service manages it: remove it from same.paths',
         );
       if (tree.files.length > FILES_THAT_ALWAYS_FIT) surveyTree(tree);
     } catch (error) {

@@ -40,7 +40,7 @@ export function sendFiles(text: string): void {
   sendArchive(temporary.path, ORDER, [...places]);
 }
 
-/** Throws unless the files that have arrived are the listed ones. tar uses the number of an owner that it cannot find. */
+/** Throws unless the listed files have arrived. tar uses the number of an owner whose name it cannot find. */
 function requireAsListed(order: CopyOrder, arrivals: string): void {
   const changes = changesIn(order);
   const found = entriesAt(changes.flatMap(({ from, after }) => (after ? arrivals + from : [])));

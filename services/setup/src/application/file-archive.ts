@@ -35,7 +35,7 @@ export function receiveArchive(directory: string): void {
   run(`${EXTRACT} -C "$1"`, [directory]);
 }
 
-/** Copies exactly these entries of a directory to another one. Each name begins with a slash, or is empty for `from`. */
+/** Copies only these entries of a directory to another. Each name begins with a slash, or is empty for `from`. */
 export function copyEntries(from: string, names: readonly string[], to: string): void {
   run(`${CREATE} -C "$1" --files-from=- | ${EXTRACT} -C "$2"`, [from, to], names);
 }

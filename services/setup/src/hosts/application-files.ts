@@ -177,7 +177,8 @@ export async function compareFiles(
     ))
       if (isWithin(one, path))
         notes.push(
-          `keeps ${shownPath(one)} in its old release, since koi does not copy it. If the new release needs it, create it by hand`,
+          `keeps ${shownPath(one)} in its old release, since koi does not copy it. ` +
+            'If the new release needs it, create it by hand',
         );
     return partsOf(route, changes);
   }

@@ -35,7 +35,8 @@ function whyUnsafe(path: string, { host, untrusted, place, mount, way }: Side): 
     return `its file system is in /etc/fstab on ${host}, but not mounted: mount it`;
   if (untrusted)
     return (
-      `${untrusted} is a link that a user other than root can change on ${host}, and that user does not own its target: ` +
+      `${untrusted} is a link that a user other than root can change on ${host}, ` +
+      'and that user does not own its target: ' +
       'make that user the owner of the target, or make root the owner of the link and the directories above it'
     );
   const objection = place === path ? undefined : objectionToComparedPath(shownPath(place));
@@ -46,7 +47,10 @@ function whyUnlike(path: string, own: Side, master: Side): string | undefined {
   // The master may have lost its mount of a shared file system, or the host its mount of a disk.
   const isEmpty = !own.hasFiles && entryIn(own, own.place) !== undefined;
   if (own.mount === 'mounted' ? !master.mount : !own.mount && master.mount && isEmpty)
-    return `it is a mount point only on ${own.mount ? own.host : master.host}: mount it on both hosts, or name the paths inside it in same.paths`;
+    return (
+      `it is a mount point only on ${own.mount ? own.host : master.host}: ` +
+      'mount it on both hosts, or name the paths inside it in same.paths'
+    );
   // One file of a release would pass for all of it.
   const hasOtherWay = entryIn(own, dirname(own.at))
     ? own.at !== master.at && own.at !== path && master.at !== path

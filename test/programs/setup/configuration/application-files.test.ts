@@ -34,7 +34,8 @@ class Pair {
     this.#host = new HostDirectory(t);
     this.#top = join(this.#host.folder, 'live');
     this.#paths = paths.map((path) => join(this.#top, path));
-    const runner = `runner: { stateDirectory: state, servicesDirectory: services, differs: [${differs && join(this.#top, differs)}] }`;
+    const runner = `runner: { stateDirectory: state, servicesDirectory: services,
+      differs: [${differs && join(this.#top, differs)}] }`;
     this.#host.write('.', {
       'koi.yaml': `cluster: shop\nname: a\nelectors: [{ name: a, address: "127.0.0.1:1" }]\n${runner}`,
     });
@@ -256,7 +257,8 @@ asRoot(
     const pair = new Pair(
       t,
       `${RELEASES}; echo same >shop/2/same; ln -s 2 shop/current`,
-      `${RELEASES}; echo same >shop/2/same; echo edited >shop/2/app; touch shop/1/local shop/2/extra; ln -s 1 shop/current`,
+      `${RELEASES}; echo same >shop/2/same; echo edited >shop/2/app
+      touch shop/1/local shop/2/extra; ln -s 1 shop/current`,
       ['shop/current'],
       'shop/current/local',
     );
@@ -272,7 +274,8 @@ asRoot(
 withAttributes('K6: a copy keeps ACLs, capabilities, hard links, holes and any name', async (t) => {
   const pair = new Pair(
     t,
-    String.raw`mkdir -p app/{old,new}; cd app; echo a | tee -- plain old/plain secret server $'caf\xe9' $'-C a\\n\nb' >new/plain
+    String.raw`mkdir -p app/{old,new}; cd app
+    echo a | tee -- plain old/plain secret server $'caf\xe9' $'-C a\\n\nb' >new/plain
     chmod 600 secret; setfacl -m u:nobody:r secret; setfacl -m u:nobody:rwx,d:u:daemon:r old; ln server old/twin
     setfattr -n security.capability -v 0sAQAAAgAEAAAAAAAAAAAAAAAAAAA= server; setfattr -n trusted.note -v x new
     truncate -s 100M sparse; mkdir $'d\xe9'; chown nobody $'d\xe9'`,
