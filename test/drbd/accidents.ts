@@ -1,5 +1,5 @@
 // The accidents of a cluster with a mirrored disk. Each one begins while koi is READY, and leaves all hosts running.
-import { copyFileSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { DISK_BYTES, type DiskMachine } from './disk-machine.ts';
 import { DEVICE } from './drbd-cluster.ts';
@@ -15,10 +15,12 @@ export interface Scene {
 
 /** Takes a snapshot of a host's data disk. Returns a function that sets the disk back while the host is off. */
 export function snapshot(host: DiskMachine): () => void {
+  // cp skips the holes, so the pause is too short for DRBD to notice.
+  const copy = (from: string, to: string) => void execFileSync('cp', [from, to]);
   const resume = host.pause();
-  copyFileSync(host.dataDisk, `${host.dataDisk}.old`);
+  copy(host.dataDisk, `${host.dataDisk}.old`);
   resume();
-  return () => copyFileSync(`${host.dataDisk}.old`, host.dataDisk);
+  return () => copy(`${host.dataDisk}.old`, host.dataDisk);
 }
 
 export async function cutPower(...hosts: readonly DiskMachine[]): Promise<void> {
