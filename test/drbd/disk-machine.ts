@@ -21,7 +21,7 @@ const KERNEL_OPTIONS = 'rw loglevel=7 systemd.show_status=no systemd.ssh_auto=no
 
 /**
  * $1: the layers, $2: the machine's folder; then the kernel's options. The kernel is a program of Debian 13, and needs
- * the libraries of that release. It would start a session of its own, without the priority, unless it leads one already.
+ * the libraries of that release. It would start a session of its own, without the priority, unless it leads one.
  */
 const START = `
 layers=$1 folder=$2

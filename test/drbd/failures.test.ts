@@ -128,7 +128,8 @@ trial(
     await standby.boot();
     // The comparison never begins, so the master is lost before it has ended.
     await standby.type(`${LOOK_AT_DEVICE}
-    echo '[ $1 != verify ] && exec /usr/sbin/drbdsetup "$@"' | sed '1i#!/bin/sh' | install /dev/stdin /usr/local/sbin/drbdsetup
+    printf '#!/bin/sh\\n[ $1 != verify ] && exec /usr/sbin/drbdsetup "$@"' |
+      install /dev/stdin /usr/local/sbin/drbdsetup
     systemctl enable --now koi-runner`);
     await volume.cluster.until('both hosts are in sync', ({ replicated }) =>
       replicated.some(({ inSync }) => inSync.length === 2),

@@ -44,8 +44,8 @@ function quoted(text: string): string {
 
 /**
  * A silent peer is dropped after two seconds, and one whose disk hangs after nine. The limits for copies let DRBD
- * use a fast link, and give way to the application. `_this_host` fits any host name: with a name that has changed since,
- * drbdadm would not run the handlers.
+ * use a fast link, and give way to the application. `_this_host` fits any host name: with a name that has changed
+ * since, drbdadm would not run the handlers.
  */
 export function configurationText(
   { volume, device, minor }: DrbdSettings,

@@ -189,7 +189,9 @@ export class Resource {
   /** V8: throws unless the device is a copy of this volume. */
   async #requireOwnDisk(): Promise<void> {
     const { device, volume } = this.#settings;
-    const renamed = `If the disk has got another name, \`blkid --uuid ${volume}\` shows it: see "Device names" in reference/drbd.md`;
+    const renamed =
+      `If the disk has another name now, \`blkid --uuid ${volume}\` shows it: ` +
+      'see "Device names" in reference/drbd.md';
     if (statSync(device, { throwIfNoEntry: false })?.isBlockDevice() !== true)
       throw new Error(
         `${device} is missing, or is not a block device: activate or replace the disk. ${renamed}`,

@@ -73,7 +73,7 @@ export function numberOf(device: string): string {
   return runOrThrow(['mountpoint', '--devno', device]);
 }
 
-/** Returns the loop device that uses a device, or the disk of which it is a partition. Nothing else shows such a use. */
+/** Returns the loop device that uses a device, or the disk of which it is a partition. Nothing else shows that. */
 function loopOver(folder: string): string | undefined {
   const disk = existsSync(`${folder}/partition`) ? [`${folder}/..`] : [];
   const numbers = [folder, ...disk].map((one) => readFileSync(`${one}/dev`, 'utf8').trim());

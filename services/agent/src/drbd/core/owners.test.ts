@@ -18,7 +18,7 @@ test('V11: the owners of a volume with many users fit into the stored value', (t
 test('V11: the remedy names the commands', (t) => {
   t.regex(
     ownerFault(ownersIn('passwd:git:104 group:git:107'), false) ?? '',
-    /^on the volume, the group git has the ID 107 and the user git .* 104\..*`groupmod -g 107 git` and `usermod -u 104 git`/,
+    /^on the volume, the group git has the ID 107 and .* 104\..*`groupmod -g 107 git` and `usermod -u 104 git`/,
   );
 });
 

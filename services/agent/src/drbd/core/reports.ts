@@ -28,6 +28,7 @@ function describeDoubt(doubt: Doubt, situation: DrbdSituation): string {
   const { volume, invocation, failedAt } = situation;
   const peer = peerOf(situation).name;
   const accept = `run \`${adminCommand(invocation, `promote ${invocation.host} --accept-loss`)}\``;
+  const choosing = adminCommand(invocation, 'promote --accept-loss');
   const wait = `Start ${peer}. If that host is lost for good, ${accept}`;
   switch (doubt) {
     case 'touched':
@@ -40,13 +41,19 @@ function describeDoubt(doubt: Doubt, situation: DrbdSituation): string {
         ? `its disk failed at ${failedAt}, after the disk on ${peer}, so this is the newer copy. ` +
             `It may be missing the last write. To continue with it, ${accept}`
         : `its disk failed at ${failedAt}, so it may be missing writes that reached the disk on ${peer}. ` +
-            `If that disk has failed too, \`${adminCommand(invocation, 'promote --accept-loss')}\` chooses the newer copy`;
+            `If that disk has failed too, \`${choosing}\` chooses the newer copy`;
     case 'growing':
-      return `it lost the master while the volume was growing. Its file system is complete, but may be out of date. ${wait}`;
+      return (
+        'it lost the master while the volume was growing. ' +
+        `Its file system is complete, but may be out of date. ${wait}`
+      );
     case 'outdated':
       return `somebody has disconnected it with drbdadm, so it may be missing writes. ${wait}`;
     case 'crashed':
-      return `it crashed while it was the standby, or its disk failed, so it may be missing the most recent writes. ${wait}`;
+      return (
+        'it crashed while it was the standby, or its disk failed, ' +
+        `so it may be missing the most recent writes. ${wait}`
+      );
     case 'uncompared':
       return `its disk was not shut down cleanly, and has not been compared with the master's since. ${wait}`;
   }

@@ -98,7 +98,7 @@ function describeMissing(
   return `${causes}${wait}. To keep them, ${cure}. If that is impossible, ${accept}`;
 }
 
-/** Says which of several copies has the most data. Returns a sentence with a space after it, or nothing for one copy. */
+/** Says which of several copies has the most data. The sentence ends with a space, and is empty for one copy. */
 function describeNewest(copies: readonly DataPoint[]): string {
   if (copies.length < 2) return '';
   const highest = highestPoint(copies)?.data;
