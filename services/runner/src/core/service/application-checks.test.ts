@@ -237,6 +237,7 @@ test('K2: the failure outlasts a boot only if koi would notice a repair', (t) =>
     return trial.runner.lastingFailures;
   };
   t.deepEqual(failuresOf(APP), []);
+  t.deepEqual(failuresOf({ ...APP, same: { packages: [], paths: [], units: ['a.service'] } }), []);
   const booted = Trial.standby(DATABASE, COMPARED_APP);
   booted.feed({ kind: 'past-failures', failures: failuresOf(COMPARED_APP) });
   t.regex(failureAsStandby(booted), /404/);

@@ -180,7 +180,11 @@ export class ApplicationChecks {
   /** The failures that outlast a boot. Without surveys koi would notice no repair, so a boot counts as one. */
   get lastingFailures(): readonly PastFailure[] {
     const { services } = this.#supervision;
-    if (services.every(({ definition }) => definition.same === undefined)) return [];
+    // The files of units are always surveyed, but most repairs change something else.
+    const named = services.flatMap(({ definition: { same } }) =>
+      same ? [...same.packages, ...same.paths] : [],
+    );
+    if (named.length === 0) return [];
     return services.flatMap((service) => {
       const { name, check, restarts } = service;
       const outage = {
