@@ -11,7 +11,7 @@ trap 'rm -rf "$released"' EXIT
 trap 'exit 1' HUP INT TERM
 
 status=0
-for release in f2c254d ef68232 05514e2 c33d94e a00140ec cfa68852 167020fc c8f39c40; do
+for release in f2c254d ef68232 05514e2 c33d94e a00140ec cfa68852 167020fc c8f39c40 f0966d52; do
   if ! git cat-file -e "$release^{commit}"; then
     echo "cannot find the release $release: use a git clone with the whole history (git fetch --unshallow)" >&2
     exit 1
