@@ -15,8 +15,8 @@ export interface PackageDifference {
 }
 
 export interface FileDifference {
-  /** `access`: only its mode or its owner differs. `extra`: the master lacks it. */
-  readonly kind: 'lacking' | 'content' | 'access' | 'extra';
+  /** `access`: its mode or its owner. `attributes`: only its ACLs or capabilities. `extra`: the master lacks it. */
+  readonly kind: 'lacking' | 'content' | 'access' | 'attributes' | 'extra';
   /** The master's entry, or for `extra` the host's own. */
   readonly entry: Entry;
   /** Whether it is part of a package or of a linked release of which the hosts have different versions. */
@@ -139,7 +139,10 @@ export function danglingLinks(own: Manifest, master: Manifest): readonly string[
 export function kindOfDifference(own: Entry | undefined, wanted: Entry) {
   if (own === undefined) return 'lacking';
   if (own.kind !== wanted.kind || own.content !== wanted.content) return 'content';
-  return own.access === wanted.access ? undefined : 'access';
+  if (own.access !== wanted.access) return 'access';
+  // Earlier releases do not report them.
+  if (own.attributes === undefined || wanted.attributes === undefined) return undefined;
+  return own.attributes === wanted.attributes ? undefined : 'attributes';
 }
 
 /** Returns the directories above a path, from the top, and then the path itself. */

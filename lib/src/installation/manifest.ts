@@ -34,6 +34,8 @@ export const Entry = v.object({
   content: v.string(),
   /** The mode in octal, the owner and the group, as in "640:root:www-data". A link has no mode. */
   access: v.string(),
+  /** A digest of its ACLs and capabilities. Empty: it has none. Absent: it is a link, or they are unknown. */
+  attributes: v.optional(v.string()),
   /** The package in the scope that has installed it. Absent: none. */
   package: v.optional(v.string()),
   /** The package that owns a link's target, or this file in /etc. It counts as named. */

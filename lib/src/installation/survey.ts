@@ -12,6 +12,7 @@ import {
 } from 'node:fs';
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { Duration } from '../base/time.ts';
+import { accountsStamp, attributesAt } from './file-attributes.ts';
 import { filesOfPackages } from './installed-packages.ts';
 import {
   digestOfManifest,
@@ -42,10 +43,17 @@ export interface Survey {
   readonly digest: string;
   /** Changes with the status of any file or package. Empty: a file has changed too recently to rely on that. */
   readonly stamp: string;
-  /** The digests of the files by their status, encoded. */
+  /** A list of `KnownFile`, encoded. */
   readonly known: Uint8Array;
+  /** The state of the users and groups, by which the ACLs in `known` were read. */
+  readonly accounts: string;
   readonly suppliers: Suppliers;
 }
+
+/** What a survey has read of a file or a directory. It holds for as long as the status stays the same. */
+type KnownFile = readonly [status: string, content: string, attributes?: string];
+
+type KnownFiles = ReadonlyMap<string, KnownFile>;
 
 /** Returns a text that changes with a file. Nobody can set the time of its last change back. */
 function statusOf({ stats }: FoundFile): string {
@@ -97,11 +105,25 @@ function accessReaderFor(files: readonly Pick<FoundFile, 'stats'>[]) {
   };
 }
 
-function contentOf(file: FoundFile, known: ReadonlyMap<string, string>) {
+/** Returns a function that gives the field `attributes` for each of these files. */
+function attributesReaderFor(files: readonly FoundFile[], known: KnownFiles = new Map()) {
+  const knownOf = (file: FoundFile) => known.get(statusOf(file))?.[2];
+  const unread = files.filter((one) => !one.stats.isSymbolicLink() && knownOf(one) === undefined);
+  const texts = attributesAt(unread.map(({ place }) => place));
+  return (file: FoundFile) => {
+    const text = texts.get(file.place);
+    return knownOf(file) ?? (text && hash('sha256', text, 'base64url').slice(0, 8));
+  };
+}
+
+function contentOf(file: FoundFile, known: KnownFiles) {
   const { stats, place } = file;
   if (stats.isDirectory()) return { kind: 'directory', content: '' } as const;
   if (stats.isFile())
-    return { kind: 'file', content: known.get(statusOf(file)) ?? digestOfFile(place) } as const;
+    return {
+      kind: 'file',
+      content: known.get(statusOf(file))?.[1] ?? digestOfFile(place),
+    } as const;
   const content = unlessGone(() => readlinkSync(systemPath(place), 'latin1'));
   return { kind: 'link', content } as const;
 }
@@ -113,9 +135,16 @@ export function entriesAt(places: readonly string[]): readonly Entry[] {
     return stats ? { path: place, place, stats } : [];
   });
   const accessOf = accessReaderFor(files);
+  const attributesOf = attributesReaderFor(files);
   return files.map((file) => {
     const { kind, content = '' } = contentOf(file, new Map());
-    return { path: file.path, kind, content, access: accessOf(file) };
+    return {
+      path: file.path,
+      kind,
+      content,
+      access: accessOf(file),
+      attributes: attributesOf(file),
+    };
   });
 }
 
@@ -142,22 +171,28 @@ export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): 
   const suppliers = findSuppliers(files, earlier?.suppliers);
   const { scope, packages } = widenScope(named, suppliers);
   const statuses = files.map((file) => `${file.place} ${statusOf(file)} ${file.target}`).join('\0');
+  const accounts = accountsStamp();
   const stamp = hash(
     'sha256',
-    JSON.stringify([scope, packages, mounts, suppliers.stamp]) + statuses,
+    JSON.stringify([scope, packages, mounts, suppliers.stamp, accounts]) + statuses,
   );
   if (stamp === earlier?.stamp) return earlier;
 
-  const known = new Map<string, string>(
-    earlier && JSON.parse(inflateSync(earlier.known).toString()),
-  );
-  const settled: [string, string][] = [];
+  const read: KnownFile[] = earlier ? JSON.parse(inflateSync(earlier.known).toString()) : [];
+  const known = new Map(read.map((one) => [one[0], one]));
+  const settled: KnownFile[] = [];
   const accessOf = accessReaderFor(files);
+  const attributesOf = attributesReaderFor(
+    files,
+    accounts === earlier?.accounts ? known : undefined,
+  );
   const owners = ownersOfFiles(files.length === 0 ? [] : packages);
   const entries = files.flatMap((file): Entry[] => {
     const { kind, content } = contentOf(file, known);
     if (content === undefined) return [];
-    if (kind === 'file' && isSettled(file)) settled.push([statusOf(file), content]);
+    const attributes = attributesOf(file);
+    if (attributes !== undefined && isSettled(file))
+      settled.push([statusOf(file), content, attributes]);
     const { path, place } = file;
     // Installation scripts keep their notes in hidden files, such as /etc/redmine/.instances.
     const owner =
@@ -169,6 +204,7 @@ export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): 
         kind,
         content,
         access: accessOf(file),
+        attributes,
         ...(owner && { package: owner }),
         ...(supplier && scope.packages.includes(supplier) && { supplier }),
         ...(file.target === '' && { dangles: true as const }),
@@ -187,6 +223,7 @@ export function surveyTree(tree: Tree, earlier?: Survey, begunAt = Date.now()): 
     digest: digestOfManifest(manifest),
     stamp: files.every(isSettled) ? stamp : '',
     known: deflateSync(JSON.stringify(settled), { level: 1 }),
+    accounts,
     suppliers,
   };
 }

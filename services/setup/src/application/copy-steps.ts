@@ -53,6 +53,11 @@ function requireAsListed(order: CopyOrder, arrivals: string): void {
         `${shownPath(from)} has the mode and owner ${after?.access} on the master, but would get ${entry?.access} here`,
         'create the same user and group on both hosts',
       );
+    if (kind === 'attributes')
+      throw refused(
+        `${shownPath(from)} would not get the ACL or the capabilities that it had on the master`,
+        `create the users and groups in its ACL on both hosts, and ${AGAIN}`,
+      );
     if (kind) throw refused(`${shownPath(from)} changed on the master, or did not arrive`, AGAIN);
   }
 }

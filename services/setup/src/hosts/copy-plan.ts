@@ -1,5 +1,10 @@
 // Decides what a copy changes in one path of `same`. The list that the user sees is made from the same changes.
-import { fileDifferences, packageDifferences, pathsTo } from '@koi/lib/installation/differences';
+import {
+  fileDifferences,
+  kindOfDifference,
+  packageDifferences,
+  pathsTo,
+} from '@koi/lib/installation/differences';
 import type { CopyPart } from '@koi/lib/installation/installation-request';
 import { type Entry, type Manifest, shownPath } from '@koi/lib/installation/manifest';
 import { isInScope, rootOf } from '@koi/lib/installation/scope';
@@ -76,13 +81,20 @@ export function partsOf(
   ];
 }
 
+/** Names what differs between two entries with the same content. */
+function accessChangeOf(before: Entry, after: Entry): string {
+  if (before.access === after.access) return 'ACL or capabilities';
+  const hasOtherAttributes = kindOfDifference({ ...before, access: after.access }, after);
+  return hasOtherAttributes ? 'owner, mode, ACL or capabilities' : 'owner or mode';
+}
+
 /** Returns a line for each change, which begins with +, ~ or -. */
 export function describePart({ target, changes }: CopyPart): readonly string[] {
   return changes.map(({ below, before, after }) => {
     const path = shownPath(target + below) + ((after ?? before)?.kind === 'directory' ? '/' : '');
     if (after === undefined) return `- ${path}`;
     if (before?.kind === after.kind && before.content === after.content)
-      return `~ ${path} (only its owner or mode)`;
+      return `~ ${path} (only its ${accessChangeOf(before, after)})`;
     return `${before ? '~' : '+'} ${path}${after.kind === 'link' ? ` -> ${shownPath(after.content)}` : ''}`;
   });
 }

@@ -290,6 +290,44 @@ withAttributes('K6: a copy keeps ACLs, capabilities, hard links, holes and any n
   t.deepEqual((await pair.compare()).changes, []);
 });
 
+withAttributes('K6: one copy repairs what differs only in its ACL or capabilities', async (t) => {
+  const files =
+    'mkdir -p app/{gains,loses,other}; cd app; touch {gains,loses,other}/{acl,cap} noted';
+  const capability = (bits: string) =>
+    `setfattr -n security.capability -v 0x01000002${bits}${'0'.repeat(24)}`;
+  const grant = (place: string, user: string, bits: string) =>
+    `setfacl -m u:${user}:r ${place}/acl; setfacl -m d:u:${user}:r ${place}; ${capability(bits)} ${place}/cap`;
+  const pair = new Pair(
+    t,
+    `${files}; ${grant('gains', 'nobody', '00040000')}; ${grant('other', 'nobody', '00040000')}
+    setfattr -n user.note -v a noted`,
+    `${files}; ${grant('loses', 'nobody', '00040000')}; ${grant('other', 'daemon', '00200000')}
+    setfacl -m u:daemon:rx,d:u:daemon:rx .`,
+  );
+  pair.type('a', 'touch app/secret');
+  pair.type('b', 'touch app/secret; chmod 600 app/secret');
+  const inner = ['gains', 'loses', 'other'].flatMap((one) => [
+    `${one}/`,
+    `${one}/acl`,
+    `${one}/cap`,
+  ]);
+  t.deepEqual((await pair.compare()).changes, [
+    ...['', ...inner].map((one) => `~ app/${one} (only its ACL or capabilities)`),
+    '~ app/secret (only its owner, mode, ACL or capabilities)',
+  ]);
+  t.is(await pair.copy(), '');
+  const attributes = "find app | sort | xargs getfattr -d -m '^(system|security.cap)' -e hex";
+  t.is(pair.type('b', attributes), pair.type('a', attributes));
+  t.deepEqual((await pair.compare()).changes, []);
+});
+
+withAttributes('K6: nothing is copied if an ACL has changed since the comparison', async (t) => {
+  const pair = new Pair(t, 'echo a >app', 'echo b >app');
+  const shown = await pair.compare();
+  pair.type('a', 'setfacl -m u:nobody:r app');
+  t.regex(await pair.copy(shown), /app would not get the ACL .*Nothing was changed/);
+});
+
 asRoot('K6: a copy changes no link above a path, and makes no part of a release', async (t) => {
   const master = `${RELEASES}; ln -s 2 shop/current; ln -s shop/2/app tool; ln -s shop/current chain`;
   const older =

@@ -97,6 +97,23 @@ const CASES: readonly (readonly [string, ManifestSketch, RegExp, ManifestSketch?
     /^same-files warning: the owner or mode/,
   ],
   [
+    'a file has another ACL or other capabilities',
+    { files: { [SITE]: { attributes: '' } } },
+    /^same-files warning: the ACL or the capabilities of \S+shop.conf .*copy-config web/,
+    { files: { [SITE]: { attributes: 'digest' } } },
+  ],
+  [
+    "the master's release does not report ACLs",
+    { files: { [SITE]: { content: 'digest-1', attributes: 'digest' } } },
+    /^$/,
+  ],
+  [
+    "the standby's release does not report ACLs",
+    {},
+    /^$/,
+    { files: { [SITE]: { content: 'digest-1', attributes: 'digest' } } },
+  ],
+  [
     'a link leads nowhere',
     { files: { [SITE]: { kind: 'link', dangles: true } } },
     /^same-files failed!: the link \S+shop.conf is broken(?!.*copy-config)/,

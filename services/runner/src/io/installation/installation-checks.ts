@@ -181,6 +181,11 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
       false,
       (list) => `the owner or mode of ${list} is not the same as on the master ${host}`,
     ),
+    ...about(
+      paths(ofKind('attributes')),
+      false,
+      (list) => `the ACL or the capabilities of ${list} are not the same as on the master ${host}`,
+    ),
     ...about(paths(extra), false, (list) => `it has ${list}, which the master ${host} lacks`),
   ];
   if (mounts.length > 0) {
