@@ -6,6 +6,7 @@ import type { SameSetting } from '../base/service-action.ts';
 import { packagesIn, pathsIn } from '../config/intended-differences.ts';
 import { isWithin, tidyPath } from '../services/file-directories.ts';
 import { Names } from '../services/host-inventory.ts';
+import { ImpliedPaths, isImplied } from './implied-paths.ts';
 import { isHostsOwnUnitFile, isOfUnits, UnitFiles } from './unit-scope.ts';
 
 /** Its paths have one character for each byte, like those of a manifest. */
@@ -18,9 +19,13 @@ export const Scope = v.object({
   /** What services manage. Each host looks for these inside `paths`, under whichever name they appear there. */
   managed: v.optional(Names),
   unitFiles: v.optional(UnitFiles),
+  implied: v.optional(ImpliedPaths),
 });
 
 export type Scope = v.InferOutput<typeof Scope>;
+
+/** Takes out of a scope what this host does not compare. It has to be applied after any path has been added. */
+export type Narrowing = (scope: Scope) => Scope;
 
 /** The names of files that editors, package managers and people leave behind. Most applications ignore them. */
 const LEFTOVER_ENDING =
@@ -68,14 +73,20 @@ export function withoutDifferences(
   if (differs.includes(service) || differs.includes(`${service}.same`))
     return { packages: [], paths: [], skipped: [] };
   const skippedPackages = [...(scope.skippedPackages ?? []), ...packagesIn(differs)];
-  const paths = scope.paths.filter(
-    (path) => !(differs.includes(`${service}.unit-file`) && isOfUnits(path, scope)),
-  );
+  const paths = scope.paths
+    .filter((path) => !(differs.includes(`${service}.unit-file`) && isOfUnits(path, scope)))
+    .filter((path) => !scope.implied?.[path]?.every((name) => skippedPackages.includes(name)));
   return {
     ...withoutPaths({ ...scope, paths }, pathsIn(differs).map(tidyPath).map(rawOf)),
     packages: scope.packages.filter((name) => !packagesIn(differs).includes(name)),
     ...(skippedPackages.length > 0 && { skippedPackages }),
   };
+}
+
+/** Returns the advice for an administrator who does not want this path of a scope. */
+export function howToDrop(path: string, scope: Scope): string {
+  if (isImplied(path, scope)) return 'list it in runner.differs';
+  return isOfUnits(path, scope) ? 'correct the unit' : 'remove it from same.paths';
 }
 
 /** Returns the innermost path of the scope that contains this one. */

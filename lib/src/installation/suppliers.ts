@@ -2,6 +2,7 @@
 // count as named, since a module's configuration without the module keeps a server from starting.
 import { hash } from 'node:crypto';
 import { isWithin } from '../services/file-directories.ts';
+import { impliedPathsOf, withImpliedPaths } from './implied-paths.ts';
 import {
   filesOfPackages,
   filesOfUcf,
@@ -9,7 +10,7 @@ import {
   packageDatabaseStamp,
 } from './installed-packages.ts';
 import type { Manifest } from './manifest.ts';
-import { isInScope, type Scope } from './scope.ts';
+import { isInScope, type Narrowing, type Scope } from './scope.ts';
 import { type FoundFile, walkTree } from './tree-walk.ts';
 
 export interface Suppliers {
@@ -72,9 +73,20 @@ export function widenScope(scope: Scope, { byPlace }: Suppliers) {
   return { scope: { ...scope, packages: [...scope.packages, ...added] }, packages };
 }
 
-/** Returns the scope with this host's suppliers. Throws like `walkTree`. */
-export function scopeWithSuppliers(scope: Scope): Scope {
-  return widenScope(scope, findSuppliers(walkTree(scope).files)).scope;
+function walkForSuppliers(scope: Scope) {
+  const { files } = walkTree(scope);
+  const suppliers = findSuppliers(files);
+  return {
+    scope: widenScope(scope, suppliers).scope,
+    files: files.map((file) => ({ path: file.path, supplier: supplierOf(file, suppliers) })),
+  };
+}
+
+/** Returns the scope with this host's suppliers, and the paths that its packages imply. Throws like `walkTree`. */
+export function scopeWithSuppliers(named: Scope, narrow: Narrowing = (scope) => scope): Scope {
+  const { scope, files } = walkForSuppliers(narrow(named));
+  const wider = withImpliedPaths(named, impliedPathsOf(named, scope, files));
+  return wider === named ? scope : walkForSuppliers(narrow(wider)).scope;
 }
 
 /** Adds the master's suppliers to a standby's manifest. Its own survey misses those whose files it lacks. */

@@ -11,17 +11,20 @@ import {
   readSync,
 } from 'node:fs';
 import { deflateSync, inflateSync } from 'node:zlib';
+import { deepEqual } from '../base/deep-equal.ts';
 import type { Duration } from '../base/time.ts';
 import { accountsStamp, attributesAt } from './file-attributes.ts';
+import { type ImpliedPaths, impliedPathsOf, withImpliedPaths } from './implied-paths.ts';
 import { filesOfPackages } from './installed-packages.ts';
 import {
+  decodeManifest,
   digestOfManifest,
   type Entry,
   encodeManifest,
   MANIFEST_BYTES_MAX,
   type Manifest,
 } from './manifest.ts';
-import type { Scope } from './scope.ts';
+import type { Narrowing, Scope } from './scope.ts';
 import { findSuppliers, type Suppliers, supplierOf, widenScope } from './suppliers.ts';
 import {
   type FoundFile,
@@ -48,6 +51,7 @@ export interface Survey {
   /** The state of the users and groups, by which the ACLs in `known` were read. */
   readonly accounts: string;
   readonly suppliers: Suppliers;
+  readonly implied?: ImpliedPaths;
 }
 
 /** What a survey has read of a file or a directory. It holds for as long as the status stays the same. */
@@ -155,12 +159,25 @@ function ownersOfFiles(packages: Manifest['packages']): ReadonlyMap<string, stri
 }
 
 /**
- * Surveys this host. Returns `earlier` itself if nothing has changed since. Throws a `TooLargeError`, or why a file or
- * the packages cannot be read.
+ * Surveys a scope on this host, with the paths that its packages imply. Returns `earlier` itself if nothing has changed
+ * since. Throws a `TooLargeError`, or why a file or the packages cannot be read.
  */
-export function surveyInstallation(named: Scope, earlier?: Survey): Survey {
-  const begunAt = Date.now();
-  return surveyTree(walkTree(named), earlier, begunAt);
+export function surveyInstallation(
+  named: Scope,
+  earlier?: Survey,
+  narrow: Narrowing = (scope) => scope,
+): Survey {
+  const surveyWith = (implied: ImpliedPaths, last: Survey | undefined) => {
+    const begunAt = Date.now();
+    return surveyTree(walkTree(narrow(withImpliedPaths(named, implied))), last, begunAt);
+  };
+  // Only a walk finds the suppliers. They rarely change, so a second one is rarely needed.
+  const assumed = earlier?.implied ?? {};
+  const first = surveyWith(assumed, earlier);
+  if (first === earlier) return earlier;
+  const { scope, entries } = decodeManifest(first.manifest);
+  const implied = impliedPathsOf(named, scope, entries);
+  return { ...(deepEqual(implied, assumed) ? first : surveyWith(implied, first)), implied };
 }
 
 /** Reads the files that a walk has found. `begunAt`: when that walk began. */

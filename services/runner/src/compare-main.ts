@@ -21,11 +21,10 @@ async function carryOut(order: SurveyOrder): Promise<SurveyResult> {
     const inherited =
       same.units && (master ? decodeManifest(master.manifest).scope.unitFiles : order.inherited);
     const named = withUnitFiles(scopeOf(service, same, []), files, inherited);
-    const scope = withoutManaged(
-      withoutDifferences(service, named, differs),
-      await managedPaths(neighbours),
+    const managed = await managedPaths(neighbours);
+    const survey = surveyInstallation(named, earlier, (scope) =>
+      withoutManaged(withoutDifferences(service, scope, differs), managed),
     );
-    const survey = surveyInstallation(scope, earlier);
     if (survey === earlier && hasChecks && packaged === order.packaged)
       return { kind: 'unchanged' };
     const own = decodeManifest(survey.manifest);

@@ -7,6 +7,7 @@ import { InstallationRequest, type Scopes } from '@koi/lib/installation/installa
 import { managedPaths } from '@koi/lib/installation/managed-paths';
 import { decodeManifest, encodeManifest } from '@koi/lib/installation/manifest';
 import {
+  type Narrowing,
   type Scope,
   scopeOf,
   withoutDifferences,
@@ -27,11 +28,11 @@ import { packageSetsHere } from './package-closure.ts';
 import { locate } from './path-location.ts';
 
 /** A tree that is too large or unreadable must not hide the other services. Its survey refuses it later. */
-function widened(scope: Scope): Scope {
+function widened(named: Scope, narrow: Narrowing): Scope {
   try {
-    return scopeWithSuppliers(scope);
+    return scopeWithSuppliers(named, narrow);
   } catch {
-    return scope;
+    return narrow(named);
   }
 }
 
@@ -48,7 +49,7 @@ async function serve(config: Config, request: InstallationRequest): Promise<read
         if (same === undefined) return [];
         const { files } = findUnitFiles(same.units ?? []);
         const named = withUnitFiles(scopeOf(name, same, []), files);
-        return { service: name, scope: widened(ownScope(name, named)) };
+        return { service: name, scope: widened(named, (scope) => ownScope(name, scope)) };
       });
       return [JSON.stringify(scopes)];
     }

@@ -4,6 +4,7 @@
 import { dirname } from 'node:path';
 import type { SameSetting } from '@koi/lib/base/service-action';
 import { pathsTo } from '@koi/lib/installation/differences';
+import { pathsImpliedBy, runsPhp } from '@koi/lib/installation/implied-paths';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { objectionToComparedPath } from '@koi/lib/settings/same-setting';
 import { DBCONFIG } from './database-logins.ts';
@@ -108,11 +109,6 @@ function modulesOf(names: readonly string[], { files }: ProposalFacts): readonly
   return [...files].filter(([, list]) => list.some(isModule)).map(([name]) => name);
 }
 
-/** Whether a package runs PHP. All of these share /etc/php, which none of them owns by its name or its files. */
-function runsPhp(name: string): boolean {
-  return /(^|-)php[\d.]*(-|$)/.test(name);
-}
-
 export function proposeSame(facts: ProposalFacts): SameSetting {
   const isAllowed = (path: string) =>
     objectionToComparedPath(path) === undefined &&
@@ -137,12 +133,11 @@ export function proposeSame(facts: ProposalFacts): SameSetting {
   const modules = modulesOf([...owners, ...programOwners], facts);
   const own = pathsOf([...owners, ...modules]);
   const packages = [...owners, ...programOwners, ...modules, ...contributorsTo(own, facts)];
-  const php =
-    packages.some(runsPhp) && facts.kindOf('/etc/php') ? ['/etc/php'].filter(isAllowed) : [];
+  const implied = Object.keys(pathsImpliedBy(packages)).filter(facts.kindOf).filter(isAllowed);
   return {
-    packages: [...new Set([...packages, ...contributorsTo(php, facts)])]
+    packages: [...new Set([...packages, ...contributorsTo(implied, facts)])]
       .slice(0, PACKAGES_MAX)
       .sort(),
-    paths: [...new Set([...own, ...php])].sort(),
+    paths: [...new Set([...own, ...implied])].sort(),
   };
 }

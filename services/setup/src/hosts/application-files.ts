@@ -13,7 +13,7 @@ import {
   Scopes,
 } from '@koi/lib/installation/installation-request';
 import { decodeManifest, type Manifest, shownPath } from '@koi/lib/installation/manifest';
-import type { Scope } from '@koi/lib/installation/scope';
+import { howToDrop, type Scope } from '@koi/lib/installation/scope';
 import { isOfUnits } from '@koi/lib/installation/unit-scope';
 import { isWithin } from '@koi/lib/services/file-directories';
 import { hasAgent } from '@koi/lib/settings/setting-digests';
@@ -154,7 +154,7 @@ export async function compareFiles(
 
   async function planPath(path: string): Promise<readonly CopyPart[] | string> {
     const isOfUnit = isOfUnits(path, scope);
-    const otherwise = isOfUnit ? 'correct the unit' : 'remove it from same.paths';
+    const otherwise = howToDrop(path, scope);
     if (lost.includes(path))
       return `it is missing or empty on the master ${from}: restore it there, or ${otherwise}`;
     if (changesOf(path, own, master).length === 0) return [];

@@ -233,3 +233,29 @@ test('K6: koi does not advise to copy a path that the master lacks altogether', 
     t.regex(check?.text ?? '', /current is missing or empty on the master a(?!.*copy-config)/);
   }
 });
+
+test('K6: an implied path is compared only if both hosts imply it, and need not exist', (t) => {
+  const withPhp = (files: ManifestSketch['files']) => {
+    const manifest = manifestOf({
+      paths: ['/etc/shop', '/etc/php'],
+      files: { ...MASTER.files, ...files },
+    });
+    const entries = manifest.entries.filter(({ path }) => files || path !== '/etc/php');
+    return { ...manifest, entries, scope: { ...manifest.scope, implied: { '/etc/php': ['php'] } } };
+  };
+  const [full, bare] = [withPhp({ '/etc/php/php.ini': 'digest' }), withPhp(undefined)];
+  const earlier = manifestOf({ ...MASTER, paths: ['/etc/shop'] });
+  const told = (own: typeof earlier, manifest: typeof earlier) =>
+    comparedChecks('web', own, { host: 'a', manifest })
+      .map(({ text }) => text)
+      .join('');
+  t.regex(told(bare, full), /^it lacks \/etc\/php\/php.ini/);
+  t.regex(told(full, bare), /Restore it on the master, or list it in runner.differs$/);
+  t.is(told(earlier, full) + told(full, earlier) + told(bare, bare), '');
+  t.is(
+    ownChecks(bare)
+      .map(({ text }) => text)
+      .join(''),
+    '',
+  );
+});

@@ -11,7 +11,9 @@ import {
   packageDifferences,
   pathsLostOnMaster,
 } from '@koi/lib/installation/differences';
+import { isImplied } from '@koi/lib/installation/implied-paths';
 import { type Manifest, shownPath } from '@koi/lib/installation/manifest';
+import { howToDrop } from '@koi/lib/installation/scope';
 import { isOfUnits, isOptional } from '@koi/lib/installation/unit-scope';
 import { type Check, SAME_CHECKS } from '@koi/lib/protocol/service-health';
 
@@ -194,9 +196,7 @@ function fileCheck(service: string, own: Manifest, model: Model): Check {
     return checkOf(SAME_CHECKS.files, findings, remedy);
   }
   const lost = pathsLostOnMaster(own, manifest);
-  const otherwise = lost.some((path) => isOfUnits(path, manifest.scope))
-    ? 'correct the unit'
-    : 'remove it from same.paths';
+  const otherwise = [...new Set(lost.map((path) => howToDrop(path, manifest.scope)))].join(', or ');
   const remedy =
     lost.length === 0
       ? remedyForFiles(service, all, model)
@@ -221,7 +221,10 @@ export function ownChecks(own: Manifest): readonly Check[] {
   const { scope, packages, entries } = own;
   const absent = scope.packages.filter((name) => !packages.some((one) => one.name === name));
   const nowhere = scope.paths.filter(
-    (path) => !isOptional(path, scope) && !entries.some((one) => one.path === path),
+    (path) =>
+      !isOptional(path, scope) &&
+      !isImplied(path, scope) &&
+      !entries.some((one) => one.path === path),
   );
   const listed = nowhere.filter((path) => !isOfUnits(path, scope));
   const ofUnits = nowhere.filter((path) => isOfUnits(path, scope));
