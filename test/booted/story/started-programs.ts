@@ -129,7 +129,8 @@ here('notifications arrive by HTTP, HTTPS and mail, with an ordinary priority', 
   t.is(await type('a', 'cat /run/koi-elector/scheduling'), `${ORDINARY}\n`);
 });
 
-// installation/compare-program.ts, installation/installed-packages.ts, installation/survey.ts
+// installation/compare-program.ts, installation/installed-packages.ts, installation/survey.ts,
+// installation/file-attributes.ts
 // test/booted/unit-files.test.ts has installation/unit-files.ts ask systemd under the same units.
 here('koi-compare asks dpkg, and reads files', async (t) => {
   const service = '/etc/koi/services/compared';

@@ -11,7 +11,7 @@ import { isInScope, rootOf } from '@koi/lib/installation/scope';
 import { isWithin } from '@koi/lib/services/file-directories';
 import type { Route } from './copy-route.ts';
 
-/** A link in such a directory would start a unit on the standby at boot. */
+/** A link in such a directory would start a unit on the standby. Surveys leave out only those of system units. */
 const ENABLES_A_UNIT = /^\/etc\/systemd\/.*\.(wants|requires|upholds)(\/|$)/;
 
 /** Returns the changes that make a host's path like the master's, or why there can be none. */
