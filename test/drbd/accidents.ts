@@ -51,13 +51,16 @@ async function hangDisk({ volume }: Scene, hung: DiskMachine, survivor: DiskMach
 }
 
 /** The second disk fails as soon as its host has noticed the first failure. Follows koi's advice, if it has any. */
-async function loseBothDisks({ volume }: Scene, first: DiskMachine, second: DiskMachine) {
+async function loseBothDisks({ volume, master }: Scene, first: DiskMachine, second: DiskMachine) {
+  // Dovecot confirms a mail even if the sync of its index has failed, and then gives its UID to the next one too.
+  await master.type('touch /run/no-mail && sleep 2');
   const failing = second.type(`dmsetup load data --table "0 $(cat /etc/data-sectors) error"
     for n in $(seq 600); do ! grep -q 'ds:UpToDate/Diskless' /proc/drbd || break; sleep 0.05; done
     sleep 0.2; dmsetup resume --noudevsync --nolockfs data`);
   await first.mapDisk('error');
   await failing;
   await sleep(8_000);
+  await master.type('rm /run/no-mail');
   await Promise.all([first.mapDisk(), second.mapDisk()]);
   const newer = `The copy on ${second.name} is the newest`;
   const said = await volume.untilVerdict(new RegExp(`READY|${newer}`));

@@ -58,6 +58,7 @@ write_mails() {
   rm -f mail/*.lock
   log_in >/dev/null || return
   for ((n = 0; n < 1000000; n++)); do
+    while [ -e /run/no-mail ]; do pause 0.2; done
     printf -v mail 'Subject: %s\r\n\r\nHello.\r\n' "$run-$n"
     ask_imap "append inbox {${#mail}+}"$'\r\n'"$mail" >/dev/null &&
       [[ $answer =~ APPENDUID\ ([0-9]+)\ ([0-9]+) ]] || return

@@ -118,9 +118,10 @@ const CHECKS: readonly CheckRule<DrbdSituation>[] = [
     name: 'same-data',
     applies: (situation) => isPaired(situation.device),
     isWarning: isServing,
-    failure: ({ marks, memory }) =>
+    failure: ({ marks, memory, device }) =>
       marks.includes('unverified')
-        ? (memory.attempts.compare?.failure ??
+        ? // An attempt fails if the other host has just begun the comparison.
+          ((device && isComparing(device) ? undefined : memory.attempts.compare?.failure) ??
           'its disk was not shut down cleanly, so koi is comparing the two disks. ' +
             'The standby can take over when that has finished')
         : undefined,
