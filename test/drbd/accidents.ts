@@ -1,6 +1,7 @@
 // The accidents of a cluster with a mirrored disk. Each one begins while koi is READY, and leaves all hosts running.
 import { execFileSync } from 'node:child_process';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { MarkedPage } from '../static/man/marked-page.ts';
 import { DISK_BYTES, type DiskMachine } from './disk-machine.ts';
 import { DEVICE } from './drbd-cluster.ts';
 import type { WrittenVolume } from './written-volume.ts';
@@ -71,14 +72,17 @@ async function loseBothDisks({ volume, master }: Scene, first: DiskMachine, seco
 /** Even a read-only mount replays the journal. */
 export const LOOK_AT_DEVICE = `mount -t ext4 -o ro ${DEVICE} /mnt && umount /mnt`;
 
-/** As the guide describes it. The exit code 1 says that e2fsck has corrected something. */
+/** Types the guide's commands, in which a is the master. The exit code 1 says that e2fsck has corrected something. */
 export async function checkFileSystem({ volume, master, standby }: Scene): Promise<void> {
   const { c } = volume.cluster;
-  await c.type(`koi-admin stop ${standby.name} --wait && koi-admin stop ${master.name} --wait`);
-  await master.type(`e2fsck -f -y ${DEVICE} || [ $? = 1 ]`);
-  await c.type(
-    `koi-admin start ${master.name} --wait && koi-admin start ${standby.name} --no-wait`,
-  );
+  for (const { host, line } of new MarkedPage('guides/drbd.md').lines('check')) {
+    if (host === 'a') await master.type(`${line.replace('/dev/vg0/app', DEVICE)} -y || [ $? = 1 ]`);
+    else
+      await c.type(
+        line.replace(/ [ab] /, (name) => ` ${(name === ' a ' ? master : standby).name} `),
+      );
+  }
+  await c.type(`koi-admin start ${standby.name} --no-wait`);
 }
 
 /** Keeps koi-runner from starting with the next boot, so that the test can use the device first. */
