@@ -171,6 +171,24 @@ here('a standby stops an active timer, and disables it', async (t) => {
   t.is(await guest.property(`${name}.timer`, 'UnitFileState'), 'disabled');
 });
 
+here("a timer that is started on a standby does not catch up on the master's run", async (t) => {
+  await install(`${DAILY}\nPersistent=true`);
+  await guest.type(
+    `cd /var/lib/systemd && mkdir -p timers && touch -d '2 days ago' timers/stamp-${name}.timer`,
+  );
+  await run('status', { KOI_MASTER: 'b', KOI_VALUE: after(HOUR).KOI_VALUE });
+  await guest.type(`systemctl start ${name}.timer`);
+  t.is(await runs(), 0);
+});
+
+here("a standby that lacks a job's environment file fails a check", async (t) => {
+  await install(DAILY, 'Type=oneshot\nEnvironmentFile=/etc/default/report');
+  t.regex(
+    (await run('status')).said,
+    /timer-can-start failed .*\/etc\/default\/report of job\d+.service is missing/,
+  );
+});
+
 here('an enabled job is disabled, keeps its linked file, and can be restored', async (t) => {
   await install(DAILY, 'Type=oneshot\n[Install]\nWantedBy=multi-user.target');
   await guest.type(
