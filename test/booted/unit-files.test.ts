@@ -105,8 +105,12 @@ here('a program is not copied without the rest of its application', async (t) =>
   await desk.host('a').type('touch /opt/reports/library.sh');
   await desk.host('b').type('mv /opt/reports /root');
   const { err } = await desk.attempt('koi-setup copy-config --yes');
-  t.regex(err, /lacks all of \/opt\/reports.*library.sh/s);
-  await desk.host('b').type('[ ! -e /opt/reports ] && mv /root/reports /opt');
+  t.regex(err, /\/opt\/reports also differs .*library.sh/s);
+  await desk.host('b').type(`[ ! -e /opt/reports ] && cp -a /root/reports /opt &&
+    echo : | tee -a /opt/reports/{report,library}.sh`);
+  const older = await desk.attempt('koi-setup copy-config --yes');
+  t.regex(older.err, /\/opt\/reports also differs .*library.sh/s);
+  await desk.host('b').type('rm -r /opt/reports && mv /root/reports /opt');
   await desk.host('a').type('rm /opt/reports/library.sh');
 });
 

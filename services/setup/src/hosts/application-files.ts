@@ -1,5 +1,6 @@
 // Compares the paths that a service names in `same` between the master and another host, and copies the master's.
 import { dirname, resolve } from 'node:path';
+import { messageOf } from '@koi/lib/base/caught-error';
 import {
   mountDifferences,
   packageDifferences,
@@ -21,7 +22,7 @@ import * as v from 'valibot';
 import { changesOf, describePart, partsOf } from './copy-plan.ts';
 import { entryIn, type Route, routeOf } from './copy-route.ts';
 import { answerTo, type Request, type Requester } from './host-request.ts';
-import { whyIncomplete } from './lone-programs.ts';
+import { applicationOf, whyIncomplete } from './lone-programs.ts';
 import { type Outcome, outcomeOf } from './setup-steps.ts';
 import type { Host } from './shell-host.ts';
 
@@ -112,19 +113,19 @@ async function findRoute(
   return routeOf(path, here, there, linked);
 }
 
-/** Returns why a unit's file must not be the first one in a directory that the host lacks, or undefined if it may. */
-async function checkDirectory(executor: Requester, transfer: FilesTransfer, { parents }: Route) {
-  const directory = parents[0]?.path;
-  // These hold the units of any application.
-  if (directory === undefined || /\/systemd(\/|$)|^\/etc\/containers$/.test(directory))
-    return undefined;
-  const scope = { packages: [], paths: [directory], skipped: [] };
-  const contents = await surveyOn(executor, transfer.master, { ...transfer, scope });
-  const all = await scopesOn(executor, transfer.master);
-  return whyIncomplete(
-    directory,
-    contents,
-    all.map((one) => one.scope),
+/** Returns why a unit's file must not be copied without the rest of its directory, or undefined if it may. */
+async function checkDirectory(executor: Requester, transfer: FilesTransfer, route: Route) {
+  const directory = applicationOf(route.source);
+  if (directory === undefined) return undefined;
+  const whole = { ...transfer, scope: { packages: [], paths: [directory], skipped: [] } };
+  const scopes = (await scopesOn(executor, transfer.master)).map(({ scope }) => scope);
+  // A large application must not keep the other paths from being copied.
+  return await Promise.all(
+    [transfer.host, transfer.master].map((one) => surveyOn(executor, one, whole)),
+  ).then(
+    ([own, master]) => own && master && whyIncomplete(directory, own, master, scopes),
+    (error) =>
+      `koi cannot check the rest of ${shownPath(directory)}: install the master's release there (${messageOf(error)})`,
   );
 }
 

@@ -1,23 +1,42 @@
-// Keeps a copy from passing a unit's program off as its whole application. A host with /opt/shop/bin/server, and
-// nothing else of /opt/shop, would count as READY.
+// Keeps a copy from passing a unit's program off as its whole application. A host with the master's
+// /opt/shop/bin/server, and with nothing else of /opt/shop or an older release of it, would count as READY.
+import { dirname } from 'node:path';
+import { fileDifferences } from '@koi/lib/installation/differences';
 import { type Manifest, shownPath } from '@koi/lib/installation/manifest';
 import { isInScope, type Scope } from '@koi/lib/installation/scope';
+import { SHARED_DIRECTORIES } from '@koi/lib/settings/same-setting';
+
+/** Besides the system's directories, these hold the units or programs of any application. */
+const OF_ANYBODY =
+  /\/systemd(\/|$)|^\/etc\/(containers|cron)|^\/usr\/local\/[^/]+$|^\/home\/[^/]+$/;
+
+/** Returns the directory of the application to which a unit's file belongs, or undefined if it stands alone. */
+export function applicationOf(file: string): string | undefined {
+  const isShared = (path: string) => SHARED_DIRECTORIES.includes(path) || OF_ANYBODY.test(path);
+  const directory = dirname(file).replace(/(?<=.)\/s?bin$/, '');
+  return isShared(directory) || directory === '/var/www' ? undefined : directory;
+}
 
 /**
- * Returns why a program must not be copied into a directory that the host lacks, or undefined if it may. `contents`:
- * the master's manifest of that directory. `scopes`: those of all its services.
+ * Returns why a program must not be copied into its application's directory, or undefined if it may. The manifests are
+ * those of that directory, and `scopes` those of all the master's services.
  */
 export function whyIncomplete(
   directory: string,
-  contents: Manifest,
+  own: Manifest,
+  master: Manifest,
   scopes: readonly Scope[],
 ): string | undefined {
-  const left = contents.entries.find(
-    ({ path, kind }) => kind !== 'directory' && !scopes.some((scope) => isInScope(path, scope)),
+  const left = fileDifferences(own, master).find(
+    ({ kind, entry }) =>
+      (kind === 'lacking' || kind === 'content') &&
+      entry.kind !== 'directory' &&
+      !entry.path.endsWith('.log') &&
+      !scopes.some((scope) => isInScope(entry.path, scope)),
   );
   return (
     left &&
-    `that host lacks all of ${shownPath(directory)}, including files that koi does not compare, such as ` +
-      `${shownPath(left.path)}: install the application there, or add that directory to same.paths`
+    `${shownPath(directory)} also differs in files that koi does not compare, such as ` +
+      `${shownPath(left.entry.path)}: install the master's release there, or add that directory to same.paths`
   );
 }
