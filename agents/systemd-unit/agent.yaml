@@ -51,8 +51,9 @@ description: |
   koi-service.yaml.
 
   A unit that has failed does not get that long, because no host can start it until its processes are gone. After a
-  crash or a failed start, koi kills the remaining processes after 5 s. It does the same if the unit has failed its
-  health check and does not stop. To give such a unit more time, set a timeout such as `stop: { timeout: 1m }`.
+  crash or a failed start, koi kills the remaining processes after 5 s, and so each `ExecStopPost=` command that takes
+  longer. It does the same if the unit has failed its health check and does not stop. To give such a unit more time to
+  stop, set a timeout such as `stop: { timeout: 1m }`.
 
   If the master loses its lease, the unit must stop within half of the time that is left for its demotion, which by
   default gives it about 0.35 s. After that, koi kills it, along with any slow `ExecStop=` or `ExecStopPost=`
