@@ -46,7 +46,7 @@ description: |
   running if:
   - koi already manages it as a service;
   - it has `RemainAfterExit=yes`, `Restart=always`, `Restart=on-success` or a socket;
-  - it is enabled, and is not of `Type=oneshot`.
+  - it is enabled when you add the timer, and is not of `Type=oneshot`.
 
   At most 32 services in a group can store a value in the cluster, and each timer counts as one of them.
 settings:

@@ -203,6 +203,16 @@ here('an enabled job is disabled, keeps its linked file, and can be restored', a
   t.is(await jobState(), 'enabled');
 });
 
+here('a job of Type=simple that is enabled later is still disabled and stopped', async (t) => {
+  await install(DAILY, 'ExecStart=\nExecStart=sleep 1000\n[Install]\nWantedBy=multi-user.target');
+  await run('promote', ON_MASTER);
+  await guest.type(`systemctl enable --now ${name}.service`);
+  t.regex((await run('dry-run')).said, /because it is enabled/);
+  t.is((await run('demote', ON_MASTER)).code, 0);
+  t.is(await guest.property(`${name}.service`, 'ActiveState'), 'inactive');
+  t.regex((await run('status')).said, /^koi has disabled job\d+.service/);
+});
+
 here('a job that a package starts at boot is refused, and reported', async (t) => {
   await install(DAILY);
   await guest.type(`ln -s /etc/systemd/system/${name}.service /usr/lib/systemd/system/multi-user.target.wants
