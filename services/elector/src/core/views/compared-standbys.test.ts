@@ -58,3 +58,9 @@ test("K6: a difference does not count against a standby while the master's appli
   });
   t.true(isSwitchoverTaken());
 });
+
+test("a timer's fault is still shown when its host is master", (t) => {
+  const fault: Check = { name: 'timer-runs', result: 'warning', text: 'its job is missing' };
+  const { view } = clusterWith({ ...fault, result: 'passed' }, fault).cluster;
+  t.deepEqual(view.warnings, ['web on r: its job is missing']);
+});

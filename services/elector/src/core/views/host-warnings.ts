@@ -21,6 +21,13 @@ import type { ViewSource } from './view-source.ts';
  */
 const CLOCK_ERROR_MAX: Duration = 60_000;
 
+/** A timer that does not run, or could run twice, turns no client away, so nothing else would show it. */
+const TIMER_CHECKS = ['timer-runs', 'timer-under-control'];
+
+function isShownWithVerdict(check: Check): boolean {
+  return isOfComparison(check) || TIMER_CHECKS.includes(check.name);
+}
+
 const REMEDY =
   'Run `koi-setup copy-services` to make them the same, ' +
   'or list the difference in runner.differs in koi.yaml if it is intended';
@@ -62,7 +69,7 @@ export function serviceWarnings(source: ViewSource): readonly string[] {
   return [
     ...(master === undefined ? [] : outagesOn(master)),
     ...differences,
-    ...active.flatMap(({ name, report }) => checkWarnings(name, report, isOfComparison)),
+    ...active.flatMap(({ name, report }) => checkWarnings(name, report, isShownWithVerdict)),
     ...untried,
     ...heardRunners(source).flatMap(({ name, report }) => asideWarnings(name, report)),
     ...disabledEverywhere(active),
