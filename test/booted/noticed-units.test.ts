@@ -466,7 +466,7 @@ for (const action of ['stop', 'demote']) {
 }
 
 here('a configured timeout gives a crashed unit the time for its cleanup', async (t) => {
-  await edit(t, "ExecStopPost=+sh -c 'sleep 7; touch /run/cleaned'");
+  await edit(t, 'ExecStopPost=+sh -c "sleep 7; touch /run/cleaned"');
   await promote();
   await systemctl('kill --kill-whom=main --signal=KILL');
   t.is(await run('stop', { ...ON_MASTER, KOI_REASON: 'failure', KOI_TIME_SET: '1' }), 0);

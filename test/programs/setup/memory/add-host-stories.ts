@@ -242,7 +242,13 @@ test('add-host: the units that a package has started are disabled', async (t) =>
         isPrivate: false,
       },
     }) as const;
-  const steps = await prepare({ ...executor, cluster, download }, quietSession(), ['d'], FRESH);
+  // The unit is a package's, so it has no files to copy.
+  const request: typeof executor.request = async (asked) => {
+    const said = await executor.request(asked);
+    return asked.command[0] === 'installation-step' ? { ...said, out: '[]' } : said;
+  };
+  const withUnit = { ...executor, cluster, download, request };
+  const steps = await prepare(withUnit, quietSession(), ['d'], FRESH);
   t.deepEqual(
     steps.flatMap((step) => (step.kind === 'disable-unit' ? step.unit : [])),
     ['dovecot.socket', 'dovecot.service'],
