@@ -38,6 +38,7 @@ async function loseDisk({ volume }: Scene, lost: DiskMachine, survivor: DiskMach
   await lost.mapDisk('error');
   await volume.untilAlone(survivor);
   await volume.untilWrites(survivor);
+  await volume.untilVerdict(/cannot be read .*repair the disk/);
   await lost.mapDisk();
 }
 
@@ -56,13 +57,15 @@ async function loseBothDisks({ volume, master }: Scene, first: DiskMachine, seco
   // Dovecot confirms a mail even if the sync of its index has failed, and then gives its UID to the next one too.
   await master.type('touch /run/no-mail && sleep 2');
   const failing = second.type(`dmsetup load data --table "0 $(cat /etc/data-sectors) error"
-    for n in $(seq 600); do ! grep -q 'ds:UpToDate/Diskless' /proc/drbd || break; sleep 0.05; done
+    for n in $(seq 600); do grep -q 'ds:UpToDate/UpToDate' /proc/drbd || break; sleep 0.05; done
     sleep 0.2; dmsetup resume --noudevsync --nolockfs data`);
-  await first.mapDisk('error');
-  await failing;
-  await sleep(8_000);
-  await master.type('rm /run/no-mail');
-  await Promise.all([first.mapDisk(), second.mapDisk()]);
+  try {
+    await Promise.all([first.mapDisk('error'), failing]);
+    await sleep(8_000);
+  } finally {
+    await master.type('rm /run/no-mail');
+    await Promise.all([first.mapDisk(), second.mapDisk()]);
+  }
   const newer = `The copy on ${second.name} is the newest`;
   const said = await volume.untilVerdict(new RegExp(`READY|${newer}`));
   if (said.includes(newer))

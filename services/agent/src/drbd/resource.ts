@@ -196,6 +196,12 @@ export class Resource {
       throw new Error(
         `${device} is missing, or is not a block device: activate or replace the disk. ${renamed}`,
       );
+    // A disk that fails must not pass for a blank one.
+    const first = await readBlock(device, 0).catch((error: Error) => {
+      throw new Error(
+        `${device} cannot be read (${error.message}): check the kernel log, and repair the disk`,
+      );
+    });
     const remedy = `${renamed}. If this is a new disk, run your original \`koi-setup add-service drbd\` command again`;
     if (await this.#hasLabelAtOldEnd()) {
       // V12: before drbd-utils 9.35, this move loses the list of the changed blocks.
@@ -207,7 +213,7 @@ export class Resource {
     });
     if (label.trim() !== labelOf(volume))
       throw new Error(`${device} belongs to another volume, so koi leaves it alone. ${remedy}`);
-    const uuid = (await readBlock(device, 0)).toString('hex', EXT4.uuid, EXT4.uuid + 16);
+    const uuid = first.toString('hex', EXT4.uuid, EXT4.uuid + 16);
     const isWhole = /^(\w{16}:){4}1/m.test(await this.#metadata('get-gi'));
     if (isWhole && uuid !== volume.replaceAll('-', ''))
       throw new Error(
