@@ -1,6 +1,7 @@
 // Reads where file systems are mounted on this host, and where they should be. The kernel's list includes bind mounts,
 // which the status of a file does not reveal.
 import { existsSync, readFileSync } from 'node:fs';
+import { unescapeField } from '../base/mount-field.ts';
 import { tidyPath } from '../services/file-directories.ts';
 import type { MountState } from './manifest.ts';
 
@@ -11,9 +12,7 @@ function pointsIn(file: string): readonly string[] {
     const [source = '', point = '', , options = ''] = line.trim().split(/[ \t]+/);
     if (source.startsWith('#') || !/^\/./.test(point) || options.split(',').includes('noauto'))
       return [];
-    return tidyPath(point).replaceAll(/\\([0-7]{3})/g, (_, code) =>
-      String.fromCharCode(Number.parseInt(code, 8)),
-    );
+    return unescapeField(tidyPath(point));
   });
 }
 

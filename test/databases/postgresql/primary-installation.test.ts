@@ -114,8 +114,7 @@ test('T5: a primary names outdated collations and missing software, until they a
   sql('alter database shop refresh collation version');
   await untilFaults(false, /^sorts-correctly: the collation german in shop /);
   sql('alter collation german refresh version; drop extension citext', 'shop');
-  await untilFaults(false, /^$/);
-  t.pass();
+  await t.notThrowsAsync(untilFaults(false, /^$/));
 });
 
 test('T5: a difference outlasts a takeover while the old primary is down, until it is corrected', async (t) => {
@@ -136,6 +135,5 @@ test('T5: a difference outlasts a takeover while the old primary is down, until 
       /^serves-same-clients: this host has taken over although default_transaction/,
     );
   setReadOnly('off');
-  await untilFaults(false, /^$/);
-  t.pass();
+  await t.notThrowsAsync(untilFaults(false, /^$/));
 });

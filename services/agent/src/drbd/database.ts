@@ -59,7 +59,7 @@ export class Drbd implements Database<DrbdSnapshot, DrbdStep, DrbdFindings> {
     this.#resource = new Resource(settings);
     this.#stamp = new StampFile(settings, (text) => this.#agent.log(text));
     this.#survey = new OwnerSurvey((text) => this.#agent.log(text));
-    // A connection can outlast many versions of this agent.
+    // DRBD may stay connected for months, so its handlers must not wait for the next connection to get a correction.
     if (this.#device !== undefined && existsSync(this.runningFile))
       this.#resource.renewConfiguration();
   }
