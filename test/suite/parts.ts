@@ -49,6 +49,7 @@ export const GATE: readonly Part[] = [
       'test/static/tidy/tidy-shell',
       // These need root.
       'lib/src/{config/path-execution,config/path-safety,daemon/state-directory}',
+      'lib/src/installation/{file-attributes,survey}',
       'services/setup/src/own-host/upgrade-paths-of-root',
     ),
   ),
