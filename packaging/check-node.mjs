@@ -1,9 +1,8 @@
 // Refuses a Node that is too old for the sources, before it fails with an unclear error. On x86-64 and 64-bit ARM
 // Linux `npm ci` installs the right one. This is plain JavaScript, so that an old Node can read it.
-const [major, minor] = process.versions.node.split('.').map(Number);
-if (major < 22 || (major === 22 && minor < 20)) {
+if (Number.parseInt(process.versions.node, 10) < 26) {
   console.error(
-    `koi needs Node 22.20 or newer; this is ${process.versions.node} (${process.execPath}).`,
+    `koi needs Node 26 or newer; this is ${process.versions.node} (${process.execPath}).`,
   );
   console.error(
     'Install a newer Node, or run "npm ci" on Linux x86-64 or arm64, which installs a suitable one.',

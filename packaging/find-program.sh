@@ -27,14 +27,11 @@ find_node() {
   done
   # shellcheck disable=SC2016 # The backquotes are part of the message.
   node=$(command -v node) ||
-    refuse 'no Node.js found: run `npm ci`, or install Node.js 22.20 or newer'
+    refuse 'no Node.js found: run `npm ci`, or install Node.js 26 or newer'
   version=$("$node" --version)
   major=${version#v}
-  minor=${major#*.}
-  major=${major%%.*}
-  minor=${minor%%.*}
-  if [ "$major" -lt 22 ] || { [ "$major" -eq 22 ] && [ "$minor" -lt 20 ]; }; then
-    refuse "$node is $version: run \`npm ci\`, or install Node.js 22.20 or newer"
+  if [ "${major%%.*}" -lt 26 ]; then
+    refuse "$node is $version: run \`npm ci\`, or install Node.js 26 or newer"
   fi
 }
 

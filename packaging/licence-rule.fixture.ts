@@ -18,7 +18,7 @@ export function isAllowed(expression: string): boolean {
     return ALLOWED_LICENCES.includes(word) ? 'yes' : 'no';
   });
   // Evaluates the innermost parentheses first, and AND before OR, until a single word is left or nothing changes.
-  for (let before = ''; before !== left; ) {
+  for (let before = ''; before !== left;) {
     before = left;
     left = left
       .replace(/\((yes|no)\)/g, '$1')

@@ -98,6 +98,7 @@ License: Apache-2.0
 AutoReqProv: no
 Requires: /bin/sh /bin/bash /usr/bin/perl /usr/bin/chrt systemd tar
 Requires: perl(Config) perl(Cwd) perl(Errno) perl(Fcntl) perl(File::Basename) perl(POSIX) perl(Socket)
+Requires: libatomic.so.1()(64bit)
 Suggests: rsync >= 3.2.5
 %global debug_package %{nil}
 %global _build_id_links none

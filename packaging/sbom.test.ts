@@ -99,8 +99,6 @@ test('tools for building and testing are not in it', (t) => {
   for (const name of ['esbuild', 'typescript', 'ava', '@bufbuild/buf', '@types/node', 'yargs']) {
     t.false(names.includes(name), name);
   }
-  // Two versions of these are installed, and koi-admin contains both.
-  t.is(names.filter((name) => name === 'tslib').length, 2);
 });
 
 test('the private Node is in it, with its libraries', (t) => {

@@ -1,6 +1,6 @@
 // Plays random accidents under writers to SQLite, Git and Dovecot. KOI_ACCIDENTS sets their number. By default each is
 // played once.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SEED } from '../suite/seed.ts';
 import { ACCIDENTS } from './accidents.ts';
 import { volumeTrials } from './volume-trials.ts';
@@ -9,7 +9,7 @@ const all = Object.entries(ACCIDENTS);
 const COUNT = Number(process.env['KOI_ACCIDENTS'] ?? all.length);
 
 const orders = fc.shuffledSubarray(all, { minLength: all.length });
-const rounds = fc.sample(orders, { seed: SEED, numRuns: COUNT }).flat().slice(0, COUNT);
+const rounds = (await fc.sample(orders, { seed: SEED, numRuns: COUNT })).flat().slice(0, COUNT);
 
 const trial = volumeTrials();
 

@@ -2,7 +2,7 @@
 // and nothing forbidden may happen. The long run uses other seeds.
 
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { OUTSIDERS, outsiderCase, TRAITORS, traitorCase } from '../daemons/fuzz/fuzz-case.ts';
 import { playFuzzRun } from '../daemons/fuzz/fuzz-run.ts';
 import { HostileTally } from '../daemons/fuzz/hostile-tally.ts';
@@ -18,7 +18,7 @@ for (const [play, cases, speakers] of [
   test(`in process, ${play}: nothing happens that must not`, async (t) => {
     const tally = new HostileTally();
     for (const seed of SEEDS) {
-      for (const given of fc.sample(cases, { seed, numRuns: 2 })) {
+      for (const given of await fc.sample(cases, { seed, numRuns: 2 })) {
         const trusted = play === 'traitors';
         const { offence } = await playFuzzRun(given, { speakers, tally, trusted });
         t.is(offence, undefined, `seed ${seed}`);

@@ -1,5 +1,5 @@
 // Gives every property test the seed of seed.ts. ava loads this file before each test file.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SEED } from './seed.ts';
 
 fc.configureGlobal({ seed: SEED });

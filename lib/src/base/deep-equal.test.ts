@@ -1,6 +1,6 @@
 // Tests that plain data is compared by its content, at every depth.
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { deepEqual } from './deep-equal.ts';
 
 const data = fc.letrec((tie) => ({
@@ -19,8 +19,8 @@ const sorted = (_key: string, value: unknown) =>
     ? Object.fromEntries(Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1)))
     : value;
 
-test('two values are equal if their JSON is', (t) => {
-  fc.assert(
+test('two values are equal if their JSON is', async (t) => {
+  await fc.assert(
     fc.property(data, data, (a, b) => {
       t.true(deepEqual(a, structuredClone(a)));
       t.is(deepEqual(a, b), deepEqual(b, a));

@@ -1,6 +1,6 @@
 // Tests that daemons with equal wall clocks send at the same moments, and that none is silent for over a heartbeat.
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { MOMENT_SLACK, nextHeartbeatMoment } from './heartbeat-moments.ts';
 
 const HEARTBEAT = 200;
@@ -11,8 +11,8 @@ const offsets = fc.oneof(
 );
 const instants = fc.double({ min: 0, max: 1e10, noNaN: true });
 
-test('the next moment is within a heartbeat, and none comes twice', (t) => {
-  fc.assert(
+test('the next moment is within a heartbeat, and none comes twice', async (t) => {
+  await fc.assert(
     fc.property(instants, offsets, (now, offset) => {
       const wait = nextHeartbeatMoment(now, offset, HEARTBEAT) - now;
       t.true(wait > 0.99 * MOMENT_SLACK && wait <= 1.0001 * HEARTBEAT, `${wait}`);

@@ -1,5 +1,5 @@
 // Random reports and assignments, for property tests of the code that translates and relays them.
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { objectionToServiceName } from '../base/name-pattern.ts';
 import { COUNT_MAX } from '../rpc/wire-value.ts';
 import type { InSyncSet } from './in-sync-set.ts';

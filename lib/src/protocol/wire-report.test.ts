@@ -2,7 +2,7 @@
 import { create, fromBinary, toBinary } from '@bufbuild/protobuf';
 import { AssignmentSchema, ReportSchema } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { anyAssignment, anyReport } from './any-report.fixture.ts';
 import {
   assignmentFromWire,
@@ -11,8 +11,8 @@ import {
   reportToWire,
 } from './wire-report.ts';
 
-test('reports arrive unchanged', (t) => {
-  fc.assert(
+test('reports arrive unchanged', async (t) => {
+  await fc.assert(
     fc.property(anyReport, (said) => {
       const wire = create(ReportSchema, reportToWire(said, 'r'));
       t.deepEqual(reportFromWire(fromBinary(ReportSchema, toBinary(ReportSchema, wire))), said);
@@ -20,8 +20,8 @@ test('reports arrive unchanged', (t) => {
   );
 });
 
-test('assignments arrive unchanged', (t) => {
-  fc.assert(
+test('assignments arrive unchanged', async (t) => {
+  await fc.assert(
     fc.property(anyAssignment, (said) => {
       const bytes = toBinary(AssignmentSchema, create(AssignmentSchema, assignmentToWire(said)));
       t.deepEqual(assignmentFromWire(fromBinary(AssignmentSchema, bytes)), said);

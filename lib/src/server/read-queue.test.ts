@@ -19,7 +19,7 @@ test('reads rest for as long as they took', async (t) => {
   const queue = new ReadQueue();
   queue.add('a', () => {
     const before = process.cpuUsage();
-    for (let used = 0; used < 80_000; ) used = process.cpuUsage(before).user;
+    for (let used = 0; used < 80_000;) used = process.cpuUsage(before).user;
   });
   const endedAt = performance.now();
   await new Promise<void>((resolve) => queue.add('b', resolve));

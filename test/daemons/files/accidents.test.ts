@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { SEED } from '../../suite/seed.ts';
 import { AccidentTrial } from './accident-trial.ts';
 import { ACCIDENTS, type Accident } from './accidents.ts';
@@ -18,8 +18,9 @@ const COUNT = Number(process.env['KOI_ACCIDENTS'] ?? all.length);
 const PARENT = SEED % 2 === 1 ? '/var/lib/shop' : '/srv/shop';
 
 const drawn = { seed: SEED, numRuns: COUNT };
-const accidents = fc.sample(fc.shuffledSubarray(all, { minLength: all.length }), drawn).flat();
-const draws = fc.sample(
+const orders = fc.shuffledSubarray(all, { minLength: all.length });
+const accidents = (await fc.sample(orders, drawn)).flat();
+const draws = await fc.sample(
   fc.noBias(
     fc.record({
       delay: fc.integer({ min: 800, max: 2_000 }),

@@ -1,6 +1,6 @@
 // Damages valid messages for the fuzzer: it cuts, swaps or doubles parts, flips bits, and adds unknown fields
 // or endless groups. Each change is described as plain data, so that a failing case can be reduced and printed.
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 
 /** One way to damage bytes. Positions are in 1/65536 of the length. */
 export type Bend =
@@ -17,7 +17,7 @@ const SCALE = 65_536;
 const place = fc.integer({ min: 0, max: SCALE - 1 });
 
 /** Most changes produce a message that can still be decoded. */
-export const bendArbitrary: Arbitrary<Bend> = fc.oneof(
+export const bendArbitrary: fc.Arbitrary<Bend> = fc.oneof(
   {
     weight: 6,
     arbitrary: fc.record({

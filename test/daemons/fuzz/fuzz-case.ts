@@ -11,7 +11,7 @@ import {
   AttachResponseSchema,
 } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import type { Identity } from '@koi/lib/base/identity';
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 import { ADMIN_METHODS, type AdminMethod } from './admin-endpoint.ts';
 import { type Bend, bend, bendArbitrary } from './bent-bytes.ts';
 import { DIGESTS, ELECTORS, electorHello, RUNNERS, runnerHello, VOCABULARY } from './calm-plan.ts';
@@ -185,7 +185,7 @@ export function bent(bytes: Uint8Array, bends: readonly Bend[]): Uint8Array {
   return bends.reduce(bend, bytes);
 }
 
-function sayArbitrary(speakers: readonly Speaker[], index: number): Arbitrary<Step> {
+function sayArbitrary(speakers: readonly Speaker[], index: number): fc.Arbitrary<Step> {
   const { kind = 'runner' } = speakers[index] ?? {};
   const recording: Recording = recordTraffic();
   const lane = kind === 'election' ? recording.request : recording.report;
@@ -205,7 +205,7 @@ function sayArbitrary(speakers: readonly Speaker[], index: number): Arbitrary<St
   });
 }
 
-function helloArbitrary(speakers: readonly Speaker[], index: number): Arbitrary<Step> {
+function helloArbitrary(speakers: readonly Speaker[], index: number): fc.Arbitrary<Step> {
   const { kind = 'runner' } = speakers[index] ?? {};
   return fc.record({
     do: fc.constant('hello' as const),
@@ -215,7 +215,7 @@ function helloArbitrary(speakers: readonly Speaker[], index: number): Arbitrary<
   });
 }
 
-function askArbitrary(callers: number): Arbitrary<Step> {
+function askArbitrary(callers: number): fc.Arbitrary<Step> {
   const calls = ADMIN_METHODS.map((method) =>
     fc.record({
       do: fc.constant('ask' as const),
@@ -260,12 +260,12 @@ function stepArbitrary(speakers: readonly Speaker[], likely: number, callers: nu
 }
 
 /** A case with untrusted speakers. */
-export function outsiderCase(length: number): Arbitrary<FuzzCase> {
+export function outsiderCase(length: number): fc.Arbitrary<FuzzCase> {
   return caseOf(stepArbitrary(OUTSIDERS, LET_IN, CALLERS.length), length);
 }
 
 /** A case with hostile electors and runners of the cluster. */
-export function traitorCase(length: number): Arbitrary<FuzzCase> {
+export function traitorCase(length: number): fc.Arbitrary<FuzzCase> {
   const step = stepArbitrary(TRAITORS, TRAITORS.length, 1);
   const all = fc.oneof(
     { weight: 60, arbitrary: step },
@@ -282,7 +282,7 @@ const ANSWER_SCHEMAS = {
   assignment: AttachResponseSchema,
 } as const;
 
-function answerArbitrary(lane: keyof typeof ANSWER_SCHEMAS): Arbitrary<Step> {
+function answerArbitrary(lane: keyof typeof ANSWER_SCHEMAS): fc.Arbitrary<Step> {
   return fc.record({
     do: fc.constant('answer' as const),
     from: endpoint,
@@ -302,7 +302,7 @@ const kill = fc.record({
   whom: fc.constantFrom('leader' as const, 'master' as const),
 });
 
-function caseOf(step: Arbitrary<Step>, length: number): Arbitrary<FuzzCase> {
+function caseOf(step: fc.Arbitrary<Step>, length: number): fc.Arbitrary<FuzzCase> {
   return fc.record({
     seed: fc.integer({ min: 1, max: 1_000 }),
     steps: fc.array(step, { minLength: 0, maxLength: length, size: 'max' }),

@@ -108,7 +108,7 @@ export class FuzzRun {
     const { sim, cluster } = this;
     cluster.start();
     let since = 0;
-    for (let calm = judge(cluster); sim.now < SETTLING_MAX; ) {
+    for (let calm = judge(cluster); sim.now < SETTLING_MAX;) {
       sim.run(sim.now + 50);
       const now = judge(cluster);
       if (typeof now === 'string' || JSON.stringify(now) !== JSON.stringify(calm)) since = sim.now;

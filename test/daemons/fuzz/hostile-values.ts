@@ -1,6 +1,6 @@
 // Generates values that no honest sender would use for a field. Some are plausible, because a message is only
 // dangerous if it is almost valid.
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 
 /** Words and numbers with a meaning for the target: names, sessions, terms and epochs. */
 export interface Vocabulary {
@@ -50,7 +50,7 @@ const hugeArbitrary = fc
   .map(([character, length]) => hugeText(character, length));
 
 /** A text: usually from the vocabulary, sometimes hostile, rarely huge. */
-export function textArbitrary(vocabulary: Vocabulary, field: string): Arbitrary<string> {
+export function textArbitrary(vocabulary: Vocabulary, field: string): fc.Arbitrary<string> {
   const fitting = vocabulary.fields[field] ?? vocabulary.words;
   const fit = fitting.length > 0 ? fitting : ['word'];
   return fc.oneof(
@@ -92,7 +92,7 @@ const UNSIGNED_EXTREMES = [
 ];
 
 /** A number: usually close to a known one, sometimes impossibly high. */
-export function countArbitrary({ counts }: Vocabulary): Arbitrary<bigint> {
+export function countArbitrary({ counts }: Vocabulary): fc.Arbitrary<bigint> {
   const known = counts.length > 0 ? counts : [1];
   return fc.oneof(
     {
@@ -120,7 +120,7 @@ const SIGNED_EXTREMES = [
 ];
 
 /** The seconds of a Duration or a Timestamp. */
-export const secondsArbitrary: Arbitrary<bigint> = fc.oneof(
+export const secondsArbitrary: fc.Arbitrary<bigint> = fc.oneof(
   { weight: 3, arbitrary: fc.bigInt({ min: 0n, max: 100n }) },
   { weight: 1, arbitrary: fc.constant(1_760_000_000n) },
   { weight: 2, arbitrary: fc.constantFrom(...SIGNED_EXTREMES) },
@@ -128,12 +128,12 @@ export const secondsArbitrary: Arbitrary<bigint> = fc.oneof(
 
 const WHOLE_EXTREMES = [0, 1, -1, 999_999_999, 1_000_000_000, 2 ** 31 - 1, -(2 ** 31)];
 
-export const int32Arbitrary: Arbitrary<number> = fc.oneof(
+export const int32Arbitrary: fc.Arbitrary<number> = fc.oneof(
   fc.integer({ min: 0, max: 100 }),
   fc.constantFrom(...WHOLE_EXTREMES),
 );
 
-export const uint32Arbitrary: Arbitrary<number> = fc.oneof(
+export const uint32Arbitrary: fc.Arbitrary<number> = fc.oneof(
   fc.integer({ min: 0, max: 100 }),
   fc.constantFrom(0, 1, 2 ** 31, 2 ** 32 - 1),
 );

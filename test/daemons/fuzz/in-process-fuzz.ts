@@ -1,6 +1,6 @@
 // Runs cases of the fuzzer against simulated clusters, until enough messages were sent or something forbidden
 // has happened. A failing case is reduced, and printed with the command that repeats it.
-import fc, { type RunDetails } from 'fast-check';
+import * as fc from 'fast-check';
 import { type FuzzCase, OUTSIDERS, outsiderCase, TRAITORS, traitorCase } from './fuzz-case.ts';
 import type { OneCase, Play } from './fuzz-command-line.ts';
 import { playFuzzRun } from './fuzz-run.ts';
@@ -81,31 +81,37 @@ async function fuzzCases(
 }
 
 /** Runs one case from a seed. */
-function checkOne(
+async function checkOne(
   play: 'outsiders' | 'traitors',
   seed: number,
   tally: HostileTally,
   path?: string,
-): Promise<RunDetails<[FuzzCase]>> {
+): Promise<fc.RunDetails<[FuzzCase]>> {
   const outside = play === 'outsiders';
   const cases = outside ? outsiderCase(STEPS_MAX) : traitorCase(STEPS_MAX);
   const speakers = outside ? OUTSIDERS : TRAITORS;
-  const property = fc.asyncProperty(cases, async (given) => {
+  const property = fc.property(cases, async (given) => {
     const { offence } = await playFuzzRun(given, { speakers, tally, trusted: !outside });
     if (offence !== undefined) throw new Error(offence);
   });
-  return fc.check(property, {
+  const details = Promise.withResolvers<fc.RunDetails<[FuzzCase]>>();
+  await fc.assert(property, {
     seed,
     numRuns: 1,
-    interruptAfterTimeLimit: SHRINKING_MAX,
+    noDefaultPlugins: true,
+    plugins: [
+      fc.interruptAfterTimeLimit(SHRINKING_MAX),
+      () => ({ onAllRunsComplete: details.resolve }),
+    ],
     ...(path === undefined ? {} : { path, endOnFailure: true }),
   });
+  return details.promise;
 }
 
 function failureOf(
   play: Play,
   seed: number,
-  { counterexample, counterexamplePath, errorInstance }: RunDetails<[FuzzCase]>,
+  { counterexample, counterexamplePath, errorInstance }: fc.RunDetails<[FuzzCase]>,
 ): readonly string[] {
   const [found] = counterexample ?? [];
   const why = errorInstance instanceof Error ? errorInstance.message : String(errorInstance);

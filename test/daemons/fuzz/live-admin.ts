@@ -5,7 +5,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { AdminService } from '@koi/gen/koi/admin/v1/admin_service_pb';
 import type { IdentityRole } from '@koi/lib/base/identity';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { shownOf } from '../attacks/attack-orders.ts';
 import { ADMIN_METHODS, type AdminMethod } from './admin-endpoint.ts';
 import { bend, bendArbitrary } from './bent-bytes.ts';
@@ -88,7 +88,7 @@ async function call(
 ): Promise<void> {
   const methods = caller.reads ? READS : ADMIN_METHODS;
   let session: Awaited<ReturnType<typeof openSession>> | undefined;
-  for (const [method, bytes] of calls(methods, stage.seed * 1_009 + number)) {
+  for await (const [method, bytes] of calls(methods, stage.seed * 1_009 + number)) {
     if (!stage.wanted()) break;
     try {
       if (session === undefined || session.closed || session.destroyed) session = await open();
@@ -144,10 +144,10 @@ function isDecoded(method: AdminMethod, bytes: Uint8Array): boolean {
   }
 }
 
-function* calls(
+async function* calls(
   methods: readonly AdminMethod[],
   seed: number,
-): Generator<readonly [AdminMethod, Uint8Array], never> {
+): AsyncGenerator<readonly [AdminMethod, Uint8Array], never> {
   const each = methods.map((method) =>
     grammar.bytes(AdminService.method[method].input).map((bytes) => [method, bytes] as const),
   );
@@ -162,6 +162,6 @@ function* calls(
     },
   );
   for (let round = 0; ; round += 1) {
-    yield* fc.sample(all, { seed: seed + round, numRuns: 100 });
+    yield* await fc.sample(all, { seed: seed + round, numRuns: 100 });
   }
 }

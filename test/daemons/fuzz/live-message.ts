@@ -9,7 +9,7 @@ import {
 import { AttachRequestSchema, RunnerService } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { reportFromWire } from '@koi/lib/protocol/wire-report';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 import { PeerInputCheck } from '../../../services/elector/src/io/peers/peer-input-check.ts';
 import { requestFromWire } from '../../../services/elector/src/io/wire/wire.ts';
 import { bend, bendArbitrary } from './bent-bytes.ts';
@@ -104,7 +104,7 @@ function understood(read: () => unknown): 'taken' | 'refused' {
   }
 }
 
-function messageArbitrary(kind: StreamKind): Arbitrary<Uint8Array> {
+function messageArbitrary(kind: StreamKind): fc.Arbitrary<Uint8Array> {
   const schema: DescMessage = kind === 'election' ? ConverseRequestSchema : AttachRequestSchema;
   const recorded = recordTraffic()[kind === 'election' ? 'request' : 'report'];
   const made = fc.oneof(
@@ -118,11 +118,14 @@ function messageArbitrary(kind: StreamKind): Arbitrary<Uint8Array> {
 }
 
 /** An endless sequence of messages. It is the same for the same seed. */
-export function* liveMessages(kind: StreamKind, seed: number): Generator<LiveMessage, never> {
+export async function* liveMessages(
+  kind: StreamKind,
+  seed: number,
+): AsyncGenerator<LiveMessage, never> {
   const arbitrary = messageArbitrary(kind);
   let ending = 0;
   for (let round = 0; ; round += 1) {
-    for (const bytes of fc.sample(arbitrary, { seed: seed + round, numRuns: 200 })) {
+    for (const bytes of await fc.sample(arbitrary, { seed: seed + round, numRuns: 200 })) {
       if (bytes.length > BYTES_MAX) continue;
       const fate = fateOf(kind, bytes);
       if (fate !== 'taken') {

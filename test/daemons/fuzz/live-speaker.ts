@@ -30,7 +30,7 @@ export interface LiveSpeakerOptions {
   readonly session: string;
   readonly target: Target;
   readonly shown: Shown;
-  readonly messages: Generator<LiveMessage, never>;
+  readonly messages: AsyncGenerator<LiveMessage, never>;
   readonly tally: HostileTally;
   /** Whether more messages are needed. */
   readonly wanted: () => boolean;
@@ -57,7 +57,7 @@ export class LiveSpeaker {
     const { wanted, messages } = this.#options;
     for (let said = 1; wanted(); said += 1) {
       try {
-        await this.#say(messages.next().value);
+        await this.#say((await messages.next()).value);
       } catch {
         // The connection has ended. It is opened again, within the daemon's limits.
         this.#session?.destroy();

@@ -10,7 +10,7 @@ import {
   ScalarType,
   toBinary,
 } from '@bufbuild/protobuf';
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 import {
   countArbitrary,
   int32Arbitrary,
@@ -38,25 +38,25 @@ type Init = Record<string, unknown>;
 /** The generators for all message types. Each is created once. */
 export class Grammar {
   readonly #options: GrammarOptions;
-  readonly #made = new Map<DescMessage, Arbitrary<Init>>();
+  readonly #made = new Map<DescMessage, fc.Arbitrary<Init>>();
 
   constructor(options: GrammarOptions) {
     this.#options = options;
   }
 
   /** The encoded messages of a type. */
-  bytes(desc: DescMessage): Arbitrary<Uint8Array> {
+  bytes(desc: DescMessage): fc.Arbitrary<Uint8Array> {
     return this.message(desc).map((message) => toBinary(desc, message));
   }
 
-  message(desc: DescMessage): Arbitrary<Message> {
+  message(desc: DescMessage): fc.Arbitrary<Message> {
     return this.#init(desc).map((init) => create(desc, init));
   }
 
-  #init(desc: DescMessage): Arbitrary<Init> {
+  #init(desc: DescMessage): fc.Arbitrary<Init> {
     const known = this.#made.get(desc);
     if (known !== undefined) return known;
-    const members: Record<string, Arbitrary<unknown>> = {};
+    const members: Record<string, fc.Arbitrary<unknown>> = {};
     for (const member of desc.members) {
       members[member.localName] =
         member.kind === 'oneof' ? this.#oneof(desc, member) : this.#field(desc, member);
@@ -66,7 +66,7 @@ export class Grammar {
     return made;
   }
 
-  #oneof(desc: DescMessage, oneof: DescOneof): Arbitrary<unknown> {
+  #oneof(desc: DescMessage, oneof: DescOneof): fc.Arbitrary<unknown> {
     const { emphasis = {} } = this.#options;
     const cases = oneof.fields.map((field) => ({
       weight: emphasis[`${desc.name}.${field.localName}`] ?? 2,
@@ -75,7 +75,7 @@ export class Grammar {
     return fc.oneof({ weight: 1, arbitrary: fc.constant(undefined) }, ...cases);
   }
 
-  #field(desc: DescMessage, field: DescField): Arbitrary<unknown> {
+  #field(desc: DescMessage, field: DescField): fc.Arbitrary<unknown> {
     const { fixed = {} } = this.#options;
     const held = fixed[`${desc.name}.${field.localName}`];
     if (held !== undefined) {
@@ -90,7 +90,7 @@ export class Grammar {
     );
   }
 
-  #present(field: DescField): Arbitrary<unknown> {
+  #present(field: DescField): fc.Arbitrary<unknown> {
     switch (field.fieldKind) {
       case 'scalar':
         return this.#scalar(field.scalar, field.localName, field.parent.typeName);
@@ -105,7 +105,7 @@ export class Grammar {
     }
   }
 
-  #list(field: DescField & { readonly fieldKind: 'list' }): Arbitrary<unknown> {
+  #list(field: DescField & { readonly fieldKind: 'list' }): fc.Arbitrary<unknown> {
     const element =
       field.listKind === 'message'
         ? this.#init(field.message)
@@ -121,7 +121,7 @@ export class Grammar {
     );
   }
 
-  #scalar(type: ScalarType, name: string, message: string): Arbitrary<unknown> {
+  #scalar(type: ScalarType, name: string, message: string): fc.Arbitrary<unknown> {
     const { vocabulary } = this.#options;
     switch (type) {
       case ScalarType.STRING:
@@ -145,7 +145,7 @@ export class Grammar {
 }
 
 /** Any value of the enum, and some that only a later version of koi might know. */
-function enumArbitrary(desc: DescEnum): Arbitrary<number> {
+function enumArbitrary(desc: DescEnum): fc.Arbitrary<number> {
   const known = desc.values.map(({ number }) => number);
   return fc.oneof(
     { weight: 9, arbitrary: fc.constantFrom(...known) },

@@ -13,7 +13,7 @@ import {
   Target,
 } from '@koi/gen/koi/runner/v1/runner_service_pb';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 import { PeerInputCheck } from '../../../services/elector/src/io/peers/peer-input-check.ts';
 import { responseFromWire } from '../../../services/elector/src/io/wire/wire.ts';
 import { inputOf } from '../../../services/runner/src/io/elector-link.ts';
@@ -43,7 +43,7 @@ const grammar = new Grammar({
   },
 });
 
-const attachArbitrary = grammar.message(AttachResponseSchema) as Arbitrary<AttachResponse>;
+const attachArbitrary = grammar.message(AttachResponseSchema) as fc.Arbitrary<AttachResponse>;
 
 export function attachBytes(message: AttachResponse['message']): Uint8Array {
   return toBinary(AttachResponseSchema, create(AttachResponseSchema, { message }));
@@ -53,14 +53,14 @@ export function attachBytes(message: AttachResponse['message']): Uint8Array {
  * An endless sequence of assignments. `listener`: the session that they are for, and the report that they
  * answer. Undefined: they are for another session, or have an outdated term.
  */
-export function* rogueAssignments(
+export async function* rogueAssignments(
   seed: number,
   listener: () => { readonly session: string; readonly report: bigint } | undefined,
-): Generator<Uint8Array, never> {
+): AsyncGenerator<Uint8Array, never> {
   let sequence = 1n;
   const messages = endless(attachArbitrary, seed);
   for (;;) {
-    const message = messages.next().value;
+    const message = (await messages.next()).value;
     const said = message.message;
     if (said.case === 'assignment') {
       const heard = listener();
@@ -77,20 +77,23 @@ export function* rogueAssignments(
 }
 
 /** An endless sequence of replies to an elector, some of them damaged. */
-export function* rogueResponses(seed: number): Generator<Uint8Array, never> {
+export async function* rogueResponses(seed: number): AsyncGenerator<Uint8Array, never> {
   const made = grammar.bytes(ConverseResponseSchema);
   const bent = fc.tuple(made, bendArbitrary).map(([bytes, how]) => bend(bytes, how));
   const all = fc.oneof({ weight: 8, arbitrary: made }, { weight: 1, arbitrary: bent });
   const messages = endless(all, seed);
   for (;;) {
-    const bytes = messages.next().value;
+    const bytes = (await messages.next()).value;
     if (bytes.length <= BYTES_MAX) yield bytes;
   }
 }
 
-function* endless<Value>(arbitrary: Arbitrary<Value>, seed: number): Generator<Value, never> {
+async function* endless<Value>(
+  arbitrary: fc.Arbitrary<Value>,
+  seed: number,
+): AsyncGenerator<Value, never> {
   for (let round = 0; ; round += 1) {
-    yield* fc.sample(arbitrary, { seed: seed + round, numRuns: 200 });
+    yield* await fc.sample(arbitrary, { seed: seed + round, numRuns: 200 });
   }
 }
 

@@ -94,7 +94,7 @@ export class RogueElector {
       requestCert: true,
     });
     this.#server.on('sessionError', () => {});
-    this.#server.on('stream', (stream, headers) => {
+    this.#server.on('stream', (stream: ServerHttp2Stream, headers) => {
       const converses = headers[':path']?.endsWith('/Converse') === true;
       const answering = converses ? this.#converse(stream) : this.#attach(stream);
       answering.catch(() => stream.destroy());
@@ -149,13 +149,13 @@ export class RogueElector {
   /** Sends messages as fast as they are read, with short pauses. Those that end the stream are rare. */
   async #speak(
     answering: Answering,
-    messages: Generator<Uint8Array, never>,
+    messages: AsyncGenerator<Uint8Array, never>,
     fateOf: (bytes: Uint8Array) => LiveMessage['fate'],
   ): Promise<void> {
     const { tally, wanted } = this.#options;
     let ending = 0;
-    for (let said = 0; wanted() && !answering.over; ) {
-      const bytes = messages.next().value;
+    for (let said = 0; wanted() && !answering.over;) {
+      const bytes = (await messages.next()).value;
       const fate = fateOf(bytes);
       if (fate !== 'taken') {
         ending += ENDING_SHARE;

@@ -24,7 +24,6 @@ import {
 import { until } from '@koi/lib/base/until.fixture';
 import { grpcDefinition } from '@koi/lib/rpc/rpc-definition';
 import { createServer, listen } from '@koi/lib/server/server';
-import type { ExecutionContext } from 'ava';
 import type { ServiceImplementation } from 'nice-grpc';
 import { Tape } from './tape.ts';
 
@@ -84,7 +83,7 @@ export interface FakeElector {
 
 /** Starts a fake elector on a free port or a new socket, until the end of the test. */
 export async function startFake(
-  t: Pick<ExecutionContext, 'teardown'>,
+  t: { teardown(end: () => Promise<void> | void): void },
   answers: Answers,
   kind: 'port' | 'socket' = 'port',
 ): Promise<FakeElector> {

@@ -69,11 +69,11 @@ function launch(folder: string, path = '/usr/bin:/bin') {
 test('the pinned Node runs the bundle, not that of the host', (t) => {
   const folder = checkout(t);
   const bundle = addBundle(folder);
-  fakeNode(`${folder}/node_modules/node-linux-${architecture}/bin/node`, 'v24.21.0');
+  fakeNode(`${folder}/node_modules/node-linux-${architecture}/bin/node`, 'v26.15.1');
   fakeNode(`${folder}/host/node`, 'v99.0.0');
   t.deepEqual(launch(folder, `${folder}/host:/usr/bin:/bin`), {
     status: 0,
-    stdout: `v24.21.0|${bundle}|promote|a b|`,
+    stdout: `v26.15.1|${bundle}|promote|a b|`,
     stderr: '',
   });
 });
@@ -82,16 +82,16 @@ test("without the pinned Node, the host's runs the bundle if it is new enough", 
   const folder = checkout(t);
   const bundle = addBundle(folder);
   const path = `${folder}/host:/usr/bin:/bin`;
-  for (const version of ['v22.20.0', 'v23.1.0', 'v24.0.0']) {
+  for (const version of ['v26.0.0', 'v27.1.0']) {
     fakeNode(`${folder}/host/node`, version);
     t.is(launch(folder, path).stdout, `${version}|${bundle}|promote|a b|`);
   }
-  for (const version of ['v20.20.2', 'v22.19.9']) {
+  for (const version of ['v8.17.0', 'v25.9.0']) {
     fakeNode(`${folder}/host/node`, version);
     t.deepEqual(launch(folder, path), {
       status: 70,
       stdout: '',
-      stderr: `koi-admin: ${folder}/host/node is ${version}: run \`npm ci\`, or install Node.js 22.20 or newer\n`,
+      stderr: `koi-admin: ${folder}/host/node is ${version}: run \`npm ci\`, or install Node.js 26 or newer\n`,
     });
   }
 });

@@ -73,7 +73,7 @@ export class ScreenReader implements Screen {
 
   write(text: string): void {
     this.#written += text;
-    for (let at = 0; at < text.length; ) {
+    for (let at = 0; at < text.length;) {
       SEQUENCE.lastIndex = at;
       const match = SEQUENCE.exec(text);
       if (match === null) {

@@ -40,7 +40,7 @@ const PROMPT = /^\$ (koi-admin|koi-setup) *(.*)$/;
 export function parseTranscript(text: string): readonly Step[] {
   const lines = text.replace(/\n+$/, '').split('\n');
   const steps: Step[] = [];
-  for (let at = 0; at < lines.length; ) {
+  for (let at = 0; at < lines.length;) {
     const line = lines[at] ?? '';
     if (line === '' || line.startsWith('#')) {
       steps.push({ kind: 'comment', text: line });

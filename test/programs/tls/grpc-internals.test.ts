@@ -192,7 +192,7 @@ test('a server that stops waits for a current call, and then ends streams with a
 
 test('grpc-js still names a foreign HTTP status, and a stream without a status, in its text', async (t) => {
   const failureOf = async (answer: (stream: ServerHttp2Stream) => void) => {
-    const server = createHttp2Server().on('stream', (stream) => {
+    const server = createHttp2Server().on('stream', (stream: ServerHttp2Stream) => {
       answer(stream.on('error', () => {}).resume());
     });
     await once(server.listen(0, '127.0.0.1'), 'listening');

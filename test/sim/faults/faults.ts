@@ -317,7 +317,7 @@ function bursts(plan: Plan, random: Random): number[] {
 /** For plans that allow faults only in a healthy cluster: the times at which to check for that. */
 function occasions(plan: Plan, random: Random): number[] {
   const moments: number[] = [];
-  for (let at = 0; at < plan.stormLasts; ) {
+  for (let at = 0; at < plan.stormLasts;) {
     at += random.between(0.5, 1) * plan.times.masterLease;
     moments.push(at);
   }

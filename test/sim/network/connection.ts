@@ -13,9 +13,7 @@ export interface Station {
 
 /** `read` is a window update: the number of bytes that were read in the other direction. */
 type Packet<Content> =
-  | { readonly content: Content; readonly bytes: number }
-  | { readonly read: number }
-  | 'end';
+  { readonly content: Content; readonly bytes: number } | { readonly read: number } | 'end';
 
 /** How one end handles what arrives. */
 export interface End<Incoming> {

@@ -28,7 +28,7 @@ const sources = [...ofDaemons, ...sourcesIn('services/agent/src')];
 function sentencesOf(source: string): string {
   let text = source.replace(/(['"`])\s*\+\s*(['"`])/g, '');
   // Inner expressions first.
-  for (let before = ''; before !== text; ) {
+  for (let before = ''; before !== text;) {
     before = text;
     text = text.replace(/\$\{[^{}]*\}/g, HOLE);
   }

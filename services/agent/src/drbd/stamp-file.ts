@@ -13,35 +13,19 @@ const NO_STAMP: Stamp = { epoch: 0, count: 0 };
 
 const { O_CREAT, O_DIRECT, O_NOFOLLOW, O_NONBLOCK, O_RDONLY, O_RDWR } = constants;
 
-/** Twice a block, so that an aligned one fits in. */
-const memory = Buffer.allocUnsafeSlow(2 * BLOCK_BYTES);
-let alignment = 0;
+/** Node's type declarations do not have the second parameter yet. */
+const allocateAligned: (size: number, alignment: number) => Buffer = Buffer.allocUnsafeSlow;
 
-/** All reads use that memory, so each waits for the one before. */
-let lastRead: Promise<unknown> = Promise.resolve();
-
-/** Reads a block past the page cache, which DRBD's writes do not pass. Node cannot align a buffer, so this tries. */
-async function readDirectly(device: FileHandle, block: number): Promise<Buffer> {
-  for (let offset = alignment; ; offset += 8) {
-    try {
-      const { bytesRead } = await device.read(memory, offset, BLOCK_BYTES, block * BLOCK_BYTES);
-      alignment = offset;
-      return Buffer.from(memory.subarray(offset, offset + bytesRead));
-    } catch (error) {
-      if (!hasCode(error, 'EINVAL') || offset >= BLOCK_BYTES) throw error;
-    }
-  }
-}
-
-/** Returns a block of a device. It is on the disk when this resolves, and not only in the disk's cache. */
+/**
+ * Reads a block of a device past the page cache, which DRBD's writes bypass. The block is on the disk when this
+ * resolves, and not only in the disk's cache.
+ */
 export async function readBlock(path: string, block: number): Promise<Buffer> {
   await using device = await open(path, O_RDONLY | O_DIRECT);
-  const read = () => readDirectly(device, block);
-  const reading = lastRead.then(read, read);
-  lastRead = reading;
-  const data = await reading;
+  const memory = allocateAligned(BLOCK_BYTES, BLOCK_BYTES);
+  const { bytesRead } = await device.read(memory, 0, BLOCK_BYTES, block * BLOCK_BYTES);
   await device.datasync();
-  return data;
+  return memory.subarray(0, bytesRead);
 }
 
 export interface StampPlace {

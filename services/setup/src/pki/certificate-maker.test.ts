@@ -9,7 +9,7 @@ import { certifiedNames, ROLES } from '@koi/lib/base/identity';
 import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import { missingProgram, skipIfMissing } from '@koi/lib/base/needs.fixture';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import {
   AUTHORITY_LIFETIME,
   BACKDATED,
@@ -43,7 +43,7 @@ const names = fc.stringMatching(NAME_PATTERN);
 
 test('whatever a name may be, its certificate says it and nothing else', async (t) => {
   const anyRoles = fc.subarray([...certifiedRoles], { minLength: 1 });
-  const property = fc.asyncProperty(names, names, anyRoles, async (cluster, name, roles) => {
+  const property = fc.property(names, names, anyRoles, async (cluster, name, roles) => {
     const authority = await makeAuthority(cluster);
     const key = makeKey();
     const validity = validFor(CERTIFICATE_LIFETIME, NOW);

@@ -5,7 +5,7 @@ import { NAME_PATTERN } from '@koi/lib/base/name-pattern';
 import { parseConfig } from '@koi/lib/config/config-file';
 import { Failure } from '@koi/lib/terminal/command-failure';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { completeClusterText, newClusterText, textForNode } from './pki-config.ts';
 
 const FILE = '/etc/koi/koi.yaml';
@@ -47,7 +47,7 @@ test('existing comments are kept below the new settings', (t) => {
   t.is(parseConfig(text, FILE, 'x').cluster, 'shop');
 });
 
-test('every valid name is read back unchanged, even one that looks like a number to YAML', (t) => {
+test('every valid name is read back unchanged, even one that looks like a number to YAML', async (t) => {
   const name = fc.oneof(
     fc.stringMatching(NAME_PATTERN),
     fc.constantFrom('true', 'null', 'no', '1e3', '0x10', '12', '1.5', '1_000', 'y', '2026-11-23'),
@@ -60,7 +60,7 @@ test('every valid name is read back unchanged, even one that looks like a number
     const bundled = textForNode(clusterFile(FILE, text, 'x'), cluster);
     t.is(parseConfig(bundled, FILE, 'x').name, cluster);
   });
-  fc.assert(property, { numRuns: 200 });
+  await fc.assert(property, { numRuns: 200 });
 });
 
 const PRESENT = `# Ours.

@@ -121,7 +121,7 @@ function play(given: Given, seen: Seen, before: Partial<DrbdMemory> = {}, failin
   const invocation = { ...ON_A, ...usual, members, ...setOf('ab'), ...inviting({}), ...given };
   let snapshot = { ...SERVING, ...seen };
   let memory: DrbdMemory = { attempts: {}, ...before, startedAt: 60_000, outcomes: [] };
-  for (let now = 60_000; now < 200_000; ) {
+  for (let now = 60_000; now < 200_000;) {
     const { move, ...decision } = DRBD_DECISIONS.decide(snapshot, invocation, memory, now);
     memory = decision.memory;
     if (move.kind === 'wait') now += 500;

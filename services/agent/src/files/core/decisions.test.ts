@@ -79,7 +79,7 @@ function play(given: Partial<Invocation>, seen: Partial<FilesSnapshot>, before?:
   } as const;
   const invocation = { ...ON_A, ...usual, inSync: undefined, ...given };
   let memory: FilesMemory = { ...before, startedAt: 0, outcomes: [] };
-  for (let now = 0; now < 200_000; ) {
+  for (let now = 0; now < 200_000;) {
     const decision = FILES_DECISIONS.decide({ ...IDLE, ...seen }, invocation, memory, now);
     const { move } = decision;
     memory =

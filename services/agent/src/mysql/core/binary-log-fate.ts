@@ -12,8 +12,7 @@ export type Adoption =
 
 /** What a replica's relay log has. If koi cannot read it, only the server can tell that it has executed all. */
 export type RelayLogContents =
-  | { readonly received: string }
-  | { readonly unread: string; readonly isExecuted: boolean };
+  { readonly received: string } | { readonly unread: string; readonly isExecuted: boolean };
 
 /**
  * Decides whether koi can adopt a replica that was made without it, or returns why not. The primary must have all that

@@ -76,7 +76,7 @@ async function watchClone(
   task: JobTask,
 ): Promise<void> {
   const query = 'select sum(data) done, sum(estimate) total from performance_schema.clone_progress';
-  for (let silences = 0; silences < SILENCES_MAX; ) {
+  for (let silences = 0; silences < SILENCES_MAX;) {
     await pause(500, task.signal);
     const takesWrites = await instance.peerStatus(host).then(
       ({ isReadOnly }) => !isReadOnly,

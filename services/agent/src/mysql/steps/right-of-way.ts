@@ -44,7 +44,7 @@ export async function withRightOfWay<Value>(
   const end = new AbortController();
   const signal = AbortSignal.any([end.signal, task.signal]);
   const watch = async () => {
-    for (let hasSaid = false; ; ) {
+    for (let hasSaid = false; ;) {
       await pause(LOCK_CHECK_INTERVAL, signal);
       if (!(await isHeldUp(instance)) || signal.aborted) continue;
       if (!hasSaid) task.say('disconnecting the clients whose locks are blocking koi');

@@ -77,7 +77,7 @@ export async function padSegment(path: string): Promise<boolean> {
     await withFile(draft, 'r+', async (file, size) => {
       // A hole would need room when the server reuses the file.
       const zeros = Buffer.alloc(CHUNK_BYTES);
-      for (let at = end; at < size; )
+      for (let at = end; at < size;)
         at += (await file.write(zeros, 0, Math.min(CHUNK_BYTES, size - at), at)).bytesWritten;
       await file.sync();
     });

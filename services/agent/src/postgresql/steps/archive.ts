@@ -109,7 +109,7 @@ export async function archiveAsStandby(instance: Instance, task: Task): Promise<
   // The server removes the mark of a file together with it. So only this list shows a gap.
   let names = unarchivedFiles(instance);
   // A primary archives by itself.
-  for (let told: string | undefined; existsSync(instance.inData('standby.signal')); ) {
+  for (let told: string | undefined; existsSync(instance.inData('standby.signal'));) {
     if (isQueuedOnMaster(instance, names)) {
       instance.refusedFile = undefined;
     } else {

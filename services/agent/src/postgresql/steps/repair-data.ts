@@ -56,7 +56,7 @@ async function rewindOrCopy(
   first: RepairFacts,
   task: JobTask,
 ): Promise<void> {
-  for (let facts = first; ; ) {
+  for (let facts = first; ;) {
     const { rule, move } = decideRepair(facts);
     logRule(task, rule, move.kind);
     switch (move.kind) {

@@ -19,8 +19,7 @@ export interface Chosen {
 }
 
 export type Choice =
-  | Chosen
-  | { readonly chosen: undefined; readonly rejections: readonly Rejection[] };
+  Chosen | { readonly chosen: undefined; readonly rejections: readonly Rejection[] };
 
 /** The runners that no rule rejects. */
 export function electable(input: RuleInput): readonly Candidate[] {

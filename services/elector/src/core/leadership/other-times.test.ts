@@ -2,7 +2,7 @@
 // others. So the times can be changed on one host after the other.
 import { PRESETS } from '@koi/lib/config/timing-rules';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { BOUND, charterOf, Driver, optionsFor, TIMES } from '../elector-core.fixture.ts';
 import { Network } from '../elector-network.fixture.ts';
 import type { ElectorRecord } from '../facts/effect.ts';
@@ -97,7 +97,7 @@ test('M2!: the residue outlasts a master that was leased under longer times', (t
   }
 });
 
-test('I1: if electors restart in any order with any times, there are never two leaders', (t) => {
+test('I1: if electors restart in any order with any times, there are never two leaders', async (t) => {
   const configurations = [TIMES, FAST, SLOW].map((times) => ({
     times,
     digest: `${times.leaderLease}`,
@@ -117,5 +117,5 @@ test('I1: if electors restart in any order with any times, there are never two l
     network.run(3_000);
     return network.doubleLeaders.length === 0;
   });
-  t.notThrows(() => fc.assert(property, { numRuns: 60, seed: 4 }));
+  await t.notThrowsAsync(fc.assert(property, { numRuns: 60, seed: 4 }));
 });

@@ -62,7 +62,7 @@ function cluster(set: Partial<InSyncSet>, part: Partial<Charter> = {}) {
   let seal = 0;
   return {
     run(duration: number, hosts: Hosts): void {
-      for (const end = now + duration; now < end; ) {
+      for (const end = now + duration; now < end;) {
         now += 50;
         seal = runners.map((name) => driver.assigned(name)?.seal).find(Boolean) ?? seal;
         const reports = Object.entries(hosts).map(([name, host]) => [name, reportOf(host, seal)]);

@@ -9,7 +9,7 @@ import { anyAssignment, anyInSyncSet, anyReport } from '@koi/lib/protocol/any-re
 import { KoiError } from '@koi/lib/rpc/errors';
 import { COUNT_MAX } from '@koi/lib/rpc/wire-value';
 import test from 'ava';
-import fc, { type Arbitrary } from 'fast-check';
+import * as fc from 'fast-check';
 import type { Charter, Decision, Restart, Version } from '../../core/facts/charter.ts';
 import type { ElectorRecord } from '../../core/facts/effect.ts';
 import type {
@@ -38,13 +38,13 @@ const roundedDuration = fc.nat({ max: 10_000_000 });
 const maybeAbsence = fc.option(fc.record({ longest: roundedDuration, since: roundedDuration }), {
   nil: undefined,
 });
-const version: Arbitrary<Version> = fc.record({ term: count, index: count });
+const version: fc.Arbitrary<Version> = fc.record({ term: count, index: count });
 const counters = fc.dictionary(name, count, { noNullPrototype: true });
 
 /** Events with the known rules that have details are tested in `event-details.test.ts`. */
 const unknownRule = fc.string().map((text) => ruleNamed<never>(`x${text}`));
 
-const decision: Arbitrary<Decision> = fc.record({
+const decision: fc.Arbitrary<Decision> = fc.record({
   number: count,
   at: roundedDuration,
   term: count,
@@ -61,7 +61,7 @@ const decision: Arbitrary<Decision> = fc.record({
 const values = fc.array(fc.record({ service: name, text: fc.string({ maxLength: 20 }) }), {
   maxLength: 3,
 });
-const plainCharter: Arbitrary<Charter> = fc.record({
+const plainCharter: fc.Arbitrary<Charter> = fc.record({
   version,
   revision: count,
   electors: fc.array(name),
@@ -85,7 +85,7 @@ const plainCharter: Arbitrary<Charter> = fc.record({
   notified: fc.option(count, { nil: undefined }),
   decisions: fc.array(decision, { maxLength: 5 }),
 });
-const restart: Arbitrary<Restart> = fc.record({
+const restart: fc.Arbitrary<Restart> = fc.record({
   number: count,
   group: maybeName,
   step: fc.constantFrom('begin', 'switchover', 'stop', 'start', 'review', 'over'),
@@ -95,7 +95,7 @@ const restart: Arbitrary<Restart> = fc.record({
   synced: fc.constantFrom([], ['database']),
   reviews: fc.boolean(),
 });
-const charter: Arbitrary<Charter> = fc.oneof(
+const charter: fc.Arbitrary<Charter> = fc.oneof(
   plainCharter,
   fc.tuple(plainCharter, restart).map(([plain, running]) => ({ ...plain, restart: running })),
 );
@@ -113,7 +113,7 @@ const durable = fc.array(
   ),
   { minLength: 1, maxLength: 3 },
 );
-const introduction: Arbitrary<Introduction> = fc.record(
+const introduction: fc.Arbitrary<Introduction> = fc.record(
   { digest, charter: maybeCharter, durable },
   { requiredKeys: ['digest', 'charter'] },
 );
@@ -126,7 +126,7 @@ const reason = fc.constantFrom<RefusalReason>(
   'empty',
 );
 
-const prospect: Arbitrary<Prospect> = fc
+const prospect: fc.Arbitrary<Prospect> = fc
   .record({
     probe: count,
     reason: fc.option(reason, { nil: undefined }),
@@ -140,7 +140,7 @@ function kind<const Kind extends string>(word: Kind) {
   return fc.constant(word);
 }
 
-const requestBody: Arbitrary<RequestBody> = fc.oneof(
+const requestBody: fc.Arbitrary<RequestBody> = fc.oneof(
   fc.tuple(kind('hello'), introduction).map(([k, rest]) => ({ kind: k, ...rest })),
   fc.record({
     kind: kind('heartbeat'),
@@ -174,7 +174,7 @@ const requestBody: Arbitrary<RequestBody> = fc.oneof(
   }),
 );
 
-const replyBody: Arbitrary<ReplyBody> = fc.oneof(
+const replyBody: fc.Arbitrary<ReplyBody> = fc.oneof(
   fc.tuple(kind('welcome'), introduction).map(([k, rest]) => ({ kind: k, ...rest })),
   fc.tuple(kind('answer'), prospect).map(([k, rest]) => ({ kind: k, ...rest })),
   fc.tuple(kind('prospect'), prospect).map(([k, rest]) => ({ kind: k, ...rest })),
@@ -201,8 +201,8 @@ const replyBody: Arbitrary<ReplyBody> = fc.oneof(
   fc.record({ kind: kind('heard'), round: count, fewer: fc.boolean() }),
 );
 
-test('requests arrive as they were said', (t) => {
-  fc.assert(
+test('requests arrive as they were said', async (t) => {
+  await fc.assert(
     fc.property(count, fc.boolean(), requestBody, (term, hasCharter, body) => {
       const message = { term, hasCharter, body };
       const wire = create(ConverseRequestSchema, messageToWire(message, self));
@@ -212,8 +212,8 @@ test('requests arrive as they were said', (t) => {
   );
 });
 
-test('responses arrive as they were said', (t) => {
-  fc.assert(
+test('responses arrive as they were said', async (t) => {
+  await fc.assert(
     fc.property(count, fc.boolean(), replyBody, (term, hasCharter, body) => {
       const message = { term, hasCharter, body };
       const wire = create(ConverseResponseSchema, messageToWire(message, self));
@@ -223,15 +223,15 @@ test('responses arrive as they were said', (t) => {
   );
 });
 
-test('records come back as they were kept', (t) => {
-  const record: Arbitrary<ElectorRecord> = fc.record({
+test('records come back as they were kept', async (t) => {
+  const record: fc.Arbitrary<ElectorRecord> = fc.record({
     grantedTerm: count,
     grantedTo: maybeName,
     charter: maybeCharter,
     // One without is of the first release: earlier-record.test.ts.
     reach: fc.record({ binding: roundedDuration, mastership: roundedDuration }),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(record, (kept) => {
       const wire = create(ElectorRecordSchema, recordCodec.toWire(kept));
       const bytes = toBinary(ElectorRecordSchema, wire);
@@ -249,7 +249,7 @@ test('an event of an earlier release, which does not say its kind, is a decision
   t.like(read.charter?.decisions[0], { number: 7, kind: 'decision', rejected: [] });
 });
 
-test('durations keep their microseconds, and one without end is cut to a long one', (t) => {
+test('durations keep their microseconds, and one without end is cut to a long one', async (t) => {
   const through = (residue: number) => {
     const body = {
       kind: 'grant',
@@ -263,7 +263,7 @@ test('durations keep their microseconds, and one without end is cut to a long on
     const wire = responseFromWire(create(ConverseResponseSchema, messageToWire(message, self)));
     return wire.body.kind === 'grant' ? wire.body.residue : undefined;
   };
-  fc.assert(
+  await fc.assert(
     fc.property(duration, (residue) => {
       t.true(Math.abs((through(residue) ?? Number.NaN) - residue) < 1e-5);
     }),

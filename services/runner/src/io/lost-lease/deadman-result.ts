@@ -18,12 +18,7 @@ import { readText } from '../process/text-file.ts';
  * `left`: it was still up at the end of demoteGrace.
  */
 export type DeadmanOutcome =
-  | 'demoted'
-  | 'stopped'
-  | 'killed'
-  | 'killed-and-stopped'
-  | 'stop-failed'
-  | 'left';
+  'demoted' | 'stopped' | 'killed' | 'killed-and-stopped' | 'stop-failed' | 'left';
 
 export interface DeadmanResult {
   readonly epoch: number;

@@ -2,7 +2,7 @@
 // quoted correctly.
 import { spawnSync } from 'node:child_process';
 import test from 'ava';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { ScriptPlan } from '../script/script-wrapper.ts';
 import { quoteForShell } from '../script/script-wrapper.ts';
 import { parseResult } from './deadman-result.ts';
@@ -21,7 +21,7 @@ const anything = fc
   .map((text) => text.replaceAll('\0', ''));
 
 for (const shell of shells) {
-  test(`a quoted word arrives unchanged in ${shell}`, (t) => {
+  test(`a quoted word arrives unchanged in ${shell}`, async (t) => {
     const odd = [
       "'",
       "''",
@@ -43,7 +43,7 @@ for (const shell of shells) {
       const script = words.map((word) => `printf '%s\\0' ${quoteForShell(word)}`).join('\n');
       t.deepEqual(evaluate(shell, script), words);
     });
-    fc.assert(property, { numRuns: 10 });
+    await fc.assert(property, { numRuns: 10 });
   });
 }
 
@@ -71,7 +71,7 @@ function service(name: string, change: Partial<WatchedService> = {}): WatchedSer
   };
 }
 
-test('the whole file arrives unchanged in a shell', (t) => {
+test('the whole file arrives unchanged in a shell', async (t) => {
   const property = fc.property(anything, anything, (name, value) => {
     const one = service(name, {
       priority: 3,
@@ -133,7 +133,7 @@ test('the whole file arrives unchanged in a shell', (t) => {
       '=',
     ]);
   });
-  fc.assert(property, { numRuns: 15 });
+  await fc.assert(property, { numRuns: 15 });
 });
 
 test('services are ordered for demotion: without priority first, then from high to low, then by name', (t) => {
