@@ -8,7 +8,7 @@ import { inside } from './source-copy.ts';
 
 /** Every later version takes over the state of these, and hosts are upgraded from them one by one. */
 export const FIRST_RELEASE = 'f2c254daf94e246df88e337de279893b247281c0';
-export const LAST_RELEASE = 'c8f39c402b1a1ac73f38130a05bf9b56743e4910';
+export const LAST_RELEASE = 'f0966d52052d44a9b1355ee5f06ef27428c4d989';
 export const SECOND_LAST_RELEASE = '167020fc35151573ee5b9ba8ae150fab6eb84fd2';
 
 /** It knows no certificates that can only read. */
